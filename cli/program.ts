@@ -58,7 +58,7 @@ const isHelp = (words: readonly string[]): boolean => {
   return own.includes('--help') || own.includes('-h');
 };
 
-/** The flags that choose whom to ask. A --zone of the command itself does not. */
+/** The flags that select the peer or zone to query. A command's own --zone flag is not one of them. */
 function askedBy(command: Command, args: Arguments): Pick<Arguments, 'text'> {
   const zone = command.flags['zone'] === undefined ? args.text('zone') : undefined;
   if (zone === ALL_ZONES && command.asksAllZones !== true) {

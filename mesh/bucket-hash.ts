@@ -7,7 +7,7 @@
 import { hash53 } from './hash53.ts';
 import type { PeerId } from './transport.ts';
 
-/** With a thousand items, a difference then costs one message of hashes and one of eight items. */
+/** With a thousand items, finding a difference costs one message of bucket hashes and one message of eight items. */
 export const BUCKET_COUNT = 128;
 
 const TWO_TO_32 = 4_294_967_296;
@@ -34,7 +34,10 @@ export interface BucketHashes {
   readonly differing: (theirs: readonly number[]) => readonly number[];
   /** All items in these buckets. */
   readonly items: (buckets: readonly number[]) => readonly ItemHash[];
-  /** The items in these buckets that the other side lacks or has in another version; `theirs` are its items there. */
+  /**
+   * The items in these buckets that the other side lacks or has in another version; `theirs` are its items in the
+   * buckets.
+   */
   readonly lackedBy: (theirs: readonly ItemHash[], buckets: readonly number[]) => readonly PeerId[];
   /** The items of `theirs` that this side lacks or has in another version. */
   readonly lacking: (theirs: readonly ItemHash[]) => readonly PeerId[];

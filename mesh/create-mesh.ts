@@ -39,7 +39,7 @@ export interface MeshOptions {
   readonly addressBook: AddressBook;
   /** Peers to dial first besides those in the address book, from the grant of a join. */
   readonly peers?: JoinGrant['peers'];
-  /** Finds a member at an address that a user gave. Used while this peer has no links. */
+  /** Looks up the member at a user-supplied address. Used while this peer has no links. */
   readonly findMember?: FindMember | undefined;
   /**
    * Called with other addresses at which this peer's identity has announced itself: a previous run, or another process
@@ -50,7 +50,10 @@ export interface MeshOptions {
   readonly facts?: NodeFacts;
   /** Whether the Raft log has revoked this peer's membership. Default: never. */
   readonly isRevoked?: (peer: PeerId) => boolean;
-  /** Reports each membership that the Raft log revokes, once that is applied here. Returns a function that stops it. */
+  /**
+   * Subscribes to membership revocations, as this peer applies them from the Raft log. Returns a function that
+   * unsubscribes.
+   */
   readonly onRevoked?: (revoked: (peer: PeerId) => void) => () => void;
   /** The actor protocols that use another lane than `control`. Default: none. */
   readonly protocols?: readonly Carried[];
@@ -101,7 +104,7 @@ export async function createMesh(options: MeshOptions): Promise<CountingMesh> {
     if (early.length < EARLY_LIMIT) early.push(message);
   };
   const hearsHint = (origin: string): boolean => {
-    // Publishers divide the budget by the same number, apart from suspected members.
+    // Publishers divide the hint budget by the same member count, except that this count omits suspected members.
     const isAccepted = hints.receive(origin, options.clock.monotonicMs(), view.outlook().alive);
     if (!isAccepted) counters.hintsIgnored += 1;
     return isAccepted;
@@ -176,7 +179,7 @@ function createHandlers(deps: HandlerDependencies): TransportHandlers {
   const { clock, log } = deps.options;
   const gate = createGossipGate();
   const sayMalformed = limitLines(log.warn, clock);
-  /** A frame of a later format is ignored; a malformed frame of this format closes the link. */
+  /** A frame in a newer format is ignored; a malformed frame in the current format closes the link. */
   const malformed = (from: PeerId, error: SkeinError): void => {
     counters.malformed += 1;
     const fields = { from, code: error.code, error: error.message };

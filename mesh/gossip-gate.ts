@@ -8,24 +8,26 @@ import type { Rate, TokenBucket } from './token-bucket.ts';
 import type { PeerId } from './transport.ts';
 
 /**
- * The limit for gossip from one peer: it sends a few messages a second, and tens when all peers of a large cluster
- * start at once.
+ * The rate limit for gossip from one peer. A peer sends a few messages a second, and tens when a large cluster starts
+ * at once.
  */
 const MESSAGES: Rate = { burst: 1_000, perSecond: 200 };
 
-/** The same in bytes: enough for several complete comparisons among a few thousand members. */
+/**
+ * The byte rate limit for gossip from one peer: enough for several complete comparisons among a few thousand members.
+ */
 const MESSAGE_BYTES: Rate = { burst: 8 * 1024 * 1024, perSecond: 1024 * 1024 };
 
 /**
- * The hints that one peer may pass on: fewer than the cluster's budget, so that hints that come by others are heard as
- * well.
+ * The rate limit for hints that one peer forwards: below the cluster's budget, so that hints from other peers get
+ * through too.
  */
 const HINTS: Rate = { burst: 30, perSecond: 15 };
 
 export interface GossipGate {
   readonly admitsMessage: (from: PeerId, bytes: number, nowMs: number) => boolean;
   readonly admitsHint: (from: PeerId, nowMs: number) => boolean;
-  /** Call this when a peer's link is lost. If it returns soon, it does not get a new budget. */
+  /** Call this when a peer's link is lost. A peer that reconnects soon does not get a new budget. */
   readonly linkDown: (peer: PeerId, nowMs: number) => void;
 }
 
@@ -40,10 +42,10 @@ const REFILL_MS =
   1_000 *
   Math.max(...[MESSAGES, MESSAGE_BYTES, HINTS].map(({ burst, perSecond }) => burst / perSecond));
 
-/** Holds one entry for each peer that has sent something over its present link, or lost one a moment ago. */
+/** Holds one entry for each peer that has sent gossip over its current link, or lost its link a moment ago. */
 export function createGossipGate(): GossipGate {
   const allowances = new Map<PeerId, Allowance>();
-  /** When the link was lost; in that order. */
+  /** When each peer's link was lost, oldest first. */
   const goneMs = new Map<PeerId, number>();
 
   const of = (peer: PeerId): Allowance => {

@@ -13,24 +13,24 @@ import type { PeerId } from './transport.ts';
 /** The first byte of a frame with mesh gossip in format version 2. */
 export const GOSSIP_V2 = 0x04;
 
-/** The most claims in one message; more are sent in several. */
+/** The most membership claims in one message; more claims are split over several messages. */
 export const CLAIMS_PER_MESSAGE = 64;
 
-/** The most items in one message: as many as there may be members. */
+/** The most items in one message, equal to the maximum number of members. */
 export const ITEMS_PER_MESSAGE = 16_384;
 
 /** The longest peer id, address or key of a fact. */
 const TEXT_LIMIT = 256;
 
 export type GossipMessage =
-  /** A probe, which expects an answer. Every probe carries news of members. */
+  /** A probe, which expects an ack. Every probe piggybacks membership updates. */
   | { readonly type: 'ping'; readonly seq: number; readonly news: readonly MemberUpdate[] }
   | { readonly type: 'ack'; readonly seq: number; readonly news: readonly MemberUpdate[] }
   /** Asks the receiver to probe `target` in place of the sender. */
   | { readonly type: 'ping-request'; readonly seq: number; readonly target: PeerId }
   | { readonly type: 'nack'; readonly seq: number }
   | { readonly type: 'news'; readonly news: readonly MemberUpdate[] }
-  /** Starts a comparison of members; equal hashes end it at once. */
+  /** Starts a comparison of member lists; equal hashes end the comparison at once. */
   | { readonly type: 'members-hash'; readonly hash: number }
   | { readonly type: 'members-buckets'; readonly hashes: readonly number[] }
   /** All items that one side has in the buckets that differ. */
@@ -39,7 +39,7 @@ export type GossipMessage =
       readonly buckets: readonly number[];
       readonly items: readonly ItemHash[];
     }
-  /** The claims that the other side lacks, and the peers about which the sender wants to know more. */
+  /** The claims that the other side lacks, and the peers whose claims the sender requests. */
   | {
       readonly type: 'members-claims';
       readonly claims: readonly MemberUpdate[];
@@ -50,7 +50,10 @@ export type GossipMessage =
 /** A message that is published to all peers at once, a few times a second in the whole cluster. */
 export type Hint = { readonly type: 'news'; readonly update: MemberUpdate } | FactsHint;
 
-/** The origin on whose budget a hint counts. What a peer says of itself and what others say of it count apart. */
+/**
+ * The origin to whose budget a hint is charged. Each peer has separate budgets for its facts and for membership updates
+ * about it.
+ */
 export const originOf = (hint: Hint): string =>
   hint.type === 'news' ? `news ${hint.update.peer}` : `facts ${hint.newest.peer}`;
 
@@ -59,7 +62,7 @@ const count = z.number().int().nonnegative();
 
 const STATUSES = ['alive', 'suspect', 'dead', 'left'] as const;
 
-/** There are many claims, so they are sent without field names. */
+/** There are many membership claims, so they are encoded without field names. */
 const update = z
   .tuple([
     text,

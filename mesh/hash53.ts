@@ -1,4 +1,4 @@
-// A fast hash of text, to spread things and to notice differences. It does not resist deliberate collisions.
+// A fast string hash, for bucketing and for detecting differences. It does not resist deliberate collisions.
 
 /** Uses cyrb53, whose 53 bits are the most that a number holds exactly. */
 export function hash53(text: string): number {

@@ -1,12 +1,15 @@
 // Estimates how overloaded this peer is, from how late its timers fire. Pure.
 //
-// On a machine that is short of processor time, gossip at full pace and short timeouts make more work: late answers
-// become suspicions, and each suspicion is news for all. So a peer that lags talks less and waits longer.
+// On a machine that is short of CPU time, gossip at full pace and short timeouts make more work: late replies become
+// suspicions, and each suspicion is gossiped to all peers. So a lagging peer gossips less and uses longer timeouts.
 
-/** Each such delay of the average timer counts as one step. */
+/** Each multiple of this average timer delay counts as one step of lag. */
 const STEP_MS = 15;
 const STEPS_LIMIT = 8;
-/** The weight of the newest timer. A peer has some ten a second, so the average follows within seconds. */
+/**
+ * The weight of the newest timer in the moving average. About ten timers fire a second, so the average adapts within
+ * seconds.
+ */
 const WEIGHT = 1 / 16;
 
 export interface Lag {

@@ -1,4 +1,4 @@
-// Limits the rate of log lines that others can cause: the next line says how many were left out. Pure.
+// Rate-limits log lines that remote peers can cause: the next line reports how many lines were dropped. Pure.
 
 import type { Clock, Logger } from '../runtime/index.ts';
 import { createTokenBucket } from './token-bucket.ts';

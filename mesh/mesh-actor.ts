@@ -1,4 +1,4 @@
-// The mesh actor: feeds links, frames and timers to the pure parts and carries out what they decide.
+// The mesh actor: feeds links, frames and timers to the pure state machines and carries out their decisions.
 
 import { unreachable } from '../runtime/index.ts';
 import type { Actor } from '../runtime/index.ts';
@@ -41,7 +41,7 @@ import { createPartitionDetector } from './membership/partition-detection.ts';
 import { createOverlay } from './links/overlay.ts';
 import type { PeerId } from './transport.ts';
 
-/** After telling all that it leaves or stops, a peer waits this long for the frames to go out. */
+/** After announcing that it leaves or stops, a peer waits this long for the frames to be sent. */
 const LEAVE_FLUSH_MS = 100;
 
 export const meshActor: Actor<MeshMessage, MeshState, MeshArgs> = { start, receive };
@@ -69,7 +69,10 @@ function start(args: MeshArgs, ctx: MeshContext): MeshState {
     if (record.status === 'alive' || record.status === 'suspect') return true;
     return ctx.clock.monotonicMs() - record.sinceMs < timing.deadFactsMs;
   };
-  /** Peers with a link to this one, those near the target in the overlay first, since they have a link to it, too. */
+  /**
+   * Candidates for an indirect probe: linked peers, the target's overlay neighbours first, since they have a link to
+   * the target too.
+   */
   const helpersFor = (target: PeerId): readonly PeerId[] => {
     const linked = links.partners.sample(ctx.random, links.partners.size());
     const others = linked.filter((peer) => peer !== target);
@@ -168,7 +171,7 @@ function onGossip(
     case 'ping': {
       applyUpdates(state, from, message.news, ctx);
       const ack: GossipMessage = { type: 'ack', seq: message.seq, news: updatesFor(state, from) };
-      // Answers the way the ping came, since that way works.
+      // The ack uses the same transport as the ping, datagram or frame, since that transport works.
       if (isDatagram) sendQuick(state, from, ack);
       else sendGossip(state, from, ack);
       return;
@@ -256,11 +259,11 @@ function onDue(
   }
 }
 
-/** When a timer fires late, this process was paused, and the silence of others meanwhile proves nothing. */
+/** When a timer fires late, this process was paused, and the silence of other peers meanwhile proves nothing. */
 function excuseStall(state: MeshState, dueMs: number, ctx: MeshContext): void {
   const nowMs = ctx.clock.monotonicMs();
   const lateMs = nowMs - Math.max(dueMs, state.stalledMs);
-  // A single long pause says nothing of the time after it.
+  // The delay is capped, since a single long pause does not predict later load.
   state.lag.note(Math.min(lateMs, state.timing.stallMs / 2));
   if (lateMs < state.timing.stallMs) return;
   state.stalledMs = nowMs;
@@ -269,7 +272,7 @@ function excuseStall(state: MeshState, dueMs: number, ctx: MeshContext): void {
   ctx.log.warn('this peer was stalled', { ms: Math.round(lateMs) });
 }
 
-/** Compares all members with one peer, which may even be considered dead if it has a link. */
+/** Compares the member list with one linked peer, which may even be a peer that is considered dead. */
 function syncWithOne(state: MeshState, ctx: MeshContext): void {
   schedule(ctx, 'sync', state.timing.syncIntervalMs * (0.75 + ctx.random.float() / 2));
   dropOldFacts(state, ctx);

@@ -25,7 +25,7 @@ import type { MeshTiming } from './timing.ts';
 import { DATAGRAM_LIMIT_BYTES } from './transport.ts';
 import type { LinkChange, PeerId, Transport } from './transport.ts';
 
-/** The news that fits on a probe without exceeding a datagram. */
+/** The membership updates that fit into a probe without exceeding a datagram. */
 const UPDATES_PER_PROBE = { count: 32, bytes: 900 };
 
 /** The only topic on which hints are published. */
@@ -42,7 +42,7 @@ export interface MeshArgs {
   readonly isRevoked: (peer: PeerId) => boolean;
   readonly counters: MeshCounters;
   readonly hints: HintBudget;
-  /** Finds a member at an address that a user gave. */
+  /** Looks up the member at a user-supplied address. */
   readonly findMember?: FindMember | undefined;
   /** Called with the addresses in a claim that has this peer's signature but was not made by this run. */
   readonly selfElsewhere?: ((addresses: readonly string[]) => void) | undefined;
@@ -105,11 +105,11 @@ export type MeshMessage =
 
 /** The state of this peer's links. */
 export interface Links {
-  /** Peers to which the transport keeps a link, with their addresses. */
+  /** Peers to which the transport keeps a permanent link, with their addresses. */
   readonly kept: Map<PeerId, readonly string[]>;
-  /** Peers with a link right now, wanted or not. */
+  /** Peers with a link right now, whether permanent or on demand. */
   readonly up: PeerSet;
-  /** Those of them that are alive or suspect, with which this peer gossips. */
+  /** The linked peers that are alive or suspect, with which this peer gossips. */
   readonly partners: PeerSet;
   /** Peers in the address book that are not members, or are considered dead; they are dialled now and then. */
   readonly missing: PeerSet;
@@ -125,7 +125,7 @@ export interface MeshState extends MeshArgs {
   readonly outlook: PartitionDetector;
   readonly links: Links;
   readonly news: Dissemination;
-  /** Reported deaths that still have to be checked, at most QUESTIONS_LIMIT. */
+  /** Reported deaths that still have to be checked, at most REPORTED_DEATHS_LIMIT. */
   readonly questions: Map<PeerId, MemberUpdate>;
   readonly known: Facts;
   readonly talk: ExchangeState;
@@ -135,11 +135,11 @@ export interface MeshState extends MeshArgs {
   isLinksTimed: boolean;
   /** Since when this peer has had no links, although there should be other members. */
   aloneSinceMs: number | undefined;
-  /** Whether that has lasted so long that all of them may have moved. */
+  /** Whether this peer has had no links for so long that all other peers may have moved to new addresses. */
   isLost: boolean;
-  /** Whether a member is being looked for at the address that a user gave. */
+  /** Whether a lookup of the member at the user-supplied address is in progress. */
   isAsking: boolean;
-  /** Why no member was found there the last time. */
+  /** Why the last lookup at the user-supplied address found no member. */
   whyNotFound: string | undefined;
   /** When the timer for suspicions fires. */
   suspicionsDueMs: number | undefined;
@@ -147,7 +147,7 @@ export interface MeshState extends MeshArgs {
   stalledMs: number;
 }
 
-/** Each timer carries the time it was due, so that a late one reveals a pause. */
+/** Each timer message carries its due time, so that a late timer reveals a pause of this process. */
 export function schedule(
   ctx: MeshContext,
   what: Extract<MeshMessage, { type: 'due' }>['what'],
@@ -157,7 +157,7 @@ export function schedule(
   ctx.after(what, delayMs, { type: 'due', what, dueMs });
 }
 
-/** False when the message surely cannot arrive. */
+/** Sends a gossip message as a frame. False if the message certainly cannot be delivered. */
 export function sendGossip(state: MeshState, to: PeerId, message: GossipMessage): boolean {
   return sendFrame(state, to, encodeGossip(message), message.type);
 }
@@ -203,14 +203,14 @@ function count({ counters }: MeshState, bytes: Uint8Array): void {
   counters.gossipBytesSent += bytes.length;
 }
 
-/** Beyond the budget the hint is not even built, since gossip and exchanges spread the same a little later. */
+/** Beyond the budget the hint is not even built, since regular gossip spreads the same change a little later. */
 export function publishHint(state: MeshState, makeHint: () => Hint, ctx: MeshContext): void {
   if (!state.hints.publish(ctx.clock.monotonicMs(), state.membership.size())) return;
   state.counters.hintsSent += 1;
   state.transport.publish(HINT_TOPIC, encodeGossip(makeHint()));
 }
 
-/** The news for a message to `to`. If `to` itself is suspected, that comes first. */
+/** The membership updates for a message to `to`. A suspicion of `to` itself comes first. */
 export function updatesFor(state: MeshState, to: PeerId): readonly MemberUpdate[] {
   const fresh = state.news.take(state.membership.size(), UPDATES_PER_PROBE);
   const doubt = doubtOf(state, to);
@@ -228,8 +228,8 @@ function doubtOf(state: MeshState, of: PeerId): MemberUpdate | undefined {
 const MIN_NEIGHBOURS = 3;
 
 /**
- * Some random living neighbours in the overlay to gossip with. Gossip over links on demand would keep these in use for
- * ever.
+ * Some random living overlay neighbours to gossip with. Gossip over on-demand links would keep those links open
+ * forever.
  */
 export function gossipPartners(
   state: MeshState,

@@ -10,11 +10,11 @@ export interface MeshView {
   readonly onMember: (changed: (event: MemberEvent) => void) => () => void;
   /** Stores the member and calls all listeners. If one throws, the others are still called. */
   readonly put: (event: MemberEvent) => void;
-  /** Removes a member that has long been gone, without telling listeners. */
+  /** Removes a member that has long been gone, without notifying listeners. */
   readonly drop: (peer: PeerId) => void;
   readonly outlook: () => Outlook;
   readonly onOutlook: (changed: (outlook: Outlook) => void) => () => void;
-  /** Stores the outlook, and tells listeners when its state has changed. */
+  /** Stores the partition assessment, and notifies listeners when its state has changed. */
   readonly putOutlook: (outlook: Outlook) => void;
 }
 
@@ -46,7 +46,7 @@ export function createMeshView(failed: (error: unknown) => void): MeshView {
       return ordered;
     },
     member: (peer) => byPeer.get(peer),
-    // A name may have moved to another peer; then the living one counts.
+    // If a name has moved to another peer, the living peer is returned.
     memberNamed: (name) => {
       const named = [...(byName.get(name) ?? [])].sort().map((peer) => byPeer.get(peer)!);
       return named.find((member) => member.status === 'alive') ?? named[0];

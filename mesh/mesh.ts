@@ -9,14 +9,14 @@ import type { LinkReport, PeerId } from './transport.ts';
 type Amounts = Readonly<Record<'cpu' | 'memory' | 'pods', string>>;
 
 /**
- * The facts that a peer publishes about itself, as JSON values signed by that peer. Readers see only well-formed ones
- * (`fact-values.ts`). They may be outdated: what must be exact is in the log.
+ * The facts that a peer gossips about itself, as JSON values signed by that peer. Readers see only well-formed values
+ * (`fact-values.ts`). Facts may be outdated: data that must be exact is in the Raft log.
  */
 export interface NodeFacts {
   /** The peer's name: the name of its Node object. */
   readonly name?: string;
   readonly zone?: string;
-  /** The labels of its Node object in the log. */
+  /** The labels of the peer's Node object in the store. */
   readonly labels?: Readonly<Record<string, string>>;
   readonly taints?: readonly {
     readonly key: string;
@@ -25,11 +25,11 @@ export interface NodeFacts {
   }[];
   /** The peer accepts no new pods, because it was cordoned or is leaving. */
   readonly isCordoned?: boolean;
-  /** The names of its container drivers. */
+  /** The names of the peer's container drivers. */
   readonly drivers?: readonly string[];
   readonly capacity?: Amounts;
   readonly allocatable?: Amounts;
-  /** The sum of what its pods have requested. */
+  /** The sum of the resource requests of the peer's pods. */
   readonly allocated?: {
     readonly cpuMillis: number;
     readonly memoryBytes: number;
@@ -40,30 +40,34 @@ export interface NodeFacts {
   /** The price of an hour of this machine, as its operator set it. */
   readonly price?: string | undefined;
   readonly version?: string;
-  /** The highest format level that its program supports, see actors/peer/upgrade/supported-level.ts. */
+  /** The highest format level that the peer's program supports, see actors/peer/upgrade/supported-level.ts. */
   readonly protocol?: number;
-  /** The address of its API, `https://host:port`. */
+  /** The address of the peer's API, `https://host:port`. */
   readonly api?: string;
-  /** The address of its Services and NodePorts. */
+  /** The address at which the peer serves Services and NodePorts. */
   readonly nodeAddress?: string;
   /** Published by a peer whose pods are in the zone's pod network. */
   readonly podNetwork?: {
-    /** Its public key for WireGuard, in base64; absent when its machine has none. */
+    /** The peer's WireGuard public key, in base64; absent if its machine has none. */
     readonly key?: string | undefined;
   };
-  /** It answers metrics queries. */
+  /** Whether the peer stores time series and serves metrics queries. */
   readonly keepsSeries?: boolean;
-  /** It votes and stores its zone's Raft log, but runs no pods. */
+  /** Whether the peer is a witness: it votes and stores its zone's Raft log, but runs no pods. */
   readonly isWitness?: boolean;
   /**
-   * Published by a peer that is stopping: it will be back within this many milliseconds. Its next run removes the fact.
+   * Published by a peer that is stopping and will be back within this many milliseconds. The peer's next run removes
+   * the fact.
    */
   readonly returnsWithinMs?: number;
   /** Published by a peer that does not know yet which of its pods run. No connections are routed to them meanwhile. */
   readonly isStarting?: boolean | undefined;
-  /** The other zones that it can reach. */
+  /** The other zones that the peer can reach. */
   readonly ties?: Readonly<Record<string, PublishedReachability>> | undefined;
-  /** The uids of its pods that are not ready, although the log may still say so. It can only remove endpoints. */
+  /**
+   * The uids of the peer's pods that are not ready, although the store may still list them as ready. This fact can only
+   * remove endpoints.
+   */
   readonly unready?: readonly string[] | undefined;
   /** Published by a peer that holds replicas of other peers' pod logs: the names of their nodes, by peer. */
   readonly logCopies?: Readonly<Record<string, string>> | undefined;
@@ -78,7 +82,9 @@ export interface Member {
   readonly incarnation: number;
   readonly addresses: readonly string[];
   readonly facts: NodeFacts;
-  /** When this peer learned the newest of these facts, by its own wall clock; undefined when there are none. */
+  /**
+   * When the local peer received the member's newest facts, by the local wall clock; undefined if there are no facts.
+   */
   readonly factsMs?: number | undefined;
 }
 
@@ -89,44 +95,50 @@ export type MemberEvent =
 /** Whether the network looks whole or partitioned to this peer, from how many members became unreachable at once. */
 export interface Outlook {
   readonly state: 'whole' | 'partitioned';
-  /** Members that are alive and not suspected, with this peer. */
+  /** The number of members that are alive and not suspected, including this peer. */
   readonly alive: number;
-  /** Members that became unreachable recently and are not back. */
+  /** The number of members that became unreachable recently and are not back. */
   readonly silent: number;
-  /** Since when, on the local monotonic clock. */
+  /** When the current state began, on the local monotonic clock. */
   readonly sinceMs: number;
 }
 
 export interface Mesh {
   readonly self: PeerId;
-  /** All known members, with this peer, sorted by peer id. */
+  /** All known members, including this peer, sorted by peer id. */
   readonly members: () => readonly Member[];
   readonly member: (peer: PeerId) => Member | undefined;
   readonly memberNamed: (name: string) => Member | undefined;
-  /** Returns a function that stops it. */
+  /** Subscribes to member changes. Returns a function that unsubscribes. */
   readonly onMember: (changed: (event: MemberEvent) => void) => () => void;
-  /** While it is `partitioned`, unreachable members get more time, and decisions about them should wait. */
+  /**
+   * Whether the network looks partitioned. While it does, unreachable members get more time, and decisions about them
+   * should wait.
+   */
   readonly outlook: () => Outlook;
-  /** Called on each change of the outlook's state. Returns a function that stops it. */
+  /** Subscribes to changes between a whole and a partitioned network. Returns a function that unsubscribes. */
   readonly onOutlook: (changed: (outlook: Outlook) => void) => () => void;
   /** Replaces these keys in this peer's own facts; undefined removes one. */
   readonly setFacts: (facts: NodeFacts) => void;
   /**
-   * The same for a peer that is about to stop: pushes the facts to all linked peers, and resolves when they have had
-   * time to go out.
+   * Like `setFacts`, for a peer that is about to stop: pushes the facts to all linked peers, and resolves when they
+   * have had time to be sent.
    */
   readonly setLastFacts: (facts: NodeFacts) => Promise<void>;
   /** Delivers actor messages to other peers; `ActorSystem.connect` takes it. */
   readonly resolver: RemoteResolver;
   readonly openStream: (to: PeerId, protocol: string, header: unknown) => Promise<Result<Duplex>>;
-  /** Sets the one handler of a protocol; it must check the header. Returns a function that removes it. */
+  /**
+   * Sets the only handler of a protocol. The handler must validate the header. Returns a function that removes the
+   * handler.
+   */
   readonly handleStream: (
     protocol: string,
     handler: (from: PeerId, header: unknown, stream: Duplex) => void,
   ) => () => void;
   /** How this peer reaches each other peer that it knows, sorted by peer id. */
   readonly links: () => readonly LinkReport[];
-  /** Tells all peers that this one is leaving permanently. */
+  /** Announces to all peers that this peer is leaving permanently. */
   readonly leave: () => Promise<void>;
   readonly stop: () => Promise<void>;
 }

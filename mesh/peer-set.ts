@@ -38,7 +38,7 @@ export function createPeerSet(): PeerSet {
     size: () => peers.length,
     all: () => peers,
     sample: (random, count) => {
-      // The first steps of a shuffle, on the set itself, since its order has no meaning.
+      // A partial Fisher-Yates shuffle, done in place since the set's order has no meaning.
       const drawn = Math.min(count, peers.length);
       for (let i = 0; i < drawn; i++) {
         const other = i + random.integer(peers.length - i);

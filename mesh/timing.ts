@@ -8,7 +8,7 @@
 // detection slower.
 
 export interface MeshTiming {
-  /** How often each peer probes one other. It watches several, and probes them in turn. */
+  /** How often each peer sends a probe. A peer monitors several others, and probes them in turn. */
   readonly probeIntervalMs: number;
   /** After this long without an answer, other peers are asked to probe the target as well. */
   readonly probeTimeoutMs: number;
@@ -16,17 +16,17 @@ export interface MeshTiming {
   readonly probeDeadlineMs: number;
   /** How many other peers are asked to probe. */
   readonly indirectProbes: number;
-  /** How long a suspicion lasts when enough observers share it. */
+  /** How long a suspicion lasts when enough observers confirm it. */
   readonly suspicionMinMs: number;
-  /** How long a suspicion lasts when no other observer shares it, times log10 of the cluster's size. */
+  /** How long a suspicion lasts when no other observer confirms it; multiplied by log10 of the cluster's size. */
   readonly suspicionMaxMs: number;
   /** A death that another peer reports is believed after this time, unless the subject refutes it. */
   readonly hearsayMs: number;
   /** How many other observers shorten a suspicion to its minimum. */
   readonly confirmations: number;
-  /** How often news of members is passed on, while there is any. */
+  /** How often pending membership updates are forwarded. */
   readonly gossipIntervalMs: number;
-  /** To how many peers news is passed on each time. */
+  /** To how many peers membership updates are forwarded each time. */
   readonly gossipFanout: number;
   /** When a timer fires this late, this process itself was starved or frozen. */
   readonly stallMs: number;
@@ -40,13 +40,13 @@ export interface MeshTiming {
   readonly syncIntervalMs: number;
   /** How often some of the peers that are considered dead are dialled. */
   readonly knockIntervalMs: number;
-  /** The same while this peer has hardly any link. */
+  /** How often peers that are considered dead are dialled while this peer has hardly any link. */
   readonly knockHurryMs: number;
   /** A new member without a link is not probed until it is older than this, since it is still being dialled. */
   readonly linkGraceMs: number;
   /** Many members that become unreachable within this time look like a partition. */
   readonly partitionWindowMs: number;
-  /** A partition is assumed until they are back, or have been unreachable for this long. */
+  /** A partition is assumed until the unreachable members are back, or have been unreachable for this long. */
   readonly partitionMemoryMs: number;
   /** How long the facts of a peer are kept after it died or left. */
   readonly deadFactsMs: number;
@@ -54,7 +54,7 @@ export interface MeshTiming {
   readonly forgetMs: number;
 }
 
-/** For round trips of a few milliseconds. */
+/** The timing for round trips of a few milliseconds. */
 export const LAN: MeshTiming = {
   probeIntervalMs: 300,
   probeTimeoutMs: 200,

@@ -1,4 +1,4 @@
-// A token bucket: limits a rate, with a burst at once and so much more each second. Pure.
+// A token bucket: limits a rate by a burst size and a refill per second. Pure.
 
 export interface Rate {
   readonly burst: number;

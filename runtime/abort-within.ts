@@ -1,8 +1,8 @@
 // Adapter: an AbortSignal that also fires after a deadline.
 
 /**
- * Aborts when `signal` does, and after `timeoutMs` with a TimeoutError. Use it in place of `AbortSignal.any` over
- * `AbortSignal.timeout`: Node 20 may collect that timeout as garbage, and then it never comes.
+ * Aborts when `signal` does, and after `timeoutMs` with a TimeoutError. Use this in place of `AbortSignal.any` over
+ * `AbortSignal.timeout`: Node 20 may garbage-collect that timeout, which then never fires.
  */
 export function abortWithin(signal: AbortSignal, timeoutMs: number): AbortSignal {
   const own = new AbortController();

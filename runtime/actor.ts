@@ -14,14 +14,14 @@ import type { Logger } from './log.ts';
 import type { Processing } from './processing.ts';
 import type { Random } from './random.ts';
 
-/** A way to reach an actor, on this peer or another alike. Delivery is at most once, in order per sender. */
+/** A reference to a local or remote actor. Delivery is at most once, in order per sender. */
 export interface ActorRef<in M> {
   readonly address: Address;
-  /** Never throws and never blocks: what cannot be delivered becomes a dead letter. */
+  /** Never throws and never blocks: an undeliverable message becomes a dead letter. */
   readonly tell: (message: M) => void;
 }
 
-/** What the system tells an actor, apart from its messages. */
+/** A notification from the actor system to an actor, separate from the actor's messages. */
 export type Signal =
   /** A child ended and will not be restarted. */
   | { readonly type: 'child-stopped'; readonly name: string; readonly error?: Error | undefined }
@@ -32,26 +32,28 @@ export type Signal =
 export type MessageSchema = (value: unknown) => string | undefined;
 
 export interface Actor<M, S, A = void> {
-  /** The first state; also called on a restart, with the same arguments. */
+  /** Returns the initial state; also called on a restart, with the same arguments. */
   readonly start: (args: A, ctx: Context<M>) => S;
-  /** The next state. Throwing means stop, unless the parent asked for a restart. */
+  /** Returns the next state. A throw stops the actor, unless its supervision specifies a restart. */
   readonly receive: (state: S, message: M, ctx: Context<M>) => S;
   readonly signal?: (state: S, signal: Signal, ctx: Context<M>) => S;
   /** Called once when the actor ends or before it restarts; children have ended already. */
   readonly stopped?: (state: S) => void;
-  /** Only an actor with a schema can be reached from another peer; what does not fit is refused and counted. */
+  /**
+   * Only an actor with a schema can be reached from another peer. Messages that do not match are refused and counted.
+   */
   readonly schema?: MessageSchema;
   /**
-   * The peer that a message from another peer names as its sender. If the link that brought it belongs to somebody
-   * else, the message is refused and counted. Asked after `schema`, so the message has its shape. Undefined for a
-   * message that names no sender.
+   * Returns the peer that a remote message names as its sender. If the message came over another peer's link, it is
+   * refused and counted. Called after `schema`, so the message's shape is valid. Undefined for a message that names no
+   * sender.
    */
   readonly claimedPeer?: (message: M) => string | undefined;
-  /** The most messages that may wait; one more becomes a dead letter. Default 10,000. */
+  /** The most messages that may wait; further messages become dead letters. Default 10,000. */
   readonly mailboxLimit?: number;
 }
 
-/** What a parent asks for when a child throws. */
+/** The supervision strategy that a parent chooses for when a child throws. */
 export type Supervision =
   | { readonly directive: 'stop' }
   | { readonly directive: 'escalate' }
@@ -71,7 +73,7 @@ export interface Context<M> {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** Names the object that a piece of this turn is about, in case the process dies of it. */
+  /** Records which object a part of this turn is processing, so that a crash can be attributed to the object. */
   readonly processing: Processing;
   /** Names are unique among living siblings; default supervision is stop. */
   readonly spawn: <C, S, A>(
@@ -80,12 +82,15 @@ export interface Context<M> {
     args: A,
     supervision?: Supervision,
   ) => ActorRef<C>;
-  /** Ends a child of this actor, or itself. */
+  /** Stops a child of this actor, or the actor itself. */
   readonly stop: (ref: ActorRef<never>) => void;
   /** When the watched actor ends, the signal `terminated` arrives once. */
   readonly watch: (ref: ActorRef<never>) => void;
   readonly unwatch: (ref: ActorRef<never>) => void;
-  /** Sends itself `message` after `delayMs`. The same key replaces; a replaced or cancelled one never arrives. */
+  /**
+   * Sends `message` to this actor after `delayMs`. A timer with the same key is replaced; a replaced or cancelled timer
+   * never arrives.
+   */
   readonly after: (key: string, delayMs: number, message: M) => void;
   readonly cancel: (key: string) => void;
   /**

@@ -1,8 +1,8 @@
 // Actor addresses: `skein://PEER/PATH`, plus `#INCARNATION` when an actor was spawned under a reusable name.
 
 /**
- * The name of an actor in the whole cluster. PATH is the names from the root down, joined by "/".
- * An address without an incarnation means "whoever lives there now" (well-known actors).
+ * The name of an actor in the whole cluster. PATH is the names from the root down, joined by "/". An address without an
+ * incarnation means whichever actor currently has the path (well-known actors).
  */
 export type Address = string & { readonly __address: unique symbol };
 

@@ -14,10 +14,10 @@ import type { Result } from './errors.ts';
 import { randomHex } from './random.ts';
 import type { Random } from './random.ts';
 
-/** The most pending requests of one peer; one more gets `overloaded`. */
+/** The most pending requests of one peer; further requests fail with `overloaded`. */
 const PENDING_REQUESTS_LIMIT = 100_000;
 
-/** The first name of every path that answers travel to; no actor may have it. */
+/** The first segment of every reply address's path; no actor may have this name. */
 export const askName = 'ask';
 const askPrefix = `${askName}/`;
 
@@ -25,7 +25,7 @@ type Settle = (outcome: Result<unknown>, id: string) => void;
 
 interface PendingRequest {
   readonly to: Address;
-  /** The peer of `to`. No third peer may answer. */
+  /** The peer of `to`. Replies from any other peer are refused. */
   readonly peer: string;
   readonly settle: Settle;
   readonly timer: Timer;
@@ -37,13 +37,13 @@ export interface AskTable {
    * pending.
    */
   readonly open: (to: Address, deadlineMs: number, settle: Settle) => Result<OpenedRequest>;
-  /** False when nobody waits for this reply, or not any more. */
+  /** Delivers a reply. False if no pending request has this id. */
   readonly answer: (id: string, reply: unknown) => boolean;
   /** The peer that a request was sent to; undefined if the request is not pending. */
   readonly askedPeer: (id: string) => string | undefined;
   /** Settles all requests to this peer, since their replies can no longer arrive. */
   readonly linkLost: (peer: string) => void;
-  /** Settles the request that `message` carries, if it was made here and went to `to`. */
+  /** Fails the request that `message` carries, if the request was made on this peer and sent to `to`. */
   readonly undeliverable: (to: Address, message: unknown, reason: DeadLetterReason) => void;
   /** Forgets a request without an outcome. */
   readonly drop: (id: string) => void;
@@ -105,8 +105,8 @@ export function createAskTable(options: AskTableOptions): AskTable {
     undeliverable: (to, message, reason) => {
       const id = idOfRequest(peer, message);
       const request = id === undefined ? undefined : requests.get(id);
-      // A request has failed only if it was lost on its way to the actor that was asked. If that actor passed it on, it
-      // may still reply itself.
+      // A request has failed only if it was lost on its way to the asked actor. If that actor forwarded the request,
+      // the actor may still reply itself.
       if (id === undefined || request === undefined || !isSameActor(request.to, to)) return;
       close(id, failed(unreached(to, reason)));
     },

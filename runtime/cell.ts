@@ -89,7 +89,7 @@ export function deposit(cell: Cell, parcel: Parcel): void {
   wake(cell);
 }
 
-/** Asks the dispatcher for a turn if something waits and no turn is scheduled yet. */
+/** Asks the dispatcher for a turn if a message or signal is waiting and no turn is scheduled yet. */
 export function wake(cell: Cell): void {
   if (cell.isScheduled || !hasWork(cell)) return;
   cell.isScheduled = true;

@@ -1,4 +1,4 @@
-// The clock as a port: only adapters read the time or set a timer.
+// The clock interface: only adapters read the real time or set a real timer.
 
 export interface Timer {
   /** After this returns the timer never fires. Cancelling twice is harmless. */

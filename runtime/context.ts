@@ -11,7 +11,7 @@ import { untraced } from './processing.ts';
 import { createRef, findCell } from './refs.ts';
 import { unwatch, watch } from './watch.ts';
 
-/** The most effects that one actor may run at once; one more gets the outcome `overloaded`. */
+/** The most effects (promises) that one actor may run at once; further effects fail with `overloaded`. */
 const EFFECTS_LIMIT = 10_000;
 
 type ToMessage = (outcome: Result<unknown>) => unknown;
@@ -107,7 +107,7 @@ function run(
   }
 }
 
-/** `toMessage` is called in the actor's own turn, so that a throw there is the actor's failure. */
+/** `toMessage` is called in the actor's own turn, so that an error that it throws counts as the actor's failure. */
 function depositOutcome(
   cell: Cell,
   generation: number,

@@ -1,4 +1,4 @@
-// The dispatcher's port: it runs actors one turn at a time and fairly.
+// The dispatcher interface: runs actors fairly, one turn at a time.
 
 /** A cell with messages waiting asks for a turn; one turn handles a bounded number of messages. */
 export interface Dispatcher {

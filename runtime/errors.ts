@@ -35,7 +35,7 @@ export class SkeinError extends Error {
   }
 }
 
-/** Turns whatever was thrown into a SkeinError; an unknown error becomes `unavailable` with its cause kept. */
+/** Converts any thrown value into a SkeinError; an unknown error becomes `unavailable` with its cause kept. */
 export function asSkeinError(thrown: unknown): SkeinError {
   if (thrown instanceof SkeinError) return thrown;
   const message = thrown instanceof Error ? thrown.message : String(thrown);

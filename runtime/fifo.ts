@@ -3,7 +3,7 @@
 export interface Fifo<T> {
   readonly length: () => number;
   readonly push: (item: T) => void;
-  /** Removes the oldest; undefined when empty (ask `length` first when T may be undefined). */
+  /** Removes the oldest item; undefined when empty (check `length` first if T may be undefined). */
   readonly shift: () => T | undefined;
   readonly clear: () => void;
 }
@@ -11,7 +11,7 @@ export interface Fifo<T> {
 // Below this many freed slots, copying the tail would cost more than it frees.
 const COMPACT_FROM = 1_024;
 
-/** Has no limit of its own: its owner sets and enforces one. */
+/** The queue is unbounded: its owner must enforce a limit. */
 export function createFifo<T>(): Fifo<T> {
   let items: (T | undefined)[] = [];
   let head = 0;

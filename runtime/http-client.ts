@@ -39,7 +39,8 @@ export async function readHttpResponse(
   response: IncomingMessage,
   limitBytes: number,
 ): Promise<HttpResponse> {
-  // One buffer that doubles: a list of chunks would grow with their number, and each may have one byte.
+  // One buffer that doubles in size. A list of chunks could use far more memory, since each chunk may hold a single
+  // byte.
   let body = Buffer.alloc(0);
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {

@@ -3,7 +3,7 @@
 import type { Dispatcher } from './dispatcher.ts';
 import { createFifo } from './fifo.ts';
 
-/** After this long the event loop may poll for IO. */
+/** After running turns for this long, the dispatcher yields so that the event loop can poll for IO. */
 const BUDGET_MS = 2;
 
 /** The clock is read once per this many turns: reading it costs as much as a small turn. */
@@ -14,7 +14,7 @@ const messagesPerTurn = 32;
 
 /** Runs turns in the order in which they were asked for. */
 export function createImmediateDispatcher(): Dispatcher {
-  // An actor asks for one turn at a time, so this is never longer than the number of actors.
+  // An actor requests one turn at a time, so the queue is never longer than the number of actors.
   const turns = createFifo<() => void>();
   let isArmed = false;
 
@@ -25,7 +25,7 @@ export function createImmediateDispatcher(): Dispatcher {
 
   const run = (): void => {
     const endMs = performance.now() + BUDGET_MS;
-    // A turn that throws is a bug of the runtime: it surfaces as uncaught, the others still run.
+    // A turn that throws is a bug of the runtime: the error surfaces as uncaught, and the remaining turns still run.
     try {
       do {
         for (let i = 0; i < TURNS_PER_CLOCK_READ; i++) {

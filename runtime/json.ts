@@ -6,7 +6,10 @@ export const isObject = (value: unknown): value is Record<string, unknown> =>
 
 const PLAIN = { writable: true, enumerable: true, configurable: true };
 
-/** Safe for the name `__proto__`. Using defineProperty for all names would be correct too, but slower. */
+/**
+ * Sets a field, safely even for the name `__proto__`. Using defineProperty for all names would be correct too, but
+ * slower.
+ */
 export function setOwnField(target: Record<string, unknown>, name: string, value: unknown): void {
   if (name !== '__proto__') target[name] = value;
   else Object.defineProperty(target, name, { ...PLAIN, value });

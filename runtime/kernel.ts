@@ -21,16 +21,16 @@ export type CellStatus =
   | 'stopping'
   | 'ended';
 
-/** What an actor needs of its parent: another cell, or the guardian at the top. */
+/** The interface of an actor's parent: another cell, or the root supervisor (guardian). */
 export interface Parent {
   /** Empty for the guardian. */
   readonly path: string;
-  /** In the order they were spawned. A child keeps its name until its parent has heard of its end. */
+  /** The children in spawn order. A child keeps its name until the parent has handled the child's termination. */
   readonly children: Map<string, Cell>;
   readonly notify: (message: SystemMessage) => void;
 }
 
-/** Who is told when an actor ends, and the address by which they know that actor. */
+/** An actor that is notified when a watched actor ends, and the address by which it knows the watched actor. */
 export interface Watcher {
   readonly cell: Cell;
   readonly address: Address;
@@ -57,20 +57,20 @@ export interface Cell extends Parent {
   readonly turn: () => void;
   ctx: Context<unknown>;
   status: CellStatus;
-  /** What `start` or `receive` returned last; meaningless unless `hasState`. */
+  /** The value that `start` or `receive` returned last; meaningless unless `hasState`. */
   state: unknown;
   hasState: boolean;
   /** Raised at each start and end, so that outcomes meant for an earlier run of the actor never arrive. */
   generation: number;
   failures: FailureHistory;
-  /** The error that stops it; undefined when it was asked to stop. */
+  /** The error that stops the actor; undefined for a requested stop. */
   failure: Error | undefined;
   /** While restarting: how long to back off once the children ended. */
   backoffMs: number;
   backoff: Timer | undefined;
   /** While restarting or stopping: children that have not ended, youngest last. */
   ending: Cell[];
-  /** Whether the dispatcher has a turn scheduled for it. */
+  /** Whether the dispatcher has a turn scheduled for this actor. */
   isScheduled: boolean;
 }
 
@@ -78,9 +78,9 @@ export interface Kernel extends ActorSystemOptions {
   /** All cells that have not ended, by path. */
   readonly cells: Map<string, Cell>;
   readonly asks: AskTable;
-  /** Counts and logs a dead letter, and tells the sender if it was a request. */
+  /** Counts and logs a dead letter, and notifies the sender if the message was a request. */
   readonly deadLetter: (to: Address, message: unknown, reason: DeadLetterReason) => void;
-  // These two are functions of the kernel, and not imports, because a cell spawns cells.
+  // `spawn` and `runTurn` are passed through the kernel instead of being imported, because cells spawn cells.
   readonly spawn: (
     parent: Parent,
     name: string,

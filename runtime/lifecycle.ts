@@ -39,7 +39,7 @@ export function fail(cell: Cell, thrown: unknown): void {
       return;
     case 'escalate':
       log.error('actor failed; escalating', fields);
-      // The parent is told before the children have ended, so that it fails now and not later.
+      // The parent is notified before this actor's children have ended, so that the parent fails without delay.
       cell.parent.notify({ type: 'escalated', error });
       beginStop(cell, error);
       return;

@@ -1,4 +1,4 @@
-// The logger's port: a constant message and flat fields.
+// The logger interface: a constant message and flat fields.
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 

@@ -7,7 +7,7 @@ import type { Fifo } from './fifo.ts';
 /** How many messages may wait when the actor sets no `mailboxLimit`. */
 export const DEFAULT_MAILBOX_LIMIT = 10_000;
 
-/** The system's messages to an actor, some of which it sees as a `Signal`. */
+/** The system's messages to an actor. The actor receives some of them as a `Signal`. */
 export type SystemMessage =
   | { readonly type: 'start' }
   | { readonly type: 'stop' }
@@ -16,9 +16,9 @@ export type SystemMessage =
   | { readonly type: 'terminated'; readonly address: Address };
 
 /**
- * A message that the actor arranged for itself, from a timer, an answer or an effect. Whether it is still valid is
- * checked when it is handled, so one that was cancelled while queued never arrives. It is a class because only
- * `instanceof` tells it from any value that a user may send.
+ * A message that the actor arranged for itself, from a timer, a reply or an effect. Its validity is checked when it is
+ * handled, so a message that was cancelled while queued never arrives. It is a class because only `instanceof`
+ * distinguishes it from any value that a user may send.
  */
 export class Parcel {
   readonly isValid: () => boolean;
@@ -38,7 +38,7 @@ export interface Mailbox {
   /** Queues a parcel without a limit: the tables of timers, requests and effects limit their number. */
   readonly deposit: (parcel: Parcel) => void;
   readonly length: () => number;
-  /** The oldest message or parcel; ask `length` first. */
+  /** Removes the oldest message or parcel; check `length` first. */
   readonly take: () => unknown;
 }
 

@@ -16,12 +16,12 @@ const DEPTH_LIMIT = 128;
  */
 const VALUES_LIMIT = 512 * 1024;
 
-/** The MessagePack extensions that are read: undefined, dates, and those of this program. */
+/** The MessagePack extension types that are accepted: undefined, dates, and Skein's own extensions. */
 const extensions = new Set([0x00, 0xff]);
 
 /**
- * The bytes after a token from 0xc0 on: those of the length that follows it, or else of the value. Undefined for
- * tokens that no peer writes.
+ * For each MessagePack format byte from 0xc0 on: the size of the length field that follows, or else (`VALUE_BYTES`) the
+ * size of the value. Undefined for formats that no peer writes.
  */
 const LENGTH_BYTES = [
   0, 0, 0, 0, 1, 2, 4, 1, 2, 4, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 4, 2, 4, 2, 4,

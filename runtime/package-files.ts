@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { getAsset, isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
 
-/** Bundled code lies elsewhere than its source, so paths start at the package. */
+/** Finds the package's root. Bundled code is in a different folder than its source, so paths start at the root. */
 export function packageAround(file: string): string {
   let directory = dirname(file);
   while (!existsSync(join(directory, 'package.json'))) {

@@ -5,11 +5,11 @@
 import type { z } from 'zod';
 import type { MessageSchema } from './actor.ts';
 
-/** The lanes of a link between two peers; none waits for another. */
+/** The lanes of a link between two peers; no lane blocks another. */
 export type Lane =
   /** For small and urgent messages. */
   | 'control'
-  /** For new entries of the zone's log. */
+  /** For new entries of the zone's Raft log. */
   | 'log'
   /** For snapshots and other long transfers. */
   | 'bulk';
@@ -20,7 +20,7 @@ export type Unchecked = Readonly<Record<string, unknown>>;
 export interface MessageDeclaration<M> {
   /** Describes what is wrong with the value; undefined when it is a valid message. */
   readonly faultOf: (value: Unchecked) => string | undefined;
-  /** The peer named in the message, which alone may send it. Absent when any member may. */
+  /** Returns the peer named in the message, which alone may send the message. Absent if any member may send it. */
   readonly senderOf?: (message: M) => string;
 }
 

@@ -1,4 +1,4 @@
-// Randomness as a port: the same seed gives the same run.
+// The randomness interface: the same seed gives the same run.
 
 export interface Random {
   /** Uniform in [0, 1). */

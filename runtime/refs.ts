@@ -1,4 +1,4 @@
-// Resolves an address to an actor here, to a request that waits for its reply, or to an actor on another peer.
+// Resolves an address to a local actor, to a request that waits for its reply, or to an actor on another peer.
 
 import type { ActorRef } from './actor.ts';
 import { parseAddress } from './address.ts';
@@ -38,7 +38,7 @@ export function createRef(kernel: Kernel, address: Address): ActorRef<unknown> {
   };
 }
 
-/** The running actor at an address on this peer. If the address names an incarnation, only that one counts. */
+/** The running actor at an address on this peer. If the address names an incarnation, only that incarnation matches. */
 export function findCell(kernel: Kernel, parts: AddressParts): Cell | undefined {
   const cell = kernel.cells.get(parts.path);
   const isMeant = parts.incarnation === undefined || cell?.incarnation === parts.incarnation;

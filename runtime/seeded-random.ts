@@ -5,8 +5,8 @@ import type { Random } from './random.ts';
 
 export interface SeededRandom extends Random {
   /**
-   * An independent stream, set by this stream's seed and `name` alone: it does not matter how many numbers were drawn
-   * from this one. The same name gives the same stream again.
+   * An independent random stream, determined only by this stream's seed and `name`, however many numbers were drawn
+   * before. The same name gives the same stream again.
    */
   readonly fork: (name: string) => SeededRandom;
 }

@@ -7,9 +7,9 @@ import type { Random } from './random.ts';
 const messagesPerTurn = 1;
 
 export interface SimulatedDispatcher {
-  /** Makes the dispatcher of one peer; `enter` runs a turn, postpones it or drops it. */
+  /** Makes the dispatcher of one peer; `enter` runs, postpones or drops each turn. */
   readonly forPeer: (enter: (turn: () => void) => void) => Dispatcher;
-  /** Runs one turn; false when none waits. */
+  /** Runs one turn; false if no turn is waiting. */
   readonly runOne: () => boolean;
   readonly waiting: () => number;
 }

@@ -10,11 +10,11 @@ export interface SimulatedEvent {
 
 export interface EventQueue {
   readonly add: (dueMs: number, fire: () => void) => SimulatedEvent;
-  /** A cancelled event stays in the heap until its time. When there are too many, the heap is rebuilt. */
+  /** A cancelled event stays in the heap until it is due. When too many events are cancelled, the heap is rebuilt. */
   readonly cancel: (event: SimulatedEvent) => void;
   /** When the next event is due; undefined when nothing will happen. */
   readonly nextMs: () => number | undefined;
-  /** Removes the next event that was created up to `lastOrder` and is due at `dueMs`; returns what it does. */
+  /** Removes the next event that was created up to `lastOrder` and is due at `dueMs`; returns the event's callback. */
   readonly takeDue: (dueMs: number, lastOrder: number) => (() => void) | undefined;
   /** The order of the newest event. */
   readonly lastOrder: () => number;
@@ -62,7 +62,7 @@ export function createEventQueue(): EventQueue {
       if (first === undefined || first.dueMs !== dueMs || first.order > upToOrder) return undefined;
       removeFirst(heap);
       const { fire } = first;
-      // If it is cancelled after this, it must not be counted as a cancelled event in the heap.
+      // If the event is cancelled after its removal, it must not be counted as a cancelled event in the heap.
       first.fire = undefined;
       return fire;
     },

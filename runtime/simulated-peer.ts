@@ -28,7 +28,7 @@ export interface SimulatedPeer {
   readonly schedule: (delayMs: number, fire: () => void) => Timer;
   /** Like SIGKILL: no turn, timer or event of this peer ever runs again. To restart it, make a new peer. */
   readonly crash: () => void;
-  /** Like SIGSTOP: its clock goes on, nothing else does. */
+  /** Like SIGSTOP: the peer's clock keeps running, but no turn, timer or event does. */
   readonly freeze: () => void;
   /** Like SIGCONT: events that came due meanwhile happen now, in order. */
   readonly resume: () => void;

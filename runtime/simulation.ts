@@ -16,15 +16,15 @@ import type { SimulatedPeer } from './simulated-peer.ts';
 import { createTraceDigest } from './trace-digest.ts';
 
 /**
- * Virtual time goes in steps of 1/1024 ms: such numbers add without rounding, and a timer for what
- * little is left after rounding elsewhere always moves time on.
+ * Virtual time advances in steps of 1/1024 ms: such numbers add without rounding errors, and even a timer for a tiny
+ * rounding remainder advances the time.
  */
 const TICKS_PER_MS = 1_024;
 
-/** Turns between two chances for promises to continue. */
+/** The number of turns that run before pending promises get a chance to continue. */
 const TURNS_PER_BATCH = 256;
 
-/** The most turns and events at one instant; more means that virtual time stands still for ever. */
+/** The most turns and events at one instant; more indicates a livelock in which virtual time never advances. */
 const STEPS_PER_INSTANT_LIMIT = 50_000_000;
 
 export type SimulationGoal =
@@ -80,7 +80,7 @@ export function createSimulation(seed: string | number): Simulation {
   };
   const world = { nowMs: () => nowMs, schedule, dispatcher };
 
-  /** Moves on to the next instant and runs its events; false when that is after `endMs`. */
+  /** Advances to the next instant and runs its events; false if that instant is after `endMs`. */
   const advance = (endMs: number): boolean => {
     const nextMs = events.nextMs();
     if (nextMs === undefined || nextMs > endMs) return false;

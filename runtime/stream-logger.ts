@@ -72,7 +72,8 @@ function renderJson(time: Date, level: LogLevel, message: string, fields: LogFie
   const shortened = Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [name, shorten(value)]),
   );
-  // Spread twice: first for the fields' place in the line, then again so that no field replaces them.
+  // The fixed fields are spread twice: first to come at the start of the line, then again so that no log field
+  // overwrites them.
   const head = { time: time.toISOString(), level, message };
   return JSON.stringify({ ...head, ...shortened, ...head });
 }
@@ -96,7 +97,7 @@ function shorten(value: FieldValue): FieldValue {
   return `${value.slice(0, VALUE_LENGTH_LIMIT)}… (${value.length} characters)`;
 }
 
-/** Quotes what would not read as one word. */
+/** Quotes a value that would not read as one word. */
 function quote(value: FieldValue): string {
   const text = String(value);
   // eslint-disable-next-line no-control-regex -- control characters are just what must not pass

@@ -3,17 +3,17 @@
 import type { Supervision } from './actor.ts';
 import { SkeinError } from './errors.ts';
 
-/** The backoff stops doubling at this multiple of the first one. */
+/** The backoff stops doubling at this multiple of the initial backoff. */
 const BACKOFF_FACTOR_LIMIT = 32;
 
 /** The most restarts that a supervision may allow; their times are kept while they are inside the window. */
 const RESTART_LIMIT = 1_000;
 
-/** The history of an actor's failures, from which its next one is judged. */
+/** The history of an actor's failures, which determines how its next failure is handled. */
 export interface FailureHistory {
-  /** When it restarted, oldest first, within the last `withinMs`; never more than `maxRestarts`. */
+  /** When the actor restarted, oldest first, within the last `withinMs`; never more than `maxRestarts` entries. */
   readonly restartsMs: readonly number[];
-  /** Restarts in a row, each within `withinMs` of the one before; determines the backoff. */
+  /** The number of consecutive restarts, each within `withinMs` of the previous restart; determines the backoff. */
   readonly streak: number;
 }
 

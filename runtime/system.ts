@@ -11,9 +11,11 @@ import type { Random } from './random.ts';
 
 /** Reaches actors on other peers; `mesh/` provides it, so that `runtime/` knows no network. */
 export interface RemoteResolver {
-  /** Sends a message to another peer, at most once. False when it surely cannot get there; true promises nothing. */
+  /**
+   * Sends a message to another peer, at most once. False if it certainly cannot be delivered; true guarantees nothing.
+   */
   readonly send: (to: Address, message: unknown) => boolean;
-  /** Calls `lost` once when the peer of `address` is gone; returns how to stop watching. */
+  /** Calls `lost` once when the peer of `address` is gone; returns a function that stops watching. */
   readonly watch: (address: Address, lost: () => void) => () => void;
 }
 
@@ -24,9 +26,15 @@ export interface ActorSystemOptions {
   readonly random: Random;
   readonly log: Logger;
   readonly dispatcher: Dispatcher;
-  /** Called with the path of the actor whose turn it is, and with what that actor adds. Default: `untraced`. */
+  /**
+   * Called with the path of the actor whose turn runs, and with the objects that the actor reports processing. Default:
+   * `untraced`.
+   */
   readonly processing?: Processing | undefined;
-  /** Called with every failure that reached the top. The peer decides what to do, usually to end the process. */
+  /**
+   * Called with every failure that reached the root supervisor. The peer decides what to do, usually to end the
+   * process.
+   */
   readonly onFailure: (path: string, error: Error) => void;
 }
 
@@ -57,9 +65,9 @@ export interface ActorSystem {
    */
   readonly deliver: (from: string, to: Address, message: unknown) => string | undefined;
   /**
-   * Makes a ref that came inside a message from peer `from`: through it, an actor here can be sent no more than `from`
-   * itself could send. Throws `invalid` when `address` is not an address, and `forbidden` for the reply address of a
-   * third peer's request.
+   * Makes a ref that came inside a message from peer `from`. Through this ref, a local actor gets only messages that
+   * `from` itself could send. Throws `invalid` when `address` is not an address, and `forbidden` for the reply address
+   * of a third peer's request.
    */
   readonly refFrom: <M>(from: string, address: Address) => ActorRef<M>;
   /** Call this when the link to a peer is lost or the peer is gone: requests to it then fail at once. */

@@ -8,7 +8,7 @@ import { begin, beginStop, endNext, fail } from './lifecycle.ts';
 import { Parcel } from './mailbox.ts';
 import type { SystemMessage } from './mailbox.ts';
 
-/** What the dispatcher calls: handles at most `messagesPerTurn` messages, then asks for another turn. */
+/** Called by the dispatcher: handles at most `messagesPerTurn` messages, then requests another turn. */
 export function runTurn(cell: Cell): void {
   const { mailbox, kernel } = cell;
   const { signals } = mailbox;
@@ -56,7 +56,7 @@ function handleSystem(cell: Cell, message: SystemMessage): void {
       else handleSignal(cell, { ...message, type: 'child-stopped' });
       return;
     case 'terminated':
-      // Not watched any more: it was unwatched, or the watching actor restarted.
+      // The signal is dropped if the address is no longer watched: it was unwatched, or the watching actor restarted.
       if (cell.watching.delete(message.address)) handleSignal(cell, message);
       return;
     default:

@@ -1,4 +1,4 @@
-// Sleeps and timeouts on the clock's port, for code outside actors. Actors set a timer instead.
+// Sleeps and timeouts on the Clock interface, for code outside actors. Actors set a timer instead.
 
 import type { Clock } from './clock.ts';
 

@@ -19,7 +19,7 @@ export interface ApiServerActorOptions {
   /** Opens the socket with this certificate. */
   readonly listen: (tls: TlsMaterial) => Promise<ServerHandle>;
   readonly tls: TlsMaterial;
-  /** Called once, with the address or the reason why it cannot listen. */
+  /** Called once, with the listening address or the reason why the server cannot listen. */
   readonly onListening: (outcome: Result<{ readonly host: string; readonly port: number }>) => void;
 }
 
@@ -40,7 +40,7 @@ const ABRUPT_GRACE_MS = 0;
 interface State {
   readonly options: ApiServerActorOptions;
   readonly server?: ServerHandle;
-  /** A certificate that is newer than the one with which the socket was opened. */
+  /** A certificate that arrived after the socket was opened with an older certificate. */
   readonly pendingTls?: TlsMaterial;
 }
 

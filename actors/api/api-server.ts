@@ -73,7 +73,7 @@ export type UpgradeOutcome = (
   | { readonly type: 'told'; readonly told: StreamingResponse; readonly protocol: string }
   | { readonly type: 'refused'; readonly response: ApiResponse }
 ) & {
-  /** To be called when the connection has ended. */
+  /** Call this when the upgraded connection has ended. */
   readonly ended?: () => void;
 };
 
@@ -113,7 +113,7 @@ interface Turn {
   readonly pause?: Exchange['pause'];
 }
 
-/** For requests that need no seat. */
+/** A turn for a request that needs no flow control seat. */
 const standing = (entry: AuditEntry): Turn => ({ entry, releaseSeat: () => undefined });
 
 /** Handles the API requests of one peer. */
@@ -145,7 +145,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
   const { audit: desk } = options;
   const audit = desk === undefined ? createAuditLog(options.clock, options.log) : undefined;
   const account = createRequestAccount(catalog);
-  /** Called once for each request, when its answer begins. */
+  /** Called once for each request, when its response begins. */
   const record = (entry: AuditEntry, code: number, beganMs: number): void => {
     audit?.record(entry, code, beganMs);
     const seconds = (options.clock.monotonicMs() - beganMs) / 1_000;
@@ -210,7 +210,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     };
   };
 
-  /** Watches and logs use a seat only until they have started. */
+  /** Watches and logs hold a flow control seat only until they have started. */
   const respond = async (request: ApiRequest, entry: AuditEntry): Promise<ApiResponse> => {
     const { user, route, asked } = await admit(request, entry);
     const seat = order.placeOf(user, asked, request.query.get('limit') ?? '');
@@ -237,7 +237,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     }
     if (arrived.remoteOrigin !== undefined) checkRemoteWrite(options, route, arrived.remoteOrigin);
     const { readBody } = arrived;
-    // A watch would hold its body for as long as it lasts.
+    // The body of a GET is not read: a watch would keep its body in memory for as long as the watch lasts.
     const hasBody = readBody !== undefined && arrived.method !== 'GET';
     const request = hasBody ? { ...arrived, body: await readBody() } : arrived;
     if (route.type === 'path') {
@@ -292,7 +292,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
         // Nothing was written, and clients repeat the request by themselves.
         return refusal(tooManyRequests(`${error.message} too often during the request`).status);
       }
-      // On a peer that is cut off, even "not found" may be outdated, so the answer carries the warnings as well.
+      // On a partitioned peer even "not found" may be outdated, so error responses carry the warnings too.
       if (error instanceof StatusError) return refusal(error.status, warningHeaders(exchange));
       throw error;
     });

@@ -52,7 +52,7 @@ export async function authenticate(
   return withAuthenticated(user);
 }
 
-/** The message for a request that was refused because it proved no identity. */
+/** The error message for a refused anonymous request. */
 export const whyAnonymous = ({ certificateExpiredAt }: ApiRequest): string =>
   certificateExpiredAt === undefined
     ? 'Unauthorized: send a client certificate or a bearer token of this cluster'

@@ -43,7 +43,9 @@ export async function inStoredVersion(
   return written!;
 }
 
-/** `last` is the newest state of the object, even when it is gone. */
+/**
+ * The watch event for a change, after the selector is applied. `last` is the object's newest state, even if deleted.
+ */
 function selectedEvent(
   isGone: boolean,
   before: KubernetesObject | undefined,
@@ -59,12 +61,12 @@ function selectedEvent(
 /** How many events may wait for their conversion. */
 const WAITING_LIMIT = 1_000;
 
-/** What the events of a watch hold before they are converted. */
+/** The objects in a watch event before version conversion. */
 type Unconverted = Pick<ObjectEvent, 'object' | 'previous'>;
 
 /**
- * Converts the objects of a watch before they are sent, in their order. With `selects`, an object that starts or stops
- * to be selected in the asked version is added or deleted.
+ * Converts the objects of a watch in order before they are sent. With `selects`, an object that starts or stops
+ * matching in the requested version is reported as added or deleted.
  */
 export function convertingSink(
   exchange: Asked,

@@ -30,9 +30,9 @@ export interface Exchange {
   readonly encodedItems: EncodedCache;
   /** The texts for Warning headers, collected while the request is handled. */
   readonly warnings: string[];
-  /** The revision of the webhooks and policies by which the request is handled. */
+  /** The store revision of the admission webhooks and policies that apply to this request. */
   readonly admittedAt: number;
-  /** What webhooks and policies leave for the audit log. */
+  /** The audit annotations that admission webhooks and policies add. */
   readonly annotations: Map<string, string>;
   /** Releases the flow control seat while this request waits for an external service. */
   readonly releaseSeat: () => void;
@@ -44,11 +44,11 @@ export interface Exchange {
 
 /** The most warnings in one answer. */
 const WARNINGS_LIMIT = 32;
-/** If the warnings are longer than this together, each is shortened, as in Kubernetes. Clients limit their headers. */
+/** If all warnings together are longer than this, each is shortened, as in Kubernetes. Clients limit header sizes. */
 const WARNINGS_LENGTH_LIMIT = 8_192;
 const SHORT_WARNING_LENGTH = 256;
 
-/** Adds warnings to the answer, of which there may be any number. */
+/** Adds any number of warnings to the response. */
 export function addWarnings(
   { warnings }: Pick<Exchange, 'warnings'>,
   more: readonly string[],

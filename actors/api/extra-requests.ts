@@ -51,7 +51,7 @@ const isAt = (extra: ExtraResource, { group, version, plural }: ResourceRoute): 
   );
 };
 
-/** Whether the route leads to such a resource, and not to a kind of the same group. */
+/** Whether the route names a resource outside the kind table, and not a kind of the same group. */
 export const isExtraRoute = (extras: ExtraResources, route: ResourceRoute): boolean =>
   extras.some((extra) => isAt(extra, route));
 
@@ -99,7 +99,7 @@ export async function answerExtra(
   const named = { group, plural: extra.plural, kind: extra.kind };
   if (!reply.ok) {
     const { code, message } = reply.error;
-    // Such objects have no versions to conflict: something else is in the way, and only the handler knows what.
+    // These resources have no resourceVersion, so a conflict has another cause, which the handler's message explains.
     if (code === 'conflict') throw new StatusError(409, 'Conflict', message);
     throw fromSkeinError(reply.error, named, name);
   }

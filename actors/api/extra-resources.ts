@@ -22,9 +22,9 @@ export interface ExtraRequest {
   /** The body of create and update; an empty object when there was none. */
   readonly body: JsonObject;
   readonly user: User;
-  /** Whether the user may do this as well. */
+  /** Whether the requesting user is also authorized for this further action. */
   readonly may: (action: UserAction) => boolean;
-  /** On whose behalf the handler writes to the store. */
+  /** The user on whose behalf the handler writes to the store. */
   readonly behalf: Behalf;
 }
 
@@ -38,17 +38,17 @@ export interface ExtraReply {
 /** Bytes that are produced while they are sent. */
 export interface ExtraStream {
   readonly stream: Readable;
-  /** Default: any bytes. */
+  /** By default the content is sent as arbitrary binary data. */
   readonly contentType?: string;
 }
 
-/** Another peer can answer this request; clients ask there. */
+/** A redirect to another peer that can serve this request. */
 export interface ExtraReferral {
-  /** The URL of that peer's API. */
+  /** The URL of the other peer's API. */
   readonly redirectTo: string;
 }
 
-/** A column in `kubectl get` for such a resource. */
+/** A `kubectl get` column of a resource outside the kind table. */
 export interface ExtraColumn {
   readonly name: string;
   readonly type: 'string' | 'integer' | 'boolean';
@@ -64,7 +64,7 @@ export interface ExtraResource {
   readonly plural: string;
   readonly singular: string;
   readonly kind: string;
-  /** What it is for, in Markdown. docs/reference/api.md is generated from this and from `spec`. */
+  /** The resource's purpose, in Markdown. docs/reference/api.md is generated from this field and from `spec`. */
   readonly description?: string;
   /** The schema of `spec` in a create. */
   readonly spec?: z.ZodType;
@@ -79,7 +79,7 @@ export interface ExtraResource {
   ) => Promise<Result<ExtraReply | ExtraStream | ExtraReferral>>;
 }
 
-/** All such resources; group and plural together are unique. */
+/** All resources outside the kind table; group and plural together are unique. */
 export type ExtraResources = readonly ExtraResource[];
 
 /** The group and version of a resource. */

@@ -15,7 +15,8 @@ export function createKindFinder({
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<unknown> | undefined;
   /**
-   * All requests that arrive during a barrier share the next one, so that misspelt paths do not cost a round trip each.
+   * Requests that arrive during a read barrier share the next barrier, so that misspelt paths do not cost a round trip
+   * each.
    */
   const caughtUp = (): Promise<unknown> => {
     next ??= running.then(() => {
@@ -30,7 +31,7 @@ export function createKindFinder({
     const find = (): ServedKind | undefined => objects.view.kinds().at(group, version, plural);
     const known = find();
     if (known !== undefined) return known;
-    // Only custom groups have a dot, and some built-in ones.
+    // Only a group with a dot can be a custom group, though some built-in groups have a dot too.
     if (group.includes('.')) await caughtUp();
     const found = find();
     if (found === undefined) throw noSuchPath();

@@ -1,4 +1,4 @@
-// The options of the API server: the store, the objects, and ports to everything that it does not own.
+// The options of the API server: the store, the objects, and interfaces to all its other dependencies.
 
 import type { Store } from '../../consensus/index.ts';
 import type { FederationLinks } from '../../mesh/index.ts';
@@ -32,23 +32,22 @@ export interface ApiCounters {
 export interface ApiOptions {
   readonly store: Store;
   readonly objects: Objects;
-  /** Decides who may do what, from the roles in `objects`. */
+  /** The authorizer, based on the roles in `objects`. */
   readonly authorization: Authorization;
-  /** Asks webhooks and policies before a write. */
+  /** Runs admission webhooks and policies before a write. */
   readonly admission: Admission;
   readonly streams: PodStreams;
-  /** Converts objects of users' kinds between versions. */
+  /** Converts custom resources between versions. */
   readonly convert: Convert;
   readonly reviewToken: TokenReview;
-  /** Whether the certificate of this user ended before its time. Default: none does. */
+  /** Whether this user's certificate was revoked before its expiry. Default: no certificate is revoked. */
   readonly hasEnded?: ((user: User) => boolean) | undefined;
-  /** Whether this peer has the keys of Secrets. Default: yes. */
+  /** Whether this peer has the keys to decrypt Secrets. Default: yes. */
   readonly canOpenSecrets?: () => boolean;
   readonly accountTokens: AccountTokens;
   /**
-   * Whether the leader may still run the first release. It refuses writes of the status that change anything else, and
-   * running pods with other resources.
-   * Default: no.
+   * Whether the Raft leader may still run Skein's first release, which refuses status writes that change other fields,
+   * and resizes of running pods. Default: no.
    */
   readonly mayLeaderBeOlder?: () => boolean;
   readonly extras: ExtraResources;
@@ -58,7 +57,7 @@ export interface ApiOptions {
   readonly ask?: CallService;
   /** The memory of this process for data. Default: unlimited. */
   readonly memoryBytes?: number | undefined;
-  /** What is recorded of requests, and where. Default: lines about changes and refusals in `log`. */
+  /** The audit policy and its sink. Default: lines about writes and refusals in `log`. */
   readonly audit?: AuditRecorder | undefined;
   /** The federation links to the home zones of shared namespaces. Default: this zone writes all of its namespaces. */
   readonly federation?: Pick<FederationLinks, 'zones' | 'open'>;
@@ -75,6 +74,6 @@ export interface ApiOptions {
   readonly unready: () => string | undefined;
   /** This peer's metrics in Prometheus' format, for /metrics. */
   readonly metrics: (counters: ApiCounters) => { readonly type: string; readonly text: string };
-  /** Called for every request when its answer begins. */
+  /** Called for every request when its response begins. */
   readonly onAnswered: (request: AnsweredRequest) => void;
 }

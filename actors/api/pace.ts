@@ -6,7 +6,7 @@ import type { Clock } from '../../runtime/index.ts';
 const SLICE_MS = 4;
 
 export interface Pace {
-  /** Undefined until a pause is due; then a promise that resolves after it. */
+  /** Returns undefined until a pause is due; then a promise that resolves after the pause. */
   readonly rest: () => Promise<void> | undefined;
 }
 

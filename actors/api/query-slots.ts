@@ -8,7 +8,7 @@ const WAIT_TIMEOUT_MS = 30_000;
 const WAITING_LIMIT = 100;
 
 export interface SlotOptions {
-  /** For refusals, such as `log searches`. */
+  /** The name of the queries in error messages, such as `log searches`. */
   readonly what: string;
   readonly slots: number;
   readonly slotsPerUser: number;

@@ -7,7 +7,7 @@ import type { PresentCatalog } from './discovery/current-catalog.ts';
 export interface RequestLabels {
   /** The verb in Kubernetes' metrics: `GET`, `LIST`, `WATCH`, `POST`, `CONNECT` and so on. */
   readonly verb: string;
-  /** This and the next two are empty for paths without a resource, and for unknown resources. */
+  /** Group, resource and subresource are empty for non-resource paths and for unknown resources. */
   readonly group: string;
   readonly resource: string;
   readonly subresource: string;
@@ -15,7 +15,7 @@ export interface RequestLabels {
 
 export interface AnsweredRequest extends RequestLabels {
   readonly code: number;
-  /** The time until the answer began. */
+  /** The time until the response began. */
   readonly seconds: number;
 }
 
@@ -47,7 +47,7 @@ function placesOf(catalog: readonly GroupVersion[]): ReadonlySet<string> {
   return places;
 }
 
-/** Makes a function that returns the labels of a request; undefined is a request with an invalid path. */
+/** Makes a function that returns the metric labels of a request. The route is undefined for an invalid path. */
 export function createRequestAccount(
   catalog: PresentCatalog,
 ): (asked: Attributes | undefined) => RequestLabels {

@@ -174,10 +174,7 @@ export const conflict = (resource: Named, name: string, why = NEWER): StatusErro
     about(resource, name),
   );
 
-/**
- * 410: the requested revision is no longer kept. The client must list again, or continue with the new token if there
- * is one.
- */
+/** 410: the requested revision was compacted. The client must list again, or continue with `token` if given. */
 export const expired = (message: string, token?: string): StatusError =>
   new StatusError(
     410,
@@ -244,13 +241,13 @@ export function forbidden(resource: Named, name: string, why: string): StatusErr
 }
 
 /**
- * 503 without a time to retry. With one, clients would repeat the request for a minute before they tell their user,
- * who should get an answer within seconds.
+ * 503 without Retry-After. With the header, clients would retry for a minute before reporting the error, but users
+ * should get a response within seconds.
  */
 export const unavailable = (message: string): StatusError =>
   new StatusError(503, 'ServiceUnavailable', message, {});
 
-/** 507, which no other failed write has, because a person must free disk space. Without a time to retry, like 503. */
+/** 507, used only when an operator must free disk space. Without Retry-After, like 503. */
 const insufficientStorage = (message: string): StatusError =>
   new StatusError(507, 'InsufficientStorage', message, {});
 

@@ -7,14 +7,14 @@ export class Budget {
   readonly #whole: Budget | undefined;
   #left: number;
 
-  /** Whatever is spent here also counts against `whole`, as one call counts against the budget of a whole request. */
+  /** Spending from this budget also charges `whole`, as one call counts against the budget of a whole request. */
   constructor(limit: number, whole?: Budget) {
     this.#limit = limit;
     this.#left = limit;
     this.#whole = whole;
   }
 
-  /** In whole steps. */
+  /** The cost spent so far, in whole steps. */
   get spent(): number {
     return Math.floor(this.#limit - this.#left);
   }

@@ -41,7 +41,7 @@ function numeric(value: Value): number | bigint | undefined {
 export function areEqual(budget: Budget, one: Value, two: Value): boolean {
   if (one === two) return true;
   if (typeof one !== 'object' && typeof two !== 'object') {
-    // Between a `number` and a `bigint`, too.
+    // Loose equality, so that a `number` and a `bigint` can be compared.
     // oxlint-disable-next-line eqeqeq
     return typeof one !== 'string' && typeof one !== 'boolean' && one == two;
   }
@@ -83,7 +83,7 @@ function areSameSets(one: List, two: List, budget: Budget): boolean {
       budget.spend(ITEM_COST);
       return areEqual(budget, value, other);
     });
-  // Most often the order is the same too.
+  // Equal sets usually have the same order, so the item at the same index is tried first.
   return ones.every((value, i) => areEqual(budget, value, twos[i]!) || isIn(value, twos));
 }
 
@@ -100,7 +100,7 @@ function areSameMaps(one: MapValue, two: MapValue, budget: Budget): boolean {
   });
 }
 
-/** Fields that expressions do not see count too. */
+/** Fields that are hidden from CEL expressions are compared too. */
 function areSameObjects(one: JsonObject, two: JsonObject, budget: Budget): boolean {
   if (one.json === two.json) return true;
   const names = Object.keys(one.json);

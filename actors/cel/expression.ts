@@ -19,9 +19,9 @@ import type { Value } from './values.ts';
 
 export interface Expression {
   readonly type: ValueType;
-  /** The variables that it uses. */
+  /** The variables that the expression uses. */
   readonly variables: ReadonlySet<string>;
-  /** What it costs at most, by the sizes that the types of its variables allow. */
+  /** The worst-case cost, from the size limits in the types of the expression's variables. */
   readonly worstCost: WorstCost;
   /**
    * Variables are plain JSON, or values that other expressions gave. Throws an `ExpressionError` if the expression has
@@ -59,7 +59,7 @@ function expressionOf(checked: Checked): Expression {
   };
 }
 
-/** Compiles an expression, or says where and why it is wrong. */
+/** Compiles an expression, or returns the position and reason of each error. */
 export function compileExpression(text: string, scope: Scope): Compiled {
   const root = parse(text, grammarOf(scope));
   if (!('kind' in root)) return { ok: false, problem: problemText(text, root) };

@@ -2,7 +2,7 @@
 
 import { memoized } from '../values/bounded-cache.ts';
 
-/** Reserved words, which must be escaped as field names. `namespace` is one, hence `self.__namespace__`. */
+/** Reserved words, which must be escaped as field names. `namespace` is reserved, hence `self.__namespace__`. */
 const RESERVED_WORDS: ReadonlySet<string> = new Set(
   'true false null in as break const continue else for function if import let loop package namespace return var void while'.split(
     ' ',

@@ -70,7 +70,7 @@ export class JsonMap extends MapValue {
   }
 }
 
-/** A JSON object whose fields have types of their own. A field that is null is not there. */
+/** A JSON object whose fields have individual types. A null field counts as absent. */
 export class JsonObject extends MapValue {
   readonly json: Json;
   readonly type: ObjectType;
@@ -99,7 +99,7 @@ export class JsonObject extends MapValue {
     });
   }
 
-  /** Any part by its name in JSON, even one that expressions do not see. */
+  /** Reads any field by its JSON name, even a field that is hidden from expressions. */
   part(name: string): Value {
     const key = escapedName(name);
     const field = key === undefined ? undefined : this.type.field(key);
@@ -107,7 +107,7 @@ export class JsonObject extends MapValue {
   }
 }
 
-/** Whether this is a value of an expression already, such as the result of another one. */
+/** Whether the input is already a CEL value, such as the result of another expression. */
 const isValue = (json: unknown): json is Value =>
   json instanceof List ||
   json instanceof MapValue ||
@@ -120,7 +120,7 @@ const isValue = (json: unknown): json is Value =>
   json instanceof TypeValue ||
   json instanceof OpaqueValue;
 
-/** A date without a time is its first moment. */
+/** A date without a time means the start of that day. */
 const DAY = /^\d{4}-\d\d-\d\d$/;
 
 const describe = (json: unknown): string =>
@@ -136,7 +136,7 @@ function numberOf(json: number): Value {
     : new Double(json);
 }
 
-/** JSON without a known type. */
+/** Reads JSON of unknown type as a CEL value. */
 function readAny(json: unknown): Value {
   switch (typeof json) {
     case 'string':
@@ -154,8 +154,8 @@ function readAny(json: unknown): Value {
 }
 
 /**
- * Reads JSON as a value of this type. What is a value already stays as it is. Throws an `ExpressionError` if the JSON
- * does not fit.
+ * Reads JSON as a value of this type. CEL values are returned unchanged. Throws an `ExpressionError` if the JSON does
+ * not fit.
  */
 export function readJson(json: unknown, type: ValueType): Value {
   switch (type.kind) {

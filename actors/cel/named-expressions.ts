@@ -1,4 +1,4 @@
-// Expressions with names, which later ones may use as `variables.NAME`. Each is evaluated when it is first named.
+// Named CEL expressions, which later expressions may use as `variables.NAME`. Each is evaluated on first use.
 
 import type { Budget } from './budget.ts';
 import { BudgetSpentError, ExpressionError } from './expression-error.ts';
@@ -20,9 +20,9 @@ type Given = Readonly<Record<string, unknown>>;
 export interface NamedExpressions {
   /** The compilation result of each expression, in order. */
   readonly compiled: readonly Compiled[];
-  /** For expressions that may use them. */
+  /** The scope for expressions that may use the named expressions. */
   readonly scope: Scope;
-  /** The same variables and `variables`, for the evaluations of one object. What they cost is spent from `budget`. */
+  /** Adds `variables` to the given variables, for the evaluations of one object. Their cost is charged to `budget`. */
   readonly bind: (given: Given, budget: Budget) => Given;
 }
 
@@ -72,7 +72,7 @@ function sourceOf(name: string, compiled: Compiled, given: Given, budget: Budget
   };
 }
 
-/** Compiles them in their order: each may use those before it. */
+/** Compiles the named expressions in order: each expression may use the earlier ones. */
 export function nameExpressions(named: readonly NamedExpression[], scope: Scope): NamedExpressions {
   const compiled: Compiled[] = [];
   const types = new Map<string, ObjectField>();
@@ -92,7 +92,7 @@ export function nameExpressions(named: readonly NamedExpression[], scope: Scope)
     compiled,
     scope: whole,
     bind: (given, budget) => {
-      // Not a copy, since that would ask all getters.
+      // Inherits from `given` instead of copying it, since a copy would invoke all getters.
       const bound = Object.create(given) as Record<string, unknown>;
       const sources = named.map(
         ({ name }, i) => [name, sourceOf(name, compiled[i]!, bound, budget)] as const,

@@ -4,10 +4,10 @@ import { escapedName, isReservedWord } from './field-names.ts';
 import { BOOL, DOUBLE, INT } from './value-type.ts';
 import type { ObjectField, ValueType } from './value-type.ts';
 
-/** Kubernetes counts keys as if they had no size. */
+/** Kubernetes' cost estimate treats map keys as having size 0. */
 const MAP_KEYS: ValueType = { kind: 'string', sizeLimit: 0 };
 
-/** The fields of a schema that are read. It may have others. */
+/** The schema fields that the type derivation reads. A schema may have more fields. */
 export interface ValueSchema {
   readonly type?: string;
   readonly format?: string;
@@ -26,9 +26,9 @@ export interface ValueSchema {
   readonly 'x-kubernetes-list-map-keys'?: readonly string[];
 }
 
-/** What fits into a request, in bytes. It bounds what has no limit of its own. */
+/** The maximum request size in bytes. It bounds values that have no size limit of their own. */
 export const REQUEST_LIMIT = 3 * 1024 * 1024;
-/** The longest that texts of these formats are, and the shortest, with quotes. */
+/** The maximum and minimum length of strings in these formats, including the quotes. */
 const FORMAT_LIMITS: Readonly<Record<string, readonly [number, number]>> = {
   duration: [32, 3],
   date: [12, 12],
@@ -40,7 +40,7 @@ const limited = (limit: number | undefined, otherwise: () => number) =>
     ? { sizeLimit: otherwise(), isLimited: false }
     : { sizeLimit: Math.max(0, limit), isLimited: true };
 
-/** All resources have these, whatever their schema says. */
+/** Fields that all resources have, regardless of their schema. */
 const METADATA: Readonly<Record<string, ValueSchema>> = {
   apiVersion: { type: 'string' },
   kind: { type: 'string' },
@@ -53,7 +53,7 @@ const METADATA: Readonly<Record<string, ValueSchema>> = {
 const fieldsOf = (schema: ValueSchema, isResource: boolean): ValueSchema['properties'] =>
   isResource ? { ...schema.properties, ...METADATA } : schema.properties;
 
-/** How many bytes the value takes in JSON at least. Fields with defaults need not be there. */
+/** The minimum size of a value in JSON, in bytes. Fields with defaults may be absent. */
 export function leastSize(schema: ValueSchema): number {
   if (schema['x-kubernetes-int-or-string'] === true) return 1;
   switch (schema.type) {
@@ -78,7 +78,7 @@ export function leastSize(schema: ValueSchema): number {
   }
 }
 
-/** Whether expressions see the value at all: those without a type stay hidden. */
+/** Whether the value is visible to CEL expressions. Values without a type are hidden. */
 function isSeen(schema: ValueSchema): boolean {
   if (schema['x-kubernetes-int-or-string'] === true) return true;
   if (schema.type === 'array') return schema.items !== undefined && isSeen(schema.items);
@@ -128,8 +128,9 @@ function objectType(schema: ValueSchema, name: string, isResource: boolean): Val
 }
 
 /**
- * The type of a schema's values, or `undefined` if expressions do not see them. Objects are told apart by `name`, and a
- * field's type is only made when an expression names it. A resource has `apiVersion`, `kind` and `metadata` always.
+ * The CEL type of a schema's values, or `undefined` if they are hidden from expressions. Object types are identified by
+ * `name`, and a field's type is built only when an expression uses the field. A resource always has `apiVersion`,
+ * `kind` and `metadata`.
  */
 export function typeOfSchema(
   schema: ValueSchema,

@@ -26,17 +26,17 @@ import type { ObjectType, ValueType } from './value-type.ts';
 export interface Scope {
   /** Variables with their types. */
   readonly variables: Readonly<Record<string, ValueType>>;
-  /** By default what Kubernetes 1.37 has. An older set is a shorter list. */
+  /** Default: the libraries of Kubernetes 1.37. An older release has a shorter list. */
   readonly libraries?: readonly Library[];
-  /** Types of objects that may be made: `Object{spec: ...}`. */
+  /** Looks up the object types that an expression may construct: `Object{spec: ...}`. */
   readonly objectType?: (name: string) => ObjectType | undefined;
-  /** What the expression must give. */
+  /** The required result type of the expression. */
   readonly result?: ValueType;
-  /** Where names are looked for first, such as `a.b`. */
+  /** The CEL container: the namespace in which names are resolved first, such as `a.b`. */
   readonly container?: string;
   /** Whether lists and maps may mix types: `[1, 'a']`. Kubernetes does not allow it. */
   readonly mayMix?: boolean;
-  /** Whether a.`b-c` is a field. Kubernetes does not have this. */
+  /** Whether field names may be quoted with backticks, as in a.`b-c`. Kubernetes does not enable this. */
   readonly quotedNames?: boolean;
 }
 

@@ -14,7 +14,7 @@ const UNITS: Readonly<Record<string, bigint>> = {
   m: 60n * SECOND,
   h: 3_600n * SECOND,
 };
-/** About 292 years, which is what 64 bits hold. */
+/** About 292 years: the most nanoseconds that fit into 64 bits. */
 const DURATION_LIMIT = 2n ** 63n;
 
 /** The first and the last second of the years 1 to 9999. */
@@ -58,7 +58,7 @@ export function durationOf(nanos: bigint): Duration {
   return new Duration(nanos);
 }
 
-/** In seconds, such as `5400s` and `-1.5s`. */
+/** Formats a duration in seconds, such as `5400s` and `-1.5s`. */
 export function durationText({ nanos }: Duration): string {
   const size = nanos < 0n ? -nanos : nanos;
   const fraction = String(size % SECOND)
@@ -107,6 +107,6 @@ export function timestampText({ nanos }: Timestamp): string {
   return `${seconds}${fraction && `.${fraction}`}Z`;
 }
 
-/** To the millisecond, rounded down. */
+/** Converts nanoseconds to a Date, rounded down to the millisecond. */
 export const dateOf = (nanos: bigint): Date =>
   new Date(Number((nanos - remainder(nanos, 1_000_000n)) / 1_000_000n));

@@ -1,6 +1,6 @@
 // CEL types: what the checker compares, and how plain JSON is read.
 
-/** A type without parts. `dyn` may be anything, `error` is what a wrong part of an expression has. */
+/** A type without components. `dyn` may be anything, and `error` is the type of an invalid subexpression. */
 export interface PlainType {
   readonly kind:
     | 'bool'
@@ -14,7 +14,7 @@ export interface PlainType {
     | 'error';
   /** For `dyn`: the most characters or items that a value has. */
   readonly sizeLimit?: number;
-  /** False if `sizeLimit` is only what fits into a request. */
+  /** False if `sizeLimit` is derived only from the maximum request size. */
   readonly isLimited?: boolean;
 }
 
@@ -22,7 +22,7 @@ export interface TextType {
   readonly kind: 'string' | 'bytes';
   /** The most characters or bytes; needed to bound the cost. */
   readonly sizeLimit?: number;
-  /** False if `sizeLimit` is only what fits into a request. */
+  /** False if `sizeLimit` is derived only from the maximum request size. */
   readonly isLimited?: boolean;
 }
 
@@ -30,9 +30,12 @@ export interface ListType {
   readonly kind: 'list';
   readonly items: ValueType;
   readonly sizeLimit?: number;
-  /** False if `sizeLimit` is only what fits into a request. */
+  /** False if `sizeLimit` is derived only from the maximum request size. */
   readonly isLimited?: boolean;
-  /** Items of a `set` and a `map` have no order, and `+` merges them; those of a `map` are told apart by `itemKeys`. */
+  /**
+   * Items of a `set` or `map` list are unordered, and `+` merges them. Items of a `map` list are identified by
+   * `itemKeys`.
+   */
   readonly merge?: 'atomic' | 'set' | 'map';
   readonly itemKeys?: readonly string[];
 }
@@ -42,21 +45,21 @@ export interface MapType {
   readonly keys: ValueType;
   readonly values: ValueType;
   readonly sizeLimit?: number;
-  /** False if `sizeLimit` is only what fits into a request. */
+  /** False if `sizeLimit` is derived only from the maximum request size. */
   readonly isLimited?: boolean;
 }
 
 export interface ObjectField {
-  /** The name in JSON, which may be no identifier: `x-y` is the field `x__dash__y`. */
+  /** The name in JSON, which need not be an identifier: `x-y` is the field `x__dash__y`. */
   readonly name: string;
   readonly type: ValueType;
 }
 
-/** An object with named fields. Two are the same type if their names are. */
+/** An object with named fields. Two object types are the same if their names are equal. */
 export interface ObjectType {
   readonly kind: 'object';
   readonly name: string;
-  /** Asked only for fields that an expression names. */
+  /** Called only for fields that an expression uses. */
   readonly field: (name: string) => ObjectField | undefined;
 }
 
@@ -115,7 +118,7 @@ export const opaque = (name: string, ...parameters: readonly ValueType[]): Opaqu
 
 const OPTIONAL = 'optional_type';
 export const optionalOf = (type: ValueType): OpaqueType => opaque(OPTIONAL, type);
-/** What an optional type holds, or `undefined` if it is none. */
+/** The type inside an optional type; `undefined` for any other type. */
 export const heldBy = (type: ValueType): ValueType | undefined =>
   type.kind === 'opaque' && type.name === OPTIONAL ? type.parameters[0] : undefined;
 
@@ -127,7 +130,7 @@ export function objectOf(name: string, fields: Readonly<Record<string, ValueType
   return { kind: 'object', name, field: (field) => known.get(field) };
 }
 
-/** The type as messages write it. */
+/** Formats a type for error messages. */
 export function typeText(type: ValueType): string {
   switch (type.kind) {
     case 'list':

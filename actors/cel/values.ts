@@ -43,7 +43,7 @@ export class Duration {
 }
 
 export class Timestamp {
-  /** Since 1970. */
+  /** Nanoseconds since the Unix epoch. */
   readonly nanos: bigint;
   constructor(nanos: bigint) {
     this.nanos = nanos;
@@ -68,7 +68,7 @@ export class List {
   }
 }
 
-/** What has keys and values: a map, or an object with named fields. */
+/** A value with keys: a map, or an object with named fields. */
 export abstract class MapValue {
   abstract readonly size: number;
   abstract find(key: Value): Value | undefined;
@@ -126,7 +126,7 @@ export class Optional {
   }
 }
 
-/** A type as a value: what `type(1)` gives, and what the name `int` is. */
+/** A type as a value, such as the result of `type(1)` or the value of the name `int`. */
 export class TypeValue {
   readonly name: string;
   constructor(name: string) {
@@ -134,14 +134,14 @@ export class TypeValue {
   }
 }
 
-/** What the values of libraries are, such as quantities. */
+/** The base class of library values, such as quantities. */
 export abstract class OpaqueValue {
   /** The name of its `OpaqueType`. */
   abstract readonly typeName: string;
   abstract equals(other: OpaqueValue): boolean;
 }
 
-/** A whole number in its usual form. */
+/** Normalises an integer: a `number` if that is exact, else a `bigint`. */
 export const intOf = (value: bigint): number | bigint => {
   const short = Number(value);
   return Number.isSafeInteger(short) ? short : value;
@@ -167,7 +167,7 @@ const PLAIN_TYPES: readonly (readonly [abstract new (...args: never[]) => object
   [TypeValue, 'type'],
 ];
 
-/** The name of a value's type when it is evaluated. */
+/** The name of a value's run-time type. */
 export function typeNameOf(value: Value): string {
   switch (typeof value) {
     case 'boolean':

@@ -58,7 +58,7 @@ export interface Column<K extends KindId> {
 export type PartName = 'ephemeralcontainers' | 'resize';
 
 export interface PartStrategy<K extends KindId> {
-  /** Returns the old object with this part of the given one; neither is changed. */
+  /** Returns a copy of `old` with this part taken from `given`; neither argument is changed. */
   readonly take: (given: Readonly<ObjectTypes[K]>, old: Readonly<ObjectTypes[K]>) => ObjectTypes[K];
   readonly validate: (
     next: Readonly<ObjectTypes[K]>,
@@ -76,7 +76,7 @@ export interface Strategy<K extends KindId> {
   readonly setDefaults: (object: ObjectTypes[K]) => void;
   /** Validates a new object, or the new state of an existing one. */
   readonly validate: (object: ObjectTypes[K]) => readonly FieldError[];
-  /** Validates what only a new object must fulfil. */
+  /** Validates the rules that apply only to a new object. */
   readonly validateCreate?: (object: ObjectTypes[K]) => readonly FieldError[];
   /** Checks that fields which cannot change have not changed. */
   readonly validateUpdate: (
@@ -97,7 +97,7 @@ export interface Strategy<K extends KindId> {
   readonly needsRevision?: boolean;
   /** Whether changes of the spec raise metadata.generation. With `first`, new objects get 1 and it never changes. */
   readonly countsGenerations: boolean | 'first';
-  /** Sets the fields of a new object that only the server decides, such as its first status. */
+  /** Sets the fields of a new object that only the server decides, such as its initial status. */
   readonly prepareCreate?: (object: ObjectTypes[K], by: { readonly user?: Requester }) => void;
   /** Keeps the old values of fields that an update of the object may not change. */
   readonly prepareUpdate?: (
@@ -134,19 +134,19 @@ export interface OtherForm<K extends KindId> {
   readonly toStored: (object: Readonly<Record<string, unknown>>) => ObjectTypes[K];
   /** Converts a stored object into this form. Bookmarks have nothing but metadata. */
   readonly fromStored: (object: Readonly<ObjectTypes[K]>) => Readonly<Record<string, unknown>>;
-  /** Validates what this form requires of a new object beyond the rules of the kind. */
+  /** Validates the rules that this form adds for a new object, beyond the rules of the kind. */
   readonly validateCreate?: (object: Readonly<ObjectTypes[K]>) => readonly FieldError[];
-  /** Replaces that of the kind. */
+  /** Replaces the kind's `selectableFields` in this form. */
   readonly selectableFields: KindForm<K>['selectableFields'];
 }
 
 /** The schema of a custom kind. */
 export interface ObjectSchema {
-  /** Returns a copy with what the schema knows and with its defaults. */
+  /** Returns a pruned and defaulted copy of the value. */
   readonly read: (given: unknown) => SchemaVerdict;
-  /** What it says of each field. */
+  /** The structural schema, without descriptions. */
   readonly structure: () => StructuralSchema;
-  /** The same schema with its descriptions, which are read again each time. */
+  /** The schema with its descriptions, which are read again on each call. */
   readonly written: () => WrittenSchema;
 }
 
@@ -159,11 +159,14 @@ export interface KindForm<K extends KindId> {
   readonly strategy: Strategy<K>;
   /** The other groups or versions in which its objects are served. */
   readonly otherForms?: readonly OtherForm<K>[];
-  /** Where the subresource `scale` finds its numbers, if not where a Deployment has them. */
+  /** The paths of the replica counts for the `scale` subresource, if they differ from a Deployment's. */
   readonly scale?: ScalePaths;
   /** The fields that field selectors can use besides metadata.name and metadata.namespace; a missing field is ''. */
   readonly selectableFields: Readonly<Record<string, (object: Readonly<ObjectTypes[K]>) => string>>;
-  /** What all peers of the zone must know before an object of this kind can be created; see consensus/store/format-levels.ts. */
+  /**
+   * The feature that all peers of the zone must support before an object of this kind can be created; see
+   * consensus/store/format-levels.ts.
+   */
   readonly since?: 'alerts' | 'definitions' | 'zones';
 }
 

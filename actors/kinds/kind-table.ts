@@ -145,7 +145,7 @@ const byPlural = new Map(kindNames.map((kind) => [KINDS[kind].names.plural, kind
 
 export const kindDefinition = <K extends KindName>(kind: K): KindDefinition<K> => KINDS[kind];
 
-/** The kind stored under this plural; undefined for one that is not served. */
+/** The kind stored under this plural; undefined if the kind is not served. */
 export const kindOfPlural = (plural: string): KindName | undefined => byPlural.get(plural);
 
 /** The API version as text: `apps/v1`, or `v1` for the core group. */

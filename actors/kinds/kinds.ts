@@ -74,7 +74,7 @@ import type { StorageVersionMigration } from './storagemigration/migration-field
 import type { AlertReceiver } from './skein/alert-receiver-fields.ts';
 import type { Placement } from './skein/placement-fields.ts';
 
-/** The published declarations do not have it yet. */
+/** Declared here because the published Kubernetes type declarations lack this kind. */
 export interface VolumeAttributesClass {
   readonly apiVersion?: 'storage.k8s.io/v1';
   readonly kind?: 'VolumeAttributesClass';

@@ -23,12 +23,12 @@ export type Prepared<K extends KindId> =
     }
   | {
       readonly ok: false;
-      /** The paths of unknown fields, if only they are wrong. */
+      /** The paths of the unknown fields, if there are no other errors. */
       readonly unknownFields?: readonly string[];
       /** malformed: it cannot be parsed as this kind (400). invalid: it violates a rule (422). */
       readonly reason: 'malformed' | 'invalid';
       readonly errors: readonly FieldError[];
-      /** The object as it is, if it only violates rules. */
+      /** The parsed object, if it is well-formed but invalid. */
       readonly object?: KubernetesObject;
       /** All errors in one text, as in Kubernetes' Status. */
       readonly message: string;
@@ -41,10 +41,7 @@ export interface Read<K extends KindId> {
   readonly warnings: readonly string[];
 }
 
-/**
- * Required fields that are still missing: the server neither filled them in nor dropped the object that they belong
- * to.
- */
+/** The errors for required fields that are still missing after defaulting, unless their parent object was dropped. */
 export const stillMissing = ({ missing }: Pick<Read<KindId>, 'missing'>, object: object) =>
   missing.filter(({ path }) => {
     let holder: unknown;
@@ -126,7 +123,9 @@ export function invalidObject(
   return { ok: false, reason: 'invalid', errors, message, object };
 }
 
-/** The schema and the kind's rules may report the same error; the one from the rules says more. */
+/**
+ * Removes errors that both the schema and the kind's rules report. The rules' error is kept, as it is more specific.
+ */
 export function withoutRepeats(errors: readonly FieldError[]): readonly FieldError[] {
   const found = new Map<string, FieldError>();
   const isMissing = ({ reason }: FieldError): boolean => reason === 'FieldValueRequired';

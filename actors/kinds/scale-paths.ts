@@ -23,7 +23,7 @@ export const fieldAt = (object: unknown, path: Path): unknown =>
     object,
   );
 
-/** Empty for a field that is not there. */
+/** The text at a path; empty if the field is missing. */
 export function textAt(object: unknown, path: Path): string {
   const value = fieldAt(object, path) ?? '';
   return typeof value === 'string' ? value : JSON.stringify(value);

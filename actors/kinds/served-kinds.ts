@@ -1,4 +1,4 @@
-// All served API versions: each kind in the version it is stored as, and others in which it is converted.
+// All served API versions: each kind's storage version, and the versions to which the kind is converted.
 
 import type { WebhookConversion } from 'kubernetes-types/apiextensions/v1.d.ts';
 import type { FieldError } from './rules/field-errors.ts';
@@ -13,9 +13,12 @@ import type { FieldValidation, Prepared } from './object-reading.ts';
  * there.
  */
 export interface ServedKind extends NamedKind {
-  /** Tells the kind from all others; `names.kind` may belong to several groups. */
+  /** Identifies the kind uniquely; the same `names.kind` may exist in several groups. */
   readonly id: KindId;
-  /** The form in which its objects are prepared for the store; itself for that form, and for users' kinds. */
+  /**
+   * The form in which the kind's objects are stored. For the stored form itself, and for custom kinds, it is this
+   * entry.
+   */
   readonly stored: ServedKind;
   /** Absent when objects are served in their stored form. */
   readonly form?: OtherForm<KindId>;
@@ -27,15 +30,15 @@ export interface ServedKind extends NamedKind {
   readonly definedAt?: number;
   /** The conversion webhook. Without one, versions differ only by their name. */
   readonly converter?: WebhookConversion | undefined;
-  /** Its definition is being deleted, so there are no new objects. */
+  /** True while the CustomResourceDefinition is being deleted, so that no new objects can be created. */
   readonly isEnding?: boolean;
 }
 
-/** The kinds that a peer serves. The table is immutable: when custom kinds change, there is a new one. */
+/** The kinds that a peer serves. The table is immutable: a new table is built when custom kinds change. */
 export interface ServedKinds {
-  /** In the same order at each peer: the stored forms first, then the others. */
+  /** All served forms, in the same order on each peer: the stored forms first, then the converted forms. */
   readonly all: readonly ServedKind[];
-  /** Each kind once, in that order. */
+  /** Each kind once, in the order of `all`. */
   readonly ids: readonly KindId[];
   /** The kind at this path of the API; undefined when nothing is served there. */
   readonly at: (group: string, version: string, plural: string) => ServedKind | undefined;
@@ -98,7 +101,7 @@ export const builtInKinds: ServedKinds = servedKindsOf([
   ...builtIn.flatMap(([, ...others]) => others),
 ]);
 
-/** Converts a stored object into the form that is served here. */
+/** Converts a stored object into the served form. */
 export function asServed(served: ServedKind, object: KubernetesObject): KubernetesObject {
   const { form, names, definedAt } = served;
   if (form === undefined && definedAt === undefined) return object;
@@ -108,7 +111,7 @@ export function asServed(served: ServedKind, object: KubernetesObject): Kubernet
   return isOld ? asDefined(served, named) : named;
 }
 
-/** A custom resource as if it were written now: pruned, and with all defaults. */
+/** A custom resource as if it were written now: pruned, and with all current defaults. */
 export function asDefined(
   { schema, strategy }: ServedKind,
   object: KubernetesObject,
@@ -121,7 +124,7 @@ export function asDefined(
   return copy;
 }
 
-/** Converts what a client wrote here into the stored form. */
+/** Converts a client's object from the served form into the stored form. */
 export function readServed(
   served: ServedKind,
   given: unknown,

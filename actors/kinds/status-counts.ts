@@ -19,7 +19,7 @@ export function validateCounts<F extends string>(
   return [...errors, invalid('status.collisionCount', found, 'cannot be decremented')];
 }
 
-/** A part of the replicas cannot be greater than the whole. */
+/** A count of some replicas, such as the ready replicas, cannot be greater than the total. */
 export function notMoreThan<F extends string, W extends string>(
   status: { readonly [K in F | W]?: number } | undefined,
   part: F,

@@ -43,7 +43,7 @@ export const prepareCreate = <K extends KindName>(
   fieldValidation: FieldValidation = 'Strict',
 ): Prepared<K> => prepareCreateOf<K>(kindDefinition(kind), given, creation, fieldValidation);
 
-/** The same for any kind. */
+/** The variant that takes the kind's definition, and so also works for custom kinds. */
 export function prepareCreateOf<K extends KindId>(
   kind: NamedKind<K>,
   given: unknown,
@@ -81,9 +81,9 @@ export function prepareCreateOf<K extends KindId>(
 }
 
 /**
- * Returns the new state of an object as it will be stored; neither object is changed. It has the resourceVersion of
- * the given one, so that the write is conditional on it, or else that of `existing`. `nowMs` is needed when a client
- * writes, as some objects have times that the server sets.
+ * Returns the new state of an object as it will be stored; neither argument is changed. The result has the given
+ * object's resourceVersion, which makes the write conditional, or else the resourceVersion of `existing`. `nowMs` is
+ * needed when a client writes, as some objects have times that the server sets.
  */
 export const prepareUpdate = <K extends KindName>(
   kind: K,
@@ -95,7 +95,7 @@ export const prepareUpdate = <K extends KindName>(
 ): Prepared<K> =>
   prepareUpdateOf<K>(kindDefinition(kind), existing, given, subresource, fieldValidation, nowMs);
 
-/** The same for any kind. */
+/** The variant that takes the kind's definition, and so also works for custom kinds. */
 export function prepareUpdateOf<K extends KindId>(
   kind: NamedKind<K>,
   existing: Stored<K>,
@@ -125,8 +125,8 @@ export function prepareUpdateOf<K extends KindId>(
   const metadata = metadataOf(object);
   const old: ObjectMeta = existing.metadata ?? {};
   carryOver(metadata, old);
-  // What was stored by controllers or an earlier version may lack defaults. A write of one part must not add them
-  // elsewhere, and for the others they are no change.
+  // Objects stored by controllers or an earlier release may lack defaults. A write of one part must not add defaults to
+  // the rest, and for all other writes the added defaults do not count as a change.
   if (part === undefined) strategy.setDefaults(object);
   const before = part === undefined ? (withDefaults(kind, existing) as Stored<K>) : existing;
   if (subresource === undefined) strategy.prepareUpdate?.(object, before, nowMs);
@@ -155,8 +155,8 @@ export function prepareUpdateOf<K extends KindId>(
 }
 
 /**
- * What is wrong with the new state, unless the old one was wrong in the same way. Rules get stricter from release to
- * release, and what was stored before must still be scaled, labelled and freed of its finalizers.
+ * The validation errors of the new state that the old state did not have. Rules get stricter from release to release,
+ * and objects stored earlier must still be scaled, labelled and freed of their finalizers.
  */
 function newErrors<K extends KindId>(
   { validate }: Strategy<K>,
@@ -169,7 +169,7 @@ function newErrors<K extends KindId>(
   return errors.filter((error) => !known.has(formatFieldError(error)));
 }
 
-/** Completes a new object that the cluster makes of parts that were validated before. The given one is not changed. */
+/** Completes a new object that the cluster builds from already validated parts. The argument is not changed. */
 export function completed<K extends KindName>(
   kind: K,
   given: Readonly<ObjectTypes[K]>,
@@ -207,7 +207,7 @@ const metadataErrors = <K extends KindId>(
     strategy.bareFinalizers === true ? validateBareFinalizers : undefined,
   );
 
-/** Whether the subresource writes the status; the others change a part of the spec. */
+/** Whether the subresource writes the status; the other subresources change a part of the spec. */
 const isOfStatus = (subresource: StatusSubresource | PartName): subresource is StatusSubresource =>
   subresource === 'status' || subresource === 'approval';
 
@@ -278,7 +278,7 @@ export function metadataByStatus(
   return metadata;
 }
 
-/** The object with the names and the resourceVersion of the given one, and its managedFields. */
+/** `object` with the uid, name, namespace, resourceVersion and managedFields of `given`. */
 function withIdentityOf<K extends KindId>(
   given: ObjectTypes[K],
   object: ObjectTypes[K],
@@ -304,7 +304,7 @@ function withoutServerParts(
   return hasStatus ? spec : rest;
 }
 
-/** More than a refusal can name. */
+/** The most validation errors that are collected; already more than a Status can list. */
 const ERRORS_LIMIT = 2_000;
 
 function verdict<K extends KindId>(
@@ -313,7 +313,7 @@ function verdict<K extends KindId>(
   { warnings }: Read<K>,
   validate: () => readonly FieldError[],
 ): Prepared<K> {
-  // Custom schemas limit their errors themselves: valid objects produce some too, in the branches of `anyOf`.
+  // Custom schemas limit their errors themselves: even valid objects produce errors, in the branches of `anyOf`.
   const found = typeof schema === 'string' ? withErrorLimit(validate) : validate();
   const errors = withoutRepeats(found.slice(0, ERRORS_LIMIT));
   if (errors.length === 0) return { ok: true, object, warnings };

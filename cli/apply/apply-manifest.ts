@@ -30,9 +30,9 @@ export interface Placed {
 export interface ManifestPlace {
   readonly resources: Resources;
   readonly namespace: string;
-  /** Whether a flag names the namespace. Manifests must not contradict it then. */
+  /** Whether a flag names the namespace. If so, manifests must not name a different namespace. */
   readonly isNamespaceGiven: boolean;
-  /** Accepts objects with `generateName` and no name. Only new objects can be like that. */
+  /** Accepts objects with `generateName` and no name, which is possible only for new objects. */
   readonly mayLackName?: boolean;
 }
 
@@ -64,13 +64,13 @@ export function placeManifest(
   return { manifest, resource, namespace: manifest.namespace || namespace };
 }
 
-/** The same for several manifests. If one is refused, all are. */
+/** Finds the kind and the namespace of each manifest. If one manifest is refused, all are. */
 export const placeManifests = (
   manifests: readonly Manifest[],
   scope: ManifestPlace,
 ): readonly Placed[] => manifests.map((manifest) => placeManifest(manifest, scope));
 
-/** A null field means that the field is not wanted. */
+/** Removes null fields: in a manifest, null means that the field should be absent. */
 function withoutNulls(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutNulls);
   if (typeof value !== 'object' || value === null) return value;
@@ -122,11 +122,14 @@ type ApplyQuery = Readonly<Record<string, string | boolean | undefined>>;
 export interface ApplyOptions {
   /** Asks the server to check the request without changing anything. */
   readonly isDryRun: boolean;
-  /** Refuses to change fields of other managers. By default it takes them over, as client-side apply does. */
+  /** Refuses to change fields of other managers. By default such fields are taken over, as in client-side apply. */
   readonly keepsOthers?: boolean;
 }
 
-/** Creates an object for a user who may create and not patch. Records what was applied, as client-side apply does. */
+/**
+ * Creates an object for a user who may create but not patch. Sets the last-applied annotation, as client-side apply
+ * does.
+ */
 function create(client: Client, placed: Placed, query: ApplyQuery): Promise<ApiObject> {
   const { metadata, ...object } = wantedOf(placed, false);
   const applied = `${JSON.stringify(placed.manifest.object)}\n`;
@@ -177,7 +180,7 @@ export async function applyManifest(
 }
 
 /**
- * The outcome of a client-side dry run, which does not send the manifest. Like kubectl, it cannot say whether anything
+ * The outcome of a client-side dry run, which does not send the manifest. As in kubectl, it is unknown whether anything
  * would change.
  */
 export async function foreseenOutcome(client: Client, placed: Placed): Promise<Outcome> {

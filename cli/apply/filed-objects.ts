@@ -15,7 +15,7 @@ interface Choice {
   readonly mayLackName?: boolean;
 }
 
-/** Returns the objects in order. An object of an unknown kind is reported, and does not hold up the others. */
+/** Returns the objects in order. An object of an unknown kind is reported and skipped. */
 export async function filedObjects(
   invocation: Invocation,
   { isWanted = () => true, mayLackName = false }: Choice = {},

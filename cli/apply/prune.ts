@@ -9,7 +9,7 @@ import { withQuery } from '../client/watch.ts';
 import type { Placed } from './apply-manifest.ts';
 import { LAST_APPLIED } from './takeover.ts';
 
-/** The same kinds as in kubectl, as GROUP/VERSION/KIND. */
+/** The kinds that are pruned by default, the same as in kubectl, as GROUP/VERSION/KIND. */
 const DEFAULT_KINDS = [
   'core/v1/ConfigMap',
   'core/v1/Endpoints',

@@ -6,10 +6,10 @@
 
 import type { Client, Json } from '../client/client.ts';
 
-/** Both tools store the last applied manifest here, and the server keeps it up to date. */
+/** The annotation in which kubectl and skein store the last applied manifest. The server keeps it up to date. */
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
-/** Both tools apply under the same name, so that they do not conflict with each other. */
+/** kubectl and skein apply under the same field manager name, so that they do not conflict with each other. */
 export const MANAGER = 'kubectl';
 
 interface Entry {
@@ -39,8 +39,8 @@ const ownsAnnotation = ({ operation, subresource, fieldsV1 }: Entry): boolean =>
 const isBranch = (fields: Json): boolean => Object.keys(fields).some((key) => key !== '.');
 
 /**
- * Splits the fields of an entry into those that were applied, and labels and annotations that were not. The latter
- * were set by other commands under the same name, and stay even if the manifest does not contain them.
+ * Splits the fields of a managedFields entry into the applied fields, and the labels and annotations that were not
+ * applied. The latter were set by other commands under the same manager name, and stay even if the manifest lacks them.
  */
 function split(fields: Json, applied: unknown, isNames: boolean): readonly [Json, Json] {
   const taken: Record<string, unknown> = {};

@@ -20,7 +20,7 @@ export const passphraseFlag: FlagDefinitions = {
   },
 };
 
-/** Undefined when neither a file nor the environment has one. */
+/** The passphrase from a file or the environment; undefined if neither provides a passphrase. */
 export async function givenPassphrase(
   args: Arguments,
   terminal: Terminal,
@@ -54,10 +54,10 @@ function readFile(file: string, terminal: Terminal): string {
   }
 }
 
-/** Editors and `echo` end a file with a line break. */
+/** Strips the trailing line break that editors and `echo` add. */
 const lineOf = (text: string): string => text.replace(/\r?\n$/, '');
 
-/** The input is not echoed. */
+/** Prompts for the passphrase without echoing the input. */
 async function prompt({ input, errStream, interrupted: signal }: Terminal): Promise<string> {
   const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
   errStream.write('Passphrase of the backup: ');

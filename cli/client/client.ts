@@ -1,4 +1,4 @@
-// The HTTPS client for peers: requests, streams and watches; it tries the next peer when one cannot be reached.
+// The HTTPS client for peers: requests, streams and watches. It fails over to the next peer if a peer is unreachable.
 
 import type { IncomingMessage } from 'node:http';
 import { Agent, request as httpsRequest } from 'node:https';
@@ -10,7 +10,7 @@ import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
  * A machine that does not respond in this time is unreachable. A peer that does not complete the handshake is skipped.
  */
 const CONNECT_TIMEOUT_MS = 3_000;
-/** The timeout for responses; slower commands set their own. */
+/** The timeout for responses; slower commands set their own timeout. */
 const RESPONSE_TIMEOUT_MS = 30_000;
 /** The largest answer that is read into memory. */
 const RESPONSE_LIMIT_BYTES = 256 * 1024 * 1024;
@@ -34,7 +34,7 @@ export interface Client {
   readonly stream: (request: Request, signal?: AbortSignal) => Promise<IncomingMessage>;
   /** Returns the response whatever its status, for callers that proxy it. Throws only if no peer responds. */
   readonly answer: (request: Request, signal?: AbortSignal) => Promise<IncomingMessage>;
-  /** The peer that answered last, or that is asked first. */
+  /** The peer that responded last, or else the peer that is tried first. */
   readonly peer: () => PeerAccess;
   readonly close: () => void;
 }
@@ -81,7 +81,7 @@ function reasonOf(error: NodeJS.ErrnoException, peer: PeerAccess): string {
   return message === '' ? code : message;
 }
 
-/** `hasNext`: another peer is asked if this one is slow. */
+/** `hasNext` is true if another peer can be tried when this peer is slow. */
 function send(
   agent: Agent,
   peer: PeerAccess,
@@ -130,7 +130,7 @@ function send(
     allow(CONNECT_TIMEOUT_MS);
     outgoing.on('socket', (socket) => {
       if (outgoing.reusedSocket) return onConnected();
-      // The machine accepted the connection, so its peer is only busy.
+      // The machine accepted the TCP connection, so the peer is only busy and gets more time.
       if (!hasNext) socket.once('connect', () => allow(RESPONSE_TIMEOUT_MS));
       socket.once('secureConnect', onConnected);
     });
@@ -167,7 +167,7 @@ function refusal(code: number, text: string, peer: PeerAccess): CommandFailure {
   try {
     status = JSON.parse(text) as Json;
   } catch {
-    // The answer is empty or comes from a proxy, so only the code is known.
+    // The response is empty or comes from a proxy, so only the status code is known.
   }
   const { reason = '', details } = status as {
     reason?: string;
@@ -202,7 +202,7 @@ export function createClient(options: ClientOptions): Client {
     return agent;
   };
 
-  /** A request that may already have been carried out is repeated only if that is harmless. */
+  /** A request that may already have been executed is retried only if repeating it is harmless. */
   const mayRepeat = (request: Request, failure: ConnectionFailure): boolean =>
     !failure.mayBeDone || (request.method ?? 'GET') === 'GET';
 
@@ -237,7 +237,9 @@ export function createClient(options: ClientOptions): Client {
     );
   };
 
-  /** A peer may refer the client to another peer. It knows that peer as a member, so the referral is trusted. */
+  /**
+   * Follows a redirect to another peer. The redirecting peer knows the target as a member, so the redirect is trusted.
+   */
   const askThere = async (
     request: Request,
     location: string,

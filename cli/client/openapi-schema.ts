@@ -5,7 +5,7 @@ import { refused } from '../shell/failure.ts';
 import type { Resource } from './resources.ts';
 import { groupVersion } from './resources.ts';
 
-/** The used parts of a schema. */
+/** The parts of an OpenAPI schema that the CLI uses. */
 export interface Schema {
   readonly $ref?: string;
   readonly allOf?: readonly Schema[];
@@ -44,7 +44,7 @@ interface Index {
   readonly paths: Readonly<Record<string, { readonly serverRelativeURL: string } | undefined>>;
 }
 
-/** The schema that this one refers to. A reference may be wrapped in an allOf, so that it can have a description. */
+/** The schema that a schema refers to. A reference may be wrapped in an allOf, so that it can have a description. */
 const aliasOf = (schema: Schema): Schema | undefined =>
   schema.allOf?.length === 1 ? schema.allOf[0] : undefined;
 
@@ -64,7 +64,7 @@ function schemasIn(all: Readonly<Record<string, Schema>>): Schemas {
     if (alias !== undefined) return typeOf(alias);
     if (schema.$ref !== undefined) {
       const target = all[nameOf(schema.$ref)] ?? {};
-      // For a text or a number, the basic type says more than the name of the schema.
+      // For a string or a number, the basic type is more informative than the name of the schema.
       const isNamed = target.type === undefined || target.type === 'object';
       return isNamed ? nameOf(schema.$ref).split('.').at(-1)! : typeOf(target);
     }

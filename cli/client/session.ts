@@ -1,4 +1,4 @@
-// What most commands need to ask a peer: the client, the served kinds, and the namespace.
+// The session that most commands need to call a peer: the client, the served kinds, and the namespace.
 
 import type { Arguments } from '../shell/flags.ts';
 import type { Client } from './client.ts';
@@ -55,7 +55,7 @@ async function locate(peers: readonly PeerAccess[], name: string, note: (message
 /** The value of --zone that means every zone. */
 export const ALL_ZONES = 'all';
 
-/** A client for each zone, or why there is none. */
+/** For each zone, a client or the reason why the zone cannot be reached. */
 async function partsOf(
   client: Client,
   note: (message: string) => void,
@@ -69,7 +69,7 @@ async function partsOf(
   });
 }
 
-/** The client for another zone; the given one for its own. */
+/** The client for the named zone. For the given client's own zone, the given client is returned. */
 async function clientFor(
   zone: string,
   client: Client,
@@ -82,7 +82,10 @@ async function clientFor(
   return access === undefined ? client : createClient({ peers: [access], mayMoveOn: false, note });
 }
 
-/** Finds the kubeconfig and the peer. It asks a peer only for --zone, or when --peer names one that is not in the file. */
+/**
+ * Finds the kubeconfig and the peer. A peer is contacted only for --zone, or when --peer names a peer that the
+ * kubeconfig lacks.
+ */
 export async function openSession(
   args: Pick<Arguments, 'text'>,
   terminal: Terminal,

@@ -6,7 +6,7 @@ import { EXIT, isConflict, refused, wrongUsage } from '../shell/failure.ts';
 import { SKEIN_API } from './alerts.ts';
 
 const SECRETS = '/api/v1/namespaces/kube-system/secrets';
-/** A receiver has 15 s to answer. */
+/** Longer than the 15 s that an alert receiver has to respond. */
 const TEST_TIMEOUT_MS = 25_000;
 
 /** Guesses the type of receiver from its URL. */

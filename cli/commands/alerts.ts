@@ -41,7 +41,7 @@ function notifiedText({ status }: AlertObject, nowMs: number): string {
   return told.map(({ receiver, at }) => `${receiver} ${agoText(at, nowMs)} ago`).join(', ');
 }
 
-/** The worst first, then the newest. */
+/** Sorts alerts: the most severe first, then the newest. */
 const inOrder = (alerts: readonly AlertObject[]): readonly AlertObject[] =>
   [...alerts].sort(
     (a, b) =>
@@ -67,7 +67,7 @@ export function alertsText(alerts: readonly AlertObject[], nowMs: number): strin
   return `${formatTable([HEADER, ...rows])}\n${details.join('')}`;
 }
 
-/** Undefined if the user may not list receivers. */
+/** The number of alert receivers; undefined if the user may not list receivers. */
 async function receivers(client: Client): Promise<number | undefined> {
   try {
     return (await client.json<List<unknown>>({ path: `${SKEIN_API}/alertreceivers` })).items.length;

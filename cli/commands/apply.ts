@@ -1,4 +1,4 @@
-// `skein apply -f FILE`: creates what is missing, changes what differs.
+// `skein apply -f FILE`: creates missing objects and updates the objects that differ.
 
 import type { ApplyOptions, Placed } from '../apply/apply-manifest.ts';
 import { applyManifest, foreseenOutcome } from '../apply/apply-manifest.ts';
@@ -47,7 +47,7 @@ function labelsOf(selector: string): ApplyRequest['labels'] {
   });
 }
 
-/** Combines the flags. Throws wrong usage if they contradict each other. */
+/** Combines the flags. Throws a usage error if they contradict each other. */
 function applyRequestOf(args: Arguments): ApplyRequest {
   const kustomization = args.text('kustomize');
   if (kustomization !== undefined) {

@@ -28,7 +28,10 @@ const BEGUN = `The new certificate authority now signs, and the old one is still
 Then revoke it: skein authority rotate --finish
 `;
 
-/** An old kubeconfig would stop working with the old keys, before the user could print a new one with it. */
+/**
+ * An old kubeconfig would stop working together with the old keys, before the user could use it to print a new
+ * kubeconfig.
+ */
 async function checkKubeconfig(client: Client): Promise<void> {
   const { status } = await client.json<Rotation>({ path: `${PATH}/current` });
   const { authority } = client.peer();

@@ -54,7 +54,7 @@ function parseTime(text: string): number {
   throw wrongUsage(`--at ${JSON.stringify(text)} is not a time such as 03:00.`, NAME);
 }
 
-/** A peer of 0.2.0 would drop the field and accept the schedule. */
+/** Checks the format level, because a peer of 0.2.0 would drop the volumes field and still accept the schedule. */
 async function assertVolumesLevel(client: Client): Promise<void> {
   const { status } = await client.json<{ readonly status: { readonly level: number } }>({
     path: '/apis/skein.dev/v1/upgrades/self',

@@ -16,7 +16,7 @@ import { assertFreezeHasVolumes, volumeFlags } from '../storage/volume-flags.ts'
 
 const BACKUPS_PATH = '/apis/skein.dev/v1/backups';
 
-/** Loaded only when needed, since it loads the whole peer. */
+/** The peer's code is loaded only when needed, since the import loads all of it. */
 const load = () => import('../../actors/index.ts');
 
 async function backup(invocation: Invocation): Promise<number> {

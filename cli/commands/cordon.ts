@@ -7,7 +7,7 @@ import type { Resources } from '../client/resources.ts';
 import { fullName, pathOf } from '../client/resources.ts';
 import type { ApiObject } from '../client/watch.ts';
 
-/** Sets spec.unschedulable; false when it had that value already. */
+/** Sets spec.unschedulable; false if the node already had that value. */
 export async function setUnschedulable(
   client: Client,
   resources: Resources,

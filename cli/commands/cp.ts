@@ -14,7 +14,7 @@ import { pathTo } from '../streams/joined-terminal.ts';
 import { pathOf } from '../client/resources.ts';
 
 const NAME = 'cp';
-/** How much of the error output in the container is kept. */
+/** How much of the container command's error output is kept. */
 const STDERR_LIMIT = 4_096;
 
 /** A path in a container, or on this machine if there is no pod. */
@@ -84,7 +84,7 @@ const isDirectoryThere = async (invocation: Invocation, location: CopyLocation):
 /** Makes sure that no program takes the path for a flag. */
 const plainPath = (path: string): string => (path.startsWith('-') ? `./${path}` : path);
 
-/** The path of the copy. If the target is an existing directory, the copy keeps its name in it. */
+/** The destination path. If the target is an existing directory, the source keeps its name inside that directory. */
 const targetOf = (path: string, isInto: boolean, source: string): string =>
   isInto || path.endsWith('/') ? join(path, basename(source)) : path;
 
@@ -107,7 +107,7 @@ async function upload(invocation: Invocation, from: string, to: CopyLocation): P
   const [ended] = await Promise.all([
     runThere(invocation, to, argv, { input }).finally(() => input.destroy()),
     pipeline(archive, input).catch((error: NodeJS.ErrnoException) => {
-      // The command in the container has ended first, and its result contains the reason.
+      // A premature close means that the container's command exited first; the command's result contains the reason.
       if (error.code !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;
     }),
   ]);
@@ -128,7 +128,7 @@ async function download(invocation: Invocation, from: CopyLocation, to: string):
     ? ['tar', '-cf', '-', '-C', plainPath(from.path), '.']
     : ['tar', '-chf', '-', '-C', plainPath(dirname(from.path)), `./${top}`];
   const options: ExtractOptions & { readonly chown: boolean } = {
-    // The owners in the container mean nothing on this machine.
+    // File owners in the container mean nothing on this machine.
     chown: false,
     ignore: (name, header) => {
       const isLink = header?.type === 'symlink';

@@ -15,7 +15,8 @@ const LARGEST_PORT = 65_535;
 const PAGE = '/ui/';
 
 /**
- * A client that fails over to other peers, even if the kubeconfig names only one. With --peer it stays with that peer.
+ * A client that fails over to other peers, even if the kubeconfig names only one peer. With --peer it does not fail
+ * over.
  */
 async function clientOfAll({ args, terminal, session }: Invocation): Promise<Client> {
   const { client } = await session();
@@ -35,7 +36,7 @@ async function clientOfAll({ args, terminal, session }: Invocation): Promise<Cli
   return createClient({ peers: [asked, ...others], mayMoveOn: true, note });
 }
 
-/** Peers of older versions have no page. */
+/** Checks that the peer serves the dashboard, which older versions do not. */
 async function checkPage(client: Client): Promise<void> {
   const response = await client.answer({ path: PAGE, accept: 'text/html' });
   response.resume();

@@ -13,7 +13,10 @@ import { fileFlags } from './apply.ts';
 
 /** The time limit without --timeout, longer than common grace periods. */
 const WAIT_LIMIT_SECONDS = 3_600;
-/** Kubernetes' own clients use this by default: owners are deleted first, and their dependents afterwards. */
+/**
+ * The propagation policies. Background, the default of Kubernetes' clients, deletes owners first and dependents
+ * afterwards.
+ */
 const PROPAGATION = ['background', 'foreground', 'orphan'];
 
 interface DeleteTarget {
@@ -77,7 +80,7 @@ function waitSeconds({ args }: Invocation): number {
   throw wrongUsage(`--timeout ${JSON.stringify(timeout)} is not a time such as 30s.`, 'delete');
 }
 
-/** The uid of the deleted object, to tell it from a new one with the same name. */
+/** The uid of the object to delete, to distinguish it from a new object with the same name. */
 async function uidOf(invocation: Invocation, doomed: DeleteTarget): Promise<string | undefined> {
   const { client } = await invocation.session();
   const path = pathOf(doomed.resource, doomed.namespace, doomed.name);

@@ -17,16 +17,16 @@ import type { Terminal } from '../shell/terminal.ts';
 import type { ApiObject } from '../client/watch.ts';
 import { fileFlags } from './apply.ts';
 
-/** Exit code 1 means that there are differences, so errors use a higher one. */
+/** Exit code 1 means that there are differences, so errors use a higher code. */
 const FAILED = 2;
 
-/** The present object, and the object after an apply. Undefined if there is none. */
+/** The current object, and the object after an apply. Each is undefined if the object does not exist. */
 interface Versions {
   readonly live: ApiObject | undefined;
   readonly applied: ApiObject | undefined;
 }
 
-/** Runs apply as a dry run, and records what it reads and what the server answers. */
+/** Runs apply as a dry run, and records the current object and the server's result. */
 async function versionsOf(client: Client, placed: Placed): Promise<Versions> {
   let live: ApiObject | undefined;
   let applied: ApiObject | undefined;

@@ -1,4 +1,4 @@
-// `skein doctor --probe`: asks a peer to run real pods on nodes, and formats what they found.
+// `skein doctor --probe`: asks a peer to run real pods on nodes, and formats the results.
 
 import { once } from 'node:events';
 import type { Client } from '../client/client.ts';
@@ -15,17 +15,20 @@ export interface Probe {
   readonly status: {
     readonly passed: boolean;
     readonly nodes: readonly { readonly name: string; readonly steps: readonly ProbeStep[] }[];
-    /** The nodes beyond the limit of one probe. */
+    /** The number of nodes that were skipped because of the limit for one probe. */
     readonly omitted: number;
   };
 }
 
-/** The peer gives up on a node before this. */
+/** Longer than the peer's own timeout for probing a node. */
 const PROBE_TIMEOUT_MS = 90_000;
 
 const MARKS = { passed: 'ok   ', failed: 'fault', warning: 'note ', skipped: 'skip ' } as const;
 
-/** Without `node`, the peer chooses up to ten. The peers remove their pods even if this command is interrupted. */
+/**
+ * Without `node`, the peer chooses up to ten nodes. The peers remove their probe pods even if this command is
+ * interrupted.
+ */
 export async function requestProbe(
   client: Client,
   node: string | undefined,

@@ -29,7 +29,7 @@ export interface Diagnosis {
 
 export const DIAGNOSIS_PATH = '/apis/skein.dev/v1/diagnoses/self';
 
-/** The peer that is asked waits up to 3 s for the others. */
+/** The queried peer waits up to 3 s for the other peers. */
 const DIAGNOSIS_TIMEOUT_MS = 15_000;
 
 const plural = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;

@@ -60,7 +60,7 @@ const withHead = (text: string, problems: readonly string[]): string =>
 
 const withoutHead = (text: string): string => text.replace(/^(#.*\r?\n)*/, '');
 
-/** The edited object. Refuses another object, or several ones. */
+/** Parses the edited object. Refuses a different object, or several objects. */
 function readEdited(text: string, path: string, before: ApiObject): Fields {
   const [manifest, ...more] = parseManifests(text, path);
   if (manifest === undefined || more.length > 0) {

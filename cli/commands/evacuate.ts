@@ -20,14 +20,14 @@ export interface Evacuation {
       readonly to: Readonly<Record<string, number>>;
       readonly addedPrice?: number;
     }[];
-    /** Absent in the answers of 0.2.0. */
+    /** Absent in responses from release 0.2.0. */
     readonly pinned?: readonly {
       readonly namespace: string;
       readonly name: string;
       readonly claims: readonly string[];
     }[];
     readonly missingMillis: Readonly<Record<string, number>>;
-    /** Absent when another zone was asked. */
+    /** Absent if the request went to a zone other than the evacuated zone. */
     readonly stays?: readonly {
       readonly namespace: string;
       readonly name: string;

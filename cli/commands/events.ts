@@ -91,7 +91,7 @@ interface Subject {
   readonly name: string;
 }
 
-/** The object that events are asked about. Undefined for all events. Throws wrong usage. */
+/** The object whose events are requested. Undefined for all events. Throws a usage error. */
 async function subjectOf({ args, session }: Invocation): Promise<Subject | undefined> {
   const about = args.text('for');
   if (about === undefined) return undefined;

@@ -1,4 +1,5 @@
-// `skein eviction`: shows and changes how long the pods of a silent node wait before they are replaced and deleted.
+// `skein eviction`: shows and changes how long the pods of an unreachable node wait before they are replaced and
+// deleted.
 
 import type { Command } from '../shell/command.ts';
 import { parseSeconds } from '../shell/durations.ts';

@@ -73,7 +73,7 @@ function findKind(
   return { resource: resources.named(segments[0]!), fields: segments.slice(1) };
 }
 
-/** The resource in the requested version. Throws wrong usage if this version is not served. */
+/** The resource in the requested version. Throws a usage error if this version is not served. */
 function inVersion(
   resources: Resources,
   resource: Resource,

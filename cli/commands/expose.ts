@@ -25,7 +25,7 @@ const TYPES = ['ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName'];
 const PROTOCOLS = ['TCP', 'UDP', 'SCTP'];
 const AFFINITIES = ['None', 'ClientIP'];
 
-/** Finds one of the known values, regardless of upper and lower case. Throws wrong usage. */
+/** Finds one of the known values, ignoring case. Throws a usage error. */
 function oneOf(args: Arguments, flag: string, known: readonly string[]): string | undefined {
   const given = args.text(flag);
   if (given === undefined) return undefined;

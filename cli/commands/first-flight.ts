@@ -31,7 +31,7 @@ export const firstFlightCommand: Command = {
     const { SKEIN_MESH_PORT, SKEIN_API_PORT, npm_lifecycle_event } = terminal.environment;
     terminal.goOnUnread();
     return runDemo({
-      // Peers keep their zone, so each kind of demo has peers of its own.
+      // A peer cannot change its zone, so the single-zone and the multi-zone demo use separate directories.
       directory: join(terminal.directory, '.skein', ...(zones === undefined ? [] : ['zones'])),
       kubeconfig: join(terminal.directory, '.skein', 'kubeconfig'),
       hasZones: zones !== undefined,

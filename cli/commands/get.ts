@@ -30,7 +30,7 @@ interface GetRequest {
   readonly sorting: Sorting | undefined;
 }
 
-/** A zone to query: that of the session, or each zone with `--zone all`. */
+/** A zone to query: the session's zone, or each zone with `--zone all`. */
 interface Part {
   readonly zone?: string;
   readonly client: Client | CommandFailure;
@@ -54,11 +54,11 @@ function softFailure(error: unknown, all: readonly Asked[], { zone }: Part): Com
   return failure;
 }
 
-/** An object that one zone has is not reported as missing in the others. */
+/** An object that exists in one zone is not reported as missing in the other zones. */
 const missed = (failures: readonly CommandFailure[], isFound: boolean) =>
   isFound ? failures.filter((failure) => !isNotFound(failure)) : failures.slice(0, 1);
 
-/** Says in which zone an object was found, when several are queried. */
+/** The annotation that records the zone in which an object was found, when several zones are queried. */
 const ZONE_ANNOTATION = 'skein.dev/zone';
 
 const inZone = (found: Found, zone: string | undefined): Found => {
@@ -111,7 +111,7 @@ async function* tablesOf(
   { selection, sorting }: GetRequest,
 ): AsyncGenerator<ServerTable> {
   if (sorting === undefined) {
-    // Only these two columns need the metadata, which are longer than the row itself.
+    // Only the namespace and label columns need the object's metadata, which is longer than the row itself.
     const isNeeded = ['all-namespaces', 'show-labels'].some((flag) => invocation.args.isSet(flag));
     const includeObject = isNeeded ? undefined : ('None' as const);
     yield* pagesOf<ServerTable>(client, asked, { ...selection, includeObject }, TABLE_TYPE);

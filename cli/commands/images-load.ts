@@ -46,7 +46,7 @@ async function unpack(path: string, directory: string, signal: AbortSignal): Pro
   }
 }
 
-/** Resumes where an earlier attempt ended. */
+/** Uploads a blob, resuming where an earlier attempt ended. */
 async function send(
   client: Client,
   { digest, sizeBytes, content }: ArchivedBlob,

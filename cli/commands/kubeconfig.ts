@@ -8,7 +8,7 @@ import { accessTo, knownZones } from '../federation/zone-choice.ts';
 import type { PeerObject } from './peers.ts';
 import { PEERS_PATH } from './peers.ts';
 
-/** All zones, through the peer that was asked. Undefined where there is only one. */
+/** A kubeconfig with a context for each zone, all through the queried peer. Undefined if there is only one zone. */
 async function contextsByZone(client: Client): Promise<string | undefined> {
   const zones = await knownZones(client);
   if (zones.length < 2) return undefined;

@@ -11,7 +11,7 @@ import { withQuery } from '../client/watch.ts';
 
 type Field = 'labels' | 'annotations';
 
-/** The new values; null removes one. */
+/** The new values of labels or annotations; null removes the key. */
 type Changes = Readonly<Record<string, string | null>>;
 
 interface LabelRequest {

@@ -76,7 +76,7 @@ async function printLog(
   }
 }
 
-/** Prints what all peers find. Returns the number of lines. */
+/** Prints the log lines that all peers find. Returns the number of lines. */
 async function printFound(
   invocation: Invocation,
   session: Session,
@@ -142,7 +142,7 @@ async function podsOrPast(
   } catch (error) {
     const isPast = args.isSet('follow') !== true && args.isSet('previous') !== true;
     if (!isNotFound(error) || !isPast) throw error;
-    // A peer of an older version has no such search.
+    // A peer of an older version cannot search archived logs.
     const found = await printFound(invocation, session).catch(() => 0);
     if (found === 0) throw error;
     terminal.err(`${target} no longer exists; these are its retained logs.\n`);

@@ -24,7 +24,7 @@ interface Network {
     readonly dns: string;
     readonly nodes: readonly { readonly name: string; readonly ranges: readonly string[] }[];
     readonly freeNodeRanges: number;
-    /** Addresses of the pool that routers and machines use. Older peers do not report them. */
+    /** Addresses in the load balancer pool that routers and machines already use. Older peers do not report them. */
     readonly notGiven?: readonly string[];
     readonly balanced: readonly { readonly address: string; readonly service: string }[];
   };

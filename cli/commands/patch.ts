@@ -81,7 +81,7 @@ export const patchCommand: Command = {
       const { resource, namespace, name } = asked;
       const [before] = await objectsOf(client, asked);
       const path = pathOf(resource, namespace, name, invocation.args.text('subresource'));
-      // Only the server can compute the result of a patch, so a dry run of the client also uses the server's dry run.
+      // Only the server can compute the result of a patch, so a client-side dry run also uses the server's dry run.
       const dryRun = writeOptions.dryRun === 'none' ? undefined : 'All';
       const object = await client.json<ApiObject>({
         method: 'PATCH',

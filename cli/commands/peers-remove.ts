@@ -6,8 +6,8 @@ import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { PEERS_PATH } from './peers.ts';
 
 /**
- * Also empty if this user may not list volumes, or the client was connected to the removed peer. `skein doctor` reports
- * the claims then.
+ * Describes the claims whose data was on the removed node. Also empty if the user may not list volumes, or the client
+ * was connected to the removed peer; `skein doctor` reports the claims then.
  */
 async function lostClaimsText(client: Client, node: string): Promise<string> {
   const { items } = await client

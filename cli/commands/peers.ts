@@ -1,4 +1,4 @@
-// `skein peers`: lists the peers, as the one that is asked sees them.
+// `skein peers`: lists the peers, as the queried peer sees them.
 
 import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
@@ -20,7 +20,7 @@ export interface PeerObject extends ApiObject {
     readonly drivers?: readonly string[];
     readonly price?: string;
     readonly unschedulable?: boolean;
-    /** When the peer that was asked received the newest of these values. */
+    /** When the queried peer received the newest of this peer's gossiped values. */
     readonly factsTime?: string;
   };
 }
@@ -39,7 +39,7 @@ const resource: Resource = {
   verbs: ['get', 'list', 'delete'],
 };
 
-/** The role in the log, with a note if the peer is a witness. */
+/** The peer's Raft role, with a note if the peer is a witness. */
 const roleText = (peer: PeerObject): string | undefined =>
   peer.spec?.['witness'] === true ? `${peer.status?.role},witness` : peer.status?.role;
 
@@ -49,7 +49,7 @@ const percent = (part: number | undefined): string =>
 const HEADER = 'NAME STATE ROLE ZONE CPU MEMORY DRIVERS PRICE VERSION TOLD'.split(' ');
 const WIDE = ['JOINED', 'API', 'NODE-ADDRESS', 'ADDRESSES', 'PEER-ID', 'LABELS'];
 
-/** Like a Node's status, the state also says why new pods stay away. */
+/** Like a Node's status, the state also shows why no new pods are scheduled on the peer. */
 const stateText = ({ status }: PeerObject): string | undefined =>
   status?.unschedulable === true ? `${status.state},cordoned` : status?.state;
 

@@ -15,7 +15,7 @@ const NAME = 'port-forward';
 const LARGEST_PORT = 65_535;
 const LOCALHOST = ['127.0.0.1', '::1'];
 
-/** A local port, with 0 for any free one, and the remote port by number or name. */
+/** A local port (0 for any free port), and the remote port by number or name. */
 interface PortMapping {
   readonly local: number | undefined;
   readonly remote: string;
@@ -56,7 +56,7 @@ async function serviceOf({ session }: Invocation, target: string): Promise<ApiOb
   return client.json<ApiObject>({ path: pathOf(resource, namespace, name) });
 }
 
-/** Finds the pod's port by the number or name of the Service's port, or of its own. */
+/** Finds the pod's port by the number or name of the Service's port, or of the pod's own port. */
 function portOf(pod: ApiObject, service: ApiObject | undefined, remote: string): number {
   const offered = (service?.spec?.['ports'] ?? []) as readonly ServicePort[];
   const servicePort = offered.find(({ name, port }) => name === remote || String(port) === remote);

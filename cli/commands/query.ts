@@ -10,7 +10,7 @@ import { withQuery } from '../client/watch.ts';
 
 const NAME = 'query';
 const API = '/prometheus/api/v1';
-/** How many values a trend has, and so how wide its line is. */
+/** The number of values in a sparkline, and so its width. */
 const STEPS = 40;
 const FORMATS = ['json', 'wide'];
 
@@ -26,7 +26,7 @@ interface Said {
   readonly infos?: readonly string[];
 }
 
-/** The time of --since in equal steps that end now. */
+/** The time range of --since, in equal steps that end now. */
 function spanOf({ args }: Invocation): Span | undefined {
   const since = args.text('since');
   if (since === undefined) return undefined;

@@ -22,7 +22,7 @@ interface Rebalance {
   readonly spec: { readonly enabled: boolean };
   readonly status: {
     readonly planned: readonly Move[];
-    /** False when there may be more than these. */
+    /** False if there may be more moves than are listed. */
     readonly complete: boolean;
     readonly done: readonly (Move & { readonly time: string })[];
   };

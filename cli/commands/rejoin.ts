@@ -1,4 +1,4 @@
-// `skein rejoin`: makes a stopped peer drop its log, even a damaged one, and join its zone again as a new replica.
+// `skein rejoin`: makes a stopped peer drop its Raft log, even if damaged, and join its zone again as a new replica.
 
 import type { Command } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';

@@ -178,7 +178,7 @@ async function restoreObject(
     throw refused('it is still being deleted. Retry once it is gone.');
   }
   if (found !== undefined && !overwrites) return LEFT;
-  // The claim itself stays, since its volume cannot change.
+  // An existing claim is not overwritten, since its volume cannot change.
   if (found !== undefined && hasFiles) {
     const { isRestorePending } = await import('../../actors/index.ts');
     if (!isRestorePending(found as object)) await refuseUsed(client, namespace, name);
@@ -213,7 +213,7 @@ async function writeBack(
   }
 }
 
-/** Otherwise files would change under running programs. */
+/** Refuses to restore a claim that pods use, because files would change under running programs. */
 async function refuseUsed(client: Client, namespace: string, claim: string): Promise<void> {
   const users = await podsWith(client, { namespace, name: claim });
   if (users.length === 0) return;

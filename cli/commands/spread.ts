@@ -60,8 +60,8 @@ async function ensureNamespace(client: Client, name: string): Promise<void> {
 }
 
 /**
- * A zone's administrators have no rights in other zones until they are bound, and that includes the user who runs this
- * command. The duty `zone-administrators` adds zones that get the namespace later.
+ * Binds each zone's administrators in the namespace. Until then they have no rights in other zones, and that includes
+ * the user who runs this command. The duty `zone-administrators` adds zones that get the namespace later.
  */
 async function bindAdministrators(
   client: Client,
@@ -157,7 +157,7 @@ export const spreadCommand: Command = {
     if (args.isSet('no-admins') !== true) {
       const here = items.find(({ status }) => status?.state === 'here');
       const own = [here, home].flatMap((zone) => zone?.metadata?.name ?? []);
-      // A single zone may still get another name when it is federated.
+      // A single zone is not bound yet, because it may get another name when it is federated.
       await bindAdministrators(
         client,
         namespace,

@@ -1,4 +1,4 @@
-// `skein status`: the state of the peer that is asked, and where it serves Services.
+// `skein status`: the state of the queried peer, and the addresses at which it serves Services.
 
 import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
@@ -53,7 +53,7 @@ const freshness = (staleMs: number): string =>
     ? 'in contact with its zone'
     : `no contact with a quorum for ${Math.round(staleMs / 1_000)} s: reads are stale, writes fail`;
 
-/** Only a leader knows all full disks; nothing is printed when there are none. */
+/** Only the Raft leader knows all peers with full disks. Nothing is printed if no disk is full. */
 const fullDisksLine = (names: readonly string[]): readonly (readonly [string, string])[] =>
   names.length === 0 ? [] : [['Full disks', `${[...names].sort().join(', ')}: free some space`]];
 

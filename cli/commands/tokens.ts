@@ -82,7 +82,7 @@ export const tokenRevokeCommand: Command = {
     if (args.positionals.length === 0) {
       throw wrongUsage('Specify the id of a token: `skein token list` shows them.', 'token revoke');
     }
-    // The full text of a token is accepted as well: its first part is the id, and only that is sent.
+    // The full text of a token is accepted as well: its first part is the id, and only the id is sent.
     const ids = args.positionals.map((arg) => arg.split('.')[0]!);
     const { client } = await session();
     for (const id of ids) {

@@ -20,7 +20,9 @@ import { MEMBERSHIP_OVER_EXIT, SERVICE_VARIABLE } from '../service/unit.ts';
 /** If a peer is stopped before it is ready, it has this long to finish its start and stop cleanly. */
 const START_GRACE_MS = 8_000;
 
-/** A replica is rarely fenced. If it happens this often, there is a fault that somebody must look at. */
+/**
+ * A Raft replica is rarely fenced. This many restarts after fencing indicate a fault that an operator must investigate.
+ */
 const RESTARTS_LIMIT = 3;
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const;
@@ -45,7 +47,7 @@ const onInterrupt = (signal: AbortSignal): Promise<'interrupted'> =>
     else signal.addEventListener('abort', onAbort, { once: true });
   });
 
-/** The peer may continue as a new replica, so it is started again. */
+/** Whether the peer's Raft replica was fenced. The peer may continue as a new replica, so it is started again. */
 const isFenced = (error: unknown): boolean =>
   error instanceof SkeinError && error.details['reason'] === 'fenced';
 

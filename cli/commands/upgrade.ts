@@ -20,7 +20,7 @@ export interface Upgrade {
     }[];
     /** The features that finishing the upgrade enables. */
     readonly brings: readonly string[];
-    /** What must be done before it can be finished. */
+    /** The steps that are still required before the upgrade can be finished. */
     readonly missing?: string;
   };
 }

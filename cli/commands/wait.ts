@@ -109,7 +109,7 @@ async function reach(
     );
   }
   const isDone = (object: ApiObject | undefined): boolean => {
-    // A new object with the same name does not count as the old one.
+    // A new object with the same name does not count as the awaited object.
     const isGone = object === undefined || object.metadata?.uid !== first?.metadata?.uid;
     if (goal.type === 'delete') return isGone;
     if (object === undefined && goal.type === 'state') {
@@ -133,7 +133,7 @@ async function reach(
   return found();
 }
 
-/** The objects by name. Throws wrong usage if a kind is given without any selection. */
+/** The objects by name. Throws a usage error if a kind is given without any selection. */
 async function namedObjects(invocation: Invocation): Promise<readonly Asked[]> {
   const { args, session } = invocation;
   const selection = {

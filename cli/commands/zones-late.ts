@@ -27,7 +27,7 @@ const whatOf = ({ spec: { before, after } }: UnreplicatedWrite): string => {
   return before === undefined ? 'made' : 'changed';
 };
 
-/** The object as a manifest that can be applied over what is there now. */
+/** The object as a manifest that can be applied over its current state. */
 function manifestOf({ spec: { after } }: UnreplicatedWrite): readonly unknown[] {
   if (after === undefined) return [];
   const { status: _status, metadata = {}, ...rest } = after;

@@ -1,4 +1,4 @@
-// `skein zones`: lists the zones as the asked peer sees them, and says what would make them safer.
+// `skein zones`: lists the zones as the queried peer sees them, and advises how to make them more fault-tolerant.
 
 import type { Command } from '../shell/command.ts';
 import { ageText } from '../describe/outline.ts';
@@ -61,7 +61,7 @@ const row = (zone: ZoneObject, nowMs: number): readonly string[] => {
 export const zonesTable = (zones: readonly ZoneObject[], nowMs = Date.now()): string =>
   formatTable([HEADER, ...zones.map((zone) => row(zone, nowMs))]);
 
-/** What is missing for the next level of safety. */
+/** Advice on how the zones can reach the next level of fault tolerance. */
 export function zonesAdvice(zones: readonly ZoneObject[]): string {
   const voters = zones.filter(({ status }) => status?.votes === true).length;
   if (zones.length === 1) {

@@ -2,7 +2,7 @@
 
 interface Split {
   readonly words: readonly string[];
-  /** The quote that is still open at the end of the line. Empty if there is none. */
+  /** The quote that is still open at the end of the line. Empty if no quote is open. */
   readonly quote: string;
 }
 

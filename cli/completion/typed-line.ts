@@ -17,7 +17,7 @@ export interface TypedLine {
   readonly flag: string | undefined;
   /** The part of the current word before the cursor. */
   readonly current: string;
-  /** What precedes it in the same word, such as `--output=`. */
+  /** The text before `current` in the same word, such as `--output=`. */
   readonly before: string;
   /** Whether the cursor is behind `--`, where the words belong to another program. */
   readonly isForeign: boolean;

@@ -79,7 +79,7 @@ function dataOf(order: Order): ReadonlyMap<string, Buffer> {
   return data;
 }
 
-/** Decodes bytes that are valid text. Undefined for others. */
+/** Decodes bytes that are valid text. Undefined for binary data. */
 function textOf(bytes: Buffer): string | undefined {
   const text = bytes.toString('utf8');
   return Buffer.from(text).equals(bytes) ? text : undefined;

@@ -38,7 +38,7 @@ export interface Maker {
 export const givenFields = (fields: Fields): Fields =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 
-/** The value of a required flag. Throws wrong usage if it is missing. */
+/** The value of a required flag. Throws a usage error if the flag is missing. */
 export function neededText(
   { args, command }: Pick<Order, 'args' | 'command'>,
   flag: string,
@@ -52,7 +52,7 @@ export function neededText(
 export const listed = (args: Arguments, flag: string): readonly string[] =>
   args.texts(flag).flatMap((text) => text.split(',').filter((part) => part !== ''));
 
-/** Splits `a=b`. Throws wrong usage. */
+/** Splits `a=b`. Throws a usage error. */
 export function pairOf(text: string, flag: string, command: string): readonly [string, string] {
   const at = text.indexOf('=');
   if (at > 0) return [text.slice(0, at), text.slice(at + 1)];
@@ -69,14 +69,16 @@ export function pairsOf({ args, command }: Pick<Order, 'args' | 'command'>, flag
 export const numberOrText = (text: string): number | string =>
   /^\d+$/.test(text) ? Number(text) : text;
 
-/** Parses a port number. Throws wrong usage if it is out of range. */
+/** Parses a port number. Throws a usage error if the number is out of range. */
 export function portOf(text: string, flag: string, command: string): number {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   if (port >= 1 && port <= 65_535) return port;
   throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not a port from 1 to 65535.`, command);
 }
 
-/** Contains just enough to print the kind's name, because a dry run without a peer knows no more. */
+/**
+ * A stub resource with just enough to print the kind's name, because a dry run without a peer has no discovery data.
+ */
 function unservedKind({ apiVersion = '', kind = '' }: ApiObject): Resource {
   const [version = '', group = ''] = apiVersion.split('/').toReversed();
   const singular = kind.toLowerCase();

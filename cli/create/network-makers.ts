@@ -78,7 +78,7 @@ function backendOf(text: string, flag: string, command: string): Fields {
 interface Rule {
   readonly host: string;
   readonly path: Fields;
-  /** Undefined without TLS. Empty for the default certificate. */
+  /** The TLS Secret's name. Undefined without TLS, and empty for the default certificate. */
   readonly secret: string | undefined;
 }
 

@@ -6,11 +6,11 @@ import { apiPath } from './route.ts';
 import type { Workload } from './workloads.ts';
 
 export interface Action {
-  /** The label of its button. */
+  /** The label of the action's button. */
   readonly name: string;
   /** Shown while the action can still be cancelled: `Restarting web`. */
   readonly doing: string;
-  /** Afterwards: `web restarts`. */
+  /** Shown after the action is done: `web restarts`. */
   readonly done: string;
   readonly command: string;
   readonly method: 'PATCH' | 'DELETE';
@@ -27,7 +27,7 @@ export type Need = Readonly<
 const MERGE = 'application/merge-patch+json';
 const ROLLED = ['Deployment', 'StatefulSet', 'DaemonSet'];
 const SCALED = ['Deployment', 'StatefulSet', 'ReplicaSet'];
-/** The dashboard shows these kinds without a controller. */
+/** The kinds that the dashboard shows as workloads even without a controller. */
 const ALONE = ['Pod', 'ReplicaSet'];
 
 export const canScale = ({ kind, controller }: Workload): boolean =>
@@ -37,7 +37,9 @@ export const canScale = ({ kind, controller }: Workload): boolean =>
 export const canRoll = ({ kind, controller }: Workload): boolean =>
   ROLLED.includes(kind) && controller !== undefined && controller.spec?.paused !== true;
 
-/** Other workloads are known only through their pods, so it is unclear what a deletion would remove. */
+/**
+ * A workload that is known only through its pods cannot be deleted, since it is unclear what the deletion would remove.
+ */
 export const canDelete = ({ kind, controller }: Workload): boolean =>
   controller !== undefined || ALONE.includes(kind);
 
@@ -97,7 +99,7 @@ export function restartAction(workload: Workload, now: string): Action {
   };
 }
 
-/** Goes back to this template of an earlier revision. */
+/** Rolls the workload back to the pod template of an earlier revision. */
 export function undoAction(workload: Workload, revision: number, template: unknown): Action {
   return {
     name: 'Undo last change',
@@ -111,7 +113,7 @@ export function undoAction(workload: Workload, revision: number, template: unkno
   };
 }
 
-/** Also deletes its pods. */
+/** Deletes the workload and its pods. */
 export const deleteAction = (workload: Workload): Action => ({
   name: 'Delete',
   doing: `Deleting ${workload.name}`,

@@ -45,7 +45,7 @@ const rolledOut = (controller: Controller): string | undefined => {
   return moved?.reason === 'NewReplicaSetAvailable' ? moved.lastUpdateTime : undefined;
 };
 
-/** All restarts of a workload are one change, at the time of the last. */
+/** All restarts of a workload count as one change, at the time of the last restart. */
 function restarts(workload: Workload): Change[] {
   const ended = workload.pods
     .flatMap(({ pod }) => pod.status?.containerStatuses ?? [])
@@ -63,7 +63,7 @@ function ofWorkload(workload: Workload): Change[] {
   const rolled = workload.controller && rolledOut(workload.controller);
   return [
     ...change(creationTimestamp, name, 'was created', 'were created'),
-    // The first rollout belongs to the creation.
+    // The first rollout is part of the workload's creation and is not listed separately.
     ...(generation > 1 ? change(rolled, name, 'was changed', 'were changed') : []),
     ...restarts(workload),
   ];
@@ -73,7 +73,7 @@ function ofNode(node: Node): Change[] {
   const { name = '', creationTimestamp } = node.metadata ?? {};
   const ready = conditionOf(node, 'Ready');
   const turned = ready?.lastTransitionTime;
-  // A new machine becomes ready at once.
+  // A new machine becomes ready right after joining, which is not listed as a separate change.
   const isTurn = (timeOf(turned) ?? 0) - (timeOf(creationTimestamp) ?? 0) > TOGETHER_MS;
   return [
     ...change(creationTimestamp, name, 'joined'),
@@ -126,7 +126,7 @@ export function changesOf(
   return together(all).slice(0, CHANGES_LIMIT);
 }
 
-/** `web, cart and 3 more`. */
+/** Lists the changed objects, such as `web, cart and 3 more`. */
 export function whoText({ who }: Change): string {
   const names = [...who].sort();
   const more = names.length - NAMES_LIMIT;

@@ -13,7 +13,9 @@ export interface ShownEvent {
 
 const EVENTS_LIMIT = 20;
 
-/** Covers the workload, its pods, and the objects between them. A message that several share appears once. */
+/**
+ * The Events of the workload, its pods, and the owners in between. A message that several objects share appears once.
+ */
 export function eventsAbout(
   { namespace, kind, name, pods }: Workload,
   events: readonly ClusterEvent[],

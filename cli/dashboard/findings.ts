@@ -16,7 +16,7 @@ export interface Finding {
   readonly remedy?: string;
   /** A command for the next step. */
   readonly command?: string;
-  /** The workload that it is about. */
+  /** The workload that the finding is about. */
   readonly workload?: string;
   /** A pending pod that the scheduler can explain. */
   readonly waiting?: { readonly namespace: string; readonly name: string };
@@ -35,7 +35,7 @@ const SHORT: Readonly<Record<string, string>> = {
   Pod: 'pod',
 };
 
-/** `deploy/web -n shop`. */
+/** The command-line arguments that name a workload, such as `deploy/web -n shop`. */
 export const targetText = ({
   kind,
   name,
@@ -140,7 +140,7 @@ const ofMachine = ({ name, health, word, why, since }: Machine): Finding[] =>
       ]
     : [];
 
-/** Extracts the command from a remedy of the doctor, if it has one. */
+/** Extracts the command from a remedy of `skein doctor`, if the remedy contains a command. */
 const commandIn = (remedy: string): string | undefined =>
   /`((?:skein|kubectl) [^`]+)`/.exec(remedy)?.[1] ?? /^(?:skein|kubectl) .+$/.exec(remedy)?.[0];
 
@@ -167,7 +167,9 @@ const silencesOf = (alerts: readonly SilencedAlert[]): ReadonlyMap<string, strin
     }),
   );
 
-/** The worst first. The doctor's findings about an unreachable machine are merged with the finding for that machine. */
+/**
+ * All findings, the worst first. Doctor findings about an unreachable machine are merged with that machine's finding.
+ */
 export function findingsOf(
   machines: readonly Machine[],
   workloads: readonly Workload[],

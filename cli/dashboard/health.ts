@@ -5,7 +5,7 @@ export type Health = 'well' | 'busy' | 'attention' | 'fault';
 
 const ORDER: readonly Health[] = ['fault', 'attention', 'busy', 'well'];
 
-/** The worst first. */
+/** Compares health levels for sorting, the worst first. */
 export const byHealth = (one: Health, other: Health): number =>
   ORDER.indexOf(one) - ORDER.indexOf(other);
 

@@ -2,8 +2,8 @@
 //
 //   link with a word --the page gives it back once--> token --in each request--> the first peer that answers
 //
-// Browsers open six connections at most to a server without TLS, and a page has more watches than that. So what goes on
-// for long comes over WebSockets, which have no such limit.
+// Browsers open six connections at most to a server without TLS, and a page has more watches than that. So long-running
+// responses are sent over WebSockets, which have no such limit.
 
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
@@ -18,7 +18,7 @@ import { asFailure, refused } from '../shell/failure.ts';
 
 const HOST = '127.0.0.1';
 const ROOT = '/ui/';
-/** The files of the page. `/ui/../api` is not among them: it is a path of the API, for which one needs the token. */
+/** Matches the page's files. `/ui/../api` does not match: it is an API path, which requires the token. */
 const FILE = /^\/ui\/(?:\w+\.\w+)?$/;
 const NONCE_BYTES = 24;
 const BODY_LIMIT_BYTES = 1024 * 1024;
@@ -28,7 +28,7 @@ const RESPONSE_TIMEOUT_MS = 60_000;
 const REFUSED_BASE = 4_000;
 const BROKEN = 1_011;
 
-/** The WebSocket subprotocols: the real one, and the one that carries the token. */
+/** The WebSocket subprotocol that is spoken, and the prefix of a second subprotocol that only carries the token. */
 const SPOKEN = 'skein.lines';
 const TOKEN_PREFIX = 'skein.token.';
 
@@ -120,7 +120,7 @@ async function tell(socket: WebSocket, client: Client, message: IncomingMessage)
     }
     socket.close();
   } catch {
-    // The peer or the browser is gone. The browser reconnects if it is still there.
+    // The peer or the browser has disconnected. The browser reconnects if the page is still open.
     socket.close(BROKEN);
   }
 }

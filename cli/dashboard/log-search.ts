@@ -4,7 +4,7 @@
 
 export interface LogSearch {
   readonly typed: string;
-  /** `1h`, or a time. */
+  /** The start of the search: a duration such as `1h`, or a time. */
   readonly since: string;
 }
 
@@ -101,7 +101,7 @@ export function piecesOf(line: string, contains: readonly string[]): readonly Pi
     .filter(({ text }) => text !== '');
 }
 
-/** One line of the answer. */
+/** One log line of a search response. */
 export interface LogLine {
   readonly time: string;
   readonly namespace: string;
@@ -109,13 +109,13 @@ export interface LogLine {
   readonly container: string;
   readonly node: string;
   readonly text: string;
-  /** The pod is no longer there. */
+  /** True if the line's pod has been deleted. */
   readonly gone?: boolean;
   /** Not a log line, but a note about missing lines. */
   readonly gap?: boolean;
 }
 
-/** The last document of the answer. */
+/** The last JSON document of a log search response. */
 export interface LogEnd {
   readonly end: true;
   readonly silent?: readonly { readonly node: string; readonly why: string }[];
@@ -125,7 +125,7 @@ export interface LogEnd {
     readonly from: string;
     readonly until: string;
   }[];
-  /** There are older lines. */
+  /** Set if there are older lines than the returned ones. */
   readonly until?: string;
 }
 
@@ -133,7 +133,7 @@ export interface LogEnd {
 export const lineKey = ({ time, pod, container, text }: LogLine): string =>
   [time, pod, container, text].join(' ');
 
-/** Appends newer lines to older ones, without duplicates. */
+/** Appends newer log lines to older lines, without duplicates. */
 export function joinLines(
   older: readonly LogLine[],
   newer: readonly LogLine[],

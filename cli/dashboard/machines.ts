@@ -53,7 +53,7 @@ function stateOf(node: Node | undefined, peer: Peer | undefined): State {
     : { health: 'well', word: 'ready' };
 }
 
-/** The worst first. `podsOn` counts what runs on each. */
+/** The machines, the least healthy first. `podsOn` counts the pods on each machine. */
 export function machinesOf(
   nodes: Iterable<Node>,
   peers: Iterable<Peer>,

@@ -1,4 +1,4 @@
-// What the dashboard reads of Kubernetes' objects, and nothing more.
+// The types of Kubernetes objects, with only the fields that the dashboard reads.
 
 export interface Metadata {
   readonly name?: string;
@@ -147,7 +147,7 @@ export interface SilencedAlert {
   readonly status?: { readonly silencedBy?: string };
 }
 
-/** The condition, where the object has it. */
+/** The object's condition of the given type, if present. */
 export const conditionOf = (
   object: { readonly status?: { readonly conditions?: readonly Condition[] } },
   type: string,

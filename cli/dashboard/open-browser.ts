@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 
-/** Resolves with false if there is no program for that, as on most servers. */
+/** Resolves with false if the machine has no program to open URLs, as on most servers. */
 export function openBrowser(link: string, platform: string): Promise<boolean> {
   const program = platform === 'darwin' ? 'open' : 'xdg-open';
   return new Promise((resolve) => {

@@ -5,7 +5,7 @@ import { plural } from './health.ts';
 import type { ContainerStatus, EndedContainer, Pod } from './objects.ts';
 import { conditionOf, timeOf } from './objects.ts';
 
-/** The cause of a problem; each has its own remedy. */
+/** The cause of a pod's problem; each cause has its own remedy. */
 export type Cause =
   | 'room'
   | 'image'
@@ -68,7 +68,7 @@ function crashed(container: ContainerStatus, health: Health): PodState {
   return { health, word: 'crashing', why: `${why} (${times})`, cause };
 }
 
-/** Undefined for a container that is starting normally. */
+/** A container's problem; undefined for a container that is starting normally. */
 function problemOf(container: ContainerStatus, image: string, nowMs: number): PodState | undefined {
   const { reason = '', message = '' } = container.state?.waiting ?? {};
   const detail = message === '' ? reason : short(message);

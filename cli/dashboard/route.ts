@@ -24,7 +24,7 @@ const PLURALS: Readonly<Record<string, string>> = {
 /** The default time range of a log search. */
 const SINCE = '1h';
 
-/** Where the API has an object. Undefined for a kind that the dashboard does not know. */
+/** The API path of an object. Undefined for a kind that the dashboard does not know. */
 export function apiPath(kind: string, namespace: string, name: string): string | undefined {
   const collection = Object.hasOwn(PLURALS, kind) ? PLURALS[kind]! : undefined;
   if (collection === undefined) return undefined;
@@ -34,7 +34,7 @@ export function apiPath(kind: string, namespace: string, name: string): string |
 }
 
 export function parseRoute(hash: string): Route {
-  // The link of `skein dashboard` leads to the first page.
+  // The one-time code in the link of `skein dashboard` is ignored, so the link opens the start page.
   const path = hash.replace(/^#(word=.*)?/, '');
   if (path === '' || path === '/') return { page: 'now' };
   const [pathname = '', query] = path.split('?', 2);
@@ -49,7 +49,7 @@ export function parseRoute(hash: string): Route {
   return object === undefined ? { page: 'nowhere' } : { page: 'object', path: object };
 }
 
-/** The address of an object's YAML. */
+/** The link to the page with an object's YAML. */
 export function objectLink(kind: string, namespace: string, name: string): string | undefined {
   const path = apiPath(kind, namespace, name);
   return path && `#/object${path}`;

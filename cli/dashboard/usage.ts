@@ -6,7 +6,7 @@ const HOUR_MS = 3_600_000;
 const STEP_MS = 120_000;
 
 export interface UsageLine {
-  /** The newest last. */
+  /** The values, the newest last. */
   readonly points: readonly number[];
   /** Such as `0.25 CPU` or `340 MB`. */
   readonly now: string;
@@ -58,7 +58,7 @@ function bytes(value: number): string {
 }
 
 type Values = readonly (readonly [seconds: number, value: string])[];
-/** By namespace and pod. */
+/** The metric values, by namespace and pod. */
 export type PodValues = ReadonlyMap<string, Values>;
 
 export const podValues = ({ data }: RangeAnswer): PodValues =>

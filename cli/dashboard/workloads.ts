@@ -27,7 +27,7 @@ export interface Workload {
   readonly renewed?: number;
   readonly images: readonly string[];
   readonly restarts: number;
-  /** The worst first. */
+  /** The workload's pods, the least healthy first. */
   readonly pods: readonly SeenPod[];
   readonly health: Health;
   readonly word: string;
@@ -39,11 +39,11 @@ export interface Workload {
 
 export interface Running {
   readonly pods: Iterable<Pod>;
-  /** By their kind. */
+  /** The workload controllers, by kind. */
   readonly controllers: Readonly<Record<string, Iterable<Controller>>>;
 }
 
-/** A Job that failed before this is history, not a finding. */
+/** A Job that failed longer ago than this is history, not a finding. */
 const HISTORY_MS = 24 * 3_600_000;
 const TEMPLATE_HASH = 'pod-template-hash';
 
@@ -64,7 +64,7 @@ type Judgement = Pick<Workload, 'health' | 'word' | 'why' | 'cause' | 'isOver'>;
 interface Counts {
   readonly wanted: number;
   readonly ready: number;
-  /** Whether all pods are of the newest template. */
+  /** Whether all pods have the newest template. */
   readonly isNew: boolean;
   readonly renewed?: number;
 }
@@ -133,7 +133,7 @@ function judge(
     const { state } = pods[0];
     return { ...state, isOver: state.word === 'done' };
   }
-  // Of a kind that the dashboard does not read.
+  // The pods' owner is of a kind that the dashboard does not read.
   if (controller === undefined && pods.every(({ state }) => state.word === 'done')) {
     return { health: 'well', word: 'done', isOver: true };
   }
@@ -208,7 +208,7 @@ export function workloadsOf({ pods, controllers }: Running, nowMs: number): read
     .sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** `web in shop`. */
+/** A workload's name for sentences, such as `web in shop`. */
 export const nameOf = ({ name, namespace }: Pick<Workload, 'name' | 'namespace'>): string =>
   namespace === 'default' ? name : `${name} in ${namespace}`;
 

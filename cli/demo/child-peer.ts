@@ -46,9 +46,11 @@ export interface ChildOptions {
   /** The compiled main file of this program. */
   readonly program: string;
   readonly args: readonly string[];
-  /** Written to its standard input, because the arguments of a process are visible to others and a token is secret. */
+  /**
+   * Written to the child's standard input, because a token is secret and process arguments are visible to other users.
+   */
   readonly input?: string;
-  /** The file for its standard error. */
+  /** The file for the child's standard error. */
   readonly logFile: string;
 }
 

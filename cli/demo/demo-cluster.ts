@@ -1,5 +1,4 @@
-// The demo cluster: three peers on this machine, in one zone or in one each. Joins them, restarts dead ones, and stops
-// them.
+// The demo cluster: three peers on this machine, in one zone or in one zone each. Joins, restarts and stops the peers.
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +16,7 @@ import { choosePorts, keepPorts } from './ports.ts';
 export const PEER_NAMES = ['peer-1', 'peer-2', 'peer-3'] as const;
 
 const ZONE = 'home';
-/** With a zone for each peer: their names, in the order of the peers. */
+/** The zone names for a demo with one zone per peer, in the order of the peers. */
 export const DEMO_ZONES = ['office', 'paris', 'aws'] as const;
 /** The file that a peer writes when it becomes a member; after that it needs no token. */
 const MEMBERSHIP_FILE = 'membership.json';
@@ -27,7 +26,7 @@ const REVIVE_MS = 60_000;
 export interface DemoClusterOptions {
   /** The directory `.skein`, with a folder for each peer, their logs, the kubeconfig and the ports. */
   readonly directory: string;
-  /** Default: in that directory. */
+  /** The path of the kubeconfig. Default: in `directory`. */
   readonly kubeconfig?: string;
   readonly program: string;
   readonly pinned: PinnedPorts;
@@ -45,7 +44,7 @@ export interface DemoCluster {
   /** The API access of each peer. */
   readonly accesses: () => readonly PeerAccess[];
   readonly pidOf: (name: string) => number;
-  /** Resolves when the process of that peer has ended. */
+  /** Resolves when the process of the named peer has exited. */
   readonly exited: (name: string) => Promise<unknown>;
   readonly dead: () => readonly string[];
   /** Restarts the peers that died. */
@@ -68,7 +67,7 @@ export function clientOf(access: PeerAccess): Client {
   return createClient({ peers: [access], mayMoveOn: false, note: () => undefined });
 }
 
-/** For the other peers, or for a new zone. */
+/** Creates a join token for the other peers, or for a new zone. */
 async function createToken(access: PeerAccess, newZone?: string): Promise<string> {
   const client = clientOf(access);
   try {
@@ -90,7 +89,7 @@ async function createToken(access: PeerAccess, newZone?: string): Promise<string
   }
 }
 
-/** Does not start anything yet. */
+/** Creates the demo cluster without starting any peer. */
 export function createDemoCluster(options: DemoClusterOptions): DemoCluster {
   const { directory, interrupted, print, hasZones = false } = options;
   const planFile = join(directory, 'ports.json');
@@ -183,7 +182,7 @@ export function createDemoCluster(options: DemoClusterOptions): DemoCluster {
   const dead = (): readonly string[] =>
     [...children.values()].filter((child) => child.hasExited()).map(({ name }) => name);
 
-  /** The pods of a dead peer continue under their keepers, and only their peer can end them. */
+  /** Restarts a dead peer: its pods keep running under their keepers, and only their own peer can stop them. */
   const revive = async (name: string): Promise<string | undefined> => {
     if (!isMember(name)) return undefined;
     const timeout = AbortSignal.timeout(REVIVE_MS);

@@ -42,7 +42,7 @@ export interface DemoOptions {
   /** How the user calls this program. */
   readonly skein: string;
   readonly pinned: PinnedPorts;
-  /** Three zones of one peer each, instead of one of three. */
+  /** Three zones of one peer each, instead of one zone of three peers. */
   readonly hasZones: boolean;
   readonly terminal: Terminal;
 }
@@ -57,7 +57,7 @@ async function spread(client: Client, name: string): Promise<void> {
     try {
       await client.json({ method: 'POST', path, body });
     } catch (error) {
-      // An earlier run of the demo created it.
+      // A conflict means that an earlier run of the demo created the object.
       if (!isConflict(error)) throw error;
     }
   }
@@ -96,7 +96,7 @@ function reportProblems(
       reported.add(problem);
     }
   };
-  // The wait for the replicas reports a peer that does not answer.
+  // Errors are ignored here: the wait for the replicas already reports a peer that does not respond.
   const timer = setInterval(
     () => void Promise.allSettled(clients.map(report)),
     PROBLEMS_INTERVAL_MS,
@@ -134,7 +134,7 @@ async function bringUp(
       'the replicas of deployment.apps/hello to be ready',
     );
     const check = { timeoutMs: RESPONSE_TIMEOUT_MS, interrupted };
-    // A zone with a pod of its own answers by itself.
+    // A zone that has a pod of its own serves the Service from that pod.
     const frontends = await Promise.all(clients.map((one) => frontendOf(one, 'hello', 1, check)));
     const responses = options.hasZones
       ? (await Promise.all(frontends.map(({ address }) => responsesOf(address, 1, check)))).flat()

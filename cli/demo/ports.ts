@@ -1,4 +1,4 @@
-// Chooses ports for three peers: those of the last run, those the user set, or the first free ones.
+// Chooses ports for three demo peers: the ports of the last run, the ports that the user set, or the first free ports.
 
 import { createServer } from 'node:net';
 import { CommandFailure, EXIT, refused, wrongUsage } from '../shell/failure.ts';
@@ -17,7 +17,7 @@ export interface PinnedPorts {
 }
 
 const HOST = '127.0.0.1';
-/** How many groups of three are tried above a default. */
+/** How many groups of three ports are tried above the default port. */
 const TRIPLES_LIMIT = 100;
 const LAST_PORT = 65_535;
 
@@ -29,7 +29,7 @@ export function pinnedPort(label: string, text: string | undefined): number | un
   throw wrongUsage(`${label} ${JSON.stringify(text)} is not a port from 1 to ${LAST_PORT - 2}.`);
 }
 
-/** Resolves with the reason why the port cannot be used; undefined when it can. */
+/** Resolves with the reason why the port cannot be used; undefined if the port is free. */
 function trouble(port: number): Promise<string | undefined> {
   return new Promise((resolve) => {
     const probe = createServer();

@@ -43,7 +43,7 @@ async function repeatUntil<T>(
   throw refused(`Timed out after ${timeoutMs / 1_000} s waiting for ${what}${lastError}.`);
 }
 
-/** The address of the service at this peer, once it has `endpoints` ready ones. */
+/** The address of the Service at this peer, once the Service has `endpoints` ready endpoints. */
 export const frontendOf = (
   client: Client,
   service: string,

@@ -5,7 +5,7 @@ export interface DemoFacts {
   readonly addresses: readonly (readonly [peer: string, address: string])[];
   readonly victim: { readonly name: string; readonly pid: number };
   readonly directory: string;
-  /** How this program is called here. */
+  /** The command with which the user calls this program. */
   readonly skein: string;
 }
 
@@ -30,7 +30,7 @@ function summary(
   ].join('\n');
 }
 
-/** A short text for people. */
+/** The summary that the demo prints for the user. */
 export const demoSummary = (facts: DemoFacts): string => {
   const { addresses, victim, skein } = facts;
   return summary(facts, 'at every peer', [
@@ -44,7 +44,7 @@ export const demoSummary = (facts: DemoFacts): string => {
   ]);
 };
 
-/** The same for three zones of one peer each. */
+/** The demo's summary for three zones of one peer each. */
 export const zonesSummary = (facts: DemoFacts): string => {
   const { addresses, victim, skein } = facts;
   return summary(facts, 'in every zone', [

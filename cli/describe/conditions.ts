@@ -10,7 +10,7 @@ interface Condition {
   readonly message?: string;
 }
 
-/** Empty when there are none. */
+/** Formats an object's conditions; empty if it has none. */
 export function conditionsText({ status }: ApiObject): string {
   const conditions = (status?.['conditions'] ?? []) as readonly Condition[];
   if (conditions.length === 0) return '';

@@ -28,7 +28,7 @@ const requestsOf = (pod: ApiObject, resource: string): string => {
   return requests.length === 0 ? '0' : requests.join('+');
 };
 
-/** Without metadata and events, which all kinds share. */
+/** Describes a node, without the metadata and events that all kinds share. */
 export async function nodeDescription(
   client: Client,
   resources: Resources,

@@ -41,7 +41,7 @@ export function mapText(map: Readonly<Record<string, unknown>> | undefined): str
 
 export const orNone = cellText;
 
-/** The time since then in one unit: 12s, 5m, 3h, 4d. */
+/** The time since a timestamp, in one unit: 12s, 5m, 3h, 4d. */
 export function ageText(time: string | undefined, nowMs: number): string {
   const at = Date.parse(time ?? '');
   if (Number.isNaN(at)) return '<unknown>';
@@ -52,7 +52,7 @@ export function ageText(time: string | undefined, nowMs: number): string {
   return `${Math.floor(seconds / 86_400)}d`;
 }
 
-/** The details of a kind: lines below the metadata, and tables below those. */
+/** The details of a kind: lines that follow the metadata, and tables that follow the lines. */
 export interface Description {
   readonly facts: readonly Line[];
   /** Empty sections are ''. */

@@ -90,7 +90,7 @@ function containerLines(
   ];
 }
 
-/** Without metadata and events, which all kinds share. */
+/** Describes a pod, without the metadata and events that all kinds share. */
 export function podDescription(pod: ApiObject): Description {
   const { spec = {}, status = {} } = pod;
   const containers = (spec['containers'] ?? []) as readonly Container[];

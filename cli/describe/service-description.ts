@@ -44,7 +44,7 @@ function endpointLines(slices: readonly Slice[]): readonly string[] {
   );
 }
 
-/** Without metadata and events, which all kinds share. */
+/** Describes a Service, without the metadata and events that all kinds share. */
 export async function serviceDescription(
   client: Client,
   resources: Resources,

@@ -41,7 +41,7 @@ function strategyText(strategy: unknown): string {
   return `${orNone(type)}, ${orNone(maxUnavailable)} max unavailable, ${orNone(maxSurge)} max surge`;
 }
 
-/** Without metadata and events, which all kinds share. */
+/** Describes a workload, without the metadata and events that all kinds share. */
 export function workloadDescription(object: ApiObject): Description {
   const { spec = {}, status = {} } = object;
   const isDeployment = object.kind === 'Deployment';

@@ -9,15 +9,15 @@ import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 export interface KnownZone {
   readonly metadata: { readonly name: string };
   readonly spec?: {
-    /** The TLS server name of its API, by which any peer routes to it. */
+    /** The TLS server name (SNI) of the zone's API, by which any peer routes connections to the zone. */
     readonly serverName?: string;
-    /** PEM. */
+    /** The certificate authority of the zone's API, as PEM. */
     readonly apiAuthority?: string;
   };
   readonly status?: { readonly state?: string; readonly silentSince?: string };
 }
 
-/** Empty if the peer's version has no federation. */
+/** The zones that the peer knows. Empty if the peer's version has no federation. */
 export async function knownZones(client: Client): Promise<readonly KnownZone[]> {
   try {
     const path = '/apis/skein.dev/v1/zones';

@@ -29,7 +29,7 @@ export const auditFlags: FlagDefinitions = {
 
 const DAY_MS = 86_400_000;
 
-/** Undefined without a policy. Throws a usage error. */
+/** The audit options; undefined without an audit policy. Throws a usage error. */
 export function auditOf(
   args: Arguments,
   { directory }: Pick<Terminal, 'directory'>,

@@ -5,7 +5,7 @@ import type { Arguments } from '../shell/flags.ts';
 
 const UNITS = { Mi: 1024 ** 2, Gi: 1024 ** 3, Ti: 1024 ** 4, M: 1e6, G: 1e9, T: 1e12 } as const;
 
-/** Undefined if the flag is not given. Throws a usage error. */
+/** Parses a disk budget; undefined if the flag is not given. Throws a usage error. */
 export function budgetOf(args: Arguments, flag: string): number | undefined {
   const size = args.text(flag);
   if (size === undefined) return undefined;

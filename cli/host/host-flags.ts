@@ -15,7 +15,7 @@ import { rangeFlags, rangesOf } from './range-flags.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { readInput } from '../shell/terminal.ts';
 
-/** The port for TCP and UDP. */
+/** The default mesh port, for TCP and UDP. */
 export const DEFAULT_MESH_PORT = 7460;
 export const DEFAULT_API_PORT = 6443;
 
@@ -156,7 +156,7 @@ function readTokenFile(path: string): string {
   return token;
 }
 
-/** Without duplicates, and always in the same order. */
+/** The container drivers from the flags, without duplicates and in a fixed order. */
 function driversOf(args: Arguments): HostOptions['drivers'] {
   const given = args.texts('driver');
   const isKnown = (text: string): boolean => DRIVERS.some((one) => one === text);
@@ -204,7 +204,7 @@ function witnessOf(args: Arguments): true | undefined {
   return true;
 }
 
-/** The addresses to announce; undefined when they are those that the peer listens on. Throws a usage error. */
+/** The addresses to announce; undefined if the peer announces its listen addresses. Throws a usage error. */
 function announceOf(args: Arguments): readonly ListenAddress[] | undefined {
   const texts = args.texts('announce');
   if (texts.length === 0) return undefined;
@@ -287,7 +287,7 @@ export async function hostOptions(
   if (address === undefined && token !== undefined) {
     throw wrongUsage('A token is for joining: specify a member with --join ADDRESS.', 'up');
   }
-  // An existing member uses the address to find the others, and needs no token.
+  // An existing member uses the join address only to find the other peers, and needs no token.
   const isMember = existsSync(join(checked.dataDirectory, 'membership.json'));
   if (address !== undefined && token === undefined && !isMember) {
     throw wrongUsage(

@@ -26,7 +26,7 @@ export const logFlags: FlagDefinitions = {
 
 const DAY_MS = 86_400_000;
 
-/** Throws a usage error. */
+/** Parses the flags for the logs of deleted pods. Throws a usage error. */
 export function logsOf(
   args: Arguments,
 ): Pick<HostOptions, 'logBudgetBytes' | 'logKeptMs' | 'hasLogCopies'> {

@@ -24,7 +24,7 @@ const FAMILIES = ['IPv4', 'IPv6'] as const;
 const listOf = (text: string | undefined): readonly string[] | undefined =>
   text?.split(',').map((item) => item.trim());
 
-/** Undefined if no range is given, so that the first peer chooses them. */
+/** The address ranges from the flags. Undefined if no range is given, so that the first peer chooses the ranges. */
 export function rangesOf(args: Arguments): HostOptions['ranges'] {
   const text = args.text('ip-families');
   const families = listOf(text)?.map((item) => {

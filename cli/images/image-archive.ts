@@ -11,13 +11,13 @@ import { refused } from '../shell/failure.ts';
 export interface ArchivedBlob {
   readonly digest: string;
   readonly sizeBytes: number;
-  /** The path of its file, or its bytes if it was generated here. */
+  /** The path of the blob's file, or the blob's bytes if this program generated it. */
   readonly content: string | Buffer;
 }
 
 export interface ArchivedImage {
   readonly names: readonly string[];
-  /** Of its first manifest. */
+  /** The digest of the image's first manifest. */
   readonly digest: string;
   readonly blobs: readonly ArchivedBlob[];
 }
@@ -40,7 +40,7 @@ interface Saved {
 }
 
 const OCI = 'application/vnd.oci.image';
-/** containerd, and Docker since release 25, write the whole name here. */
+/** The annotation in which containerd, and Docker since release 25, write the full image name. */
 const FULL_NAME = 'io.containerd.image.name';
 const NAME = 'org.opencontainers.image.ref.name';
 const GZIP = Buffer.of(0x1f, 0x8b);

@@ -15,7 +15,7 @@ interface Answer {
   };
 }
 
-/** The program's environment, and whether it can ask the user. */
+/** The credential program's environment, and whether the program can prompt the user. */
 type Surroundings = Pick<Terminal, 'environment' | 'directory' | 'isInteractive' | 'interrupted'>;
 
 const RESPONSE_LIMIT_BYTES = 1024 * 1024;

@@ -115,7 +115,7 @@ function tokenOf({ entry, directory }: Named): string | undefined {
   return path === undefined ? textOf(entry, 'token') : readText(resolve(directory, path)).trim();
 }
 
-/** A program name with a slash is relative to the kubeconfig. Others are searched for in the PATH. */
+/** A program name with a slash is relative to the kubeconfig. Other names are searched for in the PATH. */
 function programOf({ entry, directory }: Named): CredentialProgram | undefined {
   const { exec } = entry;
   if (!isEntry(exec)) return undefined;
@@ -165,7 +165,7 @@ function readDocument(path: string): Document {
   return { path, entries: isEntry(entries) ? entries : {} };
 }
 
-/** Merges files as kubectl does: the first entry with a name counts. Refuses files that are no kubeconfig. */
+/** Merges files as kubectl does: the first entry with a name wins. Refuses a file that is not a kubeconfig. */
 export function readKubeconfigs(paths: readonly string[]): Kubeconfig {
   const documents = paths.map(readDocument);
   const path = paths.join(delimiter);
@@ -199,5 +199,5 @@ export function readKubeconfigs(paths: readonly string[]): Kubeconfig {
   };
 }
 
-/** Reads a single kubeconfig. Refuses a file that is none. */
+/** Reads a single kubeconfig. Refuses a file that is not a kubeconfig. */
 export const readKubeconfig = (path: string): Kubeconfig => readKubeconfigs([path]);

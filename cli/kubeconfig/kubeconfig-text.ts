@@ -6,7 +6,7 @@ import type { PeerAccess } from './kubeconfig.ts';
 const data = (key: string, text: string | undefined): Record<string, string> =>
   text === undefined ? {} : { [`${key}-data`]: Buffer.from(text).toString('base64') };
 
-/** A context. Without a certificate authority of its own, it uses that of the peer that was asked. */
+/** A kubeconfig context. Without its own certificate authority, it uses the authority of the queried peer. */
 type KubeconfigContext = Pick<PeerAccess, 'name' | 'server' | 'authority' | 'serverName'>;
 
 /** The text of the file. All contexts have the credentials of `own`. */

@@ -34,7 +34,7 @@ export function kubeconfigPaths(surroundings: Surroundings): readonly string[] {
   ];
 }
 
-/** Chooses the file. Throws when a named file does not exist, and explains what to do when there is none. */
+/** Chooses the kubeconfig. Throws if a named file does not exist, or with advice if no kubeconfig is found. */
 export function chooseKubeconfig(flag: string | undefined, surroundings: Surroundings): string {
   const { environment, directory } = surroundings;
   const variable = environment['SKEIN_KUBECONFIG'];
@@ -54,7 +54,7 @@ export function chooseKubeconfig(flag: string | undefined, surroundings: Surroun
   );
 }
 
-/** The files to use. If KUBECONFIG lists several files, all of them. */
+/** The kubeconfig files to use. If KUBECONFIG lists several files, all are used. */
 export function chooseKubeconfigs(
   flag: string | undefined,
   surroundings: Surroundings,
@@ -70,7 +70,7 @@ export interface Choice {
   readonly peers: readonly PeerAccess[];
   /** True when the user named the peer: then no other peer is tried. */
   readonly isExplicit: boolean;
-  /** A peer's name that is not in the file; another peer must tell its address. */
+  /** A peer name that the kubeconfig lacks; its address must be looked up at another peer. */
   readonly unknownName?: string;
 }
 

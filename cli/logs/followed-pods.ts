@@ -9,13 +9,13 @@ import { pathOf } from '../client/resources.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
 import { watchFrom, withQuery } from '../client/watch.ts';
 
-/** Each log is a request of its own. */
+/** The most logs that are followed at once, since each log needs its own request. */
 const LOGS_LIMIT = 100;
 
 export interface Following {
   readonly client: Client;
   readonly pods: Resource;
-  /** Empty for all. */
+  /** Empty for all namespaces. */
   readonly namespace: string;
   readonly labelSelector: string | undefined;
   readonly container: string | undefined;
@@ -55,7 +55,7 @@ async function* linesIn(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   if (held.length > 0) yield held;
 }
 
-/** Until interrupted. */
+/** Follows the logs of the matching pods until interrupted. */
 export async function followPods(following: Following): Promise<void> {
   const { client, pods, namespace, interrupted, note, print } = following;
   const known = new Set<string>();

@@ -1,4 +1,4 @@
-// Asks a peer to search the logs of all, page by page until there are enough lines.
+// Asks a peer to search the pod logs of all peers, page by page until there are enough lines.
 
 import type { Client } from '../client/client.ts';
 import { unreachablePeer } from '../shell/failure.ts';
@@ -10,7 +10,7 @@ const PAGE_LINES = 10_000;
 const PAGE_LINES_WITH_CONTEXT = 1_000;
 /** The most lines that are held before the first is printed. */
 const LINES_LIMIT = 200_000;
-/** A search may take 15 s at the peer. */
+/** Longer than the 15 s that a search may take at the peer. */
 const SEARCH_TIMEOUT_MS = 45_000;
 
 export interface LogLine {
@@ -42,7 +42,7 @@ interface End {
 export interface FoundLogs {
   /** Oldest first. */
   readonly lines: readonly LogLine[];
-  /** Sentences about what is missing. */
+  /** Notes for the user about missing log lines. */
   readonly notes: readonly string[];
 }
 
@@ -63,7 +63,7 @@ async function onePage(
   throw unreachablePeer('The response was interrupted: try again.');
 }
 
-/** The newest `limit` lines, or all without one. */
+/** The newest `limit` lines, or all lines without a limit. */
 export async function searchLogs(
   client: Client,
   query: LogQuery,

@@ -6,9 +6,9 @@ import { searchLogs } from './log-search.ts';
 import type { LogQuery } from './log-search.ts';
 
 export interface PastEvents<T> {
-  /** The last version of each. */
+  /** The last version of each Event. */
   readonly events: readonly T[];
-  /** Sentences about what is missing. */
+  /** Notes for the user about missing Events. */
   readonly notes: readonly string[];
 }
 

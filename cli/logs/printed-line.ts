@@ -13,7 +13,7 @@ export interface LineForm {
 
 type Placed = Pick<LogLine, 'namespace' | 'pod' | 'container'>;
 
-/** `12:03 shop/web-0/main `, or less. */
+/** The prefix of a log line, such as `12:03 shop/web-0/main `. Each part is optional. */
 export function placeText(
   { namespace, pod, container }: Placed,
   time: string,
@@ -24,7 +24,7 @@ export function placeText(
   return parts.map((part) => `${part} `).join('');
 }
 
-/** Includes the line feed. If the output is no terminal, it gets the original bytes. */
+/** The line to print, with its line feed. If the output is not a terminal, the original bytes are printed. */
 export function printedLine(line: LogLine, form: LineForm): Uint8Array {
   const before = placeText(line, line.time, form);
   if (form.isShown) return Buffer.from(`${before}${shownLine(line.text)}\n`);

@@ -9,7 +9,10 @@ import type { Session } from '../client/session.ts';
 import type { ApiObject } from '../client/watch.ts';
 import type { LogQuery } from './log-search.ts';
 
-/** The archive records which pods belonged to these kinds. For other kinds, the selector finds the pods. */
+/**
+ * The log archive records which pods belonged to workloads of these kinds. For other kinds, the selector finds the
+ * pods.
+ */
 const WORKLOADS: readonly string[] = [
   'Deployment',
   'StatefulSet',
@@ -26,7 +29,7 @@ const SEARCH_FLAGS = ['grep', 'not', 'regexp', 'until', 'node', 'around', 'outpu
 const isWorkload = (target: string | undefined): boolean =>
   target?.includes('/') === true && !/^(po|pods?)\//i.test(target);
 
-/** Whether the logs of all peers are asked for, and not that of one container. */
+/** Whether the command searches the logs of all peers, instead of printing one container's log. */
 export function isSearch({ args }: Invocation): boolean {
   const [target] = args.positionals;
   return (
@@ -36,7 +39,7 @@ export function isSearch({ args }: Invocation): boolean {
   );
 }
 
-/** The flag as the API takes it, where it was given. Throws a usage error. */
+/** Converts a time flag, if given, to the API's query parameter. Throws a usage error. */
 export function momentOf({ args, command }: Invocation, flag: string): LogQuery {
   const text = args.text(flag);
   if (text === undefined) return [];
@@ -49,7 +52,7 @@ export function momentOf({ args, command }: Invocation, flag: string): LogQuery 
   );
 }
 
-/** Which pods: by name, by their workload, or by labels. */
+/** The query parameters that select pods: by name, by workload, or by labels. */
 async function chosenPods(target: string, session: Session): Promise<LogQuery> {
   const [kind = '', name] = target.includes('/') ? target.split('/', 2) : ['pods', target];
   if (name === undefined || name === '') {
@@ -80,7 +83,7 @@ export async function logQuery(invocation: Invocation, session: Session): Promis
   const each = (flag: string, name = flag): LogQuery =>
     args.texts(flag).map((text) => [name, text] as const);
   const pods = target === undefined ? [] : await chosenPods(target, session);
-  // The selector of a Service and that of the command line must both match.
+  // Both the Service's selector and the command line's selector must match.
   const selectors = [...pods, ...one('selector')].filter(([name]) => name === 'selector');
   return [
     ...(args.isSet('all') === true ? [] : [['namespace', session.namespace] as const]),

@@ -27,7 +27,7 @@ export function shownLine(line: string): string {
   return shown.includes('\u001b') ? `${shown}${RESET}` : shown;
 }
 
-/** The same as a stream. */
+/** A stream that sanitises text for a terminal. */
 export function shownStream(): Transform {
   const decoder = new StringDecoder('utf8');
   let held = '';

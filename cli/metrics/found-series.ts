@@ -27,7 +27,10 @@ function shownNumber(text: string): string {
     : text;
 }
 
-/** The names of the labels that tell the series apart, or of all. The metric's name comes first. */
+/**
+ * The labels to show as columns: the labels that differ between the series, or all if `isWide`. The metric's name comes
+ * first.
+ */
 function columnsOf(all: readonly FoundSeries[], isWide: boolean): readonly string[] {
   const names = new Set(all.flatMap(({ metric }) => Object.keys(metric)));
   const differs = (name: string): boolean =>

@@ -22,7 +22,7 @@ export interface Asked extends Target {
 export interface Selection {
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
-  /** How much of its objects a table contains. */
+  /** How much of each object a table row contains. */
   readonly includeObject?: 'Object' | 'None' | undefined;
 }
 
@@ -50,7 +50,7 @@ export async function* pagesOf<T extends Page>(
   while (coming !== undefined) {
     const page: T = await coming;
     const next = page.metadata?.continue ?? '';
-    // The next page is requested while this one is printed.
+    // The next page is requested while the current page is printed.
     coming = next === '' ? undefined : ask(next);
     coming?.catch(() => undefined);
     yield page;
@@ -73,7 +73,9 @@ export async function objectsOf(
   return found;
 }
 
-/** The objects in the files of -f, or else those in the arguments. Throws wrong usage if both are given. */
+/**
+ * The objects in the files of -f, or else the objects that the arguments name. Throws a usage error if both are given.
+ */
 export async function askedObjects(invocation: Invocation): Promise<readonly Asked[]> {
   const { args, command } = invocation;
   const isByFile = args.texts('filename').length > 0;
@@ -98,7 +100,7 @@ export async function askedObjects(invocation: Invocation): Promise<readonly Ask
   return targets.map((target) => ({ ...target, namespace }));
 }
 
-/** Like `askedObjects`, but each object must have a name. Throws wrong usage for a kind alone. */
+/** Like `askedObjects`, but each object must have a name. Throws a usage error for a kind alone. */
 export async function askedByName(invocation: Invocation): Promise<readonly Asked[]> {
   const all = await askedObjects(invocation);
   const unnamed = all.find(({ name }) => name === '');

@@ -1,4 +1,4 @@
-// Finds the pods that a name means: one pod, or those of a workload.
+// Finds the pods that an argument names: one pod, or the pods of a workload.
 
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { pathOf } from '../client/resources.ts';
@@ -52,7 +52,7 @@ const isReady = ({ status }: ApiObject): boolean =>
 
 const isLeaving = ({ metadata }: ApiObject): boolean => metadata?.deletionTimestamp !== undefined;
 
-/** Sorts pods by how useful they are: first those that are ready and not being deleted. */
+/** Sorts pods by usefulness: pods that are ready and not being deleted come first. */
 function bestFirst(pods: readonly ApiObject[]): readonly ApiObject[] {
   const rank = (pod: ApiObject): number => (isReady(pod) ? 0 : 2) + (isLeaving(pod) ? 1 : 0);
   return [...pods].sort((a, b) => rank(a) - rank(b));

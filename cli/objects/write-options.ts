@@ -35,7 +35,7 @@ export interface WriteOptions {
   readonly report: (found: Found, done: string) => void;
 }
 
-/** Parses the flags above. Throws wrong usage. */
+/** Parses `writeFlags`. Throws a usage error. */
 export function writeOptionsOf({ args, terminal, command }: Invocation): WriteOptions {
   const given = args.text('dry-run') ?? 'none';
   const dryRun = DRY_RUNS.find((one) => one === given);
@@ -58,7 +58,7 @@ export function writeOptionsOf({ args, terminal, command }: Invocation): WriteOp
   };
 }
 
-/** Creates the object, unless this is a dry run of the client, and prints the result. Throws the API's error. */
+/** Creates the object, unless this is a client-side dry run, and prints the result. Throws the API's error. */
 export async function makeObject(
   invocation: Invocation,
   options: WriteOptions,

@@ -1,4 +1,4 @@
-// Escapes control characters in all text that a command prints, because much of it comes from objects that others wrote.
+// Escapes control characters in all text that a command prints, because much of it comes from other users' objects.
 
 import { isTerminal } from '../logs/shown-text.ts';
 import type { Terminal } from '../shell/terminal.ts';

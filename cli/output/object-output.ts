@@ -34,7 +34,7 @@ export interface Found {
   readonly object: ApiObject;
 }
 
-/** A single object as it is, several as a List. */
+/** The document to print: a single object as it is, several objects as a List. */
 export function documentOf(objects: readonly Pick<Found, 'object'>[], isOne: boolean): unknown {
   const items = objects.map(({ object }) => withoutManagers(object));
   return isOne ? items[0] : { apiVersion: 'v1', items, kind: 'List', metadata: {} };

@@ -30,7 +30,7 @@ interface PrinterOptions {
   /** The directory for relative file names. */
   readonly directory: string;
   readonly withHeader?: boolean;
-  /** Whether the command can also print tables, including the `wide` one. */
+  /** Whether the command can also print tables, including `-o wide`. */
   readonly hasTables?: boolean;
 }
 
@@ -144,7 +144,7 @@ function fileText(path: string, directory: string): string {
   }
 }
 
-/** Makes the printer for a value of -o. Throws wrong usage for an unknown one. */
+/** Makes the printer for a value of -o. Throws a usage error for an unknown format. */
 export function objectPrinter(given: string, options: PrinterOptions): ObjectPrinter {
   const { command, directory, withHeader = true } = options;
   const [, format = given, value = ''] = /^([a-z-]+)=(.*)$/s.exec(given) ?? [];

@@ -11,7 +11,7 @@ export interface ServerTable {
   readonly rows?: readonly {
     readonly cells: readonly unknown[];
     readonly object?: ApiObject;
-    /** Added by this program where several zones were asked. */
+    /** The row's zone. Added by the CLI when several zones were queried. */
     readonly zone?: string;
   }[];
 }
@@ -39,7 +39,7 @@ const labelsText = (labels: Readonly<Record<string, string>> | undefined): strin
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
 
-/** Prints several tables with the columns of the first one, for `--watch`. */
+/** Prints several tables with the columns of the first table, for `--watch`. */
 export interface TablePrinter {
   readonly print: (table: ServerTable) => string;
 }

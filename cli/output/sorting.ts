@@ -31,7 +31,7 @@ function compare(one: Key, other: Key): number {
   return a! < b! ? -1 : a! > b! ? 1 : 0;
 }
 
-/** Parses the path. Throws wrong usage if it is invalid. */
+/** Parses the path of --sort-by. Throws a usage error if the path is invalid. */
 export function sortingBy(text: string, command: string): Sorting {
   const path = readingPath(`--sort-by ${text}`, command, () => parseLoosePath(text));
   return {

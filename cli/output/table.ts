@@ -33,7 +33,7 @@ const formatRow = (row: readonly string[], widths: readonly number[]): string =>
     .join('')
     .trimEnd();
 
-/** Prints rows below the earlier ones. Columns never become narrower. */
+/** Makes a printer that appends rows to the earlier rows. Columns never become narrower. */
 export function createRowPrinter(): (rows: readonly (readonly string[])[]) => string {
   let widths: readonly number[] = [];
   return (rows) => {

@@ -1,4 +1,4 @@
-// Works on a peer that is not running, through its data directory and its log.
+// Works on a peer that is not running, through its data directory and its Raft log.
 
 import { access, readdir, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
@@ -14,13 +14,13 @@ export const dataFlag: FlagDefinitions = {
   data: { value: 'DIR', help: 'where the peer keeps its data, as given to `skein up`' },
 };
 
-/** The data directory from the flag, or the default one. */
+/** The data directory from the flag, or the default data directory. */
 export const dataDirectory = (args: Arguments, terminal: Terminal): string =>
   resolve(terminal.directory, args.text('data') ?? defaultDataDirectory(terminal));
 
 const logIn = (data: string): string => join(data, 'log');
 
-/** Loaded only when needed, since most commands do not use it. */
+/** The recovery code is loaded only when needed, since most commands do not use it. */
 const load = async () => ({
   consensus: await import('../../consensus/index.ts'),
   actors: await import('../../actors/index.ts'),
@@ -65,7 +65,7 @@ export async function rejoinStopped(data: string, force: boolean): Promise<void>
   );
 }
 
-/** A running peer locks its data directory before it opens its log, so this takes the directory's lock, too. */
+/** A running peer locks its data directory before it opens its Raft log, so this function takes the same lock. */
 async function withData<T>(data: string, work: () => Promise<T>): Promise<T> {
   try {
     await access(data);

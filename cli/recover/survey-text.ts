@@ -1,4 +1,4 @@
-// Prints what a stopped replica's log holds and what a recovery may lose.
+// Prints the contents of a stopped replica's Raft log, and the writes that a recovery may lose.
 
 import type { Member, Survey } from '../../consensus/index.ts';
 import type { StoppedPeer } from './stopped-peer.ts';
@@ -38,7 +38,9 @@ export function surveyText({ survey, state, changedAt, epoch }: StoppedPeer): st
   return `${facts}\n${[keptText(survey), lostText(survey, list), adviceText].join('\n\n')}\n`;
 }
 
-/** Without a holder of the authority, a zone continues but can admit no new members. */
+/**
+ * Whether this peer holds the certificate authority. Without it, a recovered zone runs but cannot admit new members.
+ */
 function authorityText(survey: Survey, state: StoppedPeer['state']): string {
   const self = selfIn(survey);
   return self?.peer !== undefined && state.holdsAuthority(self.peer)

@@ -10,7 +10,7 @@ import type { Revision } from './revision.ts';
 import { readRevisions } from './revision.ts';
 import type { RolledKind } from './rollout-progress.ts';
 
-/** Oldest first. */
+/** The revisions of a workload, the oldest first. */
 export async function revisionsOf(
   client: Client,
   resources: Resources,

@@ -14,7 +14,7 @@ export interface Kept {
   readonly data?: { readonly spec: { readonly template: { readonly $patch?: string } } };
 }
 
-/** On a Deployment and its ReplicaSets. */
+/** The revision annotation of a Deployment and its ReplicaSets. */
 export const REVISION = 'deployment.kubernetes.io/revision';
 const CHANGE_CAUSE = 'kubernetes.io/change-cause';
 const TEMPLATE_HASH = 'pod-template-hash';
@@ -26,7 +26,7 @@ export interface Revision {
   readonly template: unknown;
 }
 
-/** Without the label that the controller adds. */
+/** A ReplicaSet's pod template, without the hash label that the controller adds. */
 function templateOfSet({ spec }: Kept): unknown {
   const template = spec?.['template'] as { readonly metadata?: Metadata };
   const { [TEMPLATE_HASH]: _, ...labels } = template.metadata?.labels ?? {};

@@ -1,4 +1,4 @@
-// Tells how far a rollout is, from the workload's own numbers. Pure.
+// Computes the progress of a rollout from the workload's status. Pure.
 
 import { refused } from '../shell/failure.ts';
 import type { ApiObject } from '../client/watch.ts';
@@ -59,7 +59,7 @@ const PROGRESS: Readonly<Record<RolledKind, Progress>> = {
   StatefulSet: statefulSetProgress,
 };
 
-/** Describes what is still missing; undefined when the rollout is complete. Throws if it can no longer complete. */
+/** Describes what the rollout still waits for; undefined when it is complete. Throws if it can no longer complete. */
 export function rolloutProgress(
   kind: RolledKind,
   workload: ApiObject,

@@ -14,7 +14,9 @@ import { join } from 'node:path';
 import { dataEntries } from '../../actors/index.ts';
 import type { HostOptions } from '../../actors/index.ts';
 
-/** Files that hold a secret until the peer is a member, so that it is in no unit and no process list. */
+/**
+ * Files that hold a secret until the peer is a member, so that the secret appears in no systemd unit or process list.
+ */
 const SECRETS = { 'token-file': 'join-token', 'passphrase-file': 'backup-passphrase' } as const;
 const SET_ASIDE = 'set-aside-';
 
@@ -43,7 +45,7 @@ export function forgetSecrets(dataDirectory: string): void {
   for (const name of Object.values(SECRETS)) rmSync(join(dataDirectory, name), { force: true });
 }
 
-/** The paths of all that Skein has put into the directory. */
+/** The paths of all files that Skein has put into the data directory. */
 export function ownPaths(dataDirectory: string): readonly string[] {
   const names = existsSync(dataDirectory) ? readdirSync(dataDirectory) : [];
   const secrets: readonly string[] = Object.values(SECRETS);
@@ -62,7 +64,7 @@ export function setDataAside(dataDirectory: string): string {
   return aside;
 }
 
-/** Undoes `setDataAside`. What a peer has written since is deleted, unless that peer became a member. */
+/** Undoes `setDataAside`. Files that a new peer has written since are deleted, unless that peer became a member. */
 export function putDataBack(dataDirectory: string, aside: string): void {
   const newer = setDataAside(dataDirectory);
   if (!existsSync(join(newer, 'membership.json'))) rmSync(newer, { recursive: true });

@@ -1,4 +1,4 @@
-// Decides whether `skein install` can do what it is asked with the data that the machine has. Pure.
+// Decides whether `skein install` can fulfil its flags with the machine's existing data. Pure.
 
 import type { HostOptions, StoredPeer } from '../../actors/index.ts';
 import { refused } from '../shell/failure.ts';
@@ -17,12 +17,12 @@ export interface InstallationRequest {
 }
 
 /**
- * `keep`: the peer goes on with its data. `replace`: the data belongs to no cluster any more, and is set aside.
- * `replace-if-unused`: the same for a cluster that was founded by mistake.
+ * `keep`: the peer continues with its data. `replace`: the data belongs to no cluster any more, and is set aside.
+ * `replace-if-unused`: the data of a cluster that was created by mistake is set aside.
  */
 export type DataPlan = 'keep' | 'replace' | 'replace-if-unused';
 
-/** Throws a refusal for what a peer would ignore, or could only refuse after the running one was stopped. */
+/** Throws for flags that the peer would ignore, or would refuse only after the running peer was stopped. */
 export function planData({ options, args, previous, stored }: InstallationRequest): DataPlan {
   const { state, membership } = stored;
   const token = options.join?.token;

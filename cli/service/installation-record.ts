@@ -1,4 +1,5 @@
-// What `skein install` has done to this machine, for later installations and for `skein uninstall --purge`.
+// The record of the changes that `skein install` made to this machine, for later installations and `skein uninstall
+// --purge`.
 
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { z } from 'zod';
@@ -11,13 +12,16 @@ const RECORD = `${CONFIGURATION_DIRECTORY}/installation.json`;
 const schema = z.looseObject({
   /** The packages that Skein has installed. */
   packages: z.array(z.string()).default([]),
-  /** The peer that ran as the service last. The unit names its directory too, but `skein uninstall` removes that. */
+  /**
+   * The peer that last ran as the service. The systemd unit names the data directory too, but `skein uninstall` removes
+   * the unit.
+   */
   peer: z.object({ id: z.string(), dataDirectory: z.string() }).optional(),
 });
 
 export type InstallationRecord = z.infer<typeof schema>;
 
-/** Empty on a machine that was installed by 0.2.0 or earlier. */
+/** Reads the installation record, which is empty on a machine that was installed by 0.2.0 or earlier. */
 export function readRecord(): InstallationRecord {
   try {
     return schema.parse(existsSync(RECORD) ? JSON.parse(readFileSync(RECORD, 'utf8')) : {});

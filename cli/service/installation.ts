@@ -37,7 +37,7 @@ interface Installation {
   readonly formerPeer: string | undefined;
 }
 
-/** Changes nothing. Throws for a request that cannot be carried out. */
+/** Checks an installation request without changing anything. Throws if the request cannot be carried out. */
 async function checkRequest(invocation: Invocation): Promise<Installation> {
   const { command, args: given, terminal } = invocation;
   const unit = readUnit();
@@ -82,7 +82,7 @@ async function checkRequest(invocation: Invocation): Promise<Installation> {
   return { options, args, isService: unit !== undefined, stored, replacesData, formerPeer };
 }
 
-/** Returns the id of the peer that ran from this empty directory, if there was one and the user gives it up. */
+/** Returns the id of the peer whose data is missing from this directory, once the user confirms giving up that peer. */
 async function confirmMissingData(
   { args, terminal }: Invocation,
   dataDirectory: string,

@@ -1,4 +1,4 @@
-// Finds the programs of this machine, and asks them for their version.
+// Finds programs on this machine, and reads their versions.
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,10 @@ const SYSTEM_DIRECTORIES = [
 const CNI_DIRECTORIES = ['/opt/cni/bin', '/usr/lib/cni', '/usr/libexec/cni'];
 const VERSION_TIMEOUT_MS = 10_000;
 
-/** Its path, looked up as a service would: root's own PATH does not count. An absolute path stands for itself. */
+/**
+ * A program's path, looked up as a systemd service would: root's own PATH is ignored. An absolute path is used as
+ * given.
+ */
 export const findProgram = (name: string): string | undefined =>
   (name.startsWith('/') ? ['/'] : [...SYSTEM_DIRECTORIES, ...CNI_DIRECTORIES])
     .map((directory) => join(directory, name))

@@ -1,4 +1,4 @@
-// The packages that a node needs, and what does not work without each. Pure.
+// The packages that a node needs, and the consequence of each missing package. Pure.
 
 import type { PackageManagerName } from './package-installer.ts';
 
@@ -28,7 +28,7 @@ export const PROXY_PACKAGE: NeededPackage = {
   minimum: { version: '2.6', flag: '-v' },
 };
 
-/** For pods in a container engine. */
+/** The packages that are needed to run pods in a container engine. */
 export const CONTAINER_PACKAGES: readonly NeededPackage[] = [
   {
     name: 'ca-certificates',
@@ -61,7 +61,7 @@ export const nameFor = (manager: PackageManagerName | undefined, one: NeededPack
 const isOlder = (version: string, minimum: string): boolean =>
   version.localeCompare(minimum, 'en', { numeric: true }) < 0;
 
-/** What the machine has of a package: nothing, or a version that may be unknown. */
+/** An installed package with its version, if known; undefined if the package is missing. */
 export type FoundPackage = { readonly version: string | undefined } | undefined;
 
 /** A sentence with the remedy; undefined if the package is there and new enough. */

@@ -18,14 +18,14 @@ const ENGINE_RETRY_MS = 250;
 
 type EngineSearch = ReturnType<typeof findEngine>;
 
-/** An existing peer keeps its driver unless a flag names another. */
+/** An existing peer keeps its container driver unless a flag names another driver. */
 function needsEngine({ drivers, criSocket }: HostOptions, { choice }: StoredPeer): boolean {
   if (drivers !== undefined) return drivers.includes('cri');
   if (criSocket !== undefined || choice === undefined) return true;
   return choice.drivers.includes('cri') || choice.awaitsEngine === true;
 }
 
-/** Reports what it cannot set up, and goes on: a peer without an engine still votes and serves the API. */
+/** Reports failed steps and continues: a peer without a container engine still votes and serves the API. */
 export async function setUpNode(
   options: HostOptions,
   stored: StoredPeer,

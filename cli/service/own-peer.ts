@@ -1,4 +1,4 @@
-// What `skein install` asks of the peer of this machine, whatever KUBECONFIG says.
+// The requests that `skein install` sends to this machine's own peer, regardless of KUBECONFIG.
 
 import { join } from 'node:path';
 import { parseArguments } from '../shell/arguments.ts';
@@ -11,7 +11,7 @@ import type { Terminal } from '../shell/terminal.ts';
 import { fillPendingClaims } from '../storage/pending-claims.ts';
 import type { ApiList } from '../client/watch.ts';
 
-/** Short, because the token is printed unasked and may end up in a log. */
+/** The join token is short-lived, because it is printed unasked and may end up in a log. */
 const TOKEN_TTL_SECONDS = 3_600;
 
 async function withSession<T>(
@@ -81,7 +81,9 @@ export async function probeNode(
   }
 }
 
-/** Gives the claims of a restored cluster their data. A claim that cannot be filled yet is reported, and keeps waiting. */
+/**
+ * Restores the data of a restored cluster's claims. A claim that cannot be filled yet is reported, and keeps waiting.
+ */
 export const fillClaims = (
   { file, passphrase }: { readonly file: string; readonly passphrase: string },
   dataDirectory: string,

@@ -8,10 +8,10 @@ import { findProgram } from './machine-programs.ts';
 export type PackageManagerName = 'apt-get' | 'dnf' | 'zypper';
 
 interface PackageManager {
-  /** Updates the package lists. Absent where `install` does that itself. */
+  /** The arguments that update the package lists. Absent if `install` updates them itself. */
   readonly update?: readonly string[];
   readonly install: readonly string[];
-  /** Matches the message with which it gives up while another process has its lock. */
+  /** Matches the package manager's error message when another process holds its lock. */
   readonly locked?: RegExp;
 }
 
@@ -20,7 +20,7 @@ const APT_TIMEOUTS = ['-o', 'Acquire::http::Timeout=20', '-o', 'Acquire::https::
 const MANAGERS: Readonly<Record<PackageManagerName, PackageManager>> = {
   'apt-get': {
     update: ['update', '-q', ...APT_TIMEOUTS],
-    // It must not remove a conflicting package, such as Docker's, or ask about a configuration file.
+    // The installation must not remove a conflicting package, such as Docker's, or prompt about a configuration file.
     install: [
       'install',
       '-qy',
@@ -51,7 +51,9 @@ interface Outcome {
   readonly errors: string;
 }
 
-/** It has no timeout and a session of its own, because an interrupted package manager leaves packages broken. */
+/**
+ * The package manager runs without a timeout and in its own session, because an interruption leaves packages broken.
+ */
 const runOnce = (name: PackageManagerName, args: readonly string[]): Promise<Outcome> =>
   new Promise((resolve) => {
     const child = spawn(name, args, {
@@ -82,8 +84,8 @@ async function run(
 }
 
 /**
- * Installs as many of the packages as possible. Resolves with the package manager's errors, or with undefined if it has
- * installed all of them.
+ * Installs as many of the packages as possible. Resolves with the package manager's errors, or with undefined if all
+ * packages were installed.
  */
 export async function installPackages(
   name: PackageManagerName,
@@ -91,7 +93,7 @@ export async function installPackages(
   terminal: Terminal,
 ): Promise<string | undefined> {
   const { update, install } = MANAGERS[name];
-  // One unreachable repository fails the update, although the others may have the packages.
+  // One unreachable repository fails the update, although other repositories may have the packages.
   const updated = update && (await run(name, update, terminal));
   const together = await run(name, [...install, ...packages], terminal);
   if (together.isDone) return undefined;

@@ -15,7 +15,7 @@ async function find(needed: NeededPackage): Promise<FoundPackage> {
   return { version: needed.minimum && (await versionOf(path, needed.minimum.flag)) };
 }
 
-/** Resolves with the names of the packages that it has installed. */
+/** Resolves with the names of the newly installed packages. */
 export async function providePackages(
   needed: readonly NeededPackage[],
   terminal: Terminal,

@@ -1,4 +1,4 @@
-// A containerd of Skein's own, for machines whose containerd cannot run pods. It shares only the program with that one.
+// A private containerd instance, for machines whose system containerd cannot run pods. The two share only the binary.
 
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -12,7 +12,7 @@ const CONFIGURATION = `${CONFIGURATION_DIRECTORY}/containerd.toml`;
 const ROOT = '/var/lib/skein-containerd';
 const STATE = dirname(PRIVATE_ENGINE_SOCKET);
 
-/** containerd 2 reads version 2 as well. */
+/** The configuration is in format version 2, which containerd 2 reads as well. */
 const configuration = (
   plugins: string,
   usesSystemd: boolean,
@@ -76,7 +76,7 @@ export async function startPrivateEngine(program: string): Promise<void> {
   await systemctl('enable', '--now', PRIVATE_ENGINE_UNIT);
 }
 
-/** With its images. Remove its pods first. */
+/** Removes the private containerd with its images. Remove its pods first. */
 export async function removePrivateEngine(): Promise<void> {
   await removeUnit(PRIVATE_ENGINE_UNIT);
   for (const directory of [STATE, ROOT]) await removeDirectory(directory);

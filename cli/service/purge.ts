@@ -23,14 +23,17 @@ import { DEVICE_DRIVERS } from './service-flags.ts';
 import { PROGRAM } from './service-program.ts';
 import { readUnit, removeUnit, systemctl, UNIT } from './systemd.ts';
 
-/** These hold only what running peers and their pods need. */
+/** Directories that hold only the runtime files of running peers and their pods. */
 const RUNTIME_DIRECTORIES = ['/run/skein', '/dev/shm/skein', '/var/tmp/skein'];
-/** Other peers and other users of CNI may have files in these. */
+/** Directories in which other peers and other users of CNI may have files. */
 const SHARED_DIRECTORIES = ['/var/lib/skein-volumes', '/var/lib/cni/results', '/var/lib/cni'];
 /** The arguments of a peer, as /proc has them. */
 const PEER_COMMAND = /(^|\/)skein(\.js|-linux-\w+)?\0(up|join)\0/;
 
-/** A peer in a terminal or of `npm start` would lose its pods, and make its network again. */
+/**
+ * Finds a peer that runs outside the service, such as in a terminal or by `npm start`. After a purge it would lose its
+ * pods and recreate its network.
+ */
 function otherPeerPid(servicePid: string): string | undefined {
   const isPeer = (pid: string): boolean => {
     try {
@@ -39,14 +42,14 @@ function otherPeerPid(servicePid: string): string | undefined {
         lstatSync(`/proc/${pid}`).uid === 0
       );
     } catch {
-      // It has ended, or is no process.
+      // The process has exited, or the /proc entry is not a process.
       return false;
     }
   };
   return readdirSync('/proc').find((pid) => pid !== servicePid && isPeer(pid));
 }
 
-/** Removes a directory that holds nothing but directories and sockets, as drivers of devices leave them. */
+/** Removes a directory that holds only directories and sockets, which device drivers leave behind. */
 function removeIfUnused(directory: string): void {
   if (!existsSync(directory)) return;
   const entries = readdirSync(directory, { recursive: true, withFileTypes: true });
@@ -58,11 +61,11 @@ function removeIfEmpty(directory: string): void {
   try {
     rmdirSync(directory);
   } catch {
-    // It is missing, a mount point, or holds files of others.
+    // The directory is missing, is a mount point, or holds files of other programs.
   }
 }
 
-/** `named` is the data directory in the unit, if there is one. */
+/** `named` is the data directory in the systemd unit, if a unit exists. */
 export async function purge(
   { args, terminal }: Invocation,
   named: string | undefined,
@@ -114,10 +117,10 @@ export async function purge(
     await removeDirectory(path);
   for (const directory of [dataDirectory, ...SHARED_DIRECTORIES]) removeIfEmpty(directory);
   removeIfUnused(dirname(DEVICE_DRIVERS));
-  // These go last, so that the command can be repeated after a failure.
+  // The unit and the configuration are removed last, so that the command can be repeated after a failure.
   await removeUnit(UNIT);
   await removeDirectory(CONFIGURATION_DIRECTORY);
-  // A link there is npm's.
+  // A symbolic link at this path belongs to npm, and stays.
   if (lstatSync(PROGRAM, { throwIfNoEntry: false })?.isFile() === true) rmSync(PROGRAM);
 
   terminal.out('Skein is removed from this machine.\n');

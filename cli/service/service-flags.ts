@@ -1,4 +1,4 @@
-// The flags of the service: those that it has, changed by those given to `skein install`. Pure.
+// The flags of the systemd service: its current flags, merged with the flags given to `skein install`. Pure.
 
 import { resolve } from 'node:path';
 import { wrongUsage } from '../shell/failure.ts';
@@ -7,7 +7,7 @@ import { hostFlags } from '../host/host-flags.ts';
 import { restoreFlags } from '../backup/restore-choice.ts';
 
 export const STATIC_PODS = '/etc/skein/static-pods';
-/** Where drivers that were made for a kubelet put their sockets. */
+/** The directory in which device drivers written for a kubelet put their sockets. */
 export const DEVICE_DRIVERS = '/var/lib/kubelet/plugins_registry';
 
 export const installFlags: FlagDefinitions = {
@@ -20,7 +20,7 @@ export const installFlags: FlagDefinitions = {
   unset: { value: 'FLAG', repeatable: true, help: 'remove a flag that the service has' },
 };
 
-/** Flags of the one start that joins or restores a cluster. */
+/** The flags that apply only to the first start, which joins or restores a cluster. */
 const FIRST_START = ['join', 'token', 'token-file', 'restore', 'passphrase-file', 'yes'];
 const LASTING = Object.keys(hostFlags).filter((name) => !FIRST_START.includes(name));
 const PATHS = [
@@ -36,8 +36,8 @@ const PATHS = [
 ];
 
 /**
- * A flag that is given replaces all earlier values of that flag, and the others stay. A peer that is no member yet goes
- * on joining or restoring as before, unless another way is given. Throws a usage error.
+ * A given flag replaces all earlier values of that flag, and the other flags stay. A peer that is not a member yet
+ * keeps its flags for joining or restoring, unless new ones are given. Throws a usage error.
  */
 export function mergeFlags(previous: Arguments, given: Arguments, isMember: boolean): Arguments {
   const isGiven = (name: string): boolean => given.isSet(name) !== undefined;
@@ -65,7 +65,7 @@ export function mergeFlags(previous: Arguments, given: Arguments, isMember: bool
   };
 }
 
-/** The flags for each start. They name all directories, so that whoever reads the unit knows them. */
+/** The flags for every start. They name all directories explicitly, so that the systemd unit documents them. */
 export function lastingFlags(args: Arguments, directory: string, data: string): readonly string[] {
   const hasNode = args.isSet('witness') !== true;
   const defaults = {

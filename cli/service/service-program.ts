@@ -21,7 +21,7 @@ export interface PlacedProgram {
   readonly rollBack: () => void;
 }
 
-/** A single executable is copied; it replaces the one of an earlier version even while that runs. */
+/** Copies a single executable into place. It replaces an earlier version's executable even while that is running. */
 export function placeProgram(): PlacedProgram {
   if (!isSea() || process.execPath === PROGRAM) {
     const command = isSea() ? [PROGRAM] : [process.execPath, realpathSync(process.argv[1]!)];

@@ -33,14 +33,14 @@ export async function systemctl(...args: readonly string[]): Promise<string> {
   throw refused(`\`systemctl ${args.join(' ')}\` failed: ${output.error.message}`);
 }
 
-/** The text of the peer's unit; undefined if Skein is no service here. */
+/** The text of the peer's systemd unit; undefined if Skein is not installed as a service. */
 export const readUnit = (): string | undefined =>
   existsSync(UNIT_FILE) ? readFileSync(UNIT_FILE, 'utf8') : undefined;
 
 export const isActive = async (unit: string): Promise<boolean> =>
   (await systemctl('show', '--property=ActiveState', '--value', unit)).startsWith('activ');
 
-/** Stops it and removes its file, if there is one. */
+/** Stops a systemd unit and removes its unit file, if the file exists. */
 export async function removeUnit(unit: string): Promise<void> {
   if (!existsSync(unitFile(unit))) return;
   await systemctl('disable', '--now', unit);
@@ -53,7 +53,7 @@ export async function removeUnit(unit: string): Promise<void> {
 export type StartOutcome =
   | { readonly ready: string }
   | { readonly failure: string }
-  /** It still runs, and is not ready yet. */
+  /** The peer is still running, and is not ready yet. */
   | undefined;
 
 /** Starts the stopped service and follows its log until it is ready or has failed, or for `timeoutMs`. */
@@ -74,7 +74,8 @@ export async function startAndListen(timeoutMs: number): Promise<StartOutcome> {
     for await (const line of createInterface({ input: journal.stdout })) {
       const [, kind, rest = ''] = /^(ready |skein: )(.*)$/.exec(line) ?? [];
       if (kind !== undefined) return kind === 'ready ' ? { ready: rest } : { failure: rest };
-      // It has crashed without a message. That of a peer that has failed may follow systemd's, but not its restart.
+      // The peer crashed without a message. A failing peer's message may follow systemd's failure line, but always
+      // precedes the restart.
       if (line.startsWith(`${UNIT}: Scheduled restart job`)) {
         return { failure: 'The peer has crashed: `journalctl -u skein` shows its last lines.' };
       }

@@ -3,7 +3,7 @@
 const COMMAND = /^ExecStart=(.*)$/m;
 const WORD = /"((?:\\.|[^"\\])*)"|\S+/g;
 
-/** The unit sets this variable, so that the peer knows that it is a service. */
+/** The unit sets this variable, so that the peer can detect that it runs as a service. */
 export const SERVICE_VARIABLE = 'SKEIN_SERVICE';
 /** The exit code of a service whose membership is over. The unit tells systemd not to restart it then. */
 export const MEMBERSHIP_OVER_EXIT = 78;
@@ -25,7 +25,7 @@ const unescaped = (arg: string): string =>
 const quoted = (arg: string): string =>
   /^[^\s'"\\;]+$/.test(arg) ? escaped(arg) : `"${escaped(arg).replaceAll('"', String.raw`\"`)}"`;
 
-/** The line as it stands in a unit. */
+/** Formats a command line for a systemd unit. */
 export const commandText = (args: readonly string[]): string => args.map(quoted).join(' ');
 
 /** `template` is any unit with one command. */

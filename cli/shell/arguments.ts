@@ -77,7 +77,7 @@ function parse(command: Command, flags: FlagDefinitions, argv: readonly string[]
       },
     ]),
   );
-  // Not strict, because its errors could only be told apart by their texts.
+  // Not strict, because the errors of strict parsing could only be distinguished by their messages.
   const parsed = parseArgs({
     args: [...argv],
     options,

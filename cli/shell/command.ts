@@ -12,8 +12,8 @@ export interface Invocation {
   /** Finds the kubeconfig and the peer, when first called. */
   readonly session: () => Promise<Session>;
   /**
-   * Prints why one object failed, so that the command can continue with the others. The first failure decides the exit
-   * code. Throws if no peer can be reached.
+   * Prints why one object failed, so that the command can continue with the remaining objects. The first failure
+   * decides the exit code. Throws if no peer can be reached.
    */
   readonly report: (error: unknown, about?: string) => void;
   /** Whether a failure was reported. */
@@ -48,7 +48,7 @@ export interface Command {
   readonly flags: FlagDefinitions;
   /** Commands that ask a peer accept --peer, --kubeconfig and --context. */
   readonly asksPeer: boolean;
-  /** Whether it takes `--zone all`. */
+  /** Whether the command accepts `--zone all`. */
   readonly asksAllZones?: boolean;
   readonly examples?: readonly string[];
   /** Returns the exit code, or nothing for success. Throws failures. */

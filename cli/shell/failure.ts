@@ -23,7 +23,7 @@ export class CommandFailure extends Error {
 export interface ApiStatus {
   readonly code: number;
   readonly reason: string;
-  /** Those that it names as causes. */
+  /** The fields that the Status names as causes. */
   readonly fields?: readonly string[];
 }
 
@@ -31,7 +31,7 @@ export interface ApiStatus {
 export const refused = (message: string, status?: ApiStatus): CommandFailure =>
   new CommandFailure(EXIT.refused, message, status);
 
-/** An error in the command line; `command` is the one whose help explains it. */
+/** An error in the command line; the message refers to the help of `command`. */
 export const wrongUsage = (message: string, command = ''): CommandFailure => {
   const help = ['skein', command, '--help'].filter((word) => word !== '').join(' ');
   return new CommandFailure(EXIT.usage, `${message}\nRun \`${help}\` for usage.`);

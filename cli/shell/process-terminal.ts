@@ -14,7 +14,7 @@ export function processTerminal(): Terminal {
     else process.exit(SIGNAL_CODES[signal as keyof typeof SIGNAL_CODES]);
   };
   for (const signal of Object.keys(SIGNAL_CODES)) process.on(signal, onSignal);
-  // If the program that started this one over a channel is gone, it can no longer send signals.
+  // If the parent process that started this program with an IPC channel is gone, it can no longer send signals.
   if (process.connected) process.on('disconnect', () => interrupt.abort());
   let isUnreadTheEnd = true;
   // The reader of our output may stop early: `skein get pods | head -1`.

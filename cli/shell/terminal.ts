@@ -1,4 +1,4 @@
-// The input and output of a command as a port, so that tests can take the user's place.
+// The input and output of a command as an interface, so that tests can take the user's place.
 
 /** The environment of one call of the program. */
 export interface Terminal {

@@ -1,7 +1,7 @@
 // The V8 code cache that the build writes for each script, so that a start need not compile the script again.
 //
-// V8 compares only the length of the script and its own version, and it crashes on damaged code. So a line before the
-// code says for which Node and which text it is, and what its bytes were.
+// V8 compares only the length of the script and its own version, and it crashes on damaged code. So a label before the
+// code identifies the Node build, the script's source and the code's own bytes.
 
 import { crc32 } from 'node:zlib';
 

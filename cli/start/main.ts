@@ -1,4 +1,4 @@
-// The scripts beside this file, once for each process: the command and the package's exports share them.
+// Loads the bundled scripts beside this file, once per process: the command and the package's exports share them.
 
 import { openScripts } from './scripts.ts';
 

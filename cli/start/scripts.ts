@@ -68,12 +68,12 @@ function cachedCode(folder: URL, name: string, source: Buffer): Buffer | undefin
   try {
     return codeIn(bytesOf(folder, `${name}.cache`), { node: NODE, source });
   } catch {
-    // Without it, the start only takes longer.
+    // Without the code cache, the start only takes longer.
     return undefined;
   }
 }
 
-/** Reads the text again, so that no peer holds it twice. */
+/** Reads the script's source again when needed, so that a running peer does not keep a second copy in memory. */
 const cacheMaker = (folder: URL, name: string, script: Script) => (): Buffer =>
   cacheOf({ node: NODE, source: bytesOf(folder, `${name}.script`) }, script.createCachedData());
 

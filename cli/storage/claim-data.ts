@@ -18,7 +18,7 @@ import { withSnapshot } from './frozen-claim.ts';
 import type { SavedClaim } from './frozen-claim.ts';
 import type { HeldClaim } from './claim-pods.ts';
 
-/** Loaded only when needed, since it loads the whole peer. */
+/** The peer's code is loaded only when needed, since the import loads all of it. */
 const load = () => import('../../actors/index.ts');
 
 /** In base64, a chunk is still within the API's limit for a body. */
@@ -64,7 +64,7 @@ export async function saveClaims(
   for (const claim of claims) {
     const what = `${claim.namespace}/${claim.name}`;
     try {
-      // Its empty volume must not replace the file that has its data.
+      // A pending claim's empty volume must not replace the backup file that holds the claim's data.
       if (claim.isPending)
         throw refused('its data has not been restored yet: run skein restore FILE --volumes');
       const how = await withSnapshot(invocation, claim, async (held, isSnapshot) => {
@@ -104,7 +104,7 @@ async function fetchTo(
   const signal = terminal.interrupted;
   const body = bodyOf(request);
   await replaceFile(file, async (draft) => {
-    // A frozen copy is complete before the answer begins.
+    // With --freeze, the peer copies all files before its response begins, hence the long timeout.
     const asked = { method: 'POST', path: pathFor(namespace), body, timeoutMs: 600_000 };
     const files = await client.stream(asked, signal);
     if (request.freeze && files.headers['content-type']?.includes('frozen') !== true) {

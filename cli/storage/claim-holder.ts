@@ -35,8 +35,8 @@ export async function podsWith(
 }
 
 /**
- * Uses a pod of the application where there is one: then quotas, Pod Security and access modes do not matter. Otherwise
- * a holder pod exists while `act` runs.
+ * Uses an existing pod of the application if possible, so that quotas, Pod Security and access modes do not matter.
+ * Otherwise a temporary holder pod exists while `act` runs.
  */
 export async function withMountedClaim<T>(
   invocation: Invocation,
@@ -97,7 +97,8 @@ async function createHolder(
       path: podsPath(claim.namespace),
       body: holderPod({ ...holder, resources }),
     });
-  // A LimitRange may refuse zero, and a ResourceQuota may refuse everything else.
+  // Tries without resources first, since a LimitRange may refuse zero; then with zero, since a ResourceQuota may refuse
+  // anything else.
   return create({}).catch((error: unknown) => {
     if (asFailure(error).status?.code !== 403) throw error;
     return create({ requests: NO_RESOURCES, limits: NO_RESOURCES });

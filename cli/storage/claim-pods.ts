@@ -1,4 +1,4 @@
-// What a backup reads from the pods that use a claim. Pure.
+// The information that a backup reads from the pods that use a claim. Pure.
 
 import type { ApiObject } from '../client/watch.ts';
 
@@ -6,7 +6,7 @@ export interface HeldClaim {
   readonly namespace: string;
   readonly name: string;
   readonly isReadOnly: boolean;
-  /** Its PersistentVolume. Without one, a volume is provisioned where the pod is scheduled. */
+  /** The claim's PersistentVolume. If unset, a volume is provisioned where the pod is scheduled. */
   readonly volumeName?: string | undefined;
 }
 
@@ -21,7 +21,7 @@ interface PodStatus {
   readonly conditions?: readonly { readonly status: string; readonly message?: string }[];
 }
 
-/** Undefined if the pod does not use the claim. */
+/** The name of the claim's volume in the pod; undefined if the pod does not use the claim. */
 export const volumeNameIn = ({ spec }: ApiObject, claim: string): string | undefined =>
   ((spec?.['volumes'] ?? []) as readonly ClaimVolume[]).find(
     ({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim,

@@ -21,9 +21,9 @@ export interface SavedClaim {
     readonly storageClassName?: string;
     readonly accessModes?: readonly string[];
   };
-  /** The capacity of its volume. */
+  /** The capacity of the claim's volume. */
   readonly storage: string;
-  /** Its data is still in a backup. */
+  /** True while the claim's data has not been restored from a backup yet. */
   readonly isPending: boolean;
 }
 

@@ -39,7 +39,10 @@ const claimsOf = ({ metadata, spec }: ApiObject): readonly string[] =>
     return names.map((name) => `${metadata?.namespace}/${name}`);
   });
 
-/** One indented line for each such claim, with the pods on the node that use it; '' when there is none. */
+/**
+ * One indented line for each claim whose data is only on the node, with the node's pods that use it; '' if there is
+ * none.
+ */
 export async function localClaims(
   client: Client,
   resources: Resources,

@@ -9,12 +9,12 @@ import { podsWith, POLL_INTERVAL_MS } from './claim-holder.ts';
 import { isPodActive, podProblem } from './claim-pods.ts';
 import type { HeldClaim } from './claim-pods.ts';
 
-/** For controllers to create a claim's pod, and for the scheduler to bind it. */
+/** How long controllers have to create a claim's pod, and the scheduler to bind the pod. */
 const POD_TIMEOUT_MS = 5_000;
 /** A StatefulSet creates each pod only when the previous one is ready. */
 const ORDERED_POD_TIMEOUT_MS = 30_000;
 
-/** Returns the exit code. A claim that fails keeps waiting, and does not hold up the others. */
+/** Returns the exit code. A claim that fails keeps waiting, and does not block the other claims. */
 export async function fillPendingClaims(
   invocation: Invocation,
   backup: string,
@@ -47,7 +47,9 @@ export async function fillPendingClaims(
   return exitCode;
 }
 
-/** The claim's own pod should choose the node of the new volume, because only it has the application's constraints. */
+/**
+ * The claim's own pod should determine the new volume's node, because only that pod has the application's constraints.
+ */
 async function awaitPlacement(
   { session, terminal }: Invocation,
   claim: Pick<HeldClaim, 'namespace' | 'name'>,

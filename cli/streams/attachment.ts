@@ -34,7 +34,7 @@ function stateOf(pod: ApiObject | undefined, container: string): ContainerState 
   return statuses.find(({ name }) => name === container)?.state ?? {};
 }
 
-/** Resolves with the first state for which `isAwaited` holds, or with an empty one if the pod is gone. */
+/** Resolves with the first container state for which `isAwaited` holds, or with an empty state if the pod is gone. */
 async function awaitState(
   { session, terminal }: Invocation,
   pod: AttachedPod,

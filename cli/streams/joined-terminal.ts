@@ -37,7 +37,9 @@ function sizesOf({ outStream }: Terminal): ExecStreams['onSize'] {
   };
 }
 
-/** Passes each key to the command at once. Returns a function that ends this. */
+/**
+ * Puts the terminal into raw mode, so that each key reaches the command at once. Returns a function that restores it.
+ */
 function rawInput({ input }: Terminal): () => void {
   const keyboard = input as NodeJS.ReadStream;
   if (!keyboard.isTTY) return () => undefined;

@@ -22,7 +22,7 @@ export const SESSION_ID_BYTES = 8;
 
 export const TAG_BYTES = 16;
 
-/** One side's part in the keys of a link; both sides know both parts. */
+/** One side's contribution to the keys of a link; both sides know both contributions. */
 export interface Contribution {
   readonly peer: PeerId;
   /** SECRET_BYTES long, new for each link, and sent only over that link. */

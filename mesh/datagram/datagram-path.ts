@@ -11,7 +11,7 @@
 
 import type { Random } from '../../runtime/index.ts';
 
-/** A datagram that is not confirmed within this time is followed by a probe, and so is each probe. */
+/** A probe is sent if a datagram, or an earlier probe, is not confirmed within this time. */
 const CONFIRM_TIMEOUT_MS = 1_000;
 
 /** The path closes after this many probes in a row without an answer. */
@@ -21,7 +21,7 @@ const FAILED_PROBES_LIMIT = 2;
 const KEEPALIVE_INTERVAL_MS = 20_000;
 
 /**
- * A closed path is tried again after this time, which doubles up to the longest. It is also the least time between two
+ * A closed path is probed again after this delay, which doubles up to a maximum. It is also the minimum time between
  * probes.
  */
 const RETRY_FIRST_MS = 250;
@@ -29,13 +29,15 @@ const RETRY_LONGEST_MS = 60_000;
 
 export interface DatagramPath {
   readonly isOpen: () => boolean;
-  /** Call this when a datagram with this counter was sent. Answers do not count, since nobody confirms them. */
+  /**
+   * Call this when a datagram with this counter was sent. Probe replies do not count, since they are never confirmed.
+   */
   readonly sent: (counter: number, nowMs: number) => void;
-  /** Call this for a genuine datagram; `seen` is the highest counter that the other side has received. */
+  /** Call this for an authenticated datagram; `seen` is the highest counter that the other side has received. */
   readonly heard: (seen: number, nowMs: number) => void;
   /** Call this when the other side's address changed: the new path is not confirmed yet. */
   readonly moved: (nowMs: number) => void;
-  /** Handles what is due. True when a probe must be sent now. */
+  /** Handles expired timeouts. True when a probe must be sent now. */
   readonly wake: (nowMs: number) => boolean;
   readonly nextWakeMs: () => number;
 }

@@ -22,7 +22,7 @@ const NOTHING = new Uint8Array(0);
 
 export interface SessionTerms {
   readonly keys: LinkKeys;
-  /** Undefined while it is not known; then the other side has to send first. */
+  /** The other side's address. Undefined while unknown, in which case the other side has to send first. */
   readonly endpoint: Endpoint | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -32,14 +32,14 @@ export interface SessionTerms {
 
 export interface DatagramSession {
   readonly isOpen: () => boolean;
-  /** False when datagrams do not pass both ways. */
+  /** Returns false unless datagrams are known to pass in both directions. */
   readonly send: (bytes: Uint8Array) => boolean;
-  /** Handles a datagram with this session's id, and says whether it was genuine. */
+  /** Handles a datagram with this session's id, and returns whether it was authentic. */
   readonly receive: (datagram: Uint8Array, from: Endpoint) => 'genuine' | 'replayed' | 'forged';
   readonly close: () => void;
 }
 
-/** Starts to look for a path at once, and continues until it is closed. */
+/** Starts probing for a working path at once, and continues until the session is closed. */
 export function createDatagramSession(terms: SessionTerms): DatagramSession {
   const { keys, clock, random } = terms;
   const sealer = createSealer(keys.out);
@@ -62,7 +62,9 @@ export function createDatagramSession(terms: SessionTerms): DatagramSession {
     return true;
   };
 
-  /** Also restarted when it would fire too early, since waking an idle process for nothing costs more. */
+  /**
+   * Sets the timer. It is also reset when it would fire too early, since needlessly waking an idle process costs more.
+   */
   const time = (): void => {
     const dueMs = path.nextWakeMs();
     if (isClosed || endpoint === undefined || timer?.dueMs === dueMs) return;

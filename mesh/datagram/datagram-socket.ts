@@ -1,4 +1,4 @@
-// The port for sending and receiving datagrams: UDP in production.
+// The interface for sending and receiving datagrams: UDP in production.
 
 export interface Endpoint {
   /** An IP address as text. */
@@ -7,7 +7,7 @@ export interface Endpoint {
 }
 
 export interface DatagramSocket {
-  /** The port at which others reach it, on all of its addresses. */
+  /** The port at which other peers reach the socket, on all of its addresses. */
   readonly port: number;
   /** Sends a datagram without any guarantee; losses are not reported. */
   readonly send: (bytes: Uint8Array, to: Endpoint) => void;

@@ -1,4 +1,4 @@
-// The datagrams of all links: each side's part of the keys, and which session an arriving datagram belongs to.
+// Manages the datagram sessions of all links: each side's key material, and the dispatch of arriving datagrams.
 
 import type { Clock, Logger, Random } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
@@ -8,12 +8,12 @@ import type { DatagramSession } from './datagram-session.ts';
 import type { DatagramSocket, Received } from './datagram-socket.ts';
 import { sessionIdOf, sessionIdText } from './sealed-datagram.ts';
 
-/** The most links that have datagrams at once; further links work without. */
+/** The most links with datagram sessions at once; further links work without datagrams. */
 const SESSIONS_LIMIT = 4_096;
 
-/** What each side tells the other in the handshake of a link. */
+/** The datagram parameters that each side sends in the handshake of a link. */
 export interface DatagramOffer {
-  /** The UDP port; 0 when there is none, or not yet. */
+  /** The UDP port; 0 if the peer has no UDP socket, or has not opened it yet. */
   readonly port: number;
   /** SECRET_BYTES long, new with each offer. */
   readonly secret: Uint8Array;
@@ -42,7 +42,7 @@ export interface Datagrams {
   /** Starts datagrams for a new link, until the link ends. Undefined at the limit. */
   readonly open: (link: DatagramLink) => DatagramSession | undefined;
   readonly counters: Readonly<DatagramCounters>;
-  /** Uses the socket that `open` makes; if that is undefined, there are no datagrams. */
+  /** Starts with the socket that `open` returns; without a socket, datagrams are disabled. */
   readonly start: (
     open: (received: Received) => Promise<DatagramSocket | undefined>,
   ) => Promise<void>;

@@ -8,11 +8,11 @@ const WORD_BITS = 32;
 /** Must be a power of two; uses 256 bytes per session. */
 const WORDS = 64;
 
-/** A counter this far behind the highest is refused, whether it was seen or not. */
+/** A counter this far behind the highest counter is refused, whether it was seen or not. */
 export const REPLAY_WINDOW = (WORDS - 1) * WORD_BITS;
 
 export interface ReplayWindow {
-  /** Whether this counter may still be accepted. It does not say whether the datagram is genuine. */
+  /** Whether this counter may still be accepted. The datagram's authenticity is checked separately. */
   readonly isFresh: (counter: number) => boolean;
   /** Marks a fresh counter, once its datagram has proved genuine. */
   readonly mark: (counter: number) => void;

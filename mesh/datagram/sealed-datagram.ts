@@ -16,18 +16,18 @@ const VERSION = 1;
 const COUNTER_AT = 1 + SESSION_ID_BYTES;
 const HEADER_BYTES = COUNTER_AT + 4;
 
-/** What a session adds before the caller's bytes, encrypted: see datagram-session.ts. */
+/** The size of the encrypted preamble that a session adds before the caller's bytes: see datagram-session.ts. */
 export const PREAMBLE_BYTES = 5;
 
 /** The bytes that the wire format adds to the plain bytes. */
 const SEAL_BYTES = HEADER_BYTES + TAG_BYTES;
 
-/** The largest datagram on the wire; longer ones are dropped. */
+/** The largest datagram on the wire; longer datagrams are dropped. */
 export const WIRE_LIMIT_BYTES = DATAGRAM_LIMIT_BYTES + PREAMBLE_BYTES + SEAL_BYTES;
 
 /**
- * The most datagrams in one direction of a link: AES-GCM is safe up to this with one key (RFC 9001, 6.6). It lasts 4
- * years at 2 a second.
+ * The most datagrams in one direction of a link: the AES-GCM limit for one key (RFC 9001, 6.6). That is 4 years at 2 a
+ * second.
  */
 export const COUNTER_LIMIT = 2 ** 28;
 
@@ -63,7 +63,8 @@ export interface Opened {
 
 export interface Opener {
   /**
-   * `replayed`, or too old, is detected before anything is decrypted; `forged` was changed, or sealed with other keys.
+   * Decrypts a datagram. `replayed` (also for one that is too old) is detected before decryption; `forged` means that
+   * it was modified or sealed with other keys.
    */
   readonly open: (datagram: Uint8Array) => Opened | 'replayed' | 'forged';
   /** The highest counter of a genuine datagram; 0 when there is none. */

@@ -10,7 +10,7 @@ const IPV4_ANY = '0.0.0.0';
 const IPV6_ANY = '::';
 
 /**
- * Opens a socket at `host`, on the given port if it is free, else on any. When that fails, it logs a line and returns
+ * Opens a UDP socket at `host`, on the given port if it is free, else on any port. On failure, logs a line and returns
  * undefined: the mesh then works without datagrams.
  */
 export async function openUdpSocket(

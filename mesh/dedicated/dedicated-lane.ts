@@ -18,32 +18,35 @@ import { createUnacknowledgedFrames } from './unacknowledged-frames.ts';
 const ACK_FRAMES = 64;
 const ACK_BYTES = 256 * 1024;
 
-/** A connection counts as dead when nothing sent has been acknowledged for this many rounds of `care`. */
+/** A connection counts as dead when no sent frame has been acknowledged for this many calls of `care`. */
 const STALLED_ROUNDS_LIMIT = 6;
 
-/** A lane that has carried fewer frames needs no dedicated connection. */
+/** A lane that has carried fewer frames than this gets no dedicated connection. */
 const BUSY_FRAMES = 32;
 
 /** A dedicated connection, as the lane uses it. */
 export interface DedicatedConnection {
-  /** Sends a frame behind all earlier ones. Those of one turn leave together. */
+  /** Sends a frame after all earlier frames. Frames sent in one turn of the event loop are written together. */
   readonly send: (frame: Uint8Array) => void;
   readonly pause: () => void;
   readonly resume: () => void;
-  /** Ends it; what was not sent is dropped. It reports nothing more. */
+  /** Closes the connection and drops unsent frames. No further events are reported. */
   readonly close: () => void;
 }
 
-/** What a connection reports. */
+/** The events that a dedicated connection reports to its lane. */
 export interface ConnectionEvents {
   readonly frame: (frame: Uint8Array) => void;
   readonly ended: () => void;
 }
 
-/** Moves the lane to an open connection. Undefined if the lane no longer wants it; the caller then closes it. */
+/**
+ * Moves the lane to an open connection. Undefined if the lane no longer needs the connection; the caller then closes
+ * it.
+ */
 export type Ticket = (connection: DedicatedConnection) => ConnectionEvents | undefined;
 
-/** The lane over the stream. */
+/** The lane over the link's multiplexed stream. */
 export interface StreamLane {
   readonly send: (frame: Uint8Array) => boolean;
   readonly finish: () => void;
@@ -56,7 +59,7 @@ export interface DedicatedLaneOptions {
   /** The most unacknowledged bytes; `send` refuses more. */
   readonly limitBytes: number;
   readonly received: (frame: Uint8Array) => void;
-  /** Tells the other side, over another lane, how many frames were received over the connection that has ended. */
+  /** Reports to the other side, over another lane, how many frames were received over the connection that has ended. */
   readonly tellOver: (receivedCount: number) => void;
   /** Ends the link, because frames would be lost. */
   readonly broken: (error: SkeinError) => void;
@@ -65,7 +68,7 @@ export interface DedicatedLaneOptions {
 export interface DedicatedLane extends StreamLane {
   /** Call this for each frame that came over the stream. */
   readonly fromStream: (frame: Uint8Array) => void;
-  /** Whether the lane is busy enough for a dedicated connection, and has none. */
+  /** Whether the lane is busy enough for a dedicated connection, and does not have one yet. */
   readonly wantsWire: () => boolean;
   /**
    * A ticket for a connection that is being opened now. It is void once the other side reports that a connection has
@@ -74,7 +77,7 @@ export interface DedicatedLane extends StreamLane {
   readonly ticket: () => Ticket;
   /** Call this when the other side reports that the connection has ended, and how many frames it received over it. */
   readonly over: (receivedCount: number) => void;
-  /** Call this once a second. */
+  /** Periodic maintenance: acknowledgements and stall detection. Call this once a second. */
   readonly care: () => void;
 }
 
@@ -95,9 +98,9 @@ export function createDedicatedLane(options: DedicatedLaneOptions): DedicatedLan
   let receivedCount = 0;
   let untoldFrames = 0;
   let untoldBytes = 0;
-  /** An acknowledgement is sent with the next frame, or in the next round. */
+  /** An acknowledgement is sent with the next frame, or in the next call of `care`. */
   let isAckDue = false;
-  /** Rounds without a sign that anything sent arrives. */
+  /** The number of calls of `care` without any sign that sent frames arrive. */
   let stillRounds = 0;
   /** Incremented when the other side reports that a connection has ended. */
   let tickets = 0;
@@ -213,7 +216,7 @@ export function createDedicatedLane(options: DedicatedLaneOptions): DedicatedLan
     over: (count) => {
       if (mode === 'closed') return;
       tickets += 1;
-      // This side never used that connection, so it received nothing over it.
+      // This side never used the ended connection, so it received no frames over it.
       if (mode === 'stream') return options.tellOver(0);
       halt();
       if (!unacknowledged.heard(count)) return options.broken(wrongCount(count));

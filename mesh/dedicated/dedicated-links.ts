@@ -10,7 +10,7 @@ import type { DedicatedLane, Ticket } from './dedicated-lane.ts';
 /** The timeout for opening a connection. */
 const DIAL_TIMEOUT_MS = 5_000;
 
-/** The pause after the first attempt, doubled after each, whether it succeeded or not. */
+/** The back-off after the first dial. It doubles after each dial, whether the dial succeeded or not. */
 const PAUSE_FIRST_MS = 5_000;
 const PAUSE_LONGEST_MS = 15 * 60_000;
 
@@ -23,11 +23,11 @@ export interface DedicatedAddress {
 export interface DedicatedTerms {
   readonly peer: PeerId;
   readonly keys: DedicatedKeys;
-  /** Undefined on the side that was dialled. */
+  /** The address to dial; undefined on the side that accepted the link. */
   readonly at: DedicatedAddress | undefined;
 }
 
-/** Opens sockets and puts lanes on them. */
+/** Opens sockets and attaches lanes to them. */
 interface DedicatedDialler<S> {
   /** Rejects if the connection fails, or the signal aborts. */
   readonly dial: (at: DedicatedAddress, keys: DedicatedKeys, signal: AbortSignal) => Promise<S>;
@@ -35,9 +35,9 @@ interface DedicatedDialler<S> {
 }
 
 export interface DedicatedLinks<S> {
-  /** Manages the Raft log's lane of a new link, until the result's `close`. */
+  /** Manages the Raft log's lane of a new link, until `close` is called on the result. */
   readonly attend: (terms: DedicatedTerms, lane: DedicatedLane) => ManagedLane;
-  /** The link with this id, for a connection that the other side makes. */
+  /** Finds the link with this id, for an incoming dedicated connection. */
   readonly find: (id: Uint8Array) => ExpectedConnection<S> | undefined;
 }
 
@@ -63,7 +63,7 @@ export function createDedicatedLinks<S>(options: DedicatedLinksOptions<S>): Dedi
   const { clock, log, dial, putOn } = options;
   const links = new Map<string, ExpectedConnection<S>>();
 
-  /** Dials when that is due. */
+  /** Creates the dialler for one link's dedicated connection, with its back-off. */
   const createDialling = (
     { peer, keys }: DedicatedTerms,
     at: DedicatedAddress,

@@ -13,7 +13,10 @@ const FRAMES_PER_TURN = 256;
 /** TCP keep-alive, which also keeps firewalls from dropping an idle connection. */
 const KEEP_ALIVE_MS = 15_000;
 
-/** Puts a lane on this socket, for which it has a ticket. The socket is closed when it is of no use, or later by the lane. */
+/**
+ * Attaches a lane to this socket with the lane's ticket. The socket is closed if the ticket is void, or later by the
+ * lane.
+ */
 export function putLaneOn(socket: Socket, ticket: Ticket): boolean {
   /** Queued frames, and the remaining parts of those being sent. */
   let queue: Uint8Array[] = [];
@@ -94,7 +97,7 @@ export function putLaneOn(socket: Socket, ticket: Ticket): boolean {
     try {
       reader.push(chunk);
     } catch {
-      // A frame over the limit: the other side is at fault.
+      // The other side sent a frame over the size limit.
       socket.destroy();
       return;
     }

@@ -11,12 +11,15 @@ import type { SecureContext, TLSSocketOptions, TlsOptions } from 'node:tls';
 import { SkeinError } from '../../runtime/index.ts';
 import type { DedicatedKeys } from './dedicated-keys.ts';
 
-/** The first byte of such a connection. libp2p's begin with 0x13, the length of the name of its first protocol. */
+/**
+ * The first byte of a dedicated connection. libp2p connections begin with 0x13, the length of their first protocol's
+ * name.
+ */
 export const DEDICATED_BYTE = 0x01;
 
 /**
- * ChaCha20-Poly1305 stays safe for more records than TLS can number, so a connection needs no rekeying. The key
- * exchange is the link's: its secrets were sent over Noise, and are discarded with it.
+ * ChaCha20-Poly1305 stays safe for more records than TLS can number, so a connection needs no rekeying. The key comes
+ * from the link's key exchange: its secrets were sent over Noise, and are discarded with the link.
  */
 const CIPHER = 'PSK-CHACHA20-POLY1305';
 
@@ -27,12 +30,15 @@ const IDENTITY = 'link';
 
 let context: SecureContext | undefined;
 
-/** Shared by all connections. Sessions are never resumed, since resumption would not prove the current link's key. */
+/**
+ * The TLS context that all connections share. Sessions are never resumed, since resumption would not prove the current
+ * link's key.
+ */
 const secureContext = (): SecureContext =>
   (context ??= createSecureContext({
     ...VERSION,
     ciphers: CIPHER,
-    // Without this, Node loads all its root certificates.
+    // Without an empty `ca`, Node loads all its root certificates.
     ca: [],
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   }));
@@ -69,7 +75,7 @@ export async function dialChannel(
 /** Accepts a connection that has sent its id. Rejects if the other side does not have the key. */
 export async function acceptChannel(socket: Socket, key: Uint8Array): Promise<Socket> {
   socket.setNoDelay(true);
-  // Node's types know the key only where a server of its own listens.
+  // Node's types declare `pskCallback` only for a TLS server, not for a server-side TLSSocket.
   const options: TLSSocketOptions & Pick<TlsOptions, 'pskCallback'> = {
     isServer: true,
     secureContext: secureContext(),
@@ -80,7 +86,7 @@ export async function acceptChannel(socket: Socket, key: Uint8Array): Promise<So
   return secured;
 }
 
-/** Resolves with the event, and rejects when the socket closes before. */
+/** Resolves when the socket emits `event`, and rejects if the socket closes first. */
 async function settled(socket: Socket, event: string): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     let why = 'closed by the other side';

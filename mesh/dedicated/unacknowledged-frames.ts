@@ -4,7 +4,7 @@
 import { FRAME_HEADER_BYTES, FRAME_LIMIT_BYTES } from '../messages/framing.ts';
 
 export interface UnacknowledgedFrames {
-  /** False when the frame, or all together, would be over the limit. */
+  /** Retains a frame. False if the frame, or all retained frames together, would exceed the limit. */
   readonly keep: (frame: Uint8Array) => boolean;
   /** Drops the acknowledged frames; `count` is cumulative and below 2^32. False if that many were never sent. */
   readonly heard: (count: number) => boolean;

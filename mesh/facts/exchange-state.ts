@@ -7,18 +7,20 @@ import type { NodeFacts } from '../mesh.ts';
 import type { MeshTiming } from '../timing.ts';
 import type { PeerId } from '../transport.ts';
 
-/** These keys change all the time and may be seconds old; every other key is urgent. */
+/** These fact keys change all the time and may be seconds old; a change of any other key is urgent. */
 const CALM_KEYS: ReadonlySet<string> = new Set(['load', 'allocated']);
 
-/** The number of quick rounds after an urgent change, and of rounds at the usual interval after any other. */
+/**
+ * The number of fast gossip rounds after an urgent change, and of rounds at the usual interval after any other change.
+ */
 const HOT_ROUNDS = 3;
 const WARM_ROUNDS = 5;
 
-/** How many peers are contacted per round while there is news, and when there is none. */
+/** How many peers are contacted per round while there are changes to spread, and when idle. */
 const UPDATE_FANOUT = 3;
 const IDLE_FANOUT = 1;
 
-/** What was requested from one peer is not requested from another for this long. */
+/** Facts that were requested from one peer are not requested from another peer for this long. */
 const PULL_TIMEOUT_MS = 500;
 
 /** The most pulls that are remembered; beyond that, some facts may be requested twice. */
@@ -27,15 +29,15 @@ const PULLS_LIMIT = 2_048;
 /** A peer that sent forged facts is ignored for this long, since each forgery costs a signature check. */
 const DISTRUST_MS = 10_000;
 
-/** While much changes, the hashes of two peers always differ, so buckets are compared only this often. */
+/** While facts change rapidly, the hashes of two peers always differ, so buckets are compared only this often. */
 const BUSY_COMPARISON_MS = 2_000;
 
-/** Buckets are compared with one peer at a time; after this long, the next may start. */
+/** Buckets are compared with one peer at a time; after this long, the next comparison may start. */
 const COMPARISON_MS = 300;
 
 export interface ExchangeState {
   readonly rumors: Rumors;
-  /** Call this when facts changed here or were received; `isHot` if the change is urgent. */
+  /** Call this when facts changed locally or were received; `isHot` is true if the change is urgent. */
   readonly stir: (isHot: boolean) => void;
   /** Starts a round and returns how many peers to contact. */
   readonly round: (nowMs: number) => number;
@@ -49,7 +51,7 @@ export interface ExchangeState {
     from: PeerId,
     nowMs: number,
   ) => readonly FactsVersion[];
-  /** Whether to answer a different hash with the hashes of all buckets. */
+  /** Whether to reply to a differing root hash with the hashes of all buckets. */
   readonly mayCompare: (isBusy: boolean, nowMs: number) => boolean;
   /** Whether to continue a comparison that this peer has started. */
   readonly takesComparison: (nowMs: number) => boolean;

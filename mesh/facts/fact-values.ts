@@ -1,4 +1,4 @@
-// Checks the facts of other peers before anybody reads them, since they are untrusted JSON. Pure.
+// Validates the facts (gossiped metadata) of other peers before they are read, since they are untrusted JSON. Pure.
 
 import { z } from 'zod';
 import type { NodeFacts } from '../mesh.ts';
@@ -28,7 +28,10 @@ const text = z.string().max(TEXT_LIMIT);
 const fraction = z.number().min(0).max(1);
 const amounts = z.object({ cpu: text, memory: text, pods: text });
 
-/** A key without a schema comes from a later version. It is passed on unchecked, as nothing here reads it. */
+/**
+ * The schema of each fact. A key without a schema comes from a later release, and is forwarded unchecked, as nothing
+ * here reads it.
+ */
 const schemas: Readonly<Record<string, z.ZodType>> = {
   name: text.min(1),
   zone: text.min(1),
@@ -74,7 +77,7 @@ export function readFact(key: string, json: string): unknown {
   try {
     value = JSON.parse(json);
   } catch {
-    // A wrong value harms only the peer that wrote it about itself.
+    // An invalid value is ignored, which harms only the peer that published it.
     return undefined;
   }
   const schema = Object.hasOwn(schemas, key) ? schemas[key] : undefined;

@@ -5,7 +5,7 @@ import { sizeOf } from './signed-facts.ts';
 import type { FactsDelta, FactsVersion } from './signed-facts.ts';
 import type { PeerId } from '../transport.ts';
 
-/** The most that one message carries; the rest is requested afterwards. */
+/** The most bytes of facts in one message; the rest is requested afterwards. */
 const DELTA_LIMIT_BYTES = 64 * 1024;
 
 /** The encoded size of a peer's id, versions and signature. */
@@ -17,7 +17,7 @@ export interface DeltaBatch {
   readonly rest: readonly FactsVersion[];
 }
 
-/** All entries newer than the version that the other side has; undefined when there are none. */
+/** All entries newer than the version that the other side has; undefined if the other side is up to date. */
 export function missing(
   peer: PeerId,
   origin: Origin,

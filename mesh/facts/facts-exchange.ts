@@ -1,4 +1,5 @@
-// Anti-entropy of facts between peers: a hash opens and names what is new, a pull asks, a delta answers.
+// Anti-entropy gossip of peers' facts: a hash opens the exchange and lists recent changes, a pull requests them, a
+// delta answers.
 //
 //   opening: hash, news --newer here--> (nothing)      --newer there--> pull --> delta
 //                       --hashes differ, no news says why--> bucket hashes --> digest of those that differ --> delta, pull
@@ -17,13 +18,16 @@ import type { NodeFacts } from '../mesh.ts';
 import type { FactsDelta, FactsVersion } from './signed-facts.ts';
 import type { PeerId } from '../transport.ts';
 
-/** A larger change spreads by exchanges alone, since a hint is sent about six times to every peer. */
+/**
+ * The largest change that is broadcast as a hint, which reaches every peer about six times. Larger changes spread only
+ * by exchanges.
+ */
 const HINT_LIMIT_BYTES = 1024;
 
-/** The most peers named as the rest of an answer that was cut. */
+/** The most peers that are listed as still pending after a truncated response. */
 const REST_LIMIT = 128;
 
-/** After a hint, which reaches nearly everybody, exchanges name the change only this often. */
+/** After a broadcast hint, which reaches nearly all peers, the change is mentioned in only this many exchanges. */
 const HINTED_MENTIONS = 2;
 
 /** Starts exchanges with some peers and schedules the next round. */
@@ -36,8 +40,8 @@ export function exchangeFacts(state: MeshState, ctx: MeshContext): void {
 }
 
 /**
- * The other peer is always told which version of its own facts is known here. They may be from its previous run, or
- * from another process with its identity, whose links can be too short-lived for a comparison.
+ * Always includes the version of the other peer's own facts that this peer has. Those facts may be from the other
+ * peer's previous run, or from another process with its identity, whose links can be too short-lived for a comparison.
  */
 export function openExchange(state: MeshState, peer: PeerId): void {
   const { known, talk } = state;
@@ -46,7 +50,10 @@ export function openExchange(state: MeshState, peer: PeerId): void {
   sendGossip(state, peer, { type: 'facts-hash', hash: known.hash(), news: updates });
 }
 
-/** Schedules the next round, sooner when much is new; a third of jitter keeps peers out of step. */
+/**
+ * Schedules the next gossip round, sooner while there are many changes. Jitter of up to a third keeps peers out of
+ * step.
+ */
 export function timeExchange(state: MeshState, ctx: MeshContext): void {
   const paceMs = state.talk.paceMs(state.timing) * (1 + state.lag.steps());
   const restedMs = Math.min(paceMs, state.talk.restedMs(ctx.clock.monotonicMs()));
@@ -94,7 +101,7 @@ function pull(state: MeshState, from: PeerId, have: readonly FactsVersion[]): vo
   if (have.length > 0) sendGossip(state, from, { type: 'facts-pull', have });
 }
 
-/** Peers whose facts did not fit are named afterwards, so that the other side continues to pull. */
+/** Sends deltas. Peers whose facts did not fit are listed afterwards, so that the other side continues to pull. */
 function sendDeltas(
   state: MeshState,
   to: PeerId,
@@ -140,7 +147,9 @@ function noteFaults(
   ctx.log.warn('rejected facts: not signed by the peer that they describe', { from, of: forged });
 }
 
-/** Applies an urgent change. If earlier changes are missing here, they are pulled from the peer that passed it on. */
+/**
+ * Applies an urgent change. If this peer lacks earlier changes, it pulls them from the peer that forwarded the hint.
+ */
 export function onFactsHint(
   state: MeshState,
   from: PeerId,
@@ -151,7 +160,7 @@ export function onFactsHint(
   const nowMs = ctx.clock.monotonicMs();
   if (known.behind([newest]).length === 0) return;
   if (delta !== undefined && talk.trusts(from, nowMs)) {
-    // The peer that passed it on had not checked it, so it is not blamed.
+    // The peer that forwarded the hint has not verified it, so that peer is not blamed for a forgery.
     const outcome = known.apply([delta], ctx.clock.wallMs());
     if ((outcome.forged ?? outcome.mismatched) !== undefined) state.counters.factsRefused += 1;
     for (const { peer } of outcome.changed) talk.rumors.add(peer, HINTED_MENTIONS);
@@ -163,7 +172,10 @@ export function onFactsHint(
   }
 }
 
-/** Changes this peer's own facts and spreads them: urgent ones at once, though limited to the quick interval. */
+/**
+ * Changes this peer's own facts and spreads them. Urgent changes are sent at once, but no more often than the fast
+ * interval.
+ */
 export function setFacts(state: MeshState, facts: NodeFacts, ctx: MeshContext): void {
   const { known, talk, transport } = state;
   const before = known.version(transport.self)!;

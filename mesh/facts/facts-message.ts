@@ -12,13 +12,16 @@ const PEERS_LIMIT = 1024;
 const PEER_LIMIT = 128;
 
 export type FactsMessage =
-  /** Opens an exchange. Equal hashes end it at once; of the named news, newer versions are pulled. */
+  /**
+   * Opens an exchange. Equal hashes end the exchange at once; listed versions that are newer than the receiver's are
+   * pulled.
+   */
   | {
       readonly type: 'facts-hash';
       readonly hash: number;
       readonly news: readonly FactsVersion[];
     }
-  /** Sent when the hashes differ although no news explains it. */
+  /** Sent when the root hashes differ although no listed change explains the difference. */
   | { readonly type: 'facts-buckets'; readonly hashes: readonly number[] }
   /** All versions in the buckets that differ. */
   | {
@@ -31,11 +34,11 @@ export type FactsMessage =
   | {
       readonly type: 'facts-delta';
       readonly deltas: readonly FactsDelta[];
-      /** True when the change is recent and worth spreading; false when only this receiver had missed it. */
+      /** True when the change is recent and worth spreading; false when only this receiver had missed the change. */
       readonly isNews: boolean;
     };
 
-/** Published when something urgent changed. It contains the change unless that is large. */
+/** Broadcast after an urgent change of facts. Contains the change unless the change is large. */
 export interface FactsHint {
   readonly type: 'facts';
   readonly newest: FactsVersion;
@@ -64,7 +67,7 @@ const entries = z
 const delta = z
   .tuple([peer, count, count, count, entries, z.instanceof(Uint8Array)])
   .transform(([peer, incarnation, from, version, entries, signature]) => {
-    // The signature is copied, so that the whole frame is not kept in memory for it.
+    // The signature is copied, so that it does not keep the whole frame in memory.
     return { peer, incarnation, from, version, entries, signature: Uint8Array.from(signature) };
   });
 

@@ -1,4 +1,4 @@
-// The facts of one peer at one version: as that peer signed them, and as readers see them. Pure.
+// The facts of one peer at one version: the signed entries, and the parsed values. Pure.
 
 import { SkeinError } from '../../runtime/index.ts';
 import { readFact } from './fact-values.ts';
@@ -13,7 +13,7 @@ export interface Origin {
   readonly entries: ReadonlyMap<string, FactEntry>;
   /** The signature over all facts. It is made when first needed, so that many changes cost one signature. */
   readonly signature: () => Uint8Array;
-  /** Without removed keys and malformed values. */
+  /** The parsed facts, without removed keys and malformed values. */
   readonly values: NodeFacts;
   readonly learnedMs: number;
 }
@@ -42,7 +42,7 @@ export function originOf(
   };
 }
 
-/** Merges newer entries into the known ones, sorted by version. */
+/** Merges newer entries into the known entries, sorted by version. */
 export function merged(
   base: Origin | undefined,
   entries: readonly FactEntry[],
@@ -57,7 +57,7 @@ export function merged(
   return [...all.values()];
 }
 
-/** All keys if the peer has restarted since. */
+/** The keys that differ between two versions of a peer's facts; all keys if the peer has restarted in between. */
 export function changedKeys(before: Origin | undefined, now: Origin): readonly string[] {
   const keys = new Set([...(before?.entries.keys() ?? []), ...now.entries.keys()]);
   return [...keys].filter((key) => before?.entries.get(key)?.text !== now.entries.get(key)?.text);

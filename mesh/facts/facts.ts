@@ -27,7 +27,7 @@ export interface FactsOutcome {
    */
   readonly forged: PeerId | undefined;
   /**
-   * The peer whose new facts contradict the known ones: either the sender lies, or that peer signed two different
+   * The peer whose new facts contradict its known facts: either the sender lies, or that peer signed two different
    * histories. The remaining facts were not checked.
    */
   readonly mismatched: PeerId | undefined;
@@ -52,7 +52,7 @@ export interface Facts {
   readonly differing: (bucketHashes: readonly number[]) => readonly number[];
   /** The known versions of the peers in these buckets. */
   readonly digest: (buckets: readonly number[]) => readonly FactsVersion[];
-  /** For each of these versions that is newer than the one here, the version to request from. */
+  /** For each given version that is newer than the local version: the version from which to request a delta. */
   readonly behind: (theirs: readonly FactsVersion[]) => readonly FactsVersion[];
   /** The facts that the sender of this digest lacks, including peers that it does not know. */
   readonly deltaFor: (
@@ -70,7 +70,7 @@ export interface FactsOptions {
   readonly self: PeerId;
   readonly incarnation: number;
   readonly signer: PeerSigner;
-  /** Whether this peer's facts are wanted: it is a member, and not long dead. */
+  /** Whether the given peer's facts are stored: the peer must be a member, and not long dead. */
   readonly accepts: (peer: PeerId) => boolean;
 }
 
@@ -84,7 +84,7 @@ const NOTHING: Verdict = { type: 'nothing' };
 export function createFacts({ self, incarnation, signer, accepts }: FactsOptions): Facts {
   const origins = new Map<PeerId, Origin>();
   const hash = createBucketHashes();
-  /** Peers whose next delta must be complete, because one did not match the facts here. */
+  /** Peers whose next delta must contain all their facts, because an earlier delta did not match the local facts. */
   const wanted = new Set<PeerId>();
 
   const put = (peer: PeerId, origin: Origin): void => {
@@ -116,7 +116,7 @@ export function createFacts({ self, incarnation, signer, accepts }: FactsOptions
     return { peer, incarnation: origin.incarnation, version };
   };
 
-  /** Another peer remembers facts from an earlier run of this one, so all facts get newer versions than those. */
+  /** Another peer has facts from an earlier run of this peer, so all own facts are given newer versions. */
   const applyToSelf = (delta: FactsDelta, nowMs: number): Verdict => {
     if (delta.incarnation < own.incarnation) return NOTHING;
     if (delta.incarnation === own.incarnation && delta.version <= own.version) return NOTHING;
@@ -140,19 +140,20 @@ export function createFacts({ self, incarnation, signer, accepts }: FactsOptions
     const isSame = known?.incarnation === delta.incarnation;
     if (known !== undefined && delta.incarnation < known.incarnation) return NOTHING;
     if (isSame && delta.version <= known.version) {
-      // The facts here are at least as new, so nothing is missing after all.
+      // The local facts are at least as new as the delta, so nothing is missing after all.
       wanted.delete(peer);
       return NOTHING;
     }
     const base = isSame && delta.from > 0 ? known : undefined;
-    // With a gap before it, the version would no longer stand for everything up to it.
+    // A delta that leaves a gap is ignored, because a version must imply all earlier entries.
     if (delta.from > (base?.version ?? 0)) return NOTHING;
     const entries = merged(base, delta.entries);
     const isSigned =
       isWithinLimits(entries) && signer.verify(peer, signedBytes(delta, entries), delta.signature);
     if (!isSigned) {
       if (base === undefined) return { type: 'forged' };
-      // Either the sender lies, or the peer signed two histories. Its complete facts will show which.
+      // Either the sender lies, or the peer signed two histories. The peer's complete facts will show which is the
+      // case.
       wanted.add(peer);
       return { type: 'mismatched' };
     }
@@ -216,7 +217,7 @@ export function createFacts({ self, incarnation, signer, accepts }: FactsOptions
         const verdict = applyOne(delta, nowMs);
         if (verdict.type === 'forged') forged = peer;
         if (verdict.type === 'mismatched') mismatched = peer;
-        // Checking the rest might cost a signature each, only to find the same fault.
+        // Checking the remaining deltas might cost a signature check each, only to find the same fault.
         if ((forged ?? mismatched) !== undefined) break;
         if (verdict.type === 'changed') changed.push({ peer, keys: verdict.keys });
       }

@@ -1,4 +1,4 @@
-// Limits urgent gossip to a few tens of hints a second from all peers together, as every peer has to handle each. Pure.
+// Limits urgent broadcasts (hints) to a few tens a second in the whole cluster, as every peer must handle each. Pure.
 //
 // Every peer receives every hint, so each counts all hints against one budget for the whole cluster. A peer publishes
 // no more than its share of it. If an origin sends more than twice its share, whoever receives the excess drops it and
@@ -7,23 +7,23 @@
 import { createTokenBucket } from '../token-bucket.ts';
 import type { Rate, TokenBucket } from '../token-bucket.ts';
 
-/** The budget of the whole cluster. */
+/** The hint budget of the whole cluster. */
 const CLUSTER: Rate = { burst: 40, perSecond: 20 };
 
-/** The budget of one peer: a burst, then an equal part of the cluster's rate, within these limits. */
+/** The hint budget of one peer: a burst, then an equal part of the cluster's rate, within these limits. */
 const SHARE_BURST = 3;
 const SHARE_PER_SECOND = { min: 0.1, max: 2.5 };
 
-/** Hints bunch up on their way, and peers disagree on how many members there are, so twice a share is accepted. */
+/** Hints bunch up in transit, and peers disagree on the member count, so receivers accept twice an origin's share. */
 const HEARD_SHARES = 2;
 
-/** The most origins that are remembered. By the time the oldest is dropped, its budget is full again. */
+/** The most origins that are tracked. By the time the oldest origin is dropped, its budget is full again. */
 export const ORIGINS_LIMIT = 2_048;
 
 export interface HintBudget {
-  /** True when this peer may publish one more hint now, which is then counted. */
+  /** True if this peer may publish a hint now. The hint is then charged to the budget. */
   readonly publish: (nowMs: number, clusterSize: number) => boolean;
-  /** True when one more hint of this origin may be accepted and passed on now, which is then counted. */
+  /** True if a hint of this origin may be accepted and forwarded now. The hint is then charged to the budget. */
   readonly receive: (origin: string, nowMs: number, clusterSize: number) => boolean;
   /** The number of remembered origins. */
   readonly origins: () => number;
@@ -32,7 +32,7 @@ export interface HintBudget {
 export function createHintBudget(): HintBudget {
   const cluster = createTokenBucket(CLUSTER);
   const own = createTokenBucket({ burst: SHARE_BURST, perSecond: SHARE_PER_SECOND.max });
-  // Sorted by the last hint, the newest at the end.
+  // Ordered by the time of each origin's last hint, the newest at the end.
   const buckets = new Map<string, TokenBucket>();
 
   const of = (origin: string): TokenBucket => {

@@ -2,14 +2,14 @@
 
 import type { PeerId } from '../transport.ts';
 
-/** The most peers that the start of one exchange names. */
+/** The most changed peers that the opening message of one exchange lists. */
 const RUMORS_PER_MESSAGE = 64;
 
 /** After this many mentions, all but about one in 400 peers know of a change; comparing hashes finds the rest. */
 export const RUMOR_MENTIONS = 6;
 
 export interface Rumors {
-  /** Names the peer in this many more exchanges. */
+  /** Schedules the peer's change to be mentioned in `tellings` more exchanges. */
   readonly add: (peer: PeerId, tellings?: number) => void;
   /** The peers to name now, the least mentioned first; each is counted as mentioned once more. */
   readonly take: () => readonly PeerId[];

@@ -5,13 +5,13 @@ import type { PeerId } from '../transport.ts';
 /** The most keys that a peer may write between two starts, including removed ones. */
 export const KEYS_LIMIT = 64;
 
-/** The most bytes in all facts of one peer; with the rest of the message they fit into one. */
+/** The most bytes in all facts of one peer, so that the facts always fit into one message. */
 export const ORIGIN_LIMIT_BYTES = 32 * 1024;
 
 /** The longest key of a fact. */
 export const KEY_LIMIT = 64;
 
-/** A version of one peer's facts: its owner knows everything up to it. */
+/** A version of one peer's facts. A peer that has this version has all earlier entries too. */
 export interface FactsVersion {
   readonly peer: PeerId;
   readonly incarnation: number;
@@ -30,18 +30,18 @@ export interface FactsDelta extends FactsVersion {
   readonly from: number;
   readonly entries: readonly FactEntry[];
   /**
-   * The peer's signature over all its facts at `version`. After applying the delta, a receiver must have exactly
-   * these.
+   * The peer's signature over all its facts at `version`. After applying the delta, a receiver must have exactly those
+   * facts.
    */
   readonly signature: Uint8Array;
 }
 
-/** Separates these signatures from all others by the same key. */
+/** Domain separation: distinguishes signatures of facts from all other signatures by the same key. */
 const DOMAIN = 'skein facts 1';
 
 const encoder = new TextEncoder();
 
-/** `entries` are all of the peer's entries, with removed ones, sorted by version. */
+/** `entries` are all of the peer's entries, including removed keys, sorted by version. */
 export function signedBytes(
   { peer, incarnation, version }: FactsVersion,
   entries: Iterable<FactEntry>,

@@ -35,13 +35,16 @@ import type {
 import { createReachabilityPublisher } from './published-reachability.ts';
 
 const CHECK_INTERVAL_MS = 1_000;
-/** The protocol between peers of one zone. */
+/** The protocol by which a peer reaches another zone through a peer of its own zone. */
 const PASS_ON = 'tie';
 
 export interface FederationAddressing {
-  /** `host:port` through which this zone was federated. It is dialled while the charter lacks it and a zone is unreachable. */
+  /**
+   * The `host:port` through which this zone was federated. Dialled while the charter lacks this address and some zone
+   * is unreachable.
+   */
   readonly seed?: string | undefined;
-  /** The mesh port, which 1:1 NAT keeps. Undefined if the peer announces its addresses explicitly. */
+  /** The mesh port, which 1:1 NAT leaves unchanged. Undefined if the peer announces its addresses explicitly. */
   readonly port?: number | undefined;
 }
 

@@ -16,13 +16,19 @@ const LINK_TIMEOUT_MS = 6_000;
 
 interface Heartbeat {
   readonly sentMs: number;
-  /** The last timestamp that the other side sent, and how long it was held here. */
+  /** The last timestamp that the other side sent, and how long this side held it before echoing it. */
   readonly echo?: { readonly sentMs: number; readonly heldMs: number } | undefined;
-  /** How long ago the sender last heard directly from each other zone. */
+  /** How long ago the sender last received a heartbeat directly from each other zone. */
   readonly ages: Readonly<Record<string, number>>;
-  /** The sender's own status first, then that of zones it can reach; only what changed since the last heartbeat. */
+  /**
+   * The status of the sender's zone, then of the zones that it can reach; only statuses that changed since the last
+   * heartbeat.
+   */
   readonly news: readonly ZoneStatusReport[];
-  /** In the first message: the address at which the sender sees the receiver. Release 0.2.0 neither sends nor reads it. */
+  /**
+   * In the first heartbeat: the address at which the sender sees the receiver. Release 0.2.0 neither sends nor reads
+   * this field.
+   */
   readonly observed?: ObservedAddress | undefined;
 }
 
@@ -54,7 +60,7 @@ export interface FederationLink {
   readonly link: RemoteLink;
   /** Undefined until both sides have sent a heartbeat. */
   readonly roundTripMs: () => number | undefined;
-  /** This peer's address as the other side sees it, which differs from its own behind NAT. */
+  /** This peer's address as the other side sees it. Behind NAT it differs from the local address. */
   readonly observed: () => ObservedAddress | undefined;
   /** Receives heartbeats over a stream that the other side has opened. */
   readonly listen: (talk: MessageStream) => void;
@@ -72,7 +78,7 @@ export function createFederationLink(options: FederationLinkOptions): Federation
   let aliveMs = clock.monotonicMs();
   let timer: Timer | undefined;
   let isStopped = false;
-  /** The last heartbeat has not been accepted yet, so no more are queued. */
+  /** True until the stream has accepted the last heartbeat; no further heartbeats are queued meanwhile. */
   let isSaying = false;
 
   const nextHeartbeat = (nowMs: number): Heartbeat => {

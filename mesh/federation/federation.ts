@@ -22,27 +22,27 @@ export type FederationService = (typeof FEDERATION_SERVICES)[number];
 /** The status that a zone publishes about itself. */
 export interface ZoneStatusReport {
   readonly zone: string;
-  /** The version of the charter that it knows. */
+  /** The version of the charter that the zone has. */
   readonly charter: number;
-  /** The format level of its Raft log. */
+  /** The format level of the zone's Raft log. */
   readonly level: number;
-  /** Without a quorum its pods and Services keep running, but it accepts no writes. */
+  /** Without a quorum the zone's pods and Services keep running, but the zone accepts no writes. */
   readonly hasQuorum: boolean;
   readonly alivePeers: number;
   readonly peers: number;
   readonly freeCpuMillis: number;
-  /** The hourly price of its cheapest machine with free capacity; absent if no price is set. */
+  /** The hourly price of the zone's cheapest machine with free capacity; absent if no price is set. */
   readonly price?: string | undefined;
-  /** Where its voters can be dialled: `host:port`. */
+  /** The `host:port` addresses at which the zone's voters can be dialled. */
   readonly addresses: readonly string[];
 }
 
-/** What a peer publishes in its own zone about another zone, while that zone is reachable. */
+/** A peer's report about a reachable remote zone, gossiped within the peer's own zone. */
 export interface PublishedReachability {
-  /** Absent unless it has a link there itself. */
+  /** Absent unless the reporting peer has its own link to the remote zone. */
   readonly roundTripMs?: number | undefined;
   readonly news?: ZoneStatusReport | undefined;
-  /** `host:port` of this peer as that zone sees it. */
+  /** The `host:port` of the reporting peer as the remote zone sees it. */
   readonly observedAddress?: string | undefined;
 }
 
@@ -51,11 +51,11 @@ export interface ZoneObservation {
   readonly name: string;
   /** Whether the zone is reachable: a heartbeat from it arrived within the last few seconds. */
   readonly isHeard: boolean;
-  /** Since when that is so, on the local monotonic clock. */
+  /** When the zone's reachability last changed, on the local monotonic clock. */
   readonly sinceMs: number;
-  /** Its newest status; undefined if none has ever arrived. */
+  /** The zone's newest status; undefined if no status has ever arrived. */
   readonly news: ZoneStatusReport | undefined;
-  /** Undefined while no peer of this zone has a direct link to it. */
+  /** Undefined while no peer of the local zone has a direct link to the remote zone. */
   readonly roundTripMs: number | undefined;
 }
 
@@ -64,13 +64,18 @@ export interface FederationLinks {
   readonly zones: () => readonly ZoneObservation[];
   /** Called when a zone joins, leaves, or becomes unreachable or reachable. Returns a function that stops it. */
   readonly onZones: (changed: () => void) => () => void;
-  /** Opens a stream to a peer of that zone, whichever answers first. Errors: not-found (no such zone), unavailable. */
+  /**
+   * Opens a stream to whichever peer of the named zone responds first. Errors: not-found (no such zone), unavailable.
+   */
   readonly open: (
     zone: string,
     service: FederationService,
     header: unknown,
   ) => Promise<Result<Duplex>>;
-  /** Sets the one handler of a service; it must check the header. Returns a function that removes it. */
+  /**
+   * Sets the only handler of a service. The handler must validate the header. Returns a function that removes the
+   * handler.
+   */
   readonly handle: (
     service: FederationService,
     handler: (from: string, header: unknown, stream: Duplex) => void,

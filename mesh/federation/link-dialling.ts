@@ -5,29 +5,29 @@ import type { Clock, Random, Timer } from '../../runtime/index.ts';
 import type { RemoteLink, RemoteTransport } from './remote-transport.ts';
 
 const FIRST_PAUSE_MS = 300;
-/** The pause after the fourth failure in a row. */
+/** The back-off after the fourth failure in a row. */
 const REPORTED_PAUSE_MS = FIRST_PAUSE_MS * 8;
 const LONGEST_PAUSE_MS = 10_000;
 
-/** In place of a zone's name: whichever zone answers at the addresses. */
+/** A placeholder zone name that matches whichever zone responds at the addresses. */
 export const ANY_ZONE = '';
 
 export interface LinkDiallingOptions {
   readonly guests: Pick<RemoteTransport, 'dial' | 'dialThrough'>;
   readonly clock: Clock;
   readonly random: Random;
-  /** Whether this peer wants a link to that zone now. */
+  /** Whether this peer needs a link to the given zone now. */
   readonly isWanted: (zone: string) => boolean;
-  /** Where peers of that zone may be. */
+  /** The addresses at which peers of the given zone may be reached. */
   readonly addresses: (zone: string) => readonly string[];
-  /** Direct links to third zones, through which that zone may be reached. */
+  /** Direct links to third zones, through which the given zone may be reached. */
   readonly relays: (zone: string) => readonly RemoteLink[];
   /** Called once when dialling a zone has kept failing. */
   readonly unreachable: (zone: string, why: string) => void;
 }
 
 export interface LinkDialling {
-  /** Call this when a link may have become wanted. */
+  /** Call this when a link to one of these zones may have become necessary. */
   readonly look: (zones: readonly string[]) => void;
   readonly stop: () => void;
 }
@@ -39,7 +39,7 @@ export function createLinkDialling(options: LinkDiallingOptions): LinkDialling {
   const busy = new Map<string, Timer | undefined>();
   let isStopped = false;
 
-  /** Returns why the zone was not reached; undefined if it was. */
+  /** Dials a zone. Returns the reason for a failure, or undefined on success. */
   const reach = async (zone: string): Promise<string | undefined> => {
     const candidates = shuffled(random, addresses(zone));
     const wanted = zone === ANY_ZONE ? undefined : zone;

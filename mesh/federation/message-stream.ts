@@ -13,7 +13,9 @@ const MESSAGE_LIMIT_BYTES = 4 * 1024 * 1024;
 export interface MessageStream {
   /** Resolves when the stream can take more. Rejects when the stream has ended. */
   readonly say: (message: unknown) => Promise<void>;
-  /** The other side's messages, until it ends the stream. Throws `corrupt` for one that does not match the schema. */
+  /**
+   * The other side's messages, until the stream ends. Throws `corrupt` for a message that does not match the schema.
+   */
   readonly hear: <T>(schema: z.ZodType<T>) => AsyncGenerator<T>;
   /** Ends the sending side; messages already sent still arrive. */
   readonly end: () => void;
@@ -21,7 +23,8 @@ export interface MessageStream {
 
 /** Takes exclusive ownership of the stream. */
 export function openMessageStream(stream: Duplex): MessageStream {
-  // Senders and receivers get the error. If there are none, it must not crash the process.
+  // Pending sends and receives get the error. Without this listener, an error at any other time would crash the
+  // process.
   stream.on('error', () => undefined);
   /** A destroyed stream never calls back for a write that was in flight. */
   const inFlight = new Set<() => void>();
@@ -46,7 +49,7 @@ export function openMessageStream(stream: Duplex): MessageStream {
         frames.push(frame);
         return true;
       });
-      // The other direction may still be in use when this one has ended.
+      // The sending direction may still be in use when the receiving direction has ended.
       const chunks = stream.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>;
       for await (const chunk of chunks) {
         reader.push(chunk);

@@ -13,13 +13,13 @@ export const UNREACHABLE_AFTER_MS = 3_500;
 export interface ZoneReachability {
   /** When this peer last received a heartbeat from each zone, on the local monotonic clock. */
   readonly directly: ReadonlyMap<string, number>;
-  /** The same, as reported by third zones. */
+  /** When each zone was last heard from, as reported by third zones. */
   readonly indirectly: ReadonlyMap<string, number>;
 }
 
 export const NO_HEARTBEATS: ZoneReachability = { directly: new Map(), indirectly: new Map() };
 
-/** Records a zone's heartbeat, with the ages of the heartbeats that it received itself. */
+/** Records a zone's heartbeat, including its report of how long ago it last heard from other zones. */
 export function recordHeartbeat(
   reachability: ZoneReachability,
   zone: string,

@@ -7,17 +7,19 @@ import type { Verify } from '../identity/membership-certificate.ts';
 import type { PeerId } from '../transport.ts';
 import type { KnownZone } from './remote-transport.ts';
 
-/** How long a pass is valid. The clocks of two zones may differ by as much. */
+/** How long a pass, a peer's certificate for other zones, is valid. The clocks of two zones may differ by as much. */
 export const PASS_LIFETIME_MS = 86_400_000;
 
 export interface RemotePeerTerms {
-  /** The peer id that the connection has proved. */
+  /** The peer id that the connection has authenticated. */
   readonly peer: PeerId;
   readonly zones: readonly KnownZone[];
   readonly wallMs: number;
 }
 
-/** Errors: unauthorized (of no zone of the charter, or not signed by its key), corrupt, unsupported. */
+/**
+ * Errors: unauthorized (the peer's zone is not in the charter, or did not sign the certificate), corrupt, unsupported.
+ */
 export function verifyRemotePeer(
   certificate: Uint8Array,
   { peer, zones, wallMs }: RemotePeerTerms,

@@ -17,7 +17,7 @@ import type { PeerSigner } from './peer-signer.ts';
 const DOMAIN = 'skein life 1';
 
 export const incarnationClaim = z.object({
-  /** When the process began, with a random fraction. */
+  /** When the process started, plus a random fraction. */
   startedMs: z.number(),
   /** The start time of another run with the same identity that this process has learned of. */
   heardMs: z.number().optional(),
@@ -28,8 +28,8 @@ export type IncarnationClaim = z.infer<typeof incarnationClaim>;
 export interface CloneDetector {
   readonly word: () => IncarnationClaim;
   /**
-   * Takes a statement that another process may have signed with this one's key. Returns whether this process's own
-   * statement has changed.
+   * Handles a statement that another process may have signed with this process's key. Returns whether this process's
+   * own statement has changed.
    */
   readonly hear: (claim: IncarnationClaim) => boolean;
 }
@@ -38,7 +38,7 @@ export interface CloneDetectorOptions {
   readonly self: PeerId;
   readonly signer: PeerSigner;
   readonly startedMs: number;
-  /** Called with the other process's start time, each time that it proves to be alive. */
+  /** Called with the clone's start time, each time that the clone proves to be alive. */
   readonly twin: (startedMs: number) => void;
 }
 

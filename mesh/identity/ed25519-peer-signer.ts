@@ -1,4 +1,4 @@
-// Signs with the key that a peer's id is made of, so anybody who knows the id can check the signature.
+// Signs with the key from which a peer's id is derived, so anybody who knows the id can check the signature.
 
 import { signerOf, verifierOf } from './ed25519-signer.ts';
 import type { Verifier } from './ed25519-signer.ts';
@@ -7,9 +7,7 @@ import { publicKeyOf } from '../libp2p/peer-ids.ts';
 import type { PeerSigner } from './peer-signer.ts';
 import type { PeerId } from '../transport.ts';
 
-/**
- * Parsed keys are cached, as parsing one costs as much as checking a signature. The one unused for longest goes first.
- */
+/** The size of the LRU cache of parsed keys. Parsing a key costs as much as checking a signature. */
 const KEYS_LIMIT = 2_048;
 
 export function createPeerSigner(identity: Identity): PeerSigner {

@@ -52,13 +52,13 @@ export function verifyEd25519(
   return verifierOf(publicKey)?.(bytes, signature) ?? false;
 }
 
-/** Checks a signature by the verifier's key. Also false for a malformed one. */
+/** Checks a signature with the verifier's key. Also false for a malformed signature. */
 export type Verifier = (bytes: Uint8Array, signature: Uint8Array) => boolean;
 
 /** Makes a function that checks many signatures by one key, which is parsed only once. Undefined for a malformed key. */
 export function verifierOf(publicKey: Uint8Array): Verifier | undefined {
   if (publicKey.length !== ED25519_KEY_BYTES) return undefined;
-  // As JWK, since OpenSSL 3 takes nine times as long to parse the same key from DER.
+  // The key is imported as JWK, since OpenSSL 3 takes nine times as long to parse the same key from DER.
   const x = viewOf(publicKey).toString('base64url');
   try {
     const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
@@ -87,7 +87,7 @@ export function sameSecret(one: Uint8Array, other: Uint8Array): boolean {
   return one.length === other.length && timingSafeEqual(one, other);
 }
 
-/** Parsed keys are kept, since OpenSSL 3 takes ten times as long to parse one as to sign. */
+/** Parsed keys are cached, since OpenSSL 3 takes ten times as long to parse a key as to sign. */
 const privateKeys = new WeakMap<Uint8Array, KeyObject>();
 
 function privateKey(seed: Uint8Array): KeyObject {

@@ -1,4 +1,5 @@
-// A request to federate a zone with this one, validated where it arrives and again by the peer it is forwarded to.
+// A request to federate a remote zone with the local zone, validated on arrival and again by the peer it is forwarded
+// to.
 
 import { z } from 'zod';
 
@@ -9,17 +10,17 @@ export interface FederationJoinRequest {
   readonly tokenId: string;
   /** A signature by the token's key, see `join-proof.ts`. */
   readonly proof: Uint8Array;
-  /** Both sides built it from their handshake. */
+  /** The handshake transcript, which both sides compute. */
   readonly transcript: Uint8Array;
-  /** The name that the zone wants to have among the others. */
+  /** The name that the joining zone requests in the federation. */
   readonly name: string;
-  /** Its keys and addresses, as JSON. */
+  /** The joining zone's keys and addresses, as JSON. */
   readonly entry: string;
 }
 
 /** The response to a zone that is accepted. */
 export interface FederationGrant {
-  /** The charter that names it, as JSON. */
+  /** The charter that includes the accepted zone, as JSON. */
   readonly charter: string;
 }
 

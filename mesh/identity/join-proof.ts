@@ -1,4 +1,5 @@
-// Join tokens as key pairs: the bearer signs with the secret; the log keeps only the public half, which lets nobody in.
+// Join tokens as key pairs: the joiner signs with the secret; the Raft log stores only the public key, which cannot be
+// used to join.
 
 import { sha256, signEd25519, signingKeyFrom, verifyEd25519 } from './ed25519-signer.ts';
 import type { SigningKey } from './ed25519-signer.ts';
@@ -7,7 +8,7 @@ import type { SignedJoinFields, SignedFederationFields } from './join-transcript
 import type { JoinRequest } from './membership-authority.ts';
 import type { FederationJoinRequest } from './federation-request.ts';
 
-/** Separates this key from all others that are derived from a secret. */
+/** Domain separation: distinguishes the token's key from all other keys that are derived from a secret. */
 const DOMAIN = Buffer.from('skein join token 1\0', 'utf8');
 
 /** Derives the key pair from a token's secret. It is as hard to guess as the secret: 16 random bytes. */
@@ -21,7 +22,7 @@ export const proveJoin = (
   fields: SignedJoinFields,
 ): Uint8Array => signEd25519(tokenKey(secret).seed, joinProofBytes(transcript, fields));
 
-/** The same for a zone that wants to federate. */
+/** Signs the request of a zone that asks to federate, with the token's key. */
 export const proveFederation = (
   secret: Uint8Array,
   transcript: Uint8Array,

@@ -1,4 +1,5 @@
-// The bytes a joiner signs to prove that it knows the token's secret, now and to this acceptor of this cluster. Pure.
+// The join transcript: the bytes that a joiner signs to prove it has the token, bound to this handshake, acceptor and
+// cluster. Pure.
 
 import type { JoinRequest } from './membership-authority.ts';
 import type { FederationJoinRequest } from './federation-request.ts';
@@ -35,8 +36,8 @@ export type SignedJoinFields = Pick<
 >;
 
 /**
- * The bytes that the proof signs: the transcript and the request. By them the authority knows that the peer that
- * forwarded the request changed neither keys nor names.
+ * The bytes that the proof signs: the transcript and the request. So the authority can verify that the forwarding peer
+ * changed neither keys nor names.
  */
 export function joinProofBytes(transcript: Uint8Array, request: SignedJoinFields): Uint8Array {
   const texts = [request.name, request.zone, request.servingRequest, ...request.addresses];
@@ -49,7 +50,7 @@ export function joinProofBytes(transcript: Uint8Array, request: SignedJoinFields
 
 export type SignedFederationFields = Pick<FederationJoinRequest, 'name' | 'entry'>;
 
-/** The same for a zone. A fixed tag distinguishes it from the request of a peer. */
+/** The bytes that a zone's federation proof signs. A fixed tag distinguishes them from a peer's join proof. */
 export const federationProofBytes = (
   transcript: Uint8Array,
   { name, entry }: SignedFederationFields,

@@ -21,7 +21,7 @@ import type { Verify } from './membership-certificate.ts';
 import type { PeerId } from '../transport.ts';
 
 export interface VerificationTerms {
-  /** The peer id that the connection has proved. */
+  /** The peer id that the connection has authenticated. */
   readonly peer: PeerId;
   readonly cluster: string;
   /** The cluster's membership authority: a raw Ed25519 key. */

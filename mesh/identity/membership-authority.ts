@@ -1,10 +1,10 @@
-// The port through which the mesh asks the zone's log to admit peers: `actors/zone/pki/` implements it.
+// The interface through which the mesh admits peers by the zone's Raft log: `actors/zone/pki/` implements it.
 
 import type { Result } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
 import type { FederationGrant, FederationJoinRequest } from './federation-request.ts';
 
-/** A joiner's request, after noise has proved that it holds the key of `peer`. */
+/** A joiner's request, after the Noise handshake has proved that the joiner holds the key of `peer`. */
 export interface JoinRequest {
   readonly peer: PeerId;
   readonly tokenId: string;
@@ -15,26 +15,26 @@ export interface JoinRequest {
    * from each side.
    */
   readonly transcript: Uint8Array;
-  /** The name it wants for its Node. */
+  /** The name that the joiner requests for its Node. */
   readonly name: string;
-  /** Empty for the zone that the token names. */
+  /** The requested zone; empty for the zone that the token names. */
   readonly zone: string;
   readonly addresses: readonly string[];
-  /** A PKCS#10 request (PEM) for its serving certificate. */
+  /** A PKCS#10 request (PEM) for the joiner's serving certificate. */
   readonly servingRequest: string;
   /** The X25519 public key (raw, 32 bytes) to which secrets for this peer are encrypted. */
   readonly sealingKey: Uint8Array;
-  /** The highest format level that its program supports. The first release sends none. */
+  /** The highest format level that the joiner supports. Skein's first release does not send this field. */
   readonly level?: number | undefined;
 }
 
-/** All that a new member gets. It is public, and useless without the peer's own keys. */
+/** The certificates and addresses that a new member gets. They are public, and useless without the peer's own keys. */
 export interface JoinGrant {
   readonly cluster: string;
   readonly zone: string;
   /** The signed membership certificate, as encoded by membership-certificate.ts. */
   readonly membership: Uint8Array;
-  /** The PEM chain for its API, and below it the authority that signed it. */
+  /** The PEM chain for the new member's API. `apiAuthority` is the certificate authority that signed it. */
   readonly servingCertificate: string;
   readonly apiAuthority: string;
   /** Other peers and their last known addresses, to dial first. */
@@ -42,24 +42,24 @@ export interface JoinGrant {
 }
 
 /**
- * A peer's membership as this peer's replica of the log knows it. The log decides who is a member; a certificate only
+ * A peer's membership according to the local Raft replica. The Raft log decides who is a member; a certificate only
  * proves a key.
  */
 export type MembershipState =
   | 'member'
   /** The membership was ended. */
   | 'ended'
-  /** Not on the list, although this replica is up to date. */
+  /** Not on the member list, although the local Raft replica is up to date. */
   | 'stranger'
-  /** This peer cannot tell, because it has no list or an outdated one. */
+  /** Unknown, because the local member list is missing or outdated. */
   | 'unknown';
 
 /** A member's request for new certificates. */
 export interface RenewalRequest {
   readonly peer: PeerId;
   /**
-   * Asks for a new serving certificate too: a PKCS#10 request (PEM), and the addresses of its API. Absent: only the
-   * membership is renewed.
+   * Also requests a new serving certificate: a PKCS#10 request (PEM), and the addresses of the member's API. If absent,
+   * only the membership is renewed.
    */
   readonly serving?: { readonly request: string; readonly addresses: readonly string[] };
 }

@@ -4,7 +4,7 @@ import { failed, ok, pack, SkeinError, unpack } from '../../runtime/index.ts';
 import type { Result } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
 
-/** Separates these signatures from all others that the authority makes. */
+/** Domain separation: distinguishes membership certificates from all other signatures by the authority. */
 const DOMAIN = Buffer.from('skein membership certificate 1\0', 'utf8');
 
 /** The tolerated difference between peers' clocks; for short-lived certificates, a tenth of their lifetime. */
@@ -55,7 +55,7 @@ export function readCertificate(
 interface Shown {
   readonly body: Uint8Array;
   readonly signature: Uint8Array;
-  /** Its claims, without checking the signature. */
+  /** The certificate's claims, without a check of the signature. */
   readonly claims: MembershipClaims;
 }
 
@@ -110,8 +110,8 @@ export function checkCertificate(
 }
 
 /**
- * Errors: unauthorized if it has expired. One that is not valid yet was signed by a clock that is ahead of this one,
- * and is accepted.
+ * Errors: unauthorized if the certificate has expired. A certificate that is not valid yet is accepted: the signer's
+ * clock is ahead of the local clock.
  */
 export function checkDates(claims: MembershipClaims, wallMs: number): Result<MembershipClaims> {
   const { peer, notBefore, notAfter } = claims;

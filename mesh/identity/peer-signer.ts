@@ -1,4 +1,4 @@
-// The port that signs what a peer says of itself, so that others can forward it but not change it.
+// The interface for signing a peer's statements about itself, so that other peers can forward but not change them.
 
 import type { PeerId } from '../transport.ts';
 

@@ -10,8 +10,7 @@ import { replaceFile, SkeinError } from '../../runtime/index.ts';
  * unavailable.
  */
 export async function writePrivateFile(path: string, text: string): Promise<void> {
-  // Each temporary file has a name of its own: one that a crash left may have other permissions, and writers may
-  // overlap.
+  // Each temporary file has a unique name: a file left by a crash may have other permissions, and writers may overlap.
   const draft = `${path}.${randomBytes(4).toString('hex')}`;
   try {
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });

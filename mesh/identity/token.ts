@@ -1,11 +1,11 @@
-// Join tokens as text: they name the cluster to join and carry the secret that lets a peer in.
+// Join tokens as text: a token identifies the cluster to join and carries the secret that admits a peer.
 
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import type { Result } from '../../runtime/index.ts';
 
 /**
- * Written `ID.SECRET.AUTHORITY`, or `ZONE.ID.SECRET.AUTHORITY` if it is for a new zone. The id names the token in the log; the secret proves that its bearer has the token,
- * and is never sent.
+ * Written `ID.SECRET.AUTHORITY`, or `ZONE.ID.SECRET.AUTHORITY` for a new zone. The id identifies the token in the Raft
+ * log; the secret proves possession of the token, and is never sent.
  */
 export interface Token {
   /** 8 characters of a-z and 0-9. */
@@ -85,7 +85,7 @@ export function lengthPrefixed(parts: readonly Uint8Array[]): Uint8Array {
 function decode(text: string, bytes: number): Uint8Array | undefined {
   if (!/^[A-Za-z0-9_-]+$/.test(text)) return undefined;
   const decoded = Buffer.from(text, 'base64url');
-  // Encoding it again detects stray bits after the last byte, which the decoder ignores.
+  // Re-encoding detects stray bits after the last byte, which the decoder ignores.
   return decoded.length === bytes && decoded.toString('base64url') === text ? decoded : undefined;
 }
 

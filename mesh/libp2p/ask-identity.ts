@@ -23,7 +23,7 @@ export interface IdentityRequest {
   /** Host, host:port or a multiaddr. */
   readonly address: string;
   readonly identity: Identity;
-  /** Ed25519, raw: of the cluster that it must be a member of. */
+  /** The raw Ed25519 key of the cluster to which the peer at the address must belong. */
   readonly authorityKey: Uint8Array;
 }
 

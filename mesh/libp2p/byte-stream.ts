@@ -93,8 +93,8 @@ export function toDuplex(
     destroy(error, done) {
       isEnded = true;
       wake?.();
-      // If both directions have ended, there is nothing to reset. Otherwise the other side must learn that the stream
-      // broke.
+      // If both directions have ended, there is nothing to reset. Otherwise the stream is reset, so that the other side
+      // gets an error.
       if (error !== null || !duplex.readableEnded || !duplex.writableFinished) {
         stream.abort(error ?? new Error('stream closed early'));
       }

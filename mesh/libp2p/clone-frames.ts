@@ -7,7 +7,7 @@ import { incarnationClaim } from '../identity/clone-detection.ts';
 import { CONTROL_MESSAGE_V1 } from './control-messages.ts';
 
 const frameContent = z.object({
-  /** `own`: of the sender itself. `twin`: of another process with the receiver's identity. */
+  /** `own`: the sender's own statement. `twin`: the statement of another process with the receiver's identity. */
   type: z.enum(['own', 'twin']),
   word: incarnationClaim,
 });
@@ -17,7 +17,7 @@ export type CloneFrame = z.infer<typeof frameContent>;
 export const encodeCloneFrame = (frame: CloneFrame): Uint8Array =>
   Buffer.concat([Buffer.of(CONTROL_MESSAGE_V1), pack(frame)]);
 
-/** Undefined for what is malformed, or from a later version. */
+/** Undefined for a malformed frame, or a frame of a later version. */
 export function decodeCloneFrame(frame: Uint8Array): CloneFrame | undefined {
   try {
     return frameContent.safeParse(unpack(frame.subarray(1))).data;

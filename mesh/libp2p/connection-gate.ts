@@ -13,24 +13,30 @@ import type { Clock, Timer } from '../../runtime/index.ts';
 import { SkeinError } from '../../runtime/index.ts';
 
 /**
- * The most connections that may wait for admission at once. One more replaces the one that has waited longest, from
- * the address that has most of them. An honest peer is admitted in tens of milliseconds, long before that.
+ * The most connections that may wait for admission at once. At the limit, a new connection evicts the longest-waiting
+ * connection of the address that has the most. An honest peer is admitted in tens of milliseconds, long before it could
+ * be evicted.
  */
 const UNADMITTED_LIMIT = 256;
 
-/** The most of these from one address, since many peers may share one behind a NAT. One more is refused unread. */
+/**
+ * The most unadmitted connections from one address, which many peers may share behind a NAT. Further connections are
+ * refused unread.
+ */
 const UNADMITTED_PER_HOST_LIMIT = 64;
 
-/** The most that an unadmitted connection may send: noise, two handshakes and a serving request fit easily. */
+/**
+ * The most bytes that an unadmitted connection may send: Noise, two handshakes and a certificate request fit easily.
+ */
 const UNADMITTED_LIMIT_BYTES = 64 * 1024;
 
 /** The time from accepting a connection to its admission. */
 const ADMISSION_TIMEOUT_MS = 5_000;
 
-/** The limit for joins, which have to wait until a majority has stored the use of the token. */
+/** The admission timeout for joins, which wait until a Raft majority has stored the use of the token. */
 const JOIN_TIMEOUT_MS = 20_000;
 
-/** The other side must receive a refusal within this time; then its slot is free again. */
+/** How long a refused connection stays open so that the refusal can arrive; then its slot is freed. */
 const REFUSAL_TIMEOUT_MS = 1_000;
 
 /** One of the slots for connections that wait for admission. */
@@ -41,8 +47,8 @@ export interface Slot {
 export interface ConnectionGate {
   readonly gater: ConnectionGater;
   /**
-   * Gives a slot to a connection that libp2p does not know, within the same limits. Undefined if none is free. `abort`
-   * is called when the connection must close.
+   * Gives a slot to a connection that bypasses libp2p, within the same limits. Undefined if no slot is free. `abort` is
+   * called when the connection must close.
    */
   readonly enter: (
     from: { readonly host: string; readonly port: number },
@@ -50,12 +56,12 @@ export interface ConnectionGate {
   ) => Slot | undefined;
   /** Removes the limits from this connection. */
   readonly admit: (connection: Connection) => void;
-  /** The same for a peer of another zone, which is not a member. */
+  /** Removes the limits from the connection of a peer of another zone, which is not a member. */
   readonly receive: (connection: Connection) => void;
   readonly isAdmitted: (connection: Connection) => boolean;
   /** Gives a connection that redeems a token more time. */
   readonly extend: (connection: Connection) => void;
-  /** Call this when a connection was refused and has been told so. */
+  /** Call this after a refusal was sent over the connection. */
   readonly dismiss: (connection: Connection) => void;
   readonly forget: (connection: Connection) => void;
   /** The number of connections that wait for admission. */
@@ -68,7 +74,7 @@ interface Waiting {
   readonly host: string;
   bytes: number;
   deadline: Timer;
-  /** True while it redeems a token; then no other connection replaces it. */
+  /** True while the connection redeems a join token; it cannot be evicted meanwhile. */
   isJoining: boolean;
   isAdmitted: boolean;
   readonly abort: (error: Error) => void;

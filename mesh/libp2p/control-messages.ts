@@ -8,7 +8,7 @@
 //
 //   after(n), heard(n) over that connection; over(n) over the control lane
 
-/** The first byte of such a frame, far from those of gossip and envelopes. */
+/** The first byte of a control message, far from the first bytes of gossip and actor messages. */
 export const CONTROL_MESSAGE_V1 = 0xf0;
 
 const FRAME_BYTES = 6;
@@ -18,8 +18,8 @@ const TYPES = ['echo', 'reply', 'may-end', 'ended', 'after', 'heard', 'over'] as
 export interface ControlMessage {
   readonly type: (typeof TYPES)[number];
   /**
-   * The number of the echo, for how many milliseconds the link was unused, or a number of frames; 0 with `ended`. Below
-   * 2^32.
+   * The echo's number, the link's idle time in milliseconds, or a number of frames, depending on the type; 0 with
+   * `ended`. Below 2^32.
    */
   readonly value: number;
 }

@@ -1,43 +1,42 @@
 // Limits how many dials run at once.
 //
-// A peer that learns of many others and dials them all starves each handshake until its deadline passes, and then dials
-// them all again. An address where nobody answers does not hold up the rest, nor does a peer that hangs. Where this
-// process itself is starved, as when many start on one machine, it dials one at a time with rests between, so that
-// peers without any link yet get theirs.
+// Dialling many peers at once would starve each handshake until it times out, and then all would be dialled again. An
+// unresponsive address or a hanging peer does not block the queue. If this process is short of CPU time, as when many
+// peers start on one machine, it dials one peer at a time with pauses, so that peers without any link can connect.
 
 import type { Clock } from '../../runtime/index.ts';
 
 /** The most dials at once; a handshake costs each end some milliseconds of work. */
 const DIALS_AT_ONCE = 4;
 
-/** A dial without any answer stops counting after this time. */
+/** A dial without any response frees its slot after this time. */
 const UNANSWERED_TURN_MS = 500;
 
-/** A dial that was answered stops counting after this further time. */
+/** A dial that got a response frees its slot after this further time. */
 const ANSWERED_TURN_MS = 3_000;
 
 /** Each dial sets a timer for this time, to measure whether the process gets enough of the processor. */
 const TIMER_MS = 5;
 
-/** If the timer is later than this, the process is starved. */
+/** If the measuring timer is later than this, the process is short of CPU time. */
 const LATE_MS = 50;
 
-/** A starved process pauses its dials for this multiple of the delay, up to a limit. */
+/** A CPU-starved process pauses its dials for this multiple of the timer's delay, up to a limit. */
 const REST = { times: 20, mostMs: 2_000 };
 
 export interface DialQueue<K> {
   /**
-   * Calls `dial` when it is its turn, first come, first served, and resolves or rejects like it. A key waits only once
-   * at a time. `dial` calls `answered` as soon as the peer responds.
+   * Queues `dial` in FIFO order, and settles with its outcome. Each key is queued only once at a time. `dial` calls
+   * `answered` as soon as the peer responds.
    */
   readonly stand: (key: K, dial: (answered: () => void) => Promise<void>) => Promise<void>;
-  /** Dials this peer next and at once, because there is a message for it. */
+  /** Starts the queued dial of this peer at once, because a message for the peer is waiting. */
   readonly hurry: (key: K) => void;
 }
 
-/** `mayRest` says whether this peer has any link yet; without one it does not pause. */
+/** `mayRest` returns whether this peer has any link yet; a peer without links does not pause between dials. */
 export function createDialQueue<K>(clock: Clock, mayRest: () => boolean): DialQueue<K> {
-  // Bounded by the number of wanted peers, since each is dialled once at a time.
+  // Bounded by the number of peers to link to, since each peer is dialled once at a time.
   const waiting = new Map<K, () => void>();
   let inFlight = 0;
   let atOnce = DIALS_AT_ONCE;

@@ -4,16 +4,16 @@
 import { asSkeinError, SkeinError } from '../../runtime/index.ts';
 import type { Clock, Timer } from '../../runtime/index.ts';
 
-/** If an address has not answered after this time, the next one is tried beside it. */
+/** If an address has not responded after this time, the next address is tried in parallel. */
 const STAGGER_MS = 250;
 
 export interface Race<W, T> {
   readonly ways: readonly W[];
   readonly clock: Clock;
-  /** Rejects when the connection cannot be opened. The signal aborts when another one was faster. */
+  /** Rejects when the connection cannot be opened. The signal aborts when another attempt was faster. */
   readonly attempt: (route: W, signal: AbortSignal) => Promise<T>;
   readonly failed: (route: W, error: unknown) => void;
-  /** Receives a connection that opened after another one, in order to close it. */
+  /** Receives a connection that lost the race, in order to close it. */
   readonly late: (opened: T) => void;
   readonly signal: AbortSignal;
 }

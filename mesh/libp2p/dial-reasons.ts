@@ -1,4 +1,4 @@
-// Explains why a peer could not be dialled at an address, in a sentence that says what to look at. Pure.
+// Explains why dialling a peer's address failed, in a sentence that helps with troubleshooting. Pure.
 
 import { SkeinError } from '../../runtime/index.ts';
 import { DIAL_REASON } from '../links/dial-reason.ts';
@@ -21,7 +21,7 @@ interface ThrownThing {
   readonly errors: unknown;
 }
 
-/** The causes of an error, outermost first. libp2p wraps errors, and joins several in one. */
+/** The causes of an error, outermost first. libp2p wraps errors, and aggregates several errors into one. */
 function causesOf(error: unknown): readonly { readonly name: string; readonly text: string }[] {
   const found: { name: string; text: string }[] = [];
   const visit = (one: unknown, depth: number): void => {
@@ -53,7 +53,7 @@ export function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Adds an attempt in front, and keeps one for each address. */
+/** Adds the latest attempt at the front, and keeps only one attempt for each address. */
 export function withTry(tries: readonly DialTry[], latest: DialTry): readonly DialTry[] {
   const others = tries.filter(({ address }) => address !== latest.address);
   return [latest, ...others].slice(0, TRIES_LIMIT);

@@ -7,7 +7,7 @@ import { federationVerdict } from './join-messages.ts';
 import { runTokenHandshake, refusal } from './token-handshake.ts';
 import type { TokenHandshakeOptions } from './token-handshake.ts';
 
-/** A charter with 1,000 shared namespaces fits. */
+/** The response limit, large enough for a charter with 1,000 shared namespaces. */
 const RESPONSE_LIMIT_BYTES = 512 * 1024;
 
 export interface FederateZoneOptions
@@ -15,7 +15,9 @@ export interface FederateZoneOptions
     Omit<TokenHandshakeOptions, 'limitBytes'>,
     Pick<FederationJoinRequest, 'name' | 'entry'> {}
 
-/** Also returns the cluster that answered. Errors: those of `joinCluster`, and conflict when another zone has this name. */
+/**
+ * Also returns the cluster that responded. Errors: as for `joinCluster`, and conflict when another zone has this name.
+ */
 export const federateZone = (
   options: FederateZoneOptions,
 ): Promise<Result<FederationGrant & { readonly cluster: string }>> =>

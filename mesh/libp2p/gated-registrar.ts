@@ -14,9 +14,9 @@ import { createTokenBucket } from '../token-bucket.ts';
 import type { Rate, TokenBucket } from '../token-bucket.ts';
 
 /**
- * How fast gossipsub and identify read from one connection, in bytes; the rest waits at its sender. Gossipsub
- * remembers every message for minutes, even refused ones. This limit bounds them to some tens of MB for the worst
- * peer. The hints of a whole cluster, tens a second, need a few KB/s.
+ * The byte rate at which gossipsub and identify read from one connection; the sender is held back beyond it. Gossipsub
+ * remembers every message for minutes, even refused messages. This limit bounds that memory to some tens of MB for the
+ * worst peer. The hints of a whole cluster, tens a second, need a few KB/s.
  */
 const SERVICE_BYTES: Rate = { burst: 256 * 1024, perSecond: 16 * 1024 };
 
@@ -71,7 +71,7 @@ export function createGatedRegistrar(
       },
     }),
     connected: (peer, connection) => {
-      // All versions of gossipsub share one topology object. It is told once, and negotiates the version itself.
+      // All versions of gossipsub share one topology object, which is notified once and negotiates the version itself.
       for (const topology of new Set(topologies.values())) topology.onConnect?.(peer, connection);
     },
     disconnected: (peer) => {

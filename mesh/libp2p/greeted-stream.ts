@@ -42,7 +42,7 @@ export function createGreetedStream(stream: Stream, signal: AbortSignal): Greete
     }
   };
   const sent = stream.sink(outgoing());
-  // The reader gets the same error; before there are bytes, nobody awaits this promise.
+  // The reader gets the same error; nothing awaits this promise until raw bytes are sent.
   sent.catch(() => undefined);
 
   const chunks = stream.source[Symbol.asyncIterator]();

@@ -1,4 +1,4 @@
-// A byte stream that begins with a header: one message that says what it is for.
+// A byte stream that begins with a header: one message that states the stream's purpose.
 
 import type { Duplex } from 'node:stream';
 import type { Connection, Stream } from '@libp2p/interface';
@@ -37,7 +37,7 @@ export async function openHeaded(
   }
 }
 
-/** Reads the header of a stream that the other side has opened. Rejects when none comes, or one that does not fit. */
+/** Reads the header of a stream that the other side has opened. Rejects if the header is missing or invalid. */
 export async function readHeaded<T>(
   stream: Stream,
   schema: z.ZodType<T>,

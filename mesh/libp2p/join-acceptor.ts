@@ -17,7 +17,7 @@ import type { ConnectionGate } from './connection-gate.ts';
 import { createFramedStream } from './framed-stream.ts';
 import { joinHello, joinProof, federationProof } from './join-messages.ts';
 
-/** The most joins at once, since each costs an entry in the log. */
+/** The most concurrent joins, since each join costs an entry in the Raft log. */
 const JOINS_LIMIT = 16;
 
 export interface JoinAcceptorOptions {
@@ -57,7 +57,7 @@ export function createJoinAcceptor(
     const began = startedMs === undefined ? {} : { startedMs };
     framed.write({ v: 1, nonce, authority, certificate, ...began });
     const received = await framed.read(z.union([federationProof, joinProof]));
-    // Checked only now, so that a client that sends a hello and then nothing does not take a slot from others.
+    // The limit is checked only now, so that a client that sends a hello and then nothing does not occupy a join slot.
     if (inFlight >= JOINS_LIMIT) {
       refuse(
         new SkeinError('overloaded', `${JOINS_LIMIT} peers are already joining here: try again`),

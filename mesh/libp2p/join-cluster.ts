@@ -21,7 +21,7 @@ export interface JoinOptions extends Omit<TokenHandshakeOptions, 'limitBytes'> {
   readonly servingRequest: string;
   /** The highest format level that this program supports. */
   readonly level: number;
-  /** The cluster that it has to be, when this peer belongs to one already. */
+  /** The cluster that must respond, if this peer already belongs to a cluster. */
   readonly cluster?: string;
 }
 
@@ -29,7 +29,7 @@ export interface Joined {
   readonly grant: JoinGrant;
   /** The keys whose hash the token contains. Store them: every link is checked against them. */
   readonly authority: AuthorityKeys;
-  /** The peer that admitted this one. */
+  /** The peer that admitted the joiner. */
   readonly acceptor: TokenHandshake['acceptor'];
 }
 

@@ -28,7 +28,10 @@ export const joinChallenge = z.union([
     nonce,
     authority: z.object({ membershipKey: bytes(64), apiKey: bytes(2048) }),
     certificate: bytes(4096),
-    /** When this process began, which distinguishes it from any other with the same key. Absent from older peers. */
+    /**
+     * When the acceptor's process started, which distinguishes it from other processes with the same key. Older peers
+     * omit this.
+     */
     startedMs: z.number().optional(),
   }),
   z.object({ refused }),
@@ -37,7 +40,7 @@ export const joinChallenge = z.union([
 /** The acceptor knows the joiner's id and the transcript itself, so they are not sent. */
 export const joinProof = joinRequest.omit({ peer: true, transcript: true });
 
-/** Sent instead of the join proof by a zone that wants to federate. */
+/** Sent instead of the join proof by a zone that asks to federate. */
 export const federationProof = federationRequest
   .pick({ tokenId: true, proof: true })
   .extend({ tie: federationRequest.pick({ name: true, entry: true }) });

@@ -1,32 +1,33 @@
-// Decides when a link needs a keep-alive and when an unused one is closed. Pure.
+// Decides when a link needs a keep-alive and when an unused link is closed. Pure.
 
 import type { PeerId } from '../transport.ts';
 
 /** How often links are checked. */
 export const CHECK_INTERVAL_MS = 1_000;
 
-/** A link that is in use and was silent for this long is asked for an echo. */
+/** An echo is requested on a link that is in use and has received nothing for this long. */
 const ECHO_AFTER_MS = 3_000;
 
 /**
- * The same for one that was not used since it was last heard. Most links of an idle cluster carry nothing but echoes.
- * Where the whole path breaks, the next probe that gets no answer uses the link.
+ * The echo interval for a link that was not used since it last received anything. Most links of an idle cluster carry
+ * only echoes. If the whole path breaks, the next unanswered probe uses the link, which makes the shorter interval
+ * apply.
  */
 const IDLE_ECHO_AFTER_MS = 15_000;
 
 /**
- * A link that stays silent for this long after that is dead: packets are lost on the way, and no socket reports it.
- * Another path is then looked for. A busy peer pauses for less than this.
+ * A link that receives nothing for this long after an echo request is dead: packets are lost, and no socket reports an
+ * error. Another path is then searched for. A busy peer pauses for less than this.
  */
 const ECHO_TIMEOUT_MS = 3_000;
 
-/** A link that neither side wants to keep is closed after this long without use. */
+/** An on-demand link, which neither side keeps permanently, is closed after this long without use. */
 export const IDLE_TIMEOUT_MS = 60_000;
 
-/** The most links that nobody wants to keep; beyond that, those unused for longest are closed first. */
+/** The most on-demand links; beyond this number, the least recently used links are closed first. */
 export const ON_DEMAND_LIMIT = 128;
 
-/** Even when there are too many links, those used within this time stay. */
+/** Even when there are too many links, links that were used within this time stay open. */
 const CROWDED_IDLE_TIMEOUT_MS = 2_000;
 
 /** After asking whether a link may be closed, a side waits this long before it asks again. */
@@ -34,15 +35,15 @@ const CLOSE_RETRY_MS = 10_000;
 
 export interface CheckedLink {
   readonly peer: PeerId;
-  /** Whether this peer wants to keep the link. */
+  /** Whether this peer keeps the link open permanently. */
   readonly isKept: boolean;
-  /** Whether a byte stream is using it right now. */
+  /** Whether a byte stream is using the link right now. */
   readonly isBusy: boolean;
   /** When the other side last sent or accepted anything. */
   readonly heardMs: number;
   /** When an echo was last requested. */
   readonly echoedMs: number;
-  /** When it was last used in either direction. */
+  /** When the link was last used in either direction. */
   readonly usedMs: number;
   /** When the other side was last asked whether the link may be closed. */
   readonly askedMs: number;
@@ -51,7 +52,7 @@ export interface CheckedLink {
 export type LinkAction =
   | { readonly type: 'echo'; readonly peer: PeerId }
   | { readonly type: 'lost'; readonly peer: PeerId; readonly silentMs: number }
-  /** Asks the other side to close the link, which it does if it has not used it for this long either. */
+  /** Asks the other side to close the link. The other side agrees if it has not used the link for `unusedMs` either. */
   | { readonly type: 'ask-end'; readonly peer: PeerId; readonly unusedMs: number };
 
 /** Decides what to do for these links now. */
@@ -62,8 +63,8 @@ export function planLinkActions(
   const care: LinkAction[] = [];
   for (const { peer, heardMs, echoedMs, usedMs, isBusy } of links) {
     const idleMs = nowMs - heardMs;
-    // A link is given up only after an echo was requested. A peer that wakes up from a freeze must not consider all
-    // others dead.
+    // A link is given up only after an echo was requested, so that a peer that resumes after a freeze does not drop all
+    // its links.
     if (echoedMs > heardMs) {
       if (nowMs - echoedMs >= ECHO_TIMEOUT_MS) care.push({ type: 'lost', peer, silentMs: idleMs });
     } else if (idleMs >= (isBusy || usedMs > heardMs ? ECHO_AFTER_MS : IDLE_ECHO_AFTER_MS)) {

@@ -24,7 +24,9 @@ const CHUNK_BYTES = 64 * 1024;
 export interface Lane {
   /** False when the queue is full, or for a frame over the limit, which is a bug of the caller. */
   readonly send: (frame: Uint8Array) => boolean;
-  /** Accepts no more frames, sends the waiting ones, then ends this direction. It continues to receive. */
+  /**
+   * Accepts no more frames, sends the queued frames, then ends the sending direction. The lane continues to receive.
+   */
   readonly finish: () => void;
   /** Resolves when nothing more can arrive. */
   readonly ended: Promise<void>;
@@ -33,14 +35,14 @@ export interface Lane {
 }
 
 /**
- * The most frames of one lane that are handled before other work gets its turn. If frames arrive faster, they stay at
- * their sender, held back by the stream's window, and do not fill the mailboxes of actors that others use too.
+ * The most frames of one lane that are handled before other work gets its turn. Frames that arrive faster are held back
+ * at their sender by the stream's window, and do not fill the mailboxes of shared actors.
  */
 const FRAMES_PER_TURN = 256;
 
 /**
  * `lost` is called once, when either direction ends or a frame is over the limit. Nothing is received before `after`
- * resolves: all frames of the lane that this one replaces come first.
+ * resolves, so that all frames of the replaced lane come first.
  */
 export function openLane(
   stream: Stream,

@@ -43,7 +43,7 @@ import type { SharedPort } from './shared-port.ts';
 
 const STREAM_PROTOCOL = '/skein/stream/1';
 
-/** The topics on which hints are accepted; hints on others are not even decoded. */
+/** The gossipsub topics on which hints are accepted; messages on other topics are not even decoded. */
 const TOPICS: readonly string[] = [HINT_TOPIC];
 
 /** Gossipsub's names for the verdicts. */
@@ -58,23 +58,30 @@ export interface Libp2pTransportOptions {
   /** The `host:port` to listen on; port 0 takes any free port. */
   readonly listen: string;
   /**
-   * The `host:port` at which others reach this peer, if it differs from what it listens on; empty when nobody can dial
-   * it.
+   * The `host:port` at which other peers reach this peer, if it differs from the listen address; empty if this peer
+   * cannot be dialled.
    */
   readonly announce?: readonly string[];
   readonly cluster: string;
   /** The cluster's public keys. They are read for each handshake, since the authority may be replaced. */
   readonly authority: () => AuthorityKeys;
-  /** This peer's membership certificate. It is read for each handshake, so that a renewed one is used at once. */
+  /**
+   * This peer's membership certificate. It is read for each handshake, so that a renewed certificate is used at once.
+   */
   readonly certificate: () => Uint8Array;
-  /** Makes a pass for other zones; see mesh/federation/remote-transport.ts. */
+  /**
+   * Makes a pass, the short-lived certificate that this peer shows to other zones; see
+   * mesh/federation/remote-transport.ts.
+   */
   readonly pass?: () => Uint8Array | undefined;
   readonly membership: Pick<MembershipAuthority, 'redeem' | 'redeemTie' | 'standing'>;
-  /** When this process began, with a random fraction: it tells apart two with one identity. Default: now. */
+  /**
+   * When this process started, plus a random fraction, to distinguish two processes with one identity. Default: now.
+   */
   readonly startedMs?: number;
   /** Called with the start time of another live process that has this identity. */
   readonly twin?: (startedMs: number) => void;
-  /** Called with each handshake: what the other peer says of this one's membership. */
+  /** Called on each handshake with the other peer's verdict on this peer's membership. */
   readonly onVerdict?: (verdict: MemberVerdict) => void;
   readonly clock: Clock;
   readonly random: Random;
@@ -82,9 +89,9 @@ export interface Libp2pTransportOptions {
 }
 
 export interface Libp2pTransport extends Transport {
-  /** Peers of other zones, over the same port. */
+  /** The transport for peers of other zones, over the same port. */
   readonly guests: RemoteTransport;
-  /** The node and the gate behind the transport, for measurements; undefined until started. */
+  /** The libp2p node and the connection gate, for measurements; undefined until started. */
   readonly inside: () => Pick<Running, 'node' | 'gate'> | undefined;
 }
 
@@ -240,8 +247,7 @@ async function startTransport(
   await datagrams.start((received) => openUdpSocket(at, received, log));
   const { pubsub } = node.services;
   for (const topic of TOPICS) {
-    // Hints are handled in the validator, so that gossipsub neither forwards nor keeps what this peer would not accept
-    // itself.
+    // Hints are handled in the validator, so that gossipsub neither forwards nor caches hints that this peer refuses.
     pubsub.topicValidators.set(
       topic,
       (from, message) => VERDICTS[handlers.published(from.toString(), topic, message.data)],
@@ -252,8 +258,8 @@ async function startTransport(
 }
 
 /**
- * The addresses that others may dial: loopback only when there is no other. They are read from the sockets, because
- * libp2p hides public addresses until somebody has verified them.
+ * The addresses that other peers may dial; loopback only if there is no other address. They are read from the sockets,
+ * because libp2p hides public addresses until they are verified.
  */
 function listened(node: MemberNode): readonly string[] {
   const found = node.services.wire.listened().flatMap((address) => fromMultiaddr(address) ?? []);

@@ -21,7 +21,7 @@ export interface LinkDedicatedOptions {
   readonly broken: (error: SkeinError) => void;
 }
 
-/** Undefined where the lane has only its stream. */
+/** Undefined if the lane cannot have a dedicated connection. */
 export function openLinkDedicated(options: LinkDedicatedOptions): ManagedLane | undefined {
   const { self, express, link } = options;
   const { peer, terms, connection, via } = link;

@@ -1,4 +1,4 @@
-// Connects to a peer: dials all its addresses at once, and relays if none opens soon; then handshake and lanes.
+// Connects to a peer: dials all its addresses at once, tries relays if no address connects soon, then opens the lanes.
 //
 //   addresses, staggered --+--> first that opens --> hello --> lanes --> a direct link
 //                          |
@@ -22,13 +22,13 @@ import type { HandshakeTerms } from './member-handshake.ts';
 import type { MemberNode } from './node.ts';
 import type { Relay } from './relay.ts';
 
-/** The limit for a dial, and again for the handshake with its lanes. */
+/** The timeout for a dial, and again for the handshake with its lanes. */
 const DIAL_TIMEOUT_MS = 5_000;
 
 /** When no address has answered by then, relays are tried. */
 const RELAY_AFTER_MS = 1_500;
 
-/** How many relays are tried per search besides those that the peer announces; they are chosen again each time. */
+/** How many relays are tried per search besides the relays that the peer announces; they are chosen again each time. */
 const RELAYS_ASKED = 4;
 
 /** After a pause of this process, the frames that arrived meanwhile are handled first. */
@@ -43,9 +43,9 @@ export interface SearchOptions {
   readonly random: Random;
   readonly log: Logger;
   readonly terms: (remote: PeerId) => HandshakeTerms;
-  /** Whether a link by this path is still wanted, and better than the present one. */
+  /** Whether a link over this path is still needed, and better than the current link. */
   readonly isBetter: (peer: PeerId, wanted: WantedLink, path: Pick<LinkPath, 'via'>) => boolean;
-  /** The peers with a direct link to this one. */
+  /** The peers with a direct link to this peer. */
   readonly neighbours: () => readonly PeerId[];
   /** The connection of a direct link, which is opened now if possible. */
   readonly direct: (peer: PeerId) => Promise<Connection | undefined>;
@@ -68,11 +68,11 @@ export function createSearch(options: SearchOptions): Search {
   const { node, relay, clock, random, log, isBetter } = options;
   const { wire } = node.services;
   const stopping = new AbortController();
-  // As many dials as there are peers listen to this signal at once.
+  // One dial for each peer may listen to this signal at the same time.
   setMaxListeners(0, stopping.signal);
 
   const note = (peer: PeerId, wanted: WantedLink, address: string, error: unknown): void => {
-    // Another link was faster, which says nothing about the address.
+    // A conflict means that another link was faster, which is not a failure of this address.
     if (error instanceof SkeinError && error.code === 'conflict') return;
     wanted.tries = withTry(wanted.tries, { address, reason: reasonOf(error) });
     log.debug('dial failed', { peer, address, why: String(error) });
@@ -108,7 +108,7 @@ export function createSearch(options: SearchOptions): Search {
     }
   };
 
-  /** Only one handshake at a time with each peer, so that two crossing ones can be told apart. */
+  /** Only one handshake at a time with each peer, so that simultaneous dials from both sides can be detected. */
   const greet = async (peer: PeerId, wanted: WantedLink, path: LinkPath): Promise<void> => {
     while (wanted.greeting !== undefined) await wanted.greeting.catch(() => undefined);
     const greeting = sayHello(peer, wanted, path);
@@ -189,7 +189,7 @@ export function createSearch(options: SearchOptions): Search {
   };
 }
 
-/** Stands for any relay: worse than a direct link, better than none. */
+/** A placeholder path for any relay: worse than a direct link, better than no link. */
 const RELAYED: Pick<LinkPath, 'via'> = { via: '' };
 
 function superseded(): SkeinError {

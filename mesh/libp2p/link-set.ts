@@ -29,13 +29,13 @@ import { admitMuxerOf } from './muxer-guard.ts';
 import { createLink, givesWay, LANES } from './link.ts';
 import type { Link, LinkPath } from './link.ts';
 
-/** How long a new link waits for the last frames of the one that it replaces, which is then closed. */
+/** How long a new link waits for the last frames of the link that it replaces. The old link is then closed. */
 const HAND_OVER_MS = 2_000;
 
-/** Each report of a clone costs a signature check, so more frequent ones are ignored. */
+/** Each report of a clone costs a signature check, so reports at shorter intervals are ignored. */
 const TWIN_PAUSE_MS = 20;
 
-/** If the check runs this late, this process was paused, so the others' silence proves nothing. */
+/** If the keep-alive check runs this late, this process was paused, so the silence of other peers proves nothing. */
 const STALL_MS = 500;
 
 export interface LinkSetOptions {
@@ -44,7 +44,7 @@ export interface LinkSetOptions {
   readonly log: Logger;
   readonly gate: ConnectionGate;
   readonly registrar: GatedRegistrar;
-  /** Whether this peer wants to keep a link to that one. */
+  /** Whether this peer keeps a permanent link to the given peer. */
   readonly isKept: (peer: PeerId) => boolean;
   /** Whether a stream of this protocol counts as use of the link. */
   readonly isUse: (protocol: string) => boolean;
@@ -53,13 +53,13 @@ export interface LinkSetOptions {
   readonly life: CloneDetector;
   readonly datagram: (from: PeerId, bytes: Uint8Array) => void;
   readonly frame: (from: PeerId, lane: LaneName, frame: Uint8Array) => void;
-  /** Called when a link is usable; it may have replaced a worse one. */
+  /** Called when a link is usable; it may have replaced a worse link. */
   readonly up: (link: Link) => void;
   /** Called when a link broke. */
   readonly down: (link: Link) => void;
   /** Called when a link was closed because neither side needed it. */
   readonly ended: (link: Link) => void;
-  /** Called when a link, or the attempt to open one, has ended and there is no other. */
+  /** Called when a link, or an attempt to open a link, has ended and the peer has no other link. */
   readonly vacant: (peer: PeerId) => void;
 }
 
@@ -71,17 +71,17 @@ export interface LinkSet {
   readonly all: () => readonly Link[];
   /** The link over this connection, unless it is retired. */
   readonly over: (peer: PeerId, connection: Connection) => Link | undefined;
-  /** Whether a link by this path would be the first to this peer, or better than the present one. */
+  /** Whether a link over this path would be the first link to the peer, or better than the current link. */
   readonly isBetter: (peer: PeerId, path: Pick<LinkPath, 'via'>) => boolean;
   /**
-   * Starts a link over an admitted connection. If another link to this peer is relayed and this one is direct, the old
-   * one stays until this one is open; otherwise it is closed at once.
+   * Starts a link over an admitted connection. If the old link to the peer is relayed and the new link is direct, the
+   * old link stays until the new link is open; otherwise the old link is closed at once.
    */
   readonly begin: (peer: PeerId, path: LinkPath, terms: LinkTerms) => Link;
   readonly addLane: (link: Link, name: LaneName, stream: Stream) => void;
   /**
-   * The signed statement of another process with this peer's identity, if there is a link to one. That process is told
-   * about this one too.
+   * The signed statement of another linked process with the given peer's identity, if any. That process is also sent
+   * `claim`.
    */
   readonly twinOf: (peer: PeerId, claim: IncarnationClaim) => IncarnationClaim | undefined;
   readonly drop: (link: Link, reason: Error) => void;
@@ -94,7 +94,8 @@ export interface LinkSet {
 
 export function createLinkSet(options: LinkSetOptions): LinkSet {
   const { clock, log, gate, registrar } = options;
-  // A link is in at most one of these maps. A rising link will replace the present one.
+  // A link is in at most one of these collections. A link in `rising` is still opening its lanes, and will replace the
+  // peer's link in `present`.
   const rising = new Map<PeerId, Link>();
   const present = new Map<PeerId, Link>();
   const retired = new Set<Link>();
@@ -125,13 +126,13 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
       log.debug('link lost', { peer, why: reason.message });
       options.down(link);
     }
-    // The present link had already lost a lane, and was only kept until this one opened.
+    // If the old link has lost a lane and was only waiting for this failed replacement, it is dropped too.
     const old = present.get(peer);
     if (wasRising && old?.isEnding === true) drop(old, reason);
     if (!present.has(peer) && !rising.has(peer)) options.vacant(peer);
   };
 
-  /** Retires a link gracefully: sent frames still arrive, and nobody is told. */
+  /** Closes a link gracefully: sent frames still arrive, and no link event is reported. */
   const retire = (link: Link): void => {
     if (present.get(link.peer) === link) present.delete(link.peer);
     registrar.disconnected(link.connection.remotePeer);
@@ -147,7 +148,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     const replaced = new Error('replaced by a newer link');
     const [before, old] = [rising.get(peer), present.get(peer)];
     const received = (bytes: Uint8Array): void => {
-      // Does not count as a sign of life: datagrams may pass where the link's own packets are lost.
+      // A datagram does not prove that the link is alive: UDP may pass where the link's TCP packets are lost.
       if (present.get(peer) === link) options.datagram(peer, bytes);
     };
     const session = openLinkDatagrams(options.datagrams, path.connection, terms, received);
@@ -195,7 +196,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     if (link.lanes.size === LANES.length) rise(link);
   };
 
-  /** Moves the Raft log's lane to a dedicated connection while there is one. */
+  /** Moves the Raft log's lane to a dedicated connection whenever such a connection is open. */
   const withDedicated = (link: Link, stream: Lane): Lane => {
     link.express = openLinkDedicated({
       ...options,
@@ -276,8 +277,8 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
       }
       log.debug('idle link closed', { peer: link.peer });
       retire(link);
-      // The side that agreed ends its lanes only after the other side has, so that the lanes' end does not overtake
-      // its answer.
+      // The side that agreed to close the link ends its lanes last, so that the end of the lanes cannot overtake its
+      // reply.
       if (type === 'ended') finish(link);
       options.ended(link);
     }

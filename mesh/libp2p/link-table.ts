@@ -1,4 +1,4 @@
-// Keeps one usable link per peer: when both dial at once, both sides decide alike which link stays. Pure.
+// Keeps one usable link per peer: when both peers dial at once, both pick the same surviving link. Pure.
 //
 //   none --dial--> dialling --hello sent--> greeting --admitted both, lanes open--> up
 //     \                 \                      |  its hello meets ours: the smaller id's dial wins
@@ -20,7 +20,7 @@ export interface LinkView {
   readonly upSinceMs: number | undefined;
   /** The present link is relayed, and the hello came over a direct connection. */
   readonly isBetter: boolean;
-  /** This side has sent a hello on a connection of its own and waits for the answer. */
+  /** This side has sent a hello on its own outgoing connection and waits for the reply. */
   readonly isGreeting: boolean;
   readonly nowMs: number;
 }

@@ -1,4 +1,4 @@
-// One link to another member: an admitted connection with its lanes, and whether this peer wants to keep it.
+// One link to another member: an admitted connection with its lanes, and whether this peer keeps it permanently.
 //
 //   rising --all lanes open--> present --a better one is present, or both sides have no use for it--> retired --> closed
 //      \                          |                                                    (what was sent still arrives)
@@ -19,7 +19,7 @@ export const LANES: readonly LaneName[] = ['control', 'log', 'bulk'];
 /** How a connection was made. */
 export interface LinkPath {
   readonly connection: Connection;
-  /** The relay it uses; undefined for a direct connection. */
+  /** The relay that the connection uses; undefined for a direct connection. */
   readonly via: PeerId | undefined;
   /** The address that was dialled; undefined when the other side dialled, or for a relayed connection. */
   readonly address: string | undefined;
@@ -31,11 +31,11 @@ export interface Link extends LinkPath {
   readonly lanes: Map<LaneName, Lane>;
   /** Undefined on a relayed link. */
   readonly datagrams: DatagramSession | undefined;
-  /** The Raft log's lane, if it may have a dedicated connection; undefined until it is open. */
+  /** The Raft log's lane, if the lane may have a dedicated connection; undefined until the lane is open. */
   express: ManagedLane | undefined;
   /** Undefined until all lanes are open. */
   upSinceMs: number | undefined;
-  /** A lane has ended while a better link is being opened; this one is kept until then. */
+  /** A lane has ended while a better link is being opened; this link is kept until the better link is open. */
   isEnding: boolean;
   heardMs: number;
   usedMs: number;
@@ -47,24 +47,24 @@ export interface Link extends LinkPath {
   retiredMs: number;
   /** The last signed statement of the process at the other end, for clone detection. */
   life: IncarnationClaim | undefined;
-  /** When that end last reported another process with this peer's identity. */
+  /** When the other end last reported another process with this peer's identity. */
   cloneReportedMs: number;
 }
 
-/** A peer to which a link is wanted, until `disconnect`. */
+/** The dial state of a peer to which this peer needs a link, until `disconnect`. */
 export interface WantedLink {
   addresses: readonly string[];
-  /** True when the link is wanted permanently; false when only while there is something to send. */
+  /** True for a permanent link; false for an on-demand link, which is needed only while there is something to send. */
   isKept: boolean;
-  /** Attempts without a direct link since the last one. */
+  /** The number of failed attempts since the last direct link. */
   failures: number;
-  /** A peer on demand is not dialled again before this time. */
+  /** An on-demand peer is not dialled again before this time. */
   notBeforeMs: number;
   timer: Timer | undefined;
   isDialling: boolean;
   /** The peer's addresses changed since the search began. */
   isChanged: boolean;
-  /** The handshake that this side is making; one at a time. */
+  /** This side's handshake in progress; only one runs at a time. */
   greeting: Promise<void> | undefined;
   /** This side has sent its hello. */
   isGreeting: boolean;
@@ -72,7 +72,7 @@ export interface WantedLink {
   tries: readonly DialTry[];
   /** Called when the link is usable. */
   waiters: ((connection: Connection | undefined) => void)[];
-  /** Since when there is no link. */
+  /** Since when the peer has had no link. */
   downSinceMs: number;
 }
 
@@ -121,6 +121,6 @@ export function createLink(
   };
 }
 
-/** Whether a relayed link is replaced by a direct one. */
+/** Whether the link is relayed and the new path is direct, so that the link should be replaced. */
 export const givesWay = (link: Link, to: Pick<LinkPath, 'via'>): boolean =>
   link.via !== undefined && to.via === undefined;

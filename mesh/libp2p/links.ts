@@ -32,7 +32,7 @@ import { createWaitingFrames } from './waiting-frames.ts';
 
 export { laneProtocol };
 
-/** Two peers that hear of each other would both dial, so the one with the larger id lets the other try for this long. */
+/** Two peers that learn of each other would both dial, so the peer with the larger id waits this long first. */
 const COURTESY_MS = 1_000;
 
 export interface LinksOptions {
@@ -45,9 +45,9 @@ export interface LinksOptions {
   readonly registrar: GatedRegistrar;
   readonly terms: (remote: PeerId) => HandshakeTerms;
   readonly life: CloneDetector;
-  /** Whether this peer announces no address, so that only it can dial. */
+  /** Whether this peer announces no address, so that it can dial but cannot be dialled. */
   readonly dialsOut: boolean;
-  /** The protocol of byte streams; a link that carries one is in use. */
+  /** The protocol of byte streams; a link that carries a byte stream counts as in use. */
   readonly streamProtocol: string;
   readonly datagrams: Datagrams;
   readonly express: DedicatedLinks<Socket>;
@@ -80,7 +80,7 @@ export function createLinks(options: LinksOptions): Links {
   const waiting = createWaitingFrames();
   const line = createDialQueue<PeerId>(clock, () => set.all().length > 0);
   const hints = createRelayHints();
-  /** What has been seen of inbound links so far. */
+  /** Whether any inbound link so far was direct, and whether any was relayed. */
   let wasDialled = false;
   let wasRelayed = false;
   const isHidden = (): boolean => options.dialsOut || (wasRelayed && !wasDialled);
@@ -160,7 +160,7 @@ export function createLinks(options: LinksOptions): Links {
     },
   });
 
-  /** Schedules the next search, as long as a link, or a better one, is wanted. */
+  /** Schedules the next dial, as long as a link, or a better link, is needed. */
   const plan = (peer: PeerId, pauseMs: number): void => {
     const wanted = wantedLinks.get(peer);
     if (wanted === undefined || wanted.isDialling || isStopped) return;
@@ -178,8 +178,8 @@ export function createLinks(options: LinksOptions): Links {
       const find = async (answered: () => void): Promise<void> => {
         if (isBetter(peer, wanted, DIRECT)) await search.find(peer, wanted, answered);
       };
-      // A peer for which there is a message is dialled at once, and not queued behind those that are only to be
-      // linked.
+      // An on-demand peer, for which a message is waiting, is dialled at once. Only dials for permanent links are
+      // queued.
       (wanted.isKept ? line.stand(peer, find) : find(() => undefined)).then(
         () => onSearched(peer, wanted),
         (error: unknown) => {
@@ -240,8 +240,8 @@ export function createLinks(options: LinksOptions): Links {
       wanted.tries = wanted.tries.filter(({ address }) => still.has(address));
     }
     wantedLinks.set(peer, wanted);
-    // A peer without any link must dial itself, because nobody has told the others of it. After a new announcement it
-    // tries again at once, whatever the pause was.
+    // A peer without any link must dial first, because the other peers do not know of it yet. After the other peer
+    // announces new addresses, it is dialled at once, regardless of the back-off.
     const isFirst = known !== undefined || set.all().length === 0 || self < peer;
     if (isChanged) plan(peer, isFirst ? 0 : COURTESY_MS);
   };
@@ -264,7 +264,7 @@ export function createLinks(options: LinksOptions): Links {
       if (verdict === 'crossed') {
         throw new SkeinError('conflict', 'both peers dialled at once, and the other dial wins');
       }
-      // After this its lanes may arrive, even before its confirmation is read.
+      // From now on the dialler's lanes may arrive, even before its confirmation is read.
       const negotiated = { own: terms.datagram, other, hasExpress: express === true };
       set.begin(peer, path, negotiated).life = claim;
     };
@@ -277,7 +277,7 @@ export function createLinks(options: LinksOptions): Links {
       log.debug('link refused', { peer, why: String(error) });
       const link = set.over(peer, data.connection);
       if (link !== undefined) set.drop(link, asSkeinError(error));
-      // The refusal is still being sent; the gate closes the connection after its deadline.
+      // The refusal is still being sent; the connection gate closes the connection after its deadline.
     });
   };
 
@@ -327,8 +327,8 @@ export function createLinks(options: LinksOptions): Links {
         return link.lanes.get(lane)!.send(frame);
       }
       const wanted = wantedLinks.get(to);
-      // A link that is wanted permanently is being opened anyway, and is now hurried. The sender still learns at once
-      // that it does not exist yet.
+      // A permanent link is being opened anyway, and its dial now skips the queue. The sender still learns at once that
+      // the link does not exist yet.
       if (wanted?.isKept === true) line.hurry(to);
       if (wanted === undefined || wanted.isKept || !mayDial(wanted, nowMs)) return false;
       if (!waiting.add(to, lane, frame, nowMs)) return false;
@@ -338,7 +338,7 @@ export function createLinks(options: LinksOptions): Links {
     sendDatagram: (to, bytes) => set.present(to)?.datagrams?.send(bytes) === true,
     obtain,
     hints: () => {
-      // A peer that this one could dial can be dialled by others, too.
+      // A peer that this peer could dial can be dialled by other peers too, so it is suitable as a relay.
       const dialled = set.all().flatMap((link) => (link.address === undefined ? [] : [link.peer]));
       return isHidden() ? hints.choose(dialled, clock.monotonicMs()) : [];
     },

@@ -26,7 +26,7 @@ import type { FramedStream } from './framed-stream.ts';
 
 export const MEMBER_PROTOCOL = '/skein/member/2';
 
-/** A member's own certificate, and what it needs to check others'. */
+/** A member's own certificate, and the data that it needs to check other peers' certificates. */
 export interface Credentials {
   readonly cluster: string;
   /** The cluster's membership authority: a raw Ed25519 key. */
@@ -49,10 +49,10 @@ export interface HandshakeTerms {
   readonly express?: boolean;
 }
 
-/** What the other side of a link has said of itself. */
+/** The information that the other side of a link sent about itself. */
 export interface Greeting {
   readonly datagram: DatagramOffer;
-  /** Peers of earlier versions do not say it. */
+  /** Peers of earlier versions do not send this claim. */
   readonly life?: IncarnationClaim | undefined;
   readonly express?: boolean | undefined;
 }
@@ -61,7 +61,7 @@ export interface Greeting {
 export interface Reception {
   /** May throw to refuse a peer even if its membership is valid. */
   readonly accept: (other: Greeting) => void;
-  /** The signed statement of another process with the dialler's identity, if there is a link to one. */
+  /** The signed statement of another linked process with the dialler's identity, if any. */
   readonly twinOf?: (claim: IncarnationClaim) => IncarnationClaim | undefined;
 }
 
@@ -108,7 +108,7 @@ export async function introduce(stream: FramedStream, terms: HandshakeTerms): Pr
   return reply;
 }
 
-/** The acceptor's side. */
+/** The acceptor's side of the member handshake. */
 export async function welcome(
   stream: FramedStream,
   terms: HandshakeTerms,
@@ -158,7 +158,7 @@ function refusedBy(
   { remote: peer, onVerdict }: HandshakeTerms,
   refused: { readonly code: string; readonly message: string },
 ): SkeinError {
-  // The other side chooses the code, so only known ones are accepted.
+  // The other side chooses the error code, so only known codes are accepted.
   const known: readonly string[] = ['unauthorized', 'forbidden', 'conflict', 'overloaded'];
   const code = known.includes(refused.code) ? (refused.code as ErrorCode) : 'unavailable';
   const error = new SkeinError(code, `peer ${peer} refused the link: ${refused.message}`, { peer });

@@ -5,7 +5,7 @@
 
 import type { Peer, PeerStore } from '@libp2p/interface';
 
-/** After this, nothing is stored about peers that are not members. */
+/** After this call, the peer store keeps nothing about peers that are not members. */
 export function rememberOnlyMembers(store: PeerStore, isMember: (peer: string) => boolean): void {
   const merge = store.merge.bind(store);
   store.merge = async (id, data, options): Promise<Peer> =>

@@ -19,14 +19,14 @@ const NAMELESS_STREAMS_LIMIT = 512;
 
 /**
  * Limits the streams that end before they have a protocol: opened only to be reset, or for an unknown protocol. A peer
- * that was paused finds thousands of them, which the other side opened meanwhile and gave up.
+ * that was paused finds thousands of such streams, which the other side opened and abandoned meanwhile.
  */
 const ENDED_NAMELESS: Rate = { burst: 4_096, perSecond: 256 };
 
 /** Limits pings from the other side, which normally sends one in 30 s. */
 const PINGS: Rate = { burst: 16, perSecond: 1 };
 
-/** After refusing this many streams over the limit, the other side is not told of further refusals. */
+/** After this many streams over the limit were refused, further refusals are not sent to the other side. */
 const REFUSED_STREAMS_LIMIT = 4_096;
 
 /** The fields of yamux that the guard uses; they are private in its types. */
@@ -37,7 +37,7 @@ interface Guarded {
   incomingStream: (id: number) => void;
 }
 
-/** Functions that lift a muxer's early limits, stored by each of its streams. */
+/** For each stream, the function that lifts its muxer's pre-admission limits. */
 const admissions = new WeakMap<Stream, () => void>();
 
 /** Call this when the connection of this stream is admitted: from now on the limits for members apply. */
@@ -57,7 +57,7 @@ export function withGuard(muxers: StreamMuxerFactory, clock: Clock): StreamMuxer
       const admit = (): void => void (isAdmitted = true);
       const limit = (): number => (isAdmitted ? NAMELESS_STREAMS_LIMIT : EARLY_STREAMS_LIMIT);
       let isOver = false;
-      // Ending the muxer ends all its streams, and each of these calls this again.
+      // Aborting the muxer ends all its streams, and each ending stream calls this function again.
       const end = (why: string): void => {
         if (isOver) return;
         isOver = true;

@@ -1,4 +1,4 @@
-// The libp2p node with every setting that keeps a cluster together; why each is there stands beside it.
+// The libp2p node, with each setting that a cluster needs and the reason for it.
 
 import './promise-with-resolvers.ts';
 import { gossipsub } from '@chainsafe/libp2p-gossipsub';
@@ -99,19 +99,21 @@ export async function createMemberNode(options: NodeOptions): Promise<MemberNode
     connectionGater: options.gater,
     connectionManager: {
       maxConnections: 2_000,
-      // A whole site that restarts behind one address dials at once.
+      // When a whole site behind one address restarts, all its peers dial at once.
       inboundConnectionThreshold: 100,
-      // The admission gate decides who waits. Connections that it has closed may be counted here for a moment longer.
+      // The connection gate limits pending connections. libp2p may count connections that the gate has closed for a
+      // moment longer.
       maxIncomingPendingConnections: 1_024,
       maxParallelDials: 50,
-      // The admission gate has a time limit of its own, which uses this peer's clock.
+      // The connection gate has its own timeout, which uses this peer's clock.
       inboundUpgradeTimeout: UPGRADE_TIMEOUT_MS,
       // The transport redials itself, because libp2p gives up after five tries.
       reconnectRetries: 0,
     },
     services: {
       wire: (components) => createWire(components),
-      // Gossipsub does not start without it, and peers of 0.1.0 ask it. Nothing here needs its answers.
+      // Gossipsub does not start without the identify service, and peers of 0.1.0 query it. Skein does not use its
+      // results.
       identify: (components) =>
         identify({ runOnConnectionOpen: false })(withGate(components, registrar)),
       pubsub: (components) =>

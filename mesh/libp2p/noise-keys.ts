@@ -8,7 +8,7 @@ import type { KeyObject } from 'node:crypto';
 import type { ICryptoInterface } from '@chainsafe/libp2p-noise';
 import { defaultCrypto } from '@chainsafe/libp2p-noise/crypto';
 
-/** Parsed keys by the bytes that noise holds, for as long as it holds them. */
+/** A cache of parsed keys, keyed by the byte arrays that Noise holds, for as long as Noise holds them. */
 const privateKeys = new WeakMap<object, KeyObject>();
 
 const raw = (part: string | undefined): Uint8Array => Buffer.from(part!, 'base64url');

@@ -23,7 +23,7 @@ export function publicKeyOf(peer: PeerId): Uint8Array | undefined {
   }
 }
 
-/** The key as libp2p wants it. */
+/** Converts a signing key to libp2p's format. */
 export function libp2pKey(key: SigningKey): PrivateKey {
   return privateKeyFromRaw(Buffer.concat([key.seed, key.publicKey]));
 }

@@ -1,4 +1,4 @@
-// Relays links: members that cannot dial each other talk through a third, which sees only encrypted bytes.
+// Relayed links: members that cannot dial each other connect through a third member, which sees only encrypted bytes.
 //
 //   dialler                     relay                        target
 //     | ---- for target --------> |                             |
@@ -20,13 +20,13 @@ import type { GreetedStream } from './greeted-stream.ts';
 import type { MemberNode } from './node.ts';
 import { cameThrough, overStream } from './relayed-connection.ts';
 
-/** The protocol from the dialler to the relay, and the one from the relay to the target. */
+/** The protocol from the dialler to the relay, and the protocol from the relay to the target. */
 export type RelayProtocols = readonly [string, string];
 
-/** Between members; the target is named by its peer id. */
+/** The relay protocols between members of one zone; the target is named by its peer id. */
 export const RELAY_PROTOCOLS: RelayProtocols = ['/skein/relay/1', '/skein/relayed/1'];
 
-/** The most connections of one member through this peer; it needs one for each peer that it cannot reach. */
+/** The most connections that this peer relays for one member, which needs one for each peer that it cannot dial. */
 const RELAYED_PER_PEER_LIMIT = 1_024;
 
 /** The most relayed connections in all. */
@@ -55,9 +55,9 @@ export interface RelayOptions {
   readonly node: MemberNode;
   readonly log: Logger;
   readonly protocols: RelayProtocols;
-  /** The connection of a usable direct link to what a dialler asks for. */
+  /** The connection of a usable direct link to the target that a dialler requests. */
   readonly direct: (target: string) => Connection | undefined;
-  /** Whether a connection is a direct link over which others may ask, or be announced. */
+  /** Whether a connection is a direct link, over which relay requests and relayed connections are accepted. */
   readonly isDirect: (connection: Connection) => boolean;
   /** The address of the other end on the dialling side. */
   readonly addressOf: (relay: PeerId, target: string) => Multiaddr;
@@ -150,7 +150,7 @@ export function createRelay(options: RelayOptions): Relay {
     if (!isDirect(connection)) throw notDirect();
     const signal = abortWithin(neverAborted, RELAY_TIMEOUT_MS);
     const greeting = createGreetedStream(stream, signal);
-    // The name in the message is not trusted: encryption proves who it is.
+    // The dialler named in the message is not trusted: the Noise handshake authenticates the dialler.
     await greeting.read(announcement);
     greeting.write({ ready: true });
     numbered += 1;

@@ -7,18 +7,18 @@ import type { Uint8ArrayList } from 'uint8arraylist';
 import type { PeerId } from '../transport.ts';
 import type { Bytes, GreetedStream } from './greeted-stream.ts';
 
-/** The other end's address on the dialling side: only this peer is accepted there. */
+/** The target's address on the dialling side; only the target peer is accepted at this address. */
 export const dialledThrough = (relay: PeerId, target: PeerId): Multiaddr =>
   multiaddr(`/p2p/${relay}/p2p-circuit/p2p/${target}`);
 
 /**
- * The other end's address on the accepting side. Encryption proves who it is; the number tells two connections of one
- * relay apart.
+ * The dialler's address on the accepting side. The Noise handshake authenticates the dialler; the number distinguishes
+ * connections over one relay.
  */
 export const cameThrough = (relay: PeerId, number: number): Multiaddr =>
   multiaddr(`/p2p/${relay}/p2p-circuit/memory/${number}`);
 
-/** The relay in such an address; undefined for a direct one. */
+/** The relay in a relayed connection's address; undefined for a direct address. */
 export function relayOf(address: Multiaddr): PeerId | undefined {
   return /^\/p2p\/([^/]+)\/p2p-circuit(\/|$)/.exec(address.toString())?.[1];
 }

@@ -31,21 +31,24 @@ import { cameThrough, relayOf } from './relayed-connection.ts';
 const HELLO_PROTOCOL = '/skein/guest/1';
 const SERVICE_PROTOCOL = '/skein/tie/1';
 
-/** The limit for a dial, and again for the handshake. */
+/** The timeout for a dial, and again for the handshake. */
 const DIAL_TIMEOUT_MS = 5_000;
 
-/** Between zones; the target is named by its zone. */
+/** The relay protocols between zones; the target is named by its zone. */
 const RELAY_PROTOCOLS: RelayProtocols = ['/skein/tie-relay/1', '/skein/tie-relayed/1'];
 
 const hello = z.union([
-  // `zone` is the zone that the dialler wants. Release 0.2.0 neither sends nor reads it.
+  // `zone` is the zone that the dialler is trying to reach. Release 0.2.0 neither sends nor reads this field.
   z.object({ pass: z.instanceof(Uint8Array), zone: z.string().max(63).optional() }),
   z.object({ refused: z.string().max(1024) }),
 ]);
 const request = z.object({ service: z.string().max(64), header: z.unknown() });
 
 export interface RemoteZoneLinksOptions {
-  /** Makes a pass for this peer; undefined while it does not hold its zone's signing keys. */
+  /**
+   * Makes a pass, this peer's certificate for other zones; undefined while the peer does not hold its zone's signing
+   * keys.
+   */
   readonly pass?: () => Uint8Array | undefined;
   readonly clock: Clock;
   readonly log: Logger;
@@ -78,7 +81,7 @@ export function createRemoteZoneLinks({
   const directTo = (zone: string): Connection | undefined =>
     [...links.values()].find(({ link }) => link.zone === zone && !link.isRelayed)?.connection;
 
-  /** Throws when this peer can make none. */
+  /** This peer's certificate for other zones. Throws if this peer cannot sign a certificate. */
   const ownPass = (): Uint8Array => {
     const made = pass?.();
     if (made !== undefined) return made;
@@ -88,7 +91,10 @@ export function createRemoteZoneLinks({
     );
   };
 
-  /** Throws when it belongs to no other zone of the charter. */
+  /**
+   * Returns the zone of the remote peer's certificate. Throws if the certificate belongs to no other zone of the
+   * charter.
+   */
   const authenticate = (shown: Uint8Array, connection: Connection): string => {
     const zones = handlers?.zones() ?? [];
     const peer = connection.remotePeer.toString();
@@ -153,7 +159,8 @@ export function createRemoteZoneLinks({
       if ('refused' in greeting)
         throw new SkeinError('corrupt', 'expected a greeting, got a refusal');
       const zone = authenticate(greeting.pass, connection);
-      // An address may be outdated or shared. Accepting would replace the working link to that peer with a doomed one.
+      // The dialler meant another zone, whose address may be outdated or shared. Accepting would replace the working
+      // link to the dialler with a link that is about to be closed.
       if (handlers?.zones().some(({ name }) => name === greeting.zone) === true) {
         throw new SkeinError('unauthorized', `this peer is not in zone ${greeting.zone}`);
       }

@@ -78,7 +78,7 @@ export function createSharedPort(
       const listen = transport.createListener.bind(transport);
       transport.createListener = (options) => {
         const listener = listen(options);
-        // Private in its type.
+        // The listener's `server` field is private in libp2p's types.
         const { server } = listener as unknown as { readonly server: Server };
         const [take] = server.listeners('connection') as ((socket: Socket) => void)[];
         server.removeAllListeners('connection');

@@ -19,7 +19,7 @@ import { joinChallenge } from './join-messages.ts';
 import { createDialOnlyNode } from './node.ts';
 import { libp2pKey } from './peer-ids.ts';
 
-/** The time limit for the whole conversation. */
+/** The timeout for the whole join handshake. */
 const JOIN_TIMEOUT_MS = 20_000;
 
 export interface TokenHandshakeOptions {
@@ -29,13 +29,13 @@ export interface TokenHandshakeOptions {
   readonly identity: Identity;
   /** This machine's wall clock, to check dates. */
   readonly wallMs: number;
-  /** The largest answer. Default: that of any handshake. */
+  /** The largest response in bytes. Default: the limit of all handshakes. */
   readonly limitBytes?: number;
 }
 
 export interface TokenHandshake {
   readonly stream: FramedStream;
-  /** What a proof that the token is known has to sign. */
+  /** The bytes that the joiner must sign to prove that it has the token. */
   readonly transcript: Uint8Array;
   /** The keys whose hash the token contains. */
   readonly authority: AuthorityKeys;
@@ -44,8 +44,8 @@ export interface TokenHandshake {
 }
 
 /**
- * Errors: invalid (address), unavailable (nothing answers), unauthorized (another cluster), and those that `act`
- * throws. The details have `isBusy` if the other side is there, but broke off or cannot decide now.
+ * Errors: invalid (address), unavailable (no response), unauthorized (another cluster), and the errors of `act`. The
+ * details have `isBusy` if the other side is reachable, but disconnected or cannot decide now.
  */
 export async function runTokenHandshake<T>(
   options: TokenHandshakeOptions,
@@ -124,7 +124,7 @@ async function greet(
   return { transcript, authority, cluster: theirs.value.cluster };
 }
 
-/** The error codes that an acceptor may pass on; any other becomes unavailable. */
+/** The error codes that are accepted from an acceptor; any other code becomes unavailable. */
 const PASSED_ON: readonly string[] = [
   'unauthorized',
   'forbidden',

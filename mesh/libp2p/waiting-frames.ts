@@ -1,4 +1,4 @@
-// Holds frames for peers whose link is still being made: few, small, and not for long. Pure.
+// Buffers frames for peers whose link is still being opened, limited by count, bytes and age. Pure.
 
 import type { Lane, PeerId } from '../transport.ts';
 

@@ -40,7 +40,10 @@ export interface Wire {
   ) => Promise<Connection>;
   /** Encrypts and multiplexes the connection, as the dialling side. */
   readonly upgradeOutbound: (raw: MultiaddrConnection, signal: AbortSignal) => Promise<Connection>;
-  /** The same as the accepting side; the connection then arrives like any other. */
+  /**
+   * Encrypts and multiplexes the connection, as the accepting side. The connection then arrives like any inbound
+   * connection.
+   */
   readonly upgradeInbound: (raw: MultiaddrConnection, signal: AbortSignal) => Promise<void>;
   /** The addresses that the node listens on; for a wildcard, the machine's present addresses. */
   readonly listened: () => readonly Multiaddr[];

@@ -8,7 +8,7 @@ import type { AddressBook, AddressBookEntry } from './address-book.ts';
 const PAUSE_MS = 1_000;
 
 export interface AddressBookWriter {
-  /** The entries are read when they are written. */
+  /** Schedules a save. `entries` is read only when the file is written. */
   readonly changed: (entries: ReadonlyMap<PeerId, AddressBookEntry>) => void;
   /** Resolves once every change is on the disk, or has failed. */
   readonly close: () => Promise<void>;

@@ -5,9 +5,9 @@ import type { PeerId } from '../transport.ts';
 export interface FoundMember {
   readonly peer: PeerId;
   readonly address: string;
-  /** When its process began, by its own clock; undefined for older peers. */
+  /** When the member's process started, by its own clock; undefined for older peers. */
   readonly startedMs?: number | undefined;
 }
 
-/** Asks at that address now. Rejects while nothing answers. */
+/** Looks up the member at the user-supplied address. Rejects if nothing responds. */
 export type FindMember = () => Promise<FoundMember>;

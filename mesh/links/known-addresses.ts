@@ -1,21 +1,21 @@
-// The addresses at which a peer may be reached: those it announces now, and all that ever worked. Pure.
+// The addresses at which a peer may be reached: its currently announced addresses, and all that ever worked. Pure.
 //
-// A peer that moved announces it, but only peers with a link to it hear that. Others, or a cluster that was off as a
-// whole, find it again by earlier addresses that worked, from either side.
+// A peer that moved announces its new addresses, but only peers with a link to it receive them. Other peers, or all
+// peers after a full cluster shutdown, reconnect through addresses that worked earlier, dialling from either side.
 
 import { parseRelayHint } from './relay-hint.ts';
 import type { PeerId } from '../transport.ts';
 
-/** The most addresses kept for one peer, including those that it announces. */
+/** The most addresses kept for one peer, including its announced addresses. */
 export const KNOWN_LIMIT = 12;
 
 export interface AddressBookEntry {
   readonly peer: PeerId;
-  /** The addresses that it announces now, the best first. Empty for a peer that only dials out. */
+  /** The addresses that the peer announces now, the best first. Empty for a peer that only dials out. */
   readonly addresses: readonly string[];
   /** When each address, announced now or earlier, was last dialled successfully, by the wall clock; 0 for never. */
   readonly workedMs: Readonly<Record<string, number>>;
-  /** When a link to it last opened, by the wall clock. */
+  /** When a link to the peer last opened, by the wall clock. */
   readonly seenMs: number;
 }
 
@@ -43,8 +43,8 @@ export function withOpenedLink(
 }
 
 /**
- * The addresses to dial, the most promising first: announced ones, then the last that worked, then the rest. A relay
- * is useful only while it is announced.
+ * The addresses to dial, the most promising first: announced addresses, then the last address that worked, then the
+ * rest. A relay is useful only while it is announced.
  */
 export function addressesToDial({ addresses, workedMs }: AddressBookEntry): readonly string[] {
   const announced = new Set(addresses);
@@ -107,7 +107,7 @@ const splitPort = (address: string): readonly [host: string, port: string] => {
   return [address.slice(0, at), address.slice(at + 1)];
 };
 
-/** Drops addresses that are no longer announced, and of these the ones that have not worked for longest. */
+/** Enforces the limit by dropping addresses that are no longer announced, starting with the least recently working. */
 function bounded(entry: AddressBookEntry): AddressBookEntry {
   const retained = addressesToDial(entry).slice(0, KNOWN_LIMIT);
   if (retained.length === Object.keys(entry.workedMs).length) return entry;

@@ -16,13 +16,13 @@ import type { PeerId } from '../transport.ts';
 const REDIALS = 3;
 const URGENT_REDIALS = 8;
 
-/** The most suspicions of its own that a peer reports on a new link. */
+/** The most of its own suspicions that a peer sends over a new link. */
 const GREETING_DOUBTS = 16;
 
 /** With fewer links than this, a peer dials missing peers more often. */
 const MIN_LINKS = 3;
 
-/** After so long without any link, the others may all have moved with this peer. */
+/** After this long without any link, this peer assumes that all peers may have moved to new addresses together. */
 const LOST_MS = 5_000;
 
 /** Dials some random missing peers. At the start, all peers in the address book are missing. */
@@ -41,7 +41,9 @@ export function dialMissing(state: MeshState, ctx: MeshContext): void {
   schedule(ctx, 'knock', paceMs * (0.75 + ctx.random.float() / 2));
 }
 
-/** Announces this peer's new addresses when they have changed, as others accept them only from the peer itself. */
+/**
+ * Announces this peer's addresses when they have changed, as other peers accept addresses only from the peer itself.
+ */
 function noticeMove(state: MeshState, ctx: MeshContext): void {
   const { membership, transport } = state;
   const own = membership.get(transport.self)!;
@@ -51,7 +53,10 @@ function noticeMove(state: MeshState, ctx: MeshContext): void {
   applyOutcome(state, membership.announce({ addresses }), ctx);
 }
 
-/** Peers that only start later are not looked for elsewhere. */
+/**
+ * Detects that this peer has had no links for long. The delay keeps peers that merely start later from being dialled at
+ * guessed addresses.
+ */
 function noticeLoss(state: MeshState, ctx: MeshContext): void {
   const { links } = state;
   const nowMs = ctx.clock.monotonicMs();
@@ -63,7 +68,10 @@ function noticeLoss(state: MeshState, ctx: MeshContext): void {
   timeLinks(state, ctx);
 }
 
-/** A new link starts a comparison of all members. A lost link leads to a probe, never to a verdict. */
+/**
+ * A new link starts a comparison of member lists. A lost link triggers a probe, and never by itself marks the peer as
+ * failed.
+ */
 export function onLink(
   state: MeshState,
   { peer, change, address }: Extract<MeshMessage, { type: 'link' }>,
@@ -80,14 +88,14 @@ export function onLink(
   }
   links.up.remove(peer);
   links.partners.remove(peer);
-  // For a link on demand, the peer's neighbours in the overlay notice its failure.
+  // The loss of an on-demand link triggers no probe: the peer's neighbours in the overlay detect its failure.
   if (change === 'ended' || !isHere || !state.overlay.neighbours().has(peer)) return;
   perform(state, state.detector.probe(peer, ctx.clock.monotonicMs()), ctx);
 }
 
 /**
- * Both sides send their own claim, what they believe of the other if it is suspect or dead, and whom they suspect. One
- * of them starts the comparison.
+ * On a new link, each side sends its own claim, its claim about the other side if that is suspect or dead, and its
+ * suspicions. One side starts the comparison of member lists.
  */
 function greet(
   state: MeshState,

@@ -1,4 +1,4 @@
-// Decides which links exist: permanent ones to the overlay's neighbours, others on demand.
+// Decides which links exist: permanent links to the overlay's neighbours, and on-demand links to all other peers.
 
 import {
   withAnnouncedAddresses,
@@ -63,7 +63,7 @@ export function timeLinks(state: MeshState, ctx: MeshContext): void {
   schedule(ctx, 'links', 0);
 }
 
-/** Asks the transport for the links that the overlay wants now, and releases the others. */
+/** Asks the transport to keep links to the current overlay neighbours, and releases all other permanent links. */
 export function keepLinks(state: MeshState): void {
   state.isLinksTimed = false;
   const { links, transport, addresses } = state;
@@ -88,8 +88,8 @@ export function keepLinks(state: MeshState): void {
 }
 
 /**
- * Where to dial a peer of the address book. A missing peer may have moved: with this machine if it runs on it, or with
- * all others if this peer has lost every link.
+ * The addresses at which to dial a peer of the address book. Guesses are added for a missing peer, which may have moved
+ * with this machine if it runs on it, or with the whole cluster if this peer has lost every link.
  */
 export function dialAddressesOf(
   { addresses, links, transport, isLost }: MeshState,

@@ -1,4 +1,4 @@
-// The overlay: which members keep links to and watch each other, computed alike by every peer.
+// The overlay: which members keep links to and monitor each other. Every peer computes the same overlay.
 //
 //   ring 0:  ... c - a - f - self - b - e ...     each ring holds all members, in an order of its own;
 //   ring 1:  ... f - e - self - c - a - b ...     a peer is watched by the one before it on each ring,
@@ -14,7 +14,7 @@ import type { PeerId } from '../transport.ts';
 /** The number of rings, and so of observers per peer. Rapid's papers use ten; eight are enough for a thousand peers. */
 export const RINGS = 8;
 
-/** Up to this size, every member keeps a link to every other and probes all in turn. */
+/** Up to this cluster size, every member keeps a link to every other member and probes all members in turn. */
 export const FULL_MESH_LIMIT = 48;
 
 export interface Overlay {
@@ -23,9 +23,9 @@ export interface Overlay {
   readonly has: (peer: PeerId) => boolean;
   /** The number of members, with this peer. */
   readonly size: () => number;
-  /** The peers to which this one keeps a link. The same object until a member comes or goes. */
+  /** The peers to which this peer keeps a link. Returns the same object until a member joins or leaves. */
   readonly neighbours: () => ReadonlySet<PeerId>;
-  /** The peers that this one probes. */
+  /** The peers that this peer probes. */
   readonly subjects: () => readonly PeerId[];
   /** The peers that check first when `peer` is suspected: at most RINGS, in the same order everywhere. */
   readonly observersOf: (peer: PeerId) => readonly PeerId[];
@@ -61,7 +61,9 @@ export function createOverlay(self: PeerId): Overlay {
     subjects = undefined;
   };
 
-  /** The member `steps` after `peer` on each ring. For a peer that is not a member, its place on the ring counts. */
+  /**
+   * The member `steps` positions after `peer` on each ring. For a non-member, the position that it would have is used.
+   */
   const around = (peer: PeerId, steps: 1 | -1): PeerId[] => {
     const hash = hash53(peer);
     return rings.flatMap((ring, number) => {
@@ -114,7 +116,7 @@ export function createOverlay(self: PeerId): Overlay {
   };
 }
 
-/** Mixes the ring's number into a peer's hash, with the end of MurmurHash3. On equal results, the peer ids decide. */
+/** Mixes the ring's number into a peer's hash, with MurmurHash3's finalizer. Ties are broken by peer id. */
 function positionOn(ring: number, hash: number): number {
   const high = Math.floor(hash / 2 ** 32);
   let mixed = hash ^ Math.imul(high ^ Math.imul(ring + 1, 0x9e3779b1), 0x85ebca6b);
@@ -123,7 +125,7 @@ function positionOn(ring: number, hash: number): number {
   return (mixed ^ (mixed >>> 16)) >>> 0;
 }
 
-/** The index of a place in its ring, or where it would be inserted. */
+/** The index of an entry in its ring, or the index at which it would be inserted. */
 function ringIndexOf(ring: readonly RingEntry[], { peer, position }: RingEntry): number {
   let low = 0;
   let high = ring.length;

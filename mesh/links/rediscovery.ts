@@ -11,7 +11,7 @@ import { timeLinks, dialAddressesOf } from './link-policy.ts';
 import { openSync } from '../membership/member-sync.ts';
 import type { MeshContext, MeshState } from '../mesh-state.ts';
 
-/** Asks at the given address, if this peer has no links. */
+/** Looks up the member at the user-supplied address, if this peer has no links. */
 export function lookForMember(state: MeshState, ctx: MeshContext): void {
   const { findMember, links } = state;
   if (findMember === undefined || state.isAsking || links.partners.size() > 0) return;

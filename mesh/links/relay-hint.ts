@@ -12,7 +12,7 @@ const PREFIX = 'relay:';
 const HINTS_LIMIT = 3;
 
 /**
- * A relay whose link was lost stays announced for this long. Most return, and each announcement has to reach all
+ * A relay whose link was lost stays announced for this long. Most links return, and each announcement has to reach all
  * peers.
  */
 const GRACE_MS = 30_000;

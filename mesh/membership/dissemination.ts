@@ -1,22 +1,25 @@
-// Spreads news of members: each piece rides on a few messages and is then dropped. Pure.
+// SWIM dissemination: each membership update is piggybacked on a few messages and then dropped. Pure.
 
 import { sizeOfClaim } from './member-claim.ts';
 import type { MemberUpdate } from './member-claim.ts';
 import type { PeerId } from '../transport.ts';
 
-/** Each piece of news is sent this many times the logarithm of the cluster's size. */
+/** Each membership update is sent this many times the logarithm of the cluster's size. */
 const REPEATS = 4;
 
-/** How much news fits into a message. */
+/** How many membership updates fit into a message. */
 export interface UpdateBudget {
   readonly count: number;
   readonly bytes: number;
 }
 
 export interface Dissemination {
-  /** News about a peer replaces older news about it, unless both come from observers of the same suspicion. */
+  /**
+   * An update about a peer replaces older updates about that peer, unless both come from observers of the same
+   * suspicion.
+   */
   readonly add: (update: MemberUpdate) => void;
-  /** The least sent news first; each piece is counted as sent once more. */
+  /** Takes the least-sent updates first, and counts each as sent once more. */
   readonly take: (clusterSize: number, budget: UpdateBudget) => readonly MemberUpdate[];
   readonly isEmpty: () => boolean;
 }
@@ -28,9 +31,9 @@ interface Piece {
 }
 
 export function createDissemination(): Dissemination {
-  /** By subject, then by observer. Bounded by the number of peers times (confirmations + 1). */
+  /** The pending updates, by subject and then by observer. Bounded by the number of peers times (confirmations + 1). */
   const bySubject = new Map<PeerId, Map<PeerId | undefined, Piece>>();
-  /** Grouped by how often it was sent, so that the least sent news is found without a search. */
+  /** The updates grouped by send count, so that the least-sent updates are found without a search. */
   const bySendCount: Set<Piece>[] = [];
 
   const file = (rumor: Piece): void => {

@@ -1,4 +1,5 @@
-// The failure detector: probes peers directly, then through others, and reports who fails. It never declares a death.
+// The SWIM failure detector: probes peers directly, then indirectly, and reports failed probes. It never declares a
+// peer dead.
 //
 //   tick / lost link           half the timeout         the timeout             no answer at all
 //  ----------------> datagram ----------------> frame --------------> indirect ------------------> failed
@@ -11,21 +12,25 @@ import type { Random } from '../../runtime/index.ts';
 import type { MeshTiming } from '../timing.ts';
 import type { PeerId } from '../transport.ts';
 
-/** The worst value of this peer's own health. Timeouts are multiplied by at most one more than this. */
+/**
+ * The worst value of this peer's local health score (Lifeguard). Timeouts are multiplied by at most this value plus
+ * one.
+ */
 const HEALTH_WORST = 8;
 
-/** The most probes at once, own ones and those for others; further ones are not started. */
+/** The most concurrent probes, including indirect probes for other peers; further probes are not started. */
 const PENDING_LIMIT = 4096;
 
-/** When two peers suspect this one within this time, they agree. */
+/** If two peers suspect this peer within this time, this peer considers itself slow. */
 const DOUBT_MEMORY_MS = 10_000;
 
-/** The part of the time between a probe's timeout and its deadline that a helper waits for an answer. */
+/** The fraction of the time between a probe's timeout and its deadline for which an indirect probe waits for an ack. */
 const RELAY_SHARE = 0.7;
 
 /**
- * Multiplies the probe timeout for a peer that is starting. It loads its program and opens all its links at once, so it
- * stalls repeatedly, and each false suspicion is gossiped to all. A lost link to it counts as usual.
+ * Multiplies the probe timeout for a peer that is starting. Such a peer loads its program and opens all its links at
+ * once, so it stalls repeatedly, and each false suspicion is gossiped to all peers. A lost link to the peer counts as
+ * usual.
  */
 const STARTING_TIMEOUT_FACTOR = 10;
 
@@ -45,15 +50,15 @@ export type DetectorEffect =
     }
   | { readonly type: 'ack'; readonly to: PeerId; readonly seq: number }
   | { readonly type: 'nack'; readonly to: PeerId; readonly seq: number }
-  /** Nobody reached the peer, so membership should suspect it. */
+  /** No direct or indirect probe reached the peer, so the peer should become a suspect. */
   | { readonly type: 'failed'; readonly peer: PeerId };
 
 export interface FailureDetector {
   /** Starts the next round, which probes one of `subjects`, each in its turn. */
   readonly round: (subjects: readonly PeerId[], nowMs: number) => readonly DetectorEffect[];
   /**
-   * Probes this peer now, because its link was lost or somebody suspects it. `timeoutFactor` scales its time to answer
-   * when a link has to be opened first; default 1.
+   * Probes the given peer now, because its link was lost or another peer suspects it. `timeoutFactor` scales the
+   * timeout when a link has to be opened first; default 1.
    */
   readonly probe: (
     peer: PeerId,
@@ -65,9 +70,9 @@ export interface FailureDetector {
   /** Call this when a ping could not even be sent. */
   readonly unreachable: (seq: number, nowMs: number) => readonly DetectorEffect[];
   readonly ack: (seq: number, from: PeerId) => readonly DetectorEffect[];
-  /** Call this when a helper could not reach the target either. */
+  /** Call this when an indirect probe could not reach the target either. */
   readonly nack: (seq: number, from: PeerId) => readonly DetectorEffect[];
-  /** Probes `target` for `origin`. */
+  /** Probes `target` on behalf of `origin` (an indirect probe). */
   readonly relay: (
     origin: PeerId,
     seq: number,
@@ -80,13 +85,13 @@ export interface FailureDetector {
   /** Call this after a pause of this process: all probes are dropped, since their silence proves nothing. */
   readonly stalled: () => void;
   /**
-   * Call this when `by` wrongly suspected this peer. A single suspicion may be the fault of `by`; a second one soon
-   * after means that this peer is slow.
+   * Call this when `by` wrongly suspected this peer. A single suspicion may be the fault of `by`; a second suspicion
+   * soon after means that this peer is slow.
    */
   readonly doubted: (by: PeerId, nowMs: number) => void;
   /** Call this when this peer has no link at all. */
   readonly stranded: () => void;
-  /** 0 means healthy; higher values lengthen the timeouts. */
+  /** This peer's local health score: 0 means healthy, and higher values lengthen the timeouts. */
   readonly health: () => number;
 }
 
@@ -96,7 +101,7 @@ interface Probe {
   readonly timeoutMs: number;
   readonly deadlineAtMs: number;
   helpers: readonly PeerId[];
-  /** Helpers that were asked and have not reported a failure. */
+  /** The peers that were asked for an indirect probe and have not reported a failure. */
   readonly asked: Set<PeerId>;
   stage: 'datagram' | 'frame' | 'indirect';
   dueMs: number;
@@ -109,11 +114,11 @@ interface Relay {
   readonly dueMs: number;
 }
 
-/** What the detector needs to know about this peer and the others. */
+/** The information that the failure detector needs about this peer and the other members. */
 export interface DetectorContext {
-  /** Linked peers other than `target` that may reach it, the most likely first. */
+  /** Candidates for an indirect probe: linked peers that may reach `target`, the most likely first. */
   readonly helpersFor: (target: PeerId) => readonly PeerId[];
-  /** This peer's health is never better than this. */
+  /** How overloaded this process is; a lower bound for the local health score. */
   readonly lag: () => number;
   readonly isStarting: (peer: PeerId) => boolean;
 }
@@ -185,7 +190,7 @@ export function createFailureDetector(
       case 'frame':
         return askOthers(probe);
       case 'indirect':
-        // When not even the helpers answer, this peer itself is probably cut off or slow.
+        // If not even the peers asked for indirect probes reply, this peer itself is probably cut off or slow.
         if (probe.asked.size === probe.helpers.length) worsen();
         return fail(probe);
     }
@@ -240,13 +245,13 @@ export function createFailureDetector(
     nack: (seq, from) => {
       const probe = probes.get(seq);
       if (probe === undefined || !probe.asked.delete(from)) return [];
-      // All helpers report a failure, so waiting longer would show nothing new.
+      // Once all indirect probes have failed, waiting longer would show nothing new.
       return probe.asked.size === 0 ? fail(probe) : [];
     },
     relay: (origin, seq, target, nowMs) => {
       if (relays.size >= PENDING_LIMIT) return [];
       const relaySeq = nextSeq++;
-      // Shorter than the asking peer waits, so that a failure is reported back before its deadline.
+      // Shorter than the requesting peer's wait, so that a failure is reported back before that peer's deadline.
       const dueMs = nowMs + (timing.probeDeadlineMs - timing.probeTimeoutMs) * RELAY_SHARE;
       relays.set(relaySeq, { origin, originSeq: seq, target, dueMs });
       return [{ type: 'ping', to: target, seq: relaySeq, way: 'both' }];

@@ -1,4 +1,4 @@
-// Applies news of members: updates the overlay, the links and the view, and passes the news on.
+// Applies membership updates: adjusts the overlay, the links and the view, and forwards the updates.
 
 import { unreachable } from '../../runtime/index.ts';
 import type { DetectorEffect } from './failure-detector.ts';
@@ -20,25 +20,30 @@ import {
 import type { MeshContext, MeshState } from '../mesh-state.ts';
 import type { PeerId } from '../transport.ts';
 
-/** A refutation is sent to this many peers at once, besides spreading as news. */
+/** A refutation is sent directly to this many peers, besides spreading by gossip. */
 const REFUTATION_FANOUT = 8;
 
 /** However unhealthy this peer is, its suspicions last at most this many times as long. */
 const TIMEOUT_FACTOR_LIMIT = 4;
 
-/** The most reported deaths that wait to be checked; the rest returns with the next comparison of members. */
+/**
+ * The most reported deaths that wait to be checked; dropped reports return with the next comparison of member lists.
+ */
 const REPORTED_DEATHS_LIMIT = 1024;
 
-/** How many of them are checked in each round of probes. */
+/** How many reported deaths are checked in each round of probes. */
 const DEATH_CHECKS_PER_ROUND = 2;
 
 /** Multiplies the time to answer for peers to which a link may have to be opened first. */
 const UNLINKED_TIMEOUT_FACTOR = 4;
 
-/** How many peers publish the death that they found: the first of its observers, in an order that all agree on. */
+/**
+ * How many observers broadcast a death that they detected: the first observers of the dead peer, in an order that all
+ * peers agree on.
+ */
 const DEATH_PUBLISHERS = 2;
 
-/** Acts on what a claim changed: the view, the links, and the news to other peers. */
+/** Applies the effects of a membership claim to the view and the links, and queues updates for other peers. */
 export function applyOutcome(state: MeshState, outcome: MembershipOutcome, ctx: MeshContext): void {
   for (const change of outcome.changes) onChange(state, change, ctx);
   for (const update of outcome.broadcast) state.news.add(update);
@@ -48,7 +53,7 @@ export function applyOutcome(state: MeshState, outcome: MembershipOutcome, ctx: 
     const { by, addresses } = outcome.refuted;
     if (!sameTexts(addresses, state.transport.addresses())) state.selfElsewhere?.(addresses);
     if (by !== undefined) state.detector.doubted(by, ctx.clock.monotonicMs());
-    // The peers that suspect this one must hear it before they declare it dead.
+    // The refutation must reach the peers that suspect this peer before they declare it dead.
     for (const peer of gossipPartners(state, REFUTATION_FANOUT, ctx)) {
       sendGossip(state, peer, { type: 'news', news: outcome.broadcast });
     }
@@ -61,7 +66,7 @@ export function applyOutcome(state: MeshState, outcome: MembershipOutcome, ctx: 
   timeSuspicions(state, ctx);
 }
 
-/** Applies another peer's claims about members: recent news, or, with `compare`, the state that it has stored. */
+/** Applies another peer's claims about members: recent updates, or, with `compare`, that peer's stored state. */
 export function applyClaims(
   state: MeshState,
   how: 'apply' | 'compare',
@@ -76,8 +81,8 @@ export function applyClaims(
 }
 
 /**
- * Applies news from `from`. If it says that this peer is suspect or dead, `from` gets this peer's current claim, which
- * nobody else can make.
+ * Applies updates from `from`. If an update marks this peer as suspect or dead, `from` is sent this peer's current
+ * claim, which only this peer can sign.
  */
 export function applyUpdates(
   state: MeshState,
@@ -148,7 +153,7 @@ function ping(
       return sent === 'none' ? state.detector.unreachable(seq, ctx.clock.monotonicMs()) : [];
     }
     case 'frame':
-      // Without a link the datagram's timeout continues; a missing link is reported in other ways.
+      // Without a link, the probe simply runs into its timeout; a missing link is reported in other ways.
       sendGossip(state, to, message);
       return [];
     case 'both': {
@@ -168,14 +173,14 @@ function onFailed(state: MeshState, peer: PeerId, ctx: MeshContext): void {
   const timeoutFactor = Math.min(TIMEOUT_FACTOR_LIMIT, 1 + state.detector.health());
   const outcome = state.membership.suspect(peer, ctx.clock.monotonicMs(), timeoutFactor);
   applyOutcome(state, outcome, ctx);
-  // The suspect is told first, since its answer is the best evidence.
+  // The suspect is notified first, since its reply is the best evidence.
   if (outcome.broadcast.length > 0 && state.links.up.has(peer)) {
     sendTwice(state, peer, { type: 'news', news: outcome.broadcast });
   }
 }
 
 /**
- * False for a new member to which a link is still being opened, as the missing link proves nothing. A starved peer
+ * False for a new member to which a link is still being opened, as the missing link proves nothing. A CPU-starved peer
  * takes longer to open links.
  */
 export function canJudge(state: MeshState, peer: PeerId, nowMs: number): boolean {
@@ -185,7 +190,7 @@ export function canJudge(state: MeshState, peer: PeerId, nowMs: number): boolean
 }
 
 /**
- * Another peer suspects `peer`. Its observers probe it; others with a link to it tell it of the suspicion, so that it
+ * Handles another peer's suspicion of `peer`. Observers of `peer` probe it; other linked peers notify it, so that it
  * can refute.
  */
 function verifySuspicion(state: MeshState, peer: PeerId, ctx: MeshContext): void {
@@ -199,7 +204,7 @@ function verifySuspicion(state: MeshState, peer: PeerId, ctx: MeshContext): void
   }
 }
 
-/** Sends some of the peers that are reported dead what is said of them, and checks whether they answer. */
+/** Sends a few peers that are reported dead the claim of their death, and checks whether they reply. */
 export function checkReportedDeaths(state: MeshState, ctx: MeshContext): void {
   let checked = 0;
   for (const [peer, claim] of state.questions) {
@@ -214,7 +219,7 @@ export function checkReportedDeaths(state: MeshState, ctx: MeshContext): void {
   }
 }
 
-/** In a partition, all observers of a peer may be on its side. So each peer also probes random others. */
+/** In a partition, all observers of a peer may be on that peer's side. So each peer also probes random members. */
 export function probeRandomPeers(state: MeshState, ctx: MeshContext): void {
   if (state.view.outlook().state !== 'partitioned') return;
   for (const peer of state.membership.living.sample(ctx.random, 1)) probeStranger(state, peer, ctx);
@@ -231,7 +236,7 @@ function onChange(state: MeshState, { record, was }: MemberChange, ctx: MeshCont
     state.outlook.note(peer, status, ctx.clock.monotonicMs());
     followMember(state, record, ctx);
     if (status === 'dead' && state.links.up.has(peer)) {
-      // The peer may only have been frozen. This is the first message that it reads when it wakes up, and it can then
+      // The peer may only have been frozen. This is the first message that it reads when it resumes, so it can then
       // refute.
       sendGossip(state, peer, { type: 'news', news: updatesFor(state, peer) });
     }
@@ -276,7 +281,7 @@ export function detectPartition(state: MeshState, ctx: MeshContext): void {
   view.putOutlook(outlook);
 }
 
-/** Publishes a death that this peer found itself. Gossip spreads the same, more slowly. */
+/** Broadcasts a death that this peer detected itself. Gossip spreads the same update, more slowly. */
 export function publishDeaths(
   state: MeshState,
   outcome: MembershipOutcome,

@@ -1,4 +1,4 @@
-// Claims about a peer's state, as they travel: what a peer says of itself is signed by it.
+// Membership claims about a peer's state, as sent between peers. A peer signs the claims that it makes about itself.
 //
 // Only the peer itself can claim `alive` and `left`. Others can claim `suspect` and `dead`, but only for an incarnation
 // that the peer signed, so such a claim carries the signature of its `alive`.
@@ -7,10 +7,10 @@ import type { MemberStatus } from '../mesh.ts';
 import type { PeerSigner } from '../identity/peer-signer.ts';
 import type { PeerId } from '../transport.ts';
 
-/** Separates these signatures from all others by the same key. */
+/** Domain separation: distinguishes signatures of membership claims from all other signatures by the same key. */
 const DOMAIN = 'skein member claim 1\n';
 
-/** Incarnations start at the wall clock's milliseconds, so a claim beyond this is refused. */
+/** Incarnations start at the wall clock's milliseconds, so a claim with a higher incarnation than this is refused. */
 const INCARNATION_LIMIT = 2 ** 48;
 
 export interface MemberUpdate {
@@ -20,7 +20,7 @@ export interface MemberUpdate {
   readonly addresses: readonly string[];
   /** The subject's signature over this incarnation and these addresses, either as alive or as having left. */
   readonly signature: Uint8Array;
-  /** The observer that suspects it or declared it dead. Distinct observers shorten a suspicion. */
+  /** The observer that suspects the peer or declared it dead. Distinct observers shorten a suspicion. */
   readonly by?: PeerId | undefined;
 }
 

@@ -17,14 +17,14 @@ import type { MeshContext, MeshState } from '../mesh-state.ts';
 import type { PeerId } from '../transport.ts';
 
 /**
- * A peer that knows at most this many members names them all at once, as that takes hardly more space than the
- * buckets' hashes.
+ * A peer that knows at most this many members lists them all at once, which takes hardly more space than the bucket
+ * hashes.
  */
 const FEW = 32;
 
 type SyncMessage = Extract<GossipMessage, { readonly type: `members-${string}` }>;
 
-/** False when the message surely cannot arrive. */
+/** Starts a comparison of member lists. False if the message certainly cannot be delivered. */
 export function openSync(state: MeshState, to: PeerId): boolean {
   return sendGossip(state, to, { type: 'members-hash', hash: state.membership.hashes.root() });
 }
@@ -61,7 +61,7 @@ function sendItems(state: MeshState, to: PeerId, buckets: readonly number[]): vo
   sendGossip(state, to, { type: 'members-items', buckets, items });
 }
 
-/** Split into several messages, so that a thousand signatures are not checked in one turn. */
+/** Sends claims in several messages, so that the receiver does not check a thousand signatures in one turn. */
 function sendClaims(
   state: MeshState,
   to: PeerId,

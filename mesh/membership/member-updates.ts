@@ -1,11 +1,11 @@
-// Forwards news of members: at once when it arrives, then at a steady pace while any is left.
+// Forwards membership updates: at once when they arrive, then at a steady pace while any are pending.
 
 import { CLAIMS_PER_MESSAGE } from '../gossip-message.ts';
 import type { MemberUpdate } from './member-claim.ts';
 import { gossipPartners, schedule, sendQuick } from '../mesh-state.ts';
 import type { MeshContext, MeshState } from '../mesh-state.ts';
 
-/** Little news is sent as a datagram; much of it, as when many join, in frames. */
+/** A few updates are sent as a datagram; many updates, as when many peers join, are sent in frames. */
 const UPDATES_PER_ROUND = { count: CLAIMS_PER_MESSAGE, bytes: 16_384 };
 
 export function scheduleUpdates(state: MeshState, ctx: MeshContext): void {

@@ -23,17 +23,17 @@ import { createSuspicions } from './suspicion.ts';
 import type { MeshTiming } from '../timing.ts';
 import type { PeerId } from '../transport.ts';
 
-/** The most members that are kept, including dead ones; claims about further ones are ignored. */
+/** The most members that are kept, including dead members; claims about further peers are ignored. */
 export const MEMBER_LIMIT = 16_384;
 
-/** What this peer knows of a member. */
+/** This peer's record of a member. */
 export interface MemberRecord {
   readonly peer: PeerId;
   readonly status: MemberStatus;
   readonly incarnation: number;
   readonly addresses: readonly string[];
   readonly signature: Uint8Array;
-  /** When it got this status, on the local monotonic clock. */
+  /** When the member got its current status, on the local monotonic clock. */
   readonly sinceMs: number;
 }
 
@@ -42,16 +42,18 @@ export interface MemberChange {
   readonly was: MemberStatus | undefined;
 }
 
-/** The effects of a claim. Every list is empty when it brought nothing new. */
+/** The effects of a claim. Every list is empty if the claim brought nothing new. */
 export interface MembershipOutcome {
   readonly changes: readonly MemberChange[];
-  /** News to pass on. */
+  /** The membership updates to forward. */
   readonly broadcast: readonly MemberUpdate[];
-  /** Peers that somebody else newly suspects, and that this peer should probe too. */
+  /** Peers that another peer newly suspects, and that this peer should probe too. */
   readonly doubted: readonly PeerId[];
   /** Claims that are not believed without a check: they are sent to their subject, which is then probed. */
   readonly questioned: readonly MemberUpdate[];
-  /** Set when this peer had to refute a claim of its death: then it, or the peer that claims so, is slow. */
+  /**
+   * Set when this peer had to refute a claim of its death, which means that this peer or the claim's author is slow.
+   */
   readonly refuted: MemberUpdate | undefined;
 }
 
@@ -60,17 +62,20 @@ export interface MembershipOptions {
   readonly incarnation: number;
   readonly addresses: readonly string[];
   readonly signer: PeerSigner;
-  /** Whether a suspicion of `peer` by `by` counts as a confirmation: `by` observes it, as far as this peer knows. */
+  /**
+   * Whether a suspicion of `peer` by `by` counts as a confirmation: `by` must observe `peer`, as far as this peer
+   * knows.
+   */
   readonly areNear: (peer: PeerId, by: PeerId) => boolean;
 }
 
 export interface Membership {
   readonly get: (peer: PeerId) => MemberRecord | undefined;
-  /** All known members, with this peer. */
+  /** All known members, including this peer. */
   readonly records: () => Iterable<MemberRecord>;
   /** All members that are alive or suspect, without this peer. */
   readonly living: PeerSet;
-  /** The number of members that are alive or suspect, with this peer. */
+  /** The number of members that are alive or suspect, including this peer. */
   readonly size: () => number;
   /** The number of suspected members. */
   readonly suspected: () => number;
@@ -78,32 +83,35 @@ export interface Membership {
   readonly hashes: BucketHashes;
   readonly apply: (update: MemberUpdate, nowMs: number) => MembershipOutcome;
   /**
-   * Applies the state that another peer has stored, which may be old. A death of a live member is therefore checked
-   * first.
+   * Applies a claim from another peer's stored state, which may be old. So a claim that a live member is dead is
+   * checked first.
    */
   readonly compare: (update: MemberUpdate, nowMs: number) => MembershipOutcome;
-  /** Call when this peer cannot reach `peer`. An unhealthy peer gives it `timeoutFactor` times as long to refute. */
+  /**
+   * Call when this peer cannot reach `peer`. If this peer is unhealthy, `peer` gets `timeoutFactor` times as long to
+   * refute.
+   */
   readonly suspect: (peer: PeerId, nowMs: number, timeoutFactor: number) => MembershipOutcome;
-  /** Declares suspects dead whose time is over. */
+  /** Declares suspects dead once their suspicion has timed out. */
   readonly expire: (nowMs: number) => MembershipOutcome;
   /** When `expire` has to be called next; undefined when there is nothing to wait for. */
   readonly nextDeadlineMs: () => number | undefined;
-  /** Forgets members that have been dead for long, and returns them. Looks at all members. */
+  /** Removes the members that have been dead for long, and returns them. Scans all members. */
   readonly forget: (nowMs: number) => readonly PeerId[];
   /** Extends all suspicions by the time for which this process was paused. */
   readonly excuse: (stalledMs: number) => void;
-  /** While cautious, all suspicions last for the longest time. */
+  /** While cautious, as during a suspected partition, all suspicions use the maximum timeout. */
   readonly setCautious: (isCautious: boolean) => void;
   /** Makes a new claim about this peer, because it moved or leaves. */
   readonly announce: (change: {
     readonly addresses?: readonly string[];
     readonly status?: 'alive' | 'left';
   }) => MembershipOutcome;
-  /** Ends a peer's membership, because it was removed and not because it is silent. */
+  /** Ends a peer's membership because the peer was removed, not because it is unreachable. */
   readonly remove: (peer: PeerId, nowMs: number) => MembershipOutcome;
-  /** The suspicions that this peer found itself and still has. */
+  /** The current suspicions that this peer raised itself. */
   readonly doubts: () => readonly MemberUpdate[];
-  /** The current claim about a peer, for others and for that peer itself. */
+  /** The current claim about a peer, to send to other peers and to that peer itself. */
   readonly claim: (peer: PeerId) => MemberUpdate | undefined;
 }
 
@@ -119,7 +127,10 @@ const NOTHING: MembershipOutcome = {
 
 /** A refutation raises the incarnation a little; a restart sets it to the wall clock. */
 const CONTRADICTION_STEP_LIMIT = 100;
-/** A refutation within this time comes from a slow peer; a later one from a peer that was cut off and is back. */
+/**
+ * A refutation within this time comes from a slow peer; a later refutation comes from a peer that was cut off and is
+ * back.
+ */
 const CONTRADICTION_LATE_MS = 10_000;
 
 /** Whether this claim is a refutation by a peer that was slow to answer. */
@@ -208,7 +219,7 @@ export function createMembership(options: MembershipOptions, timing: MeshTiming)
     nowMs: number,
   ): MembershipOutcome => {
     const { peer, status, incarnation, by } = update;
-    // For a known incarnation, the stored addresses and signature are kept, since those in the claim were not checked.
+    // For a known incarnation, the stored addresses and signature are kept, since the claim's values were not verified.
     const isSame = incarnation === known?.incarnation && status !== 'left';
     const { addresses, signature } = isSame ? known : update;
     const record = {
@@ -229,7 +240,10 @@ export function createMembership(options: MembershipOptions, timing: MeshTiming)
     return { ...NOTHING, changes: [change], broadcast: [toUpdate(record, by)], doubted };
   };
 
-  /** Another peer reports a live member as dead. It becomes a suspect, until it has had time to refute. */
+  /**
+   * Handles another peer's report that a live member is dead. The member becomes a suspect until it has had time to
+   * refute.
+   */
   const hearDeath = (
     update: MemberUpdate,
     known: MemberRecord,
@@ -276,7 +290,7 @@ export function createMembership(options: MembershipOptions, timing: MeshTiming)
 
   const suspect = (peer: PeerId, nowMs: number, timeoutFactor: number): MembershipOutcome => {
     const known = members.get(peer);
-    // Nobody answers a peer that has left, so their silence proves nothing.
+    // No peer replies to a peer that has left, so after leaving, a missing reply proves nothing.
     if (own.status === 'left') return NOTHING;
     if (known === undefined || peer === self || !isHere(known.status)) return NOTHING;
     const outcome = apply(toUpdate({ ...known, status: 'suspect' }, self), nowMs);
@@ -296,8 +310,8 @@ export function createMembership(options: MembershipOptions, timing: MeshTiming)
     const forgotten: PeerId[] = [];
     for (const { peer, status, sinceMs } of members.values()) {
       if (peer === self || isHere(status)) continue;
-      // A dead member is not synchronised any more long before it is forgotten. Otherwise two peers would remind each
-      // other of it for ever.
+      // A dead member is excluded from synchronisation long before it is forgotten. Otherwise two peers would keep
+      // restoring each other's record of it.
       if (nowMs - sinceMs >= timing.forgetMs / 2) hashes.set(peer, undefined);
       if (nowMs - sinceMs < timing.forgetMs) continue;
       members.delete(peer);
@@ -330,15 +344,14 @@ export function createMembership(options: MembershipOptions, timing: MeshTiming)
       const known = members.get(peer);
       if (known === undefined || known.status === 'left' || peer === self) return NOTHING;
       const change = put({ ...known, status: 'left', sinceMs: nowMs });
-      // Not spread as news: each peer learns of the removal from the log, and there is no signature of the removed
-      // peer.
+      // A removal is not gossiped: each peer learns of it from the Raft log, and the removed peer has not signed it.
       hashes.set(peer, undefined);
       return { ...NOTHING, changes: [change] };
     },
     doubts: () => suspicions.voicedBy(self).map((peer) => toUpdate(members.get(peer)!, self)),
     claim: (peer) => {
       const known = members.get(peer);
-      // Spread under the name of the first observer, since only direct observations may confirm a suspicion.
+      // A suspicion is attributed to its first observer, since only direct observations may confirm a suspicion.
       return known === undefined ? undefined : toUpdate(known, suspicions.firstObserver(peer));
     },
   };

@@ -10,20 +10,22 @@ import type { MemberStatus, Outlook } from '../mesh.ts';
 import type { MeshTiming } from '../timing.ts';
 import type { PeerId } from '../transport.ts';
 
-/** Fewer may well fail together, with one switch or one rack. */
+/**
+ * The minimum number of unreachable peers for a partition. Fewer peers may well fail together, with one switch or rack.
+ */
 const MIN_UNREACHABLE = 3;
 
-/** One in this many of the members that were alive. */
+/** A partition is assumed when at least one in this many of the previously alive members is unreachable. */
 const UNREACHABLE_SHARE = 3;
 
 export interface PartitionDetector {
   readonly note: (peer: PeerId, status: MemberStatus | undefined, nowMs: number) => void;
-  /** `alive` is the number of members that are alive and not suspected, with this peer. */
+  /** `alive` is the number of members that are alive and not suspected, including this peer. */
   readonly judge: (alive: number, nowMs: number) => Outlook;
 }
 
 export function createPartitionDetector(timing: MeshTiming): PartitionDetector {
-  /** Suspect and dead members, and since when they are silent; sorted by time. */
+  /** Suspect and dead members, and since when each has been unreachable; sorted by time. */
   const silentSince = new Map<PeerId, number>();
   let isPartitioned = false;
   let sinceMs = 0;

@@ -1,22 +1,23 @@
-// How long a suspect has to refute: the more observers agree, the shorter (Lifeguard). Pure.
+// Suspicion timeouts: the more observers confirm a suspicion, the less time the suspect has to refute (Lifeguard).
+// Pure.
 
 import type { MeshTiming } from '../timing.ts';
 import type { PeerId } from '../transport.ts';
 
 /**
- * A peer that refuted lately is slow and not dead, so it is given longer. This many refutations are remembered, and
- * one is forgotten after each such time.
+ * A peer that refuted recently is slow and not dead, so its suspicions last longer. This many refutations are
+ * remembered, and one is forgotten every `REFUTATION_MEMORY_MS`.
  */
 const REFUTATIONS_LIMIT = 3;
 const REFUTATION_MEMORY_MS = 15_000;
 
 interface Suspicion {
   readonly startedMs: number;
-  /** Multiplies the time before this peer's own verdict (Lifeguard). At least 1. */
+  /** Multiplies the time until this peer itself declares the suspect dead (Lifeguard). At least 1. */
   patience: number;
-  /** For how long this process itself was paused meanwhile. */
+  /** How long this process itself was paused during the suspicion. */
   excusedMs: number;
-  /** The first one began the suspicion; the others confirm it. */
+  /** The first observer raised the suspicion; the other observers confirm it. */
   readonly observers: Set<PeerId>;
   /** Whether another peer reports the suspect as dead. */
   isReportedDead: boolean;
@@ -28,13 +29,13 @@ export interface Suspicions {
   readonly firstObserver: (peer: PeerId) => PeerId | undefined;
   /** The peers that `by` suspects. */
   readonly voicedBy: (by: PeerId) => readonly PeerId[];
-  /** Starts a suspicion and replaces an earlier one. */
+  /** Starts a suspicion, replacing any earlier suspicion of the peer. */
   readonly begin: (peer: PeerId, by: PeerId, nowMs: number) => void;
-  /** Call this when a suspect, or a peer considered dead, has refuted: next time it is given longer. */
+  /** Call this when a suspect, or a peer considered dead, has refuted. Its next suspicion lasts longer. */
   readonly refuted: (peer: PeerId, nowMs: number) => void;
   /** Forgets everything about a peer. */
   readonly forget: (peer: PeerId) => void;
-  /** False when this observer was counted before, or enough others were. */
+  /** Counts a confirmation. False if this observer was already counted, or there are enough confirmations. */
   readonly confirm: (peer: PeerId, by: PeerId) => boolean;
   /**
    * Call this when another peer reports the suspect as dead. True if the suspect has had enough time to refute;
@@ -63,7 +64,9 @@ export function createSuspicions(timing: MeshTiming, sizeOf: () => number): Susp
   let next: number | undefined;
   let isNextKnown = true;
 
-  /** Starts at the maximum and approaches the minimum with the logarithm of the confirmations. */
+  /**
+   * A suspicion's timeout: starts at the maximum and approaches the minimum with the logarithm of the confirmations.
+   */
   const lastsMs = (observers: number): number => {
     const size = sizeOf();
     // The suspect and the first observer cannot confirm a suspicion.

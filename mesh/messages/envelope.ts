@@ -27,7 +27,7 @@ export const ENVELOPE_LIMIT_BYTES = 8 * 1024 * 1024;
 /** How deep refs may be nested in a message. The limit prevents a stack overflow by a hostile message. */
 const DEPTH_LIMIT = 64;
 
-/** The most characters in an address. Actors' names are short, and longer ones would only fill logs. */
+/** The most characters in an actor address. Actor names are short, and longer addresses would only fill logs. */
 const ADDRESS_LIMIT = 1_024;
 
 /** The encoded form of an ActorRef. */

@@ -5,10 +5,10 @@ import { SkeinError } from '../../runtime/index.ts';
 /** The size of the header before each frame. */
 export const FRAME_HEADER_BYTES = 4;
 
-/** The largest frame between members. A longer one closes the link. */
+/** The largest frame between members. A longer frame closes the link. */
 export const FRAME_LIMIT_BYTES = 16 * 1024 * 1024;
 
-/** Frames of at least this size are not copied to join them with others. */
+/** Frames of at least this size are written separately, instead of being copied into a joined buffer. */
 const NO_COPY_BYTES = 8 * 1024;
 
 /** Adds each frame's header, and joins small frames into as few parts as possible. */
@@ -68,14 +68,14 @@ export interface FrameReader {
 }
 
 /**
- * Frames inside one chunk are views of it; only those that span chunks are copied, once. After `onFrame` returns
- * false, the bytes that follow are kept for `rest`.
+ * A frame inside one chunk is a view of that chunk; only frames that span chunks are copied, once. After `onFrame`
+ * returns false, the bytes that follow are kept for `rest`.
  */
 export function createFrameReader(
   limitBytes: number,
   onFrame: (frame: Uint8Array) => boolean,
 ): FrameReader {
-  // Invariant: at most one of these is in use. `header` holds fewer than 4 bytes; `body` is not full.
+  // Invariant: at most one of `header` and `body` is in use. `header` holds fewer than 4 bytes; `body` is not full.
   let header: Uint8Array = new Uint8Array(0);
   let body: Uint8Array | undefined;
   let filled = 0;

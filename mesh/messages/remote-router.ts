@@ -31,7 +31,7 @@ export interface RouterCounters {
 
 export interface RemoteRouter {
   readonly resolver: RemoteResolver;
-  /** Handles a frame that starts with ENVELOPE_V2. Returns an error for a malformed one. */
+  /** Handles a frame that starts with ENVELOPE_V2. Returns an error for a malformed frame. */
   readonly incoming: (from: PeerId, frame: Uint8Array) => SkeinError | undefined;
   /** Call this when a link is lost, so that requests to that peer fail at once. */
   readonly linkLost: (peer: PeerId) => void;
@@ -45,7 +45,7 @@ export function createRemoteRouter(
   log: Logger,
   protocols: readonly Carried[],
 ): RemoteRouter {
-  // All other protocols use the control lane, so only these have to be looked up.
+  // Most protocols use the control lane, so only the exceptions have to be looked up.
   const special = protocols.filter(({ lane }) => lane !== 'control');
   const counters: RouterCounters = {
     sent: 0,
@@ -97,7 +97,7 @@ export function createRemoteRouter(
   };
 
   const linkLost = (peer: PeerId): void => system.linkLost(peer);
-  // A frozen peer may keep its link for long. Once it is declared dead, requests to it fail.
+  // A frozen peer may keep its link for a long time. Once the peer is declared dead, requests to it fail.
   view.onMember(({ type, member }) => {
     if (type === 'status' && isGone(member.status)) linkLost(member.peer);
   });

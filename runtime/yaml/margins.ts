@@ -1,5 +1,5 @@
-// Respells what kubectl reads but the YAML library refuses: lines in quotes or brackets that start at the left margin,
-// tabs as separators in brackets, and comments without a space before them. Pure.
+// Rewrites YAML that kubectl accepts but the YAML library refuses: lines in quotes or brackets that start at the left
+// margin, tabs as separators in brackets, and comments without a space before them. Pure.
 
 const KEY = String.raw`(?:"(?:[^"\\\n]|\\.)*"[ \t]*|'(?:[^'\n]|'')*'[ \t]*|[^\s"'[\]{},#&*!|>%@\x60][^\n]*?)`;
 const MARKS = String.raw`(?:(?:---|[-?:])[ \t]+)*`;

@@ -29,9 +29,9 @@ const CORE_TAG = /^(?:!!(\w+)|!<tag:yaml\.org,2002:(\w+)>)$/;
 export interface YamlLimits {
   /** List items and fields together, after aliases are expanded. */
   readonly values: number;
-  /** How many of them may come from aliases. */
+  /** How many of the values may come from aliases. */
   readonly aliasedValues: number;
-  /** The keys of one map. */
+  /** The most keys in one map. */
   readonly keys: number;
 }
 
@@ -55,7 +55,7 @@ interface Reading extends ParsedYaml {
   values: number;
   aliasedValues: number;
   readonly limits: YamlLimits;
-  /** Keys that their map already had, and where the new values begin. */
+  /** Duplicate map keys, and the offsets at which their new values begin. */
   readonly repetitions: { readonly key: Scalar; readonly offset: number }[];
 }
 
@@ -171,7 +171,7 @@ function offsetOf(event: Event): number {
   return event.valueStart - (event.style >= SCALAR_STYLE.LITERAL_BLOCK ? 1 : 0);
 }
 
-/** A repeated key replaces the earlier one, even if that was merged. */
+/** A repeated key replaces the earlier key, even if the earlier key came from a `<<` merge. */
 function setField(
   reading: Reading,
   fields: Fields,
@@ -266,7 +266,7 @@ export interface YamlContent {
   readonly repeatedKeys: readonly string[];
 }
 
-/** Errors: `too-large` beyond a limit, with what the text has too much of, and `invalid`, with the line if it is known. */
+/** Errors: `too-large`, naming the exceeded limit, and `invalid`, with the line if it is known. */
 export function readYamlContent(text: string, limits = UNLIMITED): Result<YamlContent> {
   try {
     const parsed = parseYaml(text, limits.values);

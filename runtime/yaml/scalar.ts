@@ -23,7 +23,7 @@ const FRACTION = /^[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?$/;
 const LARGEST = 2n ** 64n - 1n;
 const SMALLEST = -(2n ** 63n);
 
-/** Longer texts are beyond that range, and BigInt would take long to find that out. */
+/** Longer texts are outside the 64-bit range, and BigInt would take long to parse them. */
 const DIGITS_LIMIT = 1_000;
 
 function wholeNumber(text: string): number | undefined {

@@ -6,8 +6,8 @@ import type { Result } from '../errors.ts';
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 
 /**
- * Detects the encoding by the byte-order mark. Without one, the zero bytes of the first character tell it, because
- * that is ASCII in any manifest.
+ * Detects the encoding by the byte-order mark, or else by the zero bytes of the first character, which is ASCII in any
+ * manifest.
  */
 function encodingOf([first, second, third]: Uint8Array): Encoding {
   if (first === 0xff && second === 0xfe) return 'utf-16le';
@@ -36,7 +36,7 @@ function firstForeignByte(bytes: Uint8Array): { readonly line: number; readonly 
   return { line: 1, byte: bytes[0] ?? 0 };
 }
 
-/** Refuses text in a legacy code page, because the bytes do not tell which one it is. */
+/** Refuses text in a legacy code page, because the code page cannot be determined from the bytes. */
 export function decodeText(bytes: Uint8Array): Result<string> {
   const encoding = encodingOf(bytes);
   try {

@@ -29,18 +29,18 @@ export function writeYaml(value: unknown): string {
       if (typeof node.value === 'string' && needsQuotes(node.value)) node.type = 'QUOTE_DOUBLE';
     },
   });
-  // These characters only occur within quotes here, where escapes are allowed.
+  // The characters to escape occur only inside quotes in the output, where escapes are allowed.
   return escaped(document.toString({ lineWidth: 0 }));
 }
 
 /** The most values that the library writes at once; it needs about 1 kB of memory for each. */
 const PIECE_VALUES = 500;
-/** So many characters of a string count as one value. */
+/** This many characters of a string count as one value. */
 const VALUE_LENGTH = 100;
 /** Deeper than this, a long string is written on one line, because each line of a block would repeat the margin. */
 const BLOCK_MARGIN_LIMIT = 16;
 
-/** The number of values, counted only until it is over that of a piece. */
+/** The number of values, counted only until it exceeds `PIECE_VALUES`. */
 function weightOf(value: unknown): number {
   if (typeof value === 'string') return 1 + value.length / VALUE_LENGTH;
   if (typeof value !== 'object' || value === null) return 1;

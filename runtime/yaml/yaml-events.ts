@@ -21,7 +21,7 @@ export const tooManyValues = (limit: number): SkeinError =>
 
 export interface ParsedYaml {
   readonly events: readonly Event[];
-  /** The text that the events refer to. Its lines are those of the given text. */
+  /** The text that the events refer to. Its line numbers match the input text. */
   readonly text: string;
 }
 
@@ -43,8 +43,9 @@ function parse(text: string, valuesLimit: number): ParsedYaml | YAMLException {
     nodesLeft -= mark.startsWith('?') ? NODES_PER_VALUE : 1;
     if (nodesLeft < 0) throw tooManyValues(valuesLimit);
   }
-  // The library has no limit on nodes, and 3 MiB can make millions of events. It reads its depth limit once for each
-  // node, so that is where they are counted. A test fails if a new version does otherwise.
+  // The library has no limit on nodes, and 3 MiB can make millions of events. The library reads its depth limit once
+  // for each node, so a getter for that limit counts the nodes. A test fails if a new version of the library behaves
+  // differently.
   const countingLimit = {
     valueOf: (): number => {
       if (--nodesLeft < 0) throw tooManyValues(valuesLimit);

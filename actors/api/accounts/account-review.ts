@@ -12,7 +12,7 @@ import type { ReviewedUser } from '../authentication.ts';
 
 const ACCOUNTS_GROUP = 'system:serviceaccounts';
 
-/** The groups of every account in the namespace. */
+/** The groups to which every ServiceAccount of the namespace belongs. */
 export const accountGroups = (namespace: string): readonly string[] => [
   ACCOUNTS_GROUP,
   `${ACCOUNTS_GROUP}:${namespace}`,

@@ -12,7 +12,7 @@ export interface IssuerDiscovery extends Pick<AccountTokens, 'keys'> {
   readonly serverAddress: string;
 }
 
-/** Undefined for other paths. */
+/** Serves the OpenID Connect discovery document or the key set. Undefined for any other path. */
 export function answerIssuer(options: IssuerDiscovery, path: string): ApiResponse | undefined {
   if (path === '/.well-known/openid-configuration') {
     return json({
@@ -24,7 +24,7 @@ export function answerIssuer(options: IssuerDiscovery, path: string): ApiRespons
     });
   }
   if (path !== JWKS_PATH) return undefined;
-  // A token names its key, so a program finds the right one even after the zone signs with another.
+  // A token carries its key id, so a verifier finds the right key even after the signing key was rotated.
   const keys = options.keys().map((key) => ({ use: 'sig', ...key }));
   return json({ keys }, 200, { 'content-type': 'application/jwk-set+json' });
 }

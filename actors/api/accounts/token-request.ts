@@ -28,7 +28,7 @@ const BINDABLE = { Pod: PODS, Secret: SECRETS, Node: NODES };
 const DEFAULT_SECONDS = 3_600;
 const SHORTEST_SECONDS = 600;
 const LONGEST_ASKED_SECONDS = 2 ** 32;
-/** Longer requests are shortened to 30 days, as for other tokens of the API. */
+/** A longer requested lifetime is shortened to 30 days, as for the API's other tokens. */
 const LONGEST_SECONDS = 30 * 24 * 3_600;
 const AUDIENCES_LIMIT = 16;
 
@@ -97,7 +97,7 @@ function audiencesIn(spec: JsonObject): readonly string[] {
   return wanted.length === 0 ? [ACCOUNT_ISSUER] : wanted;
 }
 
-/** The request with its defaults, so that admission webhooks and policies can evaluate it. */
+/** The TokenRequest with its defaults, so that admission webhooks and policies can evaluate it. */
 function withDefaults(body: JsonObject): JsonObject {
   const spec = objectAt(body, '', 'spec') ?? {};
   const expirationSeconds = spec['expirationSeconds'] ?? DEFAULT_SECONDS;

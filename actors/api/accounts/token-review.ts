@@ -24,7 +24,7 @@ export function createTokenReview({
     if (claims === undefined) return reviewOwn(token, audiences);
     const known = userOfClaims(claims, objects.view, audiences);
     if (known !== undefined) return known;
-    // The account may be so new that other peers know it and this one does not yet.
+    // The ServiceAccount may be so new that it has not been replicated to this peer yet.
     const caughtUp = await store.barrier(CATCH_UP_MS);
     return caughtUp.ok ? userOfClaims(claims, objects.view, audiences) : undefined;
   };

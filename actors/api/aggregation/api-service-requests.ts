@@ -12,7 +12,7 @@ import type { ApiRequest, ApiResponse } from '../request/api-request.ts';
 import { decodeObject } from '../request/body.ts';
 import { alreadyExists, methodNotAllowed } from '../status.ts';
 
-/** `catalog` is what this API serves, and `answer` handles the request as for any other kind. */
+/** `catalog` lists the resources that this API server serves; `handle` serves the request as for any other kind. */
 export async function answerApiServices(
   exchange: Exchange,
   catalog: PresentCatalog,
@@ -44,7 +44,7 @@ function nameIn({ body, headers }: ApiRequest): string {
   return typeof name === 'string' ? name : '';
 }
 
-/** The stored ones come first; a page that is not the last has no others. */
+/** Lists the stored APIServices, then the local ones. The local APIServices appear only on the last page. */
 async function listAll(
   asked: Exchange,
   local: readonly APIService[],

@@ -28,13 +28,13 @@ export interface Offer {
   readonly resources: readonly ServedResource[];
   /** The URL of the server's OpenAPI v3 document, if it has one. */
   readonly document?: string | undefined;
-  /** Its part of OpenAPI v2. */
+  /** The extension API server's part of the OpenAPI v2 document. */
   readonly contents?: ForeignContents | undefined;
   readonly isStale: boolean;
 }
 
 interface KnownOffer extends Offer {
-  /** The version of the APIService for which the server was asked. */
+  /** The version of the APIService at the time of the discovery request. */
   readonly of: string | undefined;
   readonly askedAtMs: number;
 }
@@ -52,7 +52,7 @@ const nobody: CallService = () =>
     failed(new SkeinError('unavailable', 'this peer does not contact extension API servers')),
   );
 
-/** Returns all groups and versions of such servers: the same value until something changes. */
+/** Returns the groups and versions of all extension API servers: the same value until something changes. */
 export function createExtensionCatalog(
   { objects: { view }, ask = nobody, clock }: Pick<ApiOptions, 'objects' | 'ask' | 'clock'>,
   servers: ExtensionServers,
@@ -61,7 +61,7 @@ export function createExtensionCatalog(
   const asking = new Set<string>();
   let entries: readonly ExtensionEntry[] | undefined;
 
-  /** The text of a successful answer. */
+  /** The body of a successful response from the extension API server. */
   const read = async (server: ExtensionServer, path: string): Promise<string | undefined> => {
     const target = serviceOfServer(server)!;
     const response = await ask({
@@ -106,7 +106,9 @@ export function createExtensionCatalog(
     if (!isSame) entries = undefined;
   };
 
-  /** Refreshes changed servers, and the others periodically, as long as clients use discovery. */
+  /**
+   * Refreshes the discovery data of changed servers at once and of the rest periodically, while clients use discovery.
+   */
   const refresh = (): void => {
     const nowMs = clock.monotonicMs();
     for (const server of servers.all()) {

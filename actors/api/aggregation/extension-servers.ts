@@ -23,7 +23,7 @@ export type ExtensionServer = Stored<'APIService'>;
 export interface ExtensionServers {
   /** The extension server for this route; undefined if this API server handles it. */
   readonly at: (route: Route) => ExtensionServer | undefined;
-  /** All of them, the highest priority first. */
+  /** All extension API servers, the highest priority first. */
   readonly all: () => readonly ExtensionServer[];
 }
 
@@ -39,7 +39,7 @@ function inOrder(one: ExtensionServer, other: ExtensionServer): number {
   );
 }
 
-/** `/apis/GROUP/VERSION`, or the OpenAPI document of it. */
+/** Matches `/apis/GROUP/VERSION`, and the path of that version's OpenAPI document. */
 const OF_VERSION = /^(?:\/openapi\/v3)?\/apis\/([^/]+)\/([^/]+)$/;
 
 /** Watches the view for as long as it exists. Without APIServices, a request costs one lookup in an empty map. */
@@ -79,7 +79,7 @@ export function targetOf(
   const backend = chooseBackend(view, target, random);
   if ('reason' in backend) throw refuse(backend.message);
   const condition = findCondition(server.status?.conditions, AVAILABLE);
-  // A client that gets a response may look for the condition next.
+  // Refused until the Available condition exists, since a client that gets a response may read the condition next.
   if (condition === undefined) throw refuse('it has not been probed yet');
   // The server's pods may have come back since, so only a failed discovery check refuses the request.
   if (condition?.status === 'False' && condition.reason === 'FailedDiscoveryCheck') {

@@ -1,8 +1,8 @@
-// In which order clients look through the groups of the API: Kubernetes' priorities, the highest first.
+// Group priorities: the order in which clients search the API groups, as in Kubernetes, the highest first.
 
-/** The priority of custom groups, unless an APIService gives another. */
+/** The priority of custom groups, unless an APIService sets another priority. */
 const USERS_PRIORITY = 1_000;
-/** After all groups that Kubernetes clients know, and before custom groups. */
+/** The priority of Skein's own group: below all groups that Kubernetes clients know, and above custom groups. */
 const OWN_PRIORITY = 2_000;
 
 const PRIORITIES: Readonly<Record<string, number>> = {

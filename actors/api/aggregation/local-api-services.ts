@@ -5,16 +5,16 @@ import { AVAILABLE } from '../../kinds/apiregistration/api-service.ts';
 import type { GroupVersion } from '../discovery/catalog.ts';
 import { priorityOf } from './group-priorities.ts';
 
-/** An extension API server may take over these groups, so no local APIService must block it. */
+/** An extension API server may take over these groups, so they get no local APIService that would block it. */
 const REPLACEABLE: ReadonlySet<string> = new Set(['metrics.k8s.io']);
 
-/** The mark of APIServices that follow from what is served. */
+/** The label of the APIServices that are generated from the served groups. */
 const AUTOMANAGED = { 'kube-aggregator.kubernetes.io/automanaged': 'true' };
 
-/** The first version of a group has this one, and each further one less. */
+/** The versionPriority of a group's first version. Each further version has a lower priority. */
 const VERSION_PRIORITY = 100;
 
-/** `since` is when the cluster began, in RFC 3339. */
+/** `since` is the cluster's creation time, in RFC 3339. */
 export function localApiServices(
   catalog: readonly GroupVersion[],
   since: string | undefined,

@@ -7,7 +7,7 @@ import { priorityOf } from './group-priorities.ts';
 
 type Catalog = readonly GroupVersion[];
 
-/** Returns the same value until one of both changes. */
+/** Returns the same merged catalog until the local catalog or the extension API servers' resources change. */
 export function createMergedCatalog(
   own: PresentCatalog,
   theirs: () => readonly ExtensionEntry[],

@@ -4,7 +4,7 @@ import { isObject } from '../../../runtime/index.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { ServedResource, ServedSubresource } from '../discovery/catalog.ts';
 
-/** Further ones are left out. */
+/** The most resources that are read from one discovery response. The rest are ignored. */
 const RESOURCES_LIMIT = 1_000;
 
 const textIn = (value: JsonObject, field: string): string => {
@@ -17,7 +17,7 @@ const textsIn = (value: JsonObject, field: string): readonly string[] => {
   return Array.isArray(texts) ? texts.filter((one) => typeof one === 'string') : [];
 };
 
-/** An answer to GET /apis/GROUP/VERSION; undefined when it is no APIResourceList. */
+/** Parses the response to GET /apis/GROUP/VERSION; undefined if the body is not an APIResourceList. */
 export function offeredResources(
   body: string,
   group: string,
@@ -61,7 +61,7 @@ export function offeredResources(
   });
 }
 
-/** The URL of a document in an answer to GET /openapi/v3. It names no other server than the one that was asked. */
+/** The URL of a document in the response to GET /openapi/v3. The URL never points to a different server. */
 export function offeredDocument(body: string, group: string, version: string): string | undefined {
   const index = parsed(body);
   const paths = isObject(index) ? index['paths'] : undefined;

@@ -1,4 +1,4 @@
-// Makes events of `audit.k8s.io/v1` from requests and answers. Pure.
+// Builds audit events of `audit.k8s.io/v1` from requests and responses. Pure.
 
 import { isObject } from '../../../runtime/index.ts';
 import type { Attributes } from '../authorization/attributes.ts';
@@ -30,11 +30,11 @@ export interface Occurrence {
   readonly receivedMs: number;
   readonly nowMs: number;
   readonly stage: AuditStage;
-  /** Absent before the answer begins. */
+  /** Absent until the response begins. */
   readonly answer?: { readonly status: number; readonly body?: unknown } | undefined;
 }
 
-/** Times have microseconds, of which this machine's clock knows the first three digits. */
+/** Audit timestamps have microseconds. The clock has only milliseconds, so the last three digits are zeros. */
 const microtime = (ms: number): string => new Date(ms).toISOString().replace('Z', '000Z');
 
 const userInfo = ({ name, uid, groups, extra }: User) => ({
@@ -44,7 +44,7 @@ const userInfo = ({ name, uid, groups, extra }: User) => ({
   ...(extra === undefined ? {} : { extra }),
 });
 
-/** All but the last may be invented by the client. */
+/** The source IPs of a request. The client may have forged all but the last address. */
 function sourcesOf({ headers, from }: ApiRequest): readonly string[] {
   const forwarded = (headers['x-forwarded-for'] ?? '').split(',').map((address) => address.trim());
   return [...forwarded, headers['x-real-ip'] ?? '', from ?? ''].filter(
@@ -147,5 +147,5 @@ export function auditEvent(occurrence: Occurrence): AuditEvent {
   };
 }
 
-/** Whether the answer goes on after it has begun. */
+/** Whether the response is long-running, such as a watch or a stream. */
 export const isLong = ({ type }: ApiResponse): boolean => type === 'watch' || type === 'stream';

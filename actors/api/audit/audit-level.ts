@@ -21,7 +21,10 @@ const isOpen = (list: readonly unknown[] | undefined): boolean => (list ?? []).l
 const has = (list: readonly string[] | undefined, value: string): boolean =>
   isOpen(list) || list!.includes(value);
 
-/** `pods`, `pods/log`, `pods/*` for all subresources, and a star with a subresource for that of any resource. */
+/**
+ * Matches `pods`, `pods/log`, `pods/*` (all subresources), and a star with a subresource (that subresource of any
+ * resource).
+ */
 function coversResource(pattern: string, { resource, subresource }: ResourceAttributes): boolean {
   if (pattern === '*') return true;
   const whole = subresource === '' ? resource : `${resource}/${subresource}`;

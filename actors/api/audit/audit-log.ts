@@ -1,25 +1,27 @@
-// The audit log: one line for each change, refusal and command in a pod, without the data sent or answered.
+// The audit log: one line for each write, refusal and command in a pod, without request or response bodies.
 
 import type { Clock, Logger } from '../../../runtime/index.ts';
 import type { Attributes, Decision } from '../authorization/attributes.ts';
 import type { Headers, User } from '../request/api-request.ts';
 
-/** What is known about a request; filled in while it is handled. */
+/** The audit data of a request; filled in while the request is handled. */
 export interface AuditEntry {
   user?: User;
-  /** The user who acted as `user`. */
+  /** The user who impersonated `user`. */
   impersonator?: User;
   asked?: Attributes;
   decision?: Decision;
   /** The audit annotations from webhooks and policies. */
   annotations?: ReadonlyMap<string, string>;
-  /** Headers that every answer to it has. */
+  /** Headers that are added to every response to the request. */
   headers?: Headers;
   /** Called once the request is authenticated. */
   authenticated?: () => void;
 }
 
-/** The average and the burst of lines per second. Further ones are only counted, and their number is logged. */
+/**
+ * The average rate and the burst of audit lines. Lines beyond the limit are only counted, and their number is logged.
+ */
 const LINES_PER_SECOND = 50;
 const BURST_LINES = 500;
 /** The longest text in a line, since clients choose names. */
@@ -34,7 +36,7 @@ const cut = (text: string): string =>
 const isReview = (asked: Attributes): boolean =>
   asked.type === 'resource' && asked.resource.endsWith('reviews');
 
-/** Successful reads are not logged, because most lines would be about them. */
+/** Successful reads are not logged, because they would make up most of the audit log. */
 function isLogged({ asked }: AuditEntry, code: number): boolean {
   if (code === 401 || code === 403) return true;
   if (asked === undefined || asked.type === 'path') return false;
@@ -56,7 +58,7 @@ function fieldsOf({ user, impersonator, asked }: AuditEntry): Record<string, str
 }
 
 export interface AuditLog {
-  /** Logs a request that `began` at this monotonic time and has ended now. */
+  /** Logs a request that started at the monotonic time `beganMs` and has ended now. */
   readonly record: (entry: AuditEntry, code: number, beganMs: number) => void;
 }
 

@@ -32,7 +32,7 @@ export interface AuditRule {
   readonly userGroups?: readonly string[];
   readonly verbs?: readonly string[];
   readonly resources?: readonly AuditedResources[];
-  /** An empty text stands for objects without a namespace. */
+  /** An empty string matches cluster-scoped objects. */
   readonly namespaces?: readonly string[];
   readonly nonResourceURLs?: readonly string[];
   readonly omitStages?: readonly AuditStage[];
@@ -47,7 +47,7 @@ export interface AuditPolicy {
 
 type Errors = readonly FieldError[];
 
-/** `text`, `texts`, `flag` or a function for what is inside. */
+/** The expected type of each field: `text`, `texts`, `flag`, or a function that checks a nested value. */
 type Shape = Readonly<
   Record<string, 'text' | 'texts' | 'flag' | ((path: string, one: JsonObject) => Errors)>
 >;
@@ -80,7 +80,7 @@ const below = (path: string, name: string): string => (path === '' ? name : `${p
 const isTexts = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every((one) => typeof one === 'string');
 
-/** An unknown field is refused: with a typing error, a policy would record less than it says. */
+/** Unknown fields are refused: with a typo, an audit policy would record less than its author intended. */
 function checkShape(path: string, object: JsonObject, shape: Shape): Errors {
   return Object.entries(object).flatMap(([name, value]) => {
     const at = below(path, name);

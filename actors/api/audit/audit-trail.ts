@@ -1,4 +1,5 @@
-// Records requests as an audit policy says: one event when they arrive, and others when the answer begins and ends.
+// Records audit events by the audit policy: when a request arrives, when its response begins, and when the response
+// ends.
 
 import { randomUuid } from '../../../runtime/index.ts';
 import type { Clock, Random } from '../../../runtime/index.ts';
@@ -14,22 +15,22 @@ import type { AuditPolicy, AuditStage } from './audit-policy.ts';
 /** The audit policy, and the sink for its events. */
 export interface AuditRecorder {
   readonly policy: AuditPolicy;
-  /** Must not wait, and not throw. */
+  /** Must neither block nor throw. */
   readonly write: (event: AuditEvent) => void;
 }
 
 export interface Trail {
-  /** The request, whose body is kept for the record. */
+  /** The request, wrapped so that its body is retained for the audit event. */
   readonly request: ApiRequest;
-  /** Call this when the answer begins, and send the one that it returns. */
+  /** Call this when the response begins, and send the returned response instead. */
   readonly answered: (response: ApiResponse) => ApiResponse;
-  /** The same for an upgraded connection. Returns what to call when it has ended. */
+  /** Call this when the connection is upgraded. Returns a function to call when the connection has ended. */
   readonly upgraded: () => () => void;
 }
 
 type Ports = { readonly clock: Clock; readonly random: Random };
 
-/** Calls `ended` once when the answer has been sent or the client is gone. */
+/** Calls `onDone` once, when the response has been sent or the client has disconnected. */
 function followed(response: ApiResponse, onDone: () => void): ApiResponse {
   let hasEnded = false;
   const ended = (): void => {
@@ -94,7 +95,7 @@ export function followRequest(
       const { status } = response;
       const headers = { ...response.headers, 'audit-id': auditID };
       if (response.type === 'proxy') {
-        // Only the other server knows how this ends.
+        // The status code of a proxied request is known only when the target has responded.
         const ended = (code: number): void => record('ResponseComplete', { status: code });
         return { ...response, headers, ended };
       }

@@ -24,7 +24,7 @@ export type Attributes = ResourceAttributes | PathAttributes;
 
 export interface Decision {
   readonly allowed: boolean;
-  /** The reason, for people; may be empty. */
+  /** The human-readable reason for the decision; may be empty. */
   readonly reason: string;
 }
 
@@ -34,7 +34,7 @@ export type Authorizer = (user: User, attributes: Attributes) => Decision;
 /** The namespace of a Namespace object is its own name, so that users with rights in that namespace only may read it. */
 const NAMESPACES = 'namespaces';
 
-/** These count as create requests, whether they are sent as GET or POST. */
+/** Requests for these subresources are authorized as `create`, whether they are sent as GET or POST. */
 const STARTED: ReadonlySet<string> = new Set(['attach', 'exec', 'portforward']);
 
 /**
@@ -50,7 +50,7 @@ export function attributesOf(route: Route, method: string, query: URLSearchParam
   const isNamespace = group === '' && plural === NAMESPACES;
   const fieldSelector = query.get('fieldSelector') ?? '';
   const isSeveral = name === '' && (verb === 'list' || verb === 'watch');
-  // Skein's own resources do not look at selectors, so that their lists are always whole.
+  // Skein's own resources ignore selectors and always list everything, so a name selector must not narrow the check.
   const only = isSeveral && group !== SKEIN_GROUP ? selectedName(fieldSelector) : undefined;
   return {
     type: 'resource',

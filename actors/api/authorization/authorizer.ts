@@ -17,7 +17,7 @@ const MASTERS = 'system:masters';
  */
 export const isMaster = ({ groups }: User): boolean => groups.includes(MASTERS);
 
-/** Anybody may read whether this peer is healthy, since load balancers ask before there are any roles. */
+/** Anybody may read the health endpoints, since load balancers probe them before any roles exist. */
 const HEALTH = /^\/(healthz|livez|readyz)(\/|$)/;
 
 /**

@@ -19,7 +19,7 @@ import { isMaster } from './authorizer.ts';
 import { isMonitor, refuseMonitor } from './monitor-rights.ts';
 import { ruleText, uncovered } from './rule-covering.ts';
 
-/** A role that aggregates others may get any rule, so its writer needs all of them. */
+/** An aggregated ClusterRole may gain any rule, so the user who writes it needs all rights. */
 const ANYTHING: readonly PolicyRule[] = [
   { apiGroups: ['*'], resources: ['*'], verbs: ['*'] },
   { nonResourceURLs: ['*'], verbs: ['*'] },
@@ -61,7 +61,7 @@ export function checkEscalation(
   throw notFound({ ...kindOfRole(found.role), kind }, name);
 }
 
-/** Returns what is wrong with writing `next` over `old`; undefined for kinds that grant nothing. */
+/** Returns why writing `next` over `old` would escalate privileges; undefined for kinds that grant nothing. */
 export function escalationOf(
   granting: Granting,
   next: KubernetesObject,

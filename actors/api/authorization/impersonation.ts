@@ -1,4 +1,4 @@
-// Impersonation: checks that a user may act as another, and continues the request as that other.
+// Impersonation: checks that a user may act as another user, and continues the request as the impersonated user.
 
 import { accountGroups } from '../accounts/account-review.ts';
 import { badRequest } from '../status.ts';
@@ -48,7 +48,7 @@ function extraKey(header: string): string {
   }
 }
 
-/** The user as whom the request continues. Throws 400 for invalid headers, and 403. */
+/** The impersonated user. Throws 400 for invalid headers, and 403. */
 export function impersonated(
   { headers }: Pick<ApiRequest, 'headers'>,
   user: User,

@@ -1,5 +1,5 @@
-// A PodMonitor or ServiceMonitor makes peers send requests to pods, bypassing NetworkPolicies. Decides who may point
-// one at other namespaces.
+// A PodMonitor or ServiceMonitor makes peers send requests to pods, bypassing NetworkPolicies. Decides who may point a
+// monitor at other namespaces.
 
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
@@ -17,8 +17,8 @@ export const isMonitor = (kind: string): boolean =>
 const specOf = (monitor: KubernetesObject): unknown => (monitor as { spec?: unknown }).spec;
 
 /**
- * Why this user may not write `next` over `old`; undefined when it is allowed. A right in the named namespaces would not
- * do: the monitor stays when one of them is deleted, and somebody else gets its name.
+ * Why this user may not write `next` over `old`; undefined if allowed. Rights in the selected namespaces are not
+ * enough: the monitor outlives a deleted namespace, and somebody else may reuse the namespace's name.
  */
 export function refuseMonitor(
   authorize: Authorizer,

@@ -10,7 +10,7 @@ const NODES_GROUP = 'system:nodes';
 const NODE_USER = 'system:node:';
 const LEASES_NAMESPACE = 'kube-node-lease';
 
-/** The name of the node that this user is; undefined for other users. */
+/** The node's name if the user is a node; undefined for other users. */
 export const nodeOf = ({ name, groups }: User): string | undefined =>
   name.startsWith(NODE_USER) && name.length > NODE_USER.length && groups.includes(NODES_GROUP)
     ? name.slice(NODE_USER.length)
@@ -76,10 +76,10 @@ export function authorizeNode(
         'no pod of the node has a claim that is bound to it',
       );
     case 'skein.dev/leaves':
-      // The peer that receives the request can remove only itself.
+      // The request removes the peer that receives it, and no other peer.
       return own(verb === 'create', 'a node may remove only itself from the zone');
     case 'skein.dev/probes':
-      // The peer that receives the request probes no other node for this user.
+      // For a node's user, the receiving peer probes only that node.
       return own(verb === 'create', 'a node may request probes only of itself');
     default:
       return undefined;

@@ -1,4 +1,4 @@
-// An index of role bindings by user, kept up to date from the store, so that a request reads only its own user's.
+// An index of role bindings by user, updated from the store, so that a request reads only the bindings of its user.
 
 import type { PolicyRule, RoleRef, Subject } from 'kubernetes-types/rbac/v1.d.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
@@ -24,8 +24,8 @@ const ACCOUNT = 'system:serviceaccount:';
 const subjectKey = (kind: string, name: string): string => `${kind} ${name}`;
 
 /**
- * The key for the subject of a binding; undefined for an invalid one. An account without a namespace belongs to that
- * of the binding.
+ * The index key for a binding's subject; undefined for an invalid subject. A ServiceAccount without a namespace belongs
+ * to the binding's namespace.
  */
 function keyOfSubject({ kind, name, namespace }: Subject, home: string): string | undefined {
   if (kind !== 'ServiceAccount') return subjectKey(kind, name);
@@ -63,7 +63,7 @@ function because({ kind, name, namespace, roleRef }: Binding, subject: Subject):
 
 /** Has one entry for each binding and subject in the view, and exists as long as the view. */
 export function createRbacIndex(view: Pick<ObjectView, 'get' | 'list' | 'watch'>): RbacIndex {
-  /** By namespace and subject, then by the name of the binding. */
+  /** The bindings, indexed by namespace and subject, then by the binding's name. */
   const held = new Map<string, Map<string, { binding: Binding; subject: Subject }>>();
 
   const entriesOf = (binding: Binding): readonly (readonly [string, Subject])[] =>
@@ -96,7 +96,7 @@ export function createRbacIndex(view: Pick<ObjectView, 'get' | 'list' | 'watch'>
     if (object !== undefined) learn(bindingOf(kind, object));
   });
 
-  /** The rules of roles that were used, until these change; at most one entry for each role. */
+  /** A cache of the rules of used roles, valid until the role changes; at most one entry for each role. */
   const known = new Map<string, readonly PolicyRule[]>();
   view.watch(['Role', 'ClusterRole'], ({ kind, key }) => {
     known.delete(roleKey(kind, key.namespace, key.name));

@@ -1,4 +1,4 @@
-// Decides whether the rules that a user holds cover those that the user wants to grant.
+// Decides whether the RBAC rules that a user holds cover the rules that the user is granting.
 
 import type { PolicyRule } from 'kubernetes-types/rbac/v1.d.ts';
 import { coversPath } from './rule-matching.ts';
@@ -9,7 +9,7 @@ const ALL = '*';
 /** The most combinations of verb and resource in one rule; a larger rule must be split. */
 const ACTIONS_LIMIT = 50_000;
 
-/** The search ends after so many resources that are not covered. */
+/** The search ends after this many uncovered resources. */
 const MISSING_LIMIT = 100;
 
 /** The most comparisons of a wanted rule or permission with a held rule. */
@@ -37,7 +37,7 @@ function resourcesCover(
   });
 }
 
-/** No names mean all names, so only a user with rights to all objects may grant them. */
+/** A rule without resourceNames covers all objects, so only a user with rights to all objects may grant it. */
 function namesCover(
   held: readonly string[] | undefined = [],
   wanted: readonly string[] | undefined = [],
@@ -100,7 +100,7 @@ export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRu
       const key = JSON.stringify(what);
       if (!missing.has(key)) missing.set(key, { what, verbs: new Set() });
       missing.get(key)!.verbs.add(verbs[0]!);
-      // Enough to refuse the role and to say why.
+      // This many missing rules are enough to refuse the role and explain why.
       if (missing.size > MISSING_LIMIT) return judged(missing.values());
     }
   }

@@ -14,7 +14,7 @@ export interface SignerWrite {
   readonly old: KubernetesObject | undefined;
 }
 
-/** What this write does in the name of a signer; undefined for nothing. */
+/** The verb that this write needs on the signer (approve, sign or attest); undefined if it needs none. */
 function verbOf({ kind, subresource, next, old }: SignerWrite): string | undefined {
   const changes = <K extends KindId>(part: (object: Stored<K>) => unknown): boolean =>
     old !== undefined && !sameValue(part(next as Stored<K>), part(old as Stored<K>));
@@ -26,12 +26,12 @@ function verbOf({ kind, subresource, next, old }: SignerWrite): string | undefin
     return changes<typeof kind>(({ status }) => status ?? {}) ? 'sign' : undefined;
   }
   if (kind !== 'ClusterTrustBundle') return undefined;
-  // Pods choose bundles by their labels.
+  // Pods select ClusterTrustBundles by label, so a change of labels counts too.
   const isChanged = changes<typeof kind>(({ spec, metadata }) => [spec, metadata?.labels ?? {}]);
   return old === undefined || isChanged ? 'attest' : undefined;
 }
 
-/** Returns why this user may not write this; undefined when it is allowed, or about no signer. */
+/** Returns why the user may not make this write; undefined if the write is allowed or concerns no signer. */
 export function refuseForSigner(
   authorization: Authorization,
   user: Requester,

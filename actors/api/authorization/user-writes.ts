@@ -1,4 +1,4 @@
-// Checks at the leader what a user's request writes, by the same authorization as when the peer received it.
+// Write guard for users: the Raft leader checks a request's writes by the same authorization as the receiving peer.
 
 import type { Namespace, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
@@ -131,7 +131,9 @@ function isOf(action: UserAction, object: ProposedObject, kinds: ServedKinds): b
   return isSameBut(next, changedBy(action, kinds.stored(key.kind), next, old));
 }
 
-/** A created or resized object also changes the quotas of its namespace, and an eviction the disruption budget. */
+/**
+ * Creating or resizing an object also updates the namespace's quotas, and an eviction updates the disruption budget.
+ */
 function isCount(action: UserAction, object: ProposedObject, isCreation: boolean): boolean {
   const { key, type, before, after } = object;
   if (key.namespace !== action.namespace || type !== 'update') return false;
@@ -153,7 +155,7 @@ function isCountedDown(old: PodDisruptionBudget, next: KubernetesObject): boolea
 
 const isChange = (verb: string): boolean => verb === 'update' || verb === 'patch';
 
-/** The old object with only those changes of the next one that the request may make. */
+/** The old object with only the changes from `next` that the request may make. */
 function changedBy(
   action: UserAction,
   kind: ServedKind | undefined,
@@ -168,12 +170,13 @@ function changedBy(
       return { ...disruptedAs(next as Pod, old as Pod), metadata };
     return { ...(kind?.id === 'Namespace' ? withStatusOf(old, next) : old), metadata };
   }
-  // Its definition is gone, and only deletions are left.
+  // The kind's CustomResourceDefinition is gone, so its objects can only be deleted.
   if (kind === undefined) return old;
   const { strategy } = kind;
   switch (action.subresource) {
     case '':
-      // The server says at once which names a definition gets.
+      // The API server sets a CustomResourceDefinition's accepted names in the same write, so the status may change
+      // too.
       if (kind.id === 'CustomResourceDefinition') return next;
       return strategy.hasStatus ? withStatusOf(next, old) : next;
     case 'status':

@@ -35,7 +35,7 @@ export interface ServedResource {
   readonly namespaced: boolean;
   readonly verbs: readonly string[];
   readonly subresources: readonly ServedSubresource[];
-  /** Differs when objects are stored in another version than before. Absent where nothing is stored. */
+  /** Changes when the resource's storage version changes. Absent for resources that are not stored. */
   readonly storageVersionHash?: string;
   /** Absent for built-in kinds. */
   readonly customSchema?: CustomSchema;
@@ -64,7 +64,7 @@ const READ_WRITE: readonly string[] = ['get', 'patch', 'update'];
 
 type SubresourceRow = Omit<ServedSubresource, 'name'> | undefined;
 
-/** The entries of subresources that are handled here; undefined for those of later releases. */
+/** The discovery entry of a subresource; undefined for subresources that this release does not serve. */
 function subresourceRow(name: SubresourceName, kind: string): SubresourceRow {
   switch (name) {
     case 'ephemeralcontainers':
@@ -107,7 +107,7 @@ function subresourceRow(name: SubresourceName, kind: string): SubresourceRow {
   }
 }
 
-/** As Kubernetes computes it. */
+/** The storageVersionHash, computed as in Kubernetes. */
 const storageHash = ({ group, version, kind }: ServedKind['names']): string =>
   createHash('sha256')
     .update(`${group}/${version}/${kind}`)
@@ -134,7 +134,7 @@ const rankOf = ({ group }: GroupVersion): number =>
 
 const isListed = ({ isUnlisted }: ExtraResources[number]): boolean => isUnlisted !== true;
 
-/** The groups in the order in which clients look for a resource: core first, then Skein's own, then those of users. */
+/** The groups in the order in which clients search for a resource: core first, then Skein's own, then custom groups. */
 export function buildCatalog(
   { all, stored }: ServedKinds,
   reviews: readonly ServedResource[],
@@ -160,7 +160,7 @@ export function buildCatalog(
   return [...grouped(resources).sort((a, b) => rankOf(a) - rankOf(b)), ...customGroups(custom)];
 }
 
-/** After all others, in an order that does not depend on who came first. */
+/** Custom groups are listed last, sorted by name and version, so the order does not depend on creation order. */
 const customGroups = (resources: readonly ServedResource[]): readonly GroupVersion[] =>
   grouped(resources).sort((a, b) =>
     a.group === b.group ? compareVersions(a.version, b.version) : a.group < b.group ? -1 : 1,

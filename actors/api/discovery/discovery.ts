@@ -28,7 +28,7 @@ export interface DiscoveryOptions extends IssuerDiscovery {
   readonly metrics: () => { readonly type: string; readonly text: string };
 }
 
-/** The version of aggregated discovery that the client prefers; undefined when it wants the classic form. */
+/** The version of aggregated discovery that the client prefers; undefined if the client requests the classic form. */
 function aggregatedVersion(accept: string | undefined): string | undefined {
   for (const range of parseAccept(accept)) {
     if (!isKnown(range)) continue;

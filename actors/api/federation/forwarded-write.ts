@@ -34,7 +34,7 @@ import type { ForwardedWriteResponse, ForwardedWriteRequest } from './write-prot
 const HOME_TIMEOUT_MS = 10_000;
 /** How long the response waits for the write to be mirrored back. */
 const MIRROR_TIMEOUT_MS = 2_000;
-/** The headers on which the answer depends; the user agent names the manager of the fields. */
+/** The request headers on which the response depends; the user agent determines the field manager. */
 const HEADERS = ['content-type', 'user-agent'];
 
 /** Throws 503 when the home zone is unreachable, in which case nothing was written. */
@@ -90,7 +90,9 @@ function checkReachable(
   );
 }
 
-/** The request, with the home zone's version and uid for the object that the client has seen here. */
+/**
+ * The request to forward, with the mirrored object's resourceVersion and uid and their counterparts in the home zone.
+ */
 function askedOf(
   { gateway, request, route, definition, user }: Exchange,
   home: string,
@@ -120,8 +122,8 @@ function askedOf(
 }
 
 /**
- * After a home has moved, mirrored objects still name revisions of the old home zone until the new one has published
- * them all.
+ * After a namespace's home zone has changed, mirrored objects carry revisions of the old home zone until the new home
+ * zone has published all objects.
  */
 function isOfHome({ store }: Exchange['gateway'], home: string, namespace: string): boolean {
   const synced = store.view.get(syncedNamespacesPrefix + home)?.value ?? '{}';

@@ -1,5 +1,4 @@
-// Translates the resourceVersion and uid in a remote user's request, who knows the object only by the mirror in their
-// own zone.
+// Translates the resourceVersion and uid in a remote user's request. The user knows only the mirror in their own zone.
 
 import { isObject } from '../../../runtime/index.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
@@ -13,17 +12,22 @@ interface IdentifierPair {
 /** The origin of a write that another zone forwarded. */
 export interface RemoteOrigin {
   readonly zone: string;
-  /** The identifier of the mirrored object in that zone (`here`), and of the original in this zone (`there`). */
+  /**
+   * The identifier of the mirrored object in the forwarding zone (`here`), and of the original in this zone (`there`).
+   */
   readonly version?: IdentifierPair | undefined;
   readonly uid?: IdentifierPair | undefined;
 }
 
-/** Marks a version of this zone for a remote user whose zone has not mirrored it. */
+/** The prefix for a resourceVersion of this zone that the remote user's zone has not mirrored yet. */
 const UNSEEN = 'unseen:';
-/** A value that no version has and no client sends. */
+/** A value that matches no resourceVersion and that no client sends. */
 const OUTDATED = 'outdated';
 
-/** The version that the client means. A version that the client's zone no longer shows matches none here. */
+/**
+ * Translates a remote client's resourceVersion. A version that is outdated in the client's zone matches no local
+ * version.
+ */
 export function meantVersion(remote: RemoteOrigin | undefined, given: unknown): unknown {
   if (remote === undefined) return given;
   const { version } = remote;
@@ -53,7 +57,7 @@ export function asRemoteUserSees(
   return { ...object, metadata };
 }
 
-/** A remote user's object, once it is known to refer to `own`: with the values that this zone has assigned to `own`. */
+/** A remote user's object with the values that this zone assigned to `own`, the local object that it refers to. */
 export function inOwnTerms(
   remote: RemoteOrigin | undefined,
   kind: KindId,
@@ -66,7 +70,7 @@ export function inOwnTerms(
   return withOwnFields(kind, { ...object, metadata }, own);
 }
 
-/** Fields of the spec that each zone fills by itself. */
+/** The spec fields that each zone fills in independently. */
 const FILLED: Partial<Record<KindId, readonly string[]>> = {
   Service: ['clusterIP', 'clusterIPs'],
   PersistentVolumeClaim: ['volumeName'],

@@ -1,4 +1,4 @@
-// Names the users of other zones, so that they have no rights here until an administrator grants rights to that name.
+// Prefixes the names of remote users, so that they have no rights in this zone until an administrator grants some.
 
 import type { User } from '../request/api-request.ts';
 

@@ -10,7 +10,7 @@ import { remoteUser } from './remote-user.ts';
 import { writeRequest } from './write-protocol.ts';
 import type { ForwardedWriteResponse, ForwardedWriteRequest } from './write-protocol.ts';
 
-/** Returns a function that ends this. */
+/** Serves forwarded writes. Returns a function that stops serving. */
 export const serveRemoteWrites = (
   links: Pick<FederationLinks, 'handle'>,
   gateway: Pick<ApiHandler, 'handle'>,

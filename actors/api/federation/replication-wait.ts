@@ -17,7 +17,7 @@ const REPLICATION_TIMEOUT_MS = 1_000;
 
 const answer = z.object({ has: z.boolean() });
 
-/** Programs of the cluster repeat lost writes by themselves. */
+/** System users do not wait for replication, because controllers repeat lost writes by themselves. */
 const isPerson = ({ user }: Exchange): boolean => !user.name.startsWith('system:');
 
 /** How this zone shares the written object; undefined when no other zone mirrors it. */

@@ -41,7 +41,7 @@ function sharingOfWrite(
   return sharing;
 }
 
-/** The zone that has to do this write; undefined when it is this one. */
+/** The remote home zone that must perform this write; undefined if the local zone performs it. */
 export function homeOfWrite(exchange: Exchange): string | undefined {
   const { gateway, route, request } = exchange;
   if (gateway.federation === undefined || request.remoteOrigin !== undefined) return undefined;
@@ -76,7 +76,7 @@ export function heldHome(exchange: Exchange): readonly Compare[] {
   });
 }
 
-/** Whether the object is local although others of its kind are mirrored, because a controller here created it. */
+/** Whether a controller of this zone created the object, which makes the object local although its kind is mirrored. */
 function isOwn({ gateway, definition, route, request }: Exchange): boolean {
   const { id: kind } = definition;
   const { namespace, name, verb } = route;

@@ -17,14 +17,14 @@ export const writeRequest = z.object({
   user: z.object({ name: text, groups: z.array(text).max(LIST_LIMIT) }),
   /** The version of the mirrored object in the requesting zone, and the home zone's version that it shows. */
   version: said.optional(),
-  /** The same for the uid, where that differs. */
+  /** The uid of the mirrored object and of the original in the home zone, if the two differ. */
   uid: said.optional(),
 });
 export type ForwardedWriteRequest = z.infer<typeof writeRequest>;
 
 export const writeResponse = z.object({
   status: z.int(),
-  /** JSON. */
+  /** The response body as JSON text. */
   body: text,
   /** The values of Warning headers. */
   warnings: z.array(text).max(LIST_LIMIT),

@@ -14,12 +14,14 @@ interface Waiting<T> {
 interface Flow<T> {
   readonly waiting: Waiting<T>[];
   seats: number;
-  /** When it last got a seat, counted in turns. */
+  /** When the flow last got a seat, counted in turns. */
   servedAt: number;
 }
 
 export interface FairSeats<T> {
-  /** Takes seats, or joins the queue of its flow; `full` when that queue, or all of them together, is too long. */
+  /**
+   * Takes seats, or queues the request in its flow; `full` if the flow's queue or the total of all queues is too long.
+   */
   readonly ask: (flow: string, width: number, item: T) => 'seated' | 'waiting' | 'full';
   /** Returns seats, and gives them to waiting requests, which are returned in order. */
   readonly release: (flow: string, width: number) => readonly T[];
@@ -43,7 +45,7 @@ export interface FairSeatsOptions {
   readonly waitingLimit: number;
 }
 
-/** A request that needs more seats than exist gets its turn when nobody else has one. */
+/** A request that needs more seats than exist runs when no other request holds a seat. */
 export function createFairSeats<T>(options: FairSeatsOptions): FairSeats<T> {
   const flows = new Map<string, Flow<T>>();
   let seated = 0;
@@ -82,7 +84,7 @@ export function createFairSeats<T>(options: FairSeatsOptions): FairSeats<T> {
     return best;
   };
 
-  /** Smaller requests cannot overtake the next one, since one that needs many seats would otherwise wait for ever. */
+  /** Small requests cannot overtake the next request in line, or a request that needs many seats would starve. */
   const seatNext = (): T[] => {
     const chosen: T[] = [];
     while (waiting > 0) {

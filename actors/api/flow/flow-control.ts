@@ -1,7 +1,7 @@
 // Limits concurrent API requests: seats for each priority level, and a timeout for those that wait.
 //
-// A level may also use seats that others leave free. They get their own back at once: for a moment, more requests are
-// then answered than there are seats.
+// A priority level may borrow the free seats of other levels. A lending level gets its seats back at once, so for a
+// moment more requests may run than there are seats.
 
 import type { Clock } from '../../../runtime/index.ts';
 import { tooManyRequests } from '../status.ts';
@@ -23,15 +23,12 @@ interface Ticket {
 type Seat = Pick<FlowClassification, 'level' | 'flow' | 'width'>;
 
 export interface FlowControl {
-  /**
-   * Waits for seats. Resolves with a function that returns them, which may be called twice. Throws 429 with
-   * Retry-After.
-   */
+  /** Waits for seats. Resolves with an idempotent function that releases the seats. Throws 429 with Retry-After. */
   readonly enter: (seat: Seat) => Promise<() => void>;
   readonly counters: () => { readonly seated: number; readonly waiting: number };
 }
 
-/** `limits` are asked for at each request, as they may change at any time. */
+/** `limits` is called for each request, as the limits may change at any time. */
 export function createFlowControl(
   clock: Clock,
   limits: () => ReadonlyMap<string, LevelLimits>,
@@ -39,7 +36,7 @@ export function createFlowControl(
   const levels = new Map<string, FairSeats<Ticket>>();
   const seatedIn = (name: string): number => levels.get(name)?.counters().seated ?? 0;
 
-  /** The free seats that other levels lend, less those that are in use already. */
+  /** The free seats that other priority levels lend, minus the seats that are already borrowed. */
   const spare = (borrower: string): number => {
     let free = 0;
     for (const { name, seats, lends } of limits().values()) {
@@ -76,7 +73,7 @@ export function createFlowControl(
       if (!isIn) return;
       isIn = false;
       for (const ticket of levelOf(level).release(flow, width)) ticket.enter();
-      // Others may use what became free.
+      // Other priority levels may borrow the freed seats.
       for (const other of levels.values()) {
         if (other.counters().waiting > 0) for (const ticket of other.wake()) ticket.enter();
       }

@@ -1,4 +1,4 @@
-// Sorts API requests into priority levels and flows, as the FlowSchemas of the zone say.
+// Classifies API requests into priority levels and flows, by the zone's FlowSchemas.
 
 import type { FlowSchema, PriorityLevelConfiguration } from 'kubernetes-types/flowcontrol/v1.d.ts';
 import { BUILT_IN_LEVELS } from '../../kinds/flowcontrol/built-in-levels.ts';
@@ -18,12 +18,12 @@ export interface FlowClassification {
   readonly flow: string;
   /** How many seats the request needs; 0 for health checks, which are answered at once under any load. */
   readonly width: number;
-  /** The headers that name schema and level. */
+  /** The response headers that identify the FlowSchema and the priority level. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
 export interface FlowOrder {
-  /** `limit` is the parameter of a list. */
+  /** Classifies a request. `limit` is the `limit` query parameter of a list request. */
   readonly placeOf: (user: User, asked: Attributes, limit: string) => FlowClassification;
   readonly levels: () => ReadonlyMap<string, LevelLimits>;
 }
@@ -38,10 +38,7 @@ function widthOf(asked: Attributes, limit: string): number {
   return asked.verb === 'list' && (limit === '' || limit === '0') ? WHOLE_LIST_WIDTH : 1;
 }
 
-/**
- * Requests of one user take turns with those of others in any case. With ByNamespace, each namespace is a flow of its
- * own as well.
- */
+/** Each user always has a separate flow. With ByNamespace, each namespace is a separate flow as well. */
 const flowOf = ({ metadata, spec }: FlowSchema, user: User, asked: Attributes): string =>
   spec?.distinguisherMethod?.type === 'ByNamespace' && asked.type === 'resource'
     ? `${metadata?.name}/${user.name}/${asked.namespace}`
@@ -80,7 +77,7 @@ function compile(view: Pick<ObjectView, 'list'>): Compiled {
   return { schemas, levels, uids: new Map(uids) };
 }
 
-/** Follows the objects in the view, as long as that exists. */
+/** Watches the FlowSchemas and priority levels in the view, for as long as the view exists. */
 export function createFlowOrder(view: Pick<ObjectView, 'list' | 'watch'>): FlowOrder {
   let compiled: Compiled | undefined;
   view.watch(['FlowSchema', 'PriorityLevelConfiguration'], () => {
@@ -90,7 +87,7 @@ export function createFlowOrder(view: Pick<ObjectView, 'list' | 'watch'>): FlowO
   return {
     placeOf: (user, asked, limit) => {
       const { schemas, uids } = current();
-      // The last one matches everybody, unless somebody has no group at all.
+      // The last FlowSchema matches every user who has a group, and is also the fallback for users without any group.
       const schema = schemas.find((one) => schemaMatches(one, user, asked)) ?? schemas.at(-1)!;
       const level = schema.spec?.priorityLevelConfiguration.name ?? '';
       const [uid, levelUid] = [schema.metadata?.uid, uids.get(level)];

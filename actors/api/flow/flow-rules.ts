@@ -48,7 +48,7 @@ function allowsResource(rule: ResourcePolicyRule, asked: ResourceAttributes): bo
   );
 }
 
-/** `/healthz` stands for all paths below, too, as `/healthz/*` does. */
+/** The pattern `/healthz` also matches all paths below it, as `/healthz/*` does. */
 const coversPath = (pattern: string, path: string): boolean =>
   pattern === ALL ||
   pattern === path ||

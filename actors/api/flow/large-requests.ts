@@ -10,9 +10,9 @@ import { createFlowControl } from './flow-control.ts';
 const HEAP_PER_BYTE = 8;
 const HEAP_PER_VALUE = 300;
 
-/** Writes that need less do not wait. */
+/** Writes that need less memory than this are not queued. */
 const LARGE_BYTES = 512 * 1024;
-/** The part of the memory for all large writes together. One that needs more runs alone. */
+/** The fraction of memory for all large writes together. A write that needs more runs alone. */
 const MEMORY_FRACTION = 1 / 4;
 
 const LEVEL = 'large-writes';
@@ -26,7 +26,7 @@ export function heapFor(bytes: Uint8Array, contentType?: string): number {
   let values = 0;
   if (type === PROTOBUF_TYPE) values = bytes.length / 4;
   else for (let at = 0; at < bytes.length; at++) values += SEPARATORS[bytes[at]!]!;
-  // A few aliases can stand for many values.
+  // A few YAML aliases can expand to many values.
   if (type.endsWith('yaml') && mayHaveAliases(bytes)) values += ALIASED_VALUES_LIMIT;
   return bytes.length * HEAP_PER_BYTE + Math.min(values, SHAPE_LIMITS.values) * HEAP_PER_VALUE;
 }
@@ -37,13 +37,13 @@ const mayHaveAliases = (bytes: Uint8Array): boolean =>
   bytes.includes(ANCHOR!) && bytes.includes(ALIAS!);
 
 export interface LargeTurn {
-  /** Lets the event loop run. Large writes continue one at a time, each in an iteration of its own. */
+  /** Yields to the event loop. Large writes continue one at a time, each in its own iteration of the loop. */
   readonly pause: () => Promise<void>;
-  /** Returns the memory; may be called twice. */
+  /** Releases the reserved memory; may be called twice. */
   readonly leave: () => void;
 }
 
-/** Undefined at once for a small write. Rejects with 429 if there is no memory for a large one in time. */
+/** Returns undefined at once for a small write. Rejects with 429 if a large write gets no memory in time. */
 export type EnterLarge = (tenant: string, heapBytes: number) => Promise<LargeTurn> | undefined;
 
 /** Without a limit of memory, as in the simulator, no write waits. */

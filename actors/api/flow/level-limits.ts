@@ -2,12 +2,15 @@
 
 import type { PriorityLevelConfiguration } from 'kubernetes-types/flowcontrol/v1.d.ts';
 
-/** What a peer answers at once, which the levels share by their shares. An expensive request counts as several. */
+/**
+ * The concurrency limit of a peer, divided among the priority levels by their shares. An expensive request takes
+ * several seats.
+ */
 const SEATS = 600;
 
 /**
- * The seats of a level without a limit. Only requests beyond them wait, so that an administrator's runaway script
- * delays only itself.
+ * The seats of an exempt priority level. Only requests beyond this number wait, so that an administrator's runaway
+ * script delays only itself.
  */
 const EXEMPT_SEATS = 300;
 
@@ -17,7 +20,7 @@ const WAITING_LIMIT = 10_000;
 export interface LevelLimits {
   readonly name: string;
   readonly seats: number;
-  /** How many of its free seats other levels may use, and how many of theirs it may. */
+  /** How many free seats this priority level lends to other levels, and how many it may borrow. */
   readonly lends: number;
   readonly borrows: number;
   /**

@@ -1,4 +1,5 @@
-// The tenant of a user, for sharing budgets: all ServiceAccounts of a namespace count as one, since it can create more.
+// A user's tenant, for sharing budgets. A namespace's ServiceAccounts are one tenant, since a namespace can create
+// more.
 
 import { ACCOUNT_PREFIX } from '../../objects/pki/account-claims.ts';
 

@@ -7,9 +7,9 @@ import type { User } from '../request/api-request.ts';
 
 /** PEM texts; each may hold several certificates. */
 export interface ClientAuthorities {
-  /** Their certificates identify users of this zone. */
+  /** The certificate authorities whose client certificates identify users of this zone. */
   readonly clientAuthority: string;
-  /** The certificate authorities of other zones, by zone. Their users get prefixed names here. Default: none. */
+  /** The certificate authorities of other zones, by zone. Users of other zones get prefixed names. Default: none. */
   readonly remoteZoneAuthorities?: ReadonlyMap<string, string>;
 }
 
@@ -71,7 +71,7 @@ function read(socket: TLSSocket, authorities: ClientAuthorities): Shown | undefi
   const user = { name, groups: listed(subject.O) };
   const { clientAuthority, remoteZoneAuthorities = new Map<string, string>() } = authorities;
   if (remoteZoneAuthorities.size > 0 && !hasSigned(clientAuthority, raw)) {
-    // Names of authorities prove nothing: another zone chooses its own.
+    // An authority's name proves nothing, because another zone chooses the name itself. So the signature is checked.
     const home = [...remoteZoneAuthorities].find(([, authority]) => hasSigned(authority, raw));
     return home && { user: remoteUser(home[0], user), issuer: '' };
   }
@@ -79,7 +79,7 @@ function read(socket: TLSSocket, authorities: ClientAuthorities): Shown | undefi
   return { user, issuer: by };
 }
 
-/** Whether one of these authorities has signed the certificate itself, without another in between. */
+/** Whether one of these authorities signed the certificate directly, without an intermediate. */
 const hasSigned = (authorities: string, certificate: Buffer): boolean =>
   (authorities.match(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----/g) ?? []).some((authority) =>
     new X509Certificate(certificate).verify(new X509Certificate(authority).publicKey),

@@ -7,20 +7,20 @@ const CLIENT_HELLO = 1;
 const SERVER_NAME = 0;
 const RECORD_HEADER_BYTES = 5;
 const MESSAGE_HEADER_BYTES = 4;
-/** Version and random. */
+/** The size of the ClientHello's version and random fields. */
 const FIXED_BYTES = 34;
-/** A longer hello is left to the TLS server. Those of today have less than 2 KiB. */
+/** A longer ClientHello is passed to the TLS server uninspected. Current clients send less than 2 KiB. */
 const HELLO_LIMIT_BYTES = 16 * 1024;
 
 export type Hello =
   /** More bytes are needed. */
   | { readonly type: 'incomplete' }
-  /** Undefined where there is no name, or no hello at all. */
+  /** `serverName` is undefined if the ClientHello has no SNI, or the bytes are not a ClientHello. */
   | { readonly type: 'read'; readonly serverName: string | undefined };
 
 const nameless: Hello = { type: 'read', serverName: undefined };
 
-/** `bytes` is what has arrived so far. */
+/** Parses a ClientHello from the bytes that have arrived so far. */
 export function readHello(bytes: Buffer): Hello {
   if (bytes.length > 0 && bytes[0] !== HANDSHAKE) return nameless;
   const message = handshakeOf(bytes);
@@ -33,14 +33,16 @@ export function readHello(bytes: Buffer): Hello {
   return { type: 'read', serverName: nameIn(message.subarray(MESSAGE_HEADER_BYTES, end)) };
 }
 
-/** The content of the records, of which the last may be incomplete. Undefined if they hold anything else. */
+/**
+ * The joined payload of the TLS records; the last record may be incomplete. Undefined unless all are handshake records.
+ */
 function handshakeOf(bytes: Buffer): Buffer | undefined {
   const parts: Buffer[] = [];
   for (let at = 0; bytes.length >= at + RECORD_HEADER_BYTES;) {
     if (bytes[at] !== HANDSHAKE) return undefined;
     const start = at + RECORD_HEADER_BYTES;
     const length = bytes.readUInt16BE(start - 2);
-    // Empty records could go on for ever.
+    // Empty records are rejected, because a client could send them endlessly.
     if (length === 0) return undefined;
     at = start + length;
     parts.push(bytes.subarray(start, at));
@@ -48,11 +50,11 @@ function handshakeOf(bytes: Buffer): Buffer | undefined {
   return Buffer.concat(parts);
 }
 
-/** Takes fields off the front. A field that is longer than what is left has all of that. */
+/** Reads fields from the front of the bytes. A field that is longer than the remaining bytes is truncated. */
 function fieldsOf(bytes: Buffer) {
   let at = 0;
   const take = (length: number): Buffer => bytes.subarray(at, (at += length));
-  /** A field after its own length in `size` bytes. */
+  /** Reads a length-prefixed field whose prefix has `size` bytes. */
   const sized = (size: number): Buffer => {
     const length = take(size);
     return length.length < size ? length.subarray(size) : take(length.readUIntBE(0, size));
@@ -72,7 +74,7 @@ function nameIn(hello: Buffer): string | undefined {
     const content = extensions.sized(2);
     if (type.length < 2 || type.readUInt16BE(0) !== SERVER_NAME) continue;
     const names = fieldsOf(fieldsOf(content).sized(2));
-    // The only type of name is 0, a host's.
+    // The only SNI name type is 0, `host_name`.
     if (names.take(1)[0] !== 0) return undefined;
     const name = names.sized(2).toString('latin1').toLowerCase();
     return name === '' ? undefined : name;

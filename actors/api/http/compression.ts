@@ -9,10 +9,10 @@ import type { ServerMessage } from './server-message.ts';
 /** Shorter answers are not compressed, as in Kubernetes. Characters count as bytes. */
 export const THRESHOLD_BYTES = 128 * 1024;
 
-/** The fastest level, which already brings most of the gain. */
+/** The fastest gzip level, which already achieves most of the compression. */
 const LEVEL = 1;
 
-/** The most encodings of the header that are read. */
+/** The most encodings that are read from an Accept-Encoding header. */
 const OFFERS_LIMIT = 16;
 
 type Chunk = string | Uint8Array;

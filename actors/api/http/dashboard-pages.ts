@@ -9,7 +9,7 @@ import { text } from '../request/api-request.ts';
 const ROOT = '/ui/';
 const FOLDER = 'dist/program/dashboard';
 
-/** By their names below /ui/. */
+/** The dashboard's files, by their names below /ui/. */
 const FILES: Readonly<Record<string, { readonly name: string; readonly type: string }>> = {
   '': { name: 'page.html', type: 'text/html; charset=utf-8' },
   'page.js': { name: 'page.js', type: 'text/javascript; charset=utf-8' },

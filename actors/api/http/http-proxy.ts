@@ -52,7 +52,7 @@ export interface HttpProxy {
     message: ServerMessage,
     target: ProxyTarget,
   ) => Promise<JsonResponse | undefined>;
-  /** The same for upgrade requests, whether the target accepts them or not. */
+  /** Proxies an upgrade request, whether or not the target accepts the upgrade. */
   readonly upgrade: (
     message: IncomingMessage,
     socket: Duplex,
@@ -61,7 +61,7 @@ export interface HttpProxy {
   ) => Promise<JsonResponse | undefined>;
 }
 
-/** The headers that are forwarded, of requests and answers. */
+/** The headers of a request or response that are forwarded. */
 function passedOn(message: IncomingMessage | Http2ServerRequest): OutgoingHttpHeaders {
   const own = (message.headers.connection ?? '').toLowerCase().split(',');
   const named = new Set(own.map((name) => name.trim()));
@@ -141,7 +141,9 @@ export function createHttpProxy(clock: Clock): HttpProxy {
   let proxied = 0;
   const agent = createServerAgent();
 
-  /** Connects and sends the request. Resolves with it, or with the reason for a failure. */
+  /**
+   * Connects to the target and sends the request. Resolves with the outgoing request, or with the reason for a failure.
+   */
   const ask = async (
     message: IncomingMessage | Http2ServerRequest,
     target: ProxyTarget,
@@ -215,7 +217,7 @@ export function createHttpProxy(clock: Clock): HttpProxy {
         const isRead = isBare && ['GET', 'HEAD'].includes(message.method ?? '');
         const isCut = asked.reusedSocket && error.code === 'ECONNRESET';
         if (response.headersSent) response.destroy();
-        // The server may end an idle connection in the moment in which it is used again.
+        // The target may close an idle connection just as it is reused, so a read is retried once.
         else if (isRead && isCut && !isSecond) resolve(forward(whole, target, true));
         else resolve(unreachable(error.message));
       });
@@ -233,8 +235,8 @@ export function createHttpProxy(clock: Clock): HttpProxy {
         }
         // Clients may wait for the headers before they do anything.
         response.flushHeaders();
-        // The answer is incomplete, so the client's connection is broken as well. Otherwise it would take this for
-        // the end.
+        // The response is incomplete, so the client's connection is reset too. Otherwise the response would look
+        // complete.
         upstream.on('error', () => response.destroy());
         if (isPage) void passPage(upstream, response, target.base);
         else upstream.pipe(response);

@@ -10,7 +10,7 @@ import type {
 import { constants } from 'node:http2';
 import type { Socket } from 'node:net';
 
-/** The most requests at once on one connection; a client with more opens another one. */
+/** The most concurrent requests on one connection; a client that needs more opens another connection. */
 const STREAMS_LIMIT = 250;
 
 /**
@@ -59,8 +59,8 @@ export function trackSessions(server: Http2SecureServer): Connections {
 }
 
 /**
- * Resets a stream when its client reads nothing for `stalledMs` although data is waiting, or has its answer but never
- * ends its request.
+ * Resets a stream if the client reads none of the pending data for `stalledMs`, or has the response but never ends its
+ * request.
  */
 export function limitStream(response: ServerResponse, stalledMs: number): void {
   const { stream } = response as ServerResponse & Pick<Http2ServerResponse, 'stream'>;

@@ -46,7 +46,7 @@ const IDLE_TIMEOUT_MS = 120_000;
 const STALL_TIMEOUT_MS = 60_000;
 /** How long a client has to read the refusal of a request that cannot be parsed. */
 const LINGER_MS = 1_000;
-/** How often TCP checks whether a silent client is still connected. */
+/** The TCP keep-alive interval, which detects idle clients that have disconnected. */
 const KEEP_ALIVE_MS = 30_000;
 
 /** Certificates and keys as PEM texts. */
@@ -66,7 +66,7 @@ export interface ApiServerOptions {
   readonly log: Logger;
   /** A warning for clients with a certificate of the authority with this common name. */
   readonly warningFor?: (issuer: string) => string | undefined;
-  /** Where to proxy connections whose client names another zone. Default: there are no other zones. */
+  /** Where to proxy connections whose SNI names another zone. Default: there are no other zones. */
   readonly zones?: OtherZones;
   /**
    * The memory of this process, of which a part may hold unsent data for slow clients. Default: all that is available.
@@ -77,7 +77,7 @@ export interface ApiServerOptions {
 export interface ApiServer {
   readonly host: string;
   readonly port: number;
-  /** Applies to new connections; open ones continue. Throws `invalid` if certificate and key do not match. */
+  /** Applies to new connections; open connections continue. Throws `invalid` if certificate and key do not match. */
   readonly replaceCertificate: (tls: TlsMaterial) => void;
   /** Ends watches and logs, lets running requests finish, and closes the remaining connections after `graceMs`. */
   readonly close: (graceMs: number) => Promise<void>;
@@ -142,7 +142,7 @@ function limit(server: BothServer, clock: Clock): void {
   });
   const refused = new WeakSet<Duplex>();
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Duplex) => {
-    // The rest of the request causes further errors. Closing while it arrives would discard the answer.
+    // The rest of a refused request causes further errors. Closing the socket meanwhile would discard the response.
     if (refused.has(socket)) return;
     if (!socket.writable) return void socket.destroy();
     refused.add(socket);

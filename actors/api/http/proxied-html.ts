@@ -1,4 +1,4 @@
-// Rewrites the links of a proxied HTML page: those that begin at the site's root lead through the proxy.
+// Rewrites the root-relative links of a proxied HTML page, so that they go through the proxy.
 
 import type { IncomingMessage } from 'node:http';
 import { Transform } from 'node:stream';

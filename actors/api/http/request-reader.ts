@@ -14,10 +14,10 @@ type Incoming = IncomingMessage | Http2ServerRequest;
 
 const NOTHING = new Uint8Array();
 
-/** A request with a body uses a seat, so the body must arrive within this time. */
+/** A request holds a flow control seat while its body is read, so the body must arrive within this time. */
 const BODY_TIMEOUT_MS = 30_000;
 
-/** Whether there is a body. Trying to read one would cost more than answering a small request. */
+/** Whether the request has a body. Trying to read a missing body would cost more than serving a small request. */
 function hasBody(message: Incoming): boolean {
   const { headers } = message;
   if ('stream' in message) return !message.stream.endAfterHeaders;
@@ -65,7 +65,7 @@ async function collectBody(
   return Buffer.concat(chunks);
 }
 
-/** Important headers occur only once; for others the first value is enough. */
+/** The important headers occur only once; for the other headers the first value is enough. */
 const single = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value[0] : value;
 

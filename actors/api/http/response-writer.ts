@@ -78,7 +78,7 @@ async function* cut(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
   }
 }
 
-/** What all answers of one server share. */
+/** The state that all responses of one server share. */
 export interface Sending {
   readonly clock: Clock;
   readonly outbox: WatchOutbox;
@@ -101,8 +101,8 @@ export async function writeResponse(
     writeHead(response, status, withMore(headers, more));
   const send = async (bytes: Uint8Array): Promise<void> => {
     if (bytes.length > THRESHOLD_BYTES) return sendBody(message, cut(bytes), head, budget);
-    // With a known length the answer is sent in one piece. An answer without a body may describe one that has a length
-    // (304).
+    // A response of known length is sent in one piece. An empty response gets no length, since a 304 describes a
+    // non-empty resource.
     head(bytes.length === 0 ? {} : { 'content-length': String(bytes.length) });
     response.end(bytes);
   };

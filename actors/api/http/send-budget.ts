@@ -3,7 +3,7 @@
 import { totalmem } from 'node:os';
 import { StatusError, tooManyRequests } from '../status.ts';
 
-/** The parts of the memory for long answers and for watches that are behind. */
+/** The fractions of memory for long responses and for lagging watches. */
 const RESPONSES_FRACTION = 1 / 16;
 const WATCHES_FRACTION = 1 / 8;
 
@@ -14,7 +14,7 @@ const WATCHES_FRACTION = 1 / 8;
 const RESPONSE_BYTES = { least: 64 * 1024, most: 1024 * 1024 } as const;
 /** Unsent data exists several times: as text, encrypted, and in the system's buffers. */
 const COPIES = 4;
-/** A watcher that is further behind is disconnected and must start again. */
+/** A watch client with more unsent bytes than this is disconnected and must restart its watch. */
 const WATCH_BYTES = { least: 1024 * 1024, most: 16 * 1024 * 1024 } as const;
 
 export interface SendBudget {

@@ -1,4 +1,4 @@
-// Keeps connections to extension API servers alive for further requests, since each new one costs a TLS handshake.
+// Keep-alive connections to extension API servers, reused because each new connection costs a TLS handshake.
 
 import { Agent } from 'node:http';
 import type { ClientRequestArgs } from 'node:http';
@@ -7,7 +7,7 @@ import { asSkeinError } from '../../../runtime/index.ts';
 import { startTls } from '../../objects/routing/services/service-client.ts';
 import type { ProxyTarget } from '../request/api-request.ts';
 
-/** Such servers close idle connections after 90 s, so this peer always closes first. */
+/** Extension API servers close idle connections after 90 s; with this timeout, this peer always closes first. */
 const IDLE_TIMEOUT_MS = 30_000;
 /** The most idle connections to one pod. */
 const IDLE_LIMIT = 16;

@@ -5,7 +5,7 @@ import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2';
 
 export interface ServerMessage {
   readonly request: IncomingMessage | Http2ServerRequest;
-  /** The response of either HTTP version; only what both have is used. */
+  /** The response of either HTTP version; only the members that both versions have are used. */
   readonly response: ServerResponse;
 }
 

@@ -86,8 +86,8 @@ export function createStreamUpgrade({
 }: StreamUpgradeOptions): StreamUpgrade {
   /** The open sockets, each with a function that asks its client to disconnect. */
   const sessions = new Map<Duplex, () => void>();
-  // The protocol is chosen before the handshake. The library does not accept the tunnel's protocol name, because it
-  // contains a slash. So it does not see the header, and the answer's header is added by hand.
+  // The subprotocol is chosen before the handshake. The WebSocket library rejects the tunnel's protocol name, which
+  // contains a slash. So the request header is hidden from the library, and the response header is added by hand.
   const webSockets = new WebSocketServer(WEB_SOCKETS);
 
   const handshake = (

@@ -1,4 +1,4 @@
-// Sends events to watchers in batches and short turns, since a thousand sockets at once would block others for too long.
+// Sends watch events in batches and short time slices, since writing to a thousand sockets would block the event loop.
 //
 //   event --> waits at its watcher --(its turn)--> socket
 
@@ -13,7 +13,7 @@ import type { SendBudget } from './send-budget.ts';
 /** Returns the function that sends a watch's events, once its headers are sent. */
 export type WatchOutbox = (response: ServerResponse) => EventSink;
 
-/** Create one for all watchers of a server. */
+/** Create one outbox for all watchers of a server. */
 export function createWatchOutbox(clock: Clock, budget: SendBudget): WatchOutbox {
   /** The watchers with waiting events, first come, first served. */
   const sends = new Set<() => void>();
@@ -33,12 +33,12 @@ export function createWatchOutbox(clock: Clock, budget: SendBudget): WatchOutbox
     sends.add(send);
     if (isSending) return;
     isSending = true;
-    // Sends in a later turn, so that the reporter of a change can continue.
+    // Sends in a later turn of the event loop, so that the code that reported the change is not blocked.
     clock.setTimer(0, () => void sendAll());
   };
 
   return (response) => {
-    // For HTTP/1.1, finished chunks are written to the socket directly. Node would encode each one again for every
+    // For HTTP/1.1, encoded chunks are written to the socket directly. Node would encode each chunk again for every
     // watcher.
     const socket = response.chunkedEncoding ? response.socket : null;
     const pace = createPace(clock);

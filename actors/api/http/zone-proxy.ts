@@ -13,9 +13,9 @@ import { zoneNamed } from '../../objects/federation/server-names.ts';
 import { readHello } from './client-hello.ts';
 
 export interface OtherZones {
-  /** The names of the other zones. While there are none, connections are not inspected. */
+  /** The names of the other zones. While the list is empty, connections are not inspected. */
   readonly names: () => readonly string[];
-  /** Connects to the API of that zone. */
+  /** Connects to the API of the named zone. */
   readonly open: (zone: string) => Promise<Result<Duplex>>;
 }
 
@@ -23,7 +23,7 @@ export interface ZoneProxyOptions {
   readonly zones: OtherZones;
   readonly clock: Clock;
   readonly log: Logger;
-  /** How long a client has for its hello. */
+  /** The timeout for the TLS ClientHello. */
   readonly helloMs: number;
 }
 
@@ -59,7 +59,7 @@ export function proxyToZones(server: Server, options: ZoneProxyOptions): () => v
   return () => proxied.forEach((socket) => socket.destroy());
 }
 
-/** Reads the name in the hello, and puts back what it has read. Closes connections that end before, or take too long. */
+/** Reads the SNI name and pushes the read bytes back. Closes connections that end early or take too long. */
 function peekServerName(
   socket: Socket,
   clock: Clock,

@@ -60,7 +60,7 @@ export const buildV3: Build = async (catalog, version, pace) => {
   return assembly.finish();
 };
 
-/** The part of a v2 document that some groups and versions make up. */
+/** The part of an OpenAPI v2 document that describes a subset of the groups and versions. */
 export interface Piece {
   readonly paths: Document;
   readonly definitions: Document;
@@ -68,11 +68,11 @@ export interface Piece {
   readonly names: readonly string[];
 }
 
-/** A way to write OpenAPI v2, which has everything in one document. */
+/** An encoding of OpenAPI v2, which describes all groups in one document. */
 export interface FormV2 {
   /**
-   * `isBrought` says whether these are custom kinds. The definitions that they share with built-in kinds are in the
-   * built-in piece.
+   * `isBrought` is true for custom kinds. The definitions that they share with built-in kinds are in the built-in
+   * piece.
    */
   readonly piece: (
     catalog: readonly GroupVersion[],

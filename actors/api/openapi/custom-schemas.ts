@@ -1,5 +1,4 @@
-// The schemas of custom kinds as OpenAPI publishes them: with the fields that all objects have, and in v2 without what
-// v2 cannot express.
+// The OpenAPI schemas of custom kinds: with the fields that all objects have, and for v2 without unsupported keywords.
 
 import { isResource } from '../../kinds/custom/structural-schema.ts';
 import type { WrittenSchema } from '../../kinds/custom/structural-schema.ts';
@@ -73,14 +72,14 @@ function published(dialect: Dialect, written: WrittenSchema, isRoot: boolean): J
   };
 }
 
-/** The definition of a user's kind. */
+/** The OpenAPI definition of a custom kind. */
 export function customSchema(
   dialect: Dialect,
   written: WrittenSchema,
   kind: GroupVersionKind,
 ): JsonObject {
   const named = { 'x-kubernetes-group-version-kind': [kind] };
-  // Clients would assume that the common fields are the only ones.
+  // The common fields are omitted, or clients would assume that no other fields are allowed.
   if (dialect === 'v2' && isFree(written)) return { type: 'object', ...named };
   return { ...published(dialect, written, true), ...named };
 }

@@ -1,4 +1,4 @@
-// The names of OpenAPI definitions: `apps.v1.Deployment` here, `io.k8s.api.apps.v1.Deployment` when published.
+// The names of OpenAPI definitions: `apps.v1.Deployment` internally, `io.k8s.api.apps.v1.Deployment` when published.
 
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 

@@ -1,4 +1,4 @@
-// Takes from the OpenAPI v2 document of another API server what belongs to one group and version. Pure.
+// Extracts one group and version from the OpenAPI v2 document of an extension API server. Pure.
 
 import { isObject } from '../../../runtime/index.ts';
 import type { JsonObject } from '../request/json-object.ts';
@@ -76,7 +76,7 @@ export function foreignContents(
   return definitions.length === wanted.size ? { paths, definitions } : undefined;
 }
 
-/** Without the definitions that others have written already. */
+/** The contents without the definitions that the merged document already has. */
 export const withoutKnown = (
   { paths, definitions }: ForeignContents,
   known: ReadonlySet<string>,

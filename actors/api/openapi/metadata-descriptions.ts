@@ -1,6 +1,6 @@
-// What `kubectl explain` says of the metadata that all objects have. Clients look for some of the words.
+// The `kubectl explain` descriptions of the metadata that all objects have. Clients match on some of the words.
 
-/** By field of an object's metadata. */
+/** The description of each field of an object's metadata. */
 export const METADATA_DESCRIPTIONS: Readonly<Record<string, string>> = {
   annotations: 'Arbitrary metadata for people and tools. Selectors do not use annotations.',
   creationTimestamp: 'CreationTimestamp is a timestamp. The server sets it on creation.',

@@ -18,14 +18,14 @@ export interface Operation {
   /** Kubernetes' name of the action: get, list, post, put, patch, delete, deletecollection, connect. */
   readonly action: string;
   readonly kind: GroupVersionKind;
-  /** The definition of that kind. */
+  /** The OpenAPI definition of the operation's kind. */
   readonly definition: string;
   readonly parameters: readonly Parameter[];
   /** The definition of the request body; undefined for none. */
   readonly body: string | undefined;
   readonly consumes: readonly string[];
   readonly produces: readonly string[];
-  /** The definition of the answer; undefined for text. */
+  /** The definition of the response body; undefined for plain text. */
   readonly answer: string | undefined;
   readonly codes: readonly number[];
 }
@@ -68,8 +68,8 @@ const ACTIONS: Readonly<Record<string, readonly [Method, string, string, readonl
 };
 
 /**
- * Leaves out options without effect: such subresources drop unknown fields, and Skein's own resources take no
- * options unless they are stored.
+ * The published query parameters, without the ineffective ones: Scale and Eviction ignore fieldValidation, and Skein's
+ * own resources take no options unless they are stored.
  */
 function promised(asked: GroupVersionKind, action: string): readonly Parameter[] {
   const { group, kind } = asked;

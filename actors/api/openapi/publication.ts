@@ -38,7 +38,7 @@ export interface Publication {
 const PROTOBUF_ASKED = /^application\/com\.github\.proto-openapi\.spec\.v2[@.]v1\.0\+protobuf$/;
 const PROTOBUF_ANSWERED = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
 
-/** The hash is part of the URL, so the document there never changes. */
+/** The document's hash is part of its URL, so the content at that URL never changes. */
 const FOR_EVER = 'public, max-age=31536000, immutable';
 
 const nameOf = ({ group, version }: GroupVersion): string =>
@@ -73,7 +73,7 @@ const CUSTOM_LIMIT_BYTES = 16 * 1024 * 1024;
 const hasCustomKinds = ({ resources }: GroupVersion): boolean =>
   resources.some(({ customSchema }) => customSchema !== undefined);
 
-/** Changes when the definitions of these kinds do. */
+/** A cache key that changes when the CustomResourceDefinitions of these kinds change. */
 const revisionOf = ({ resources }: GroupVersion): string =>
   resources.map(({ plural, customSchema }) => `${plural}@${customSchema?.revision}`).join();
 
@@ -119,7 +119,7 @@ export function createPublication(options: PublicationOptions): Publication {
     ),
   );
 
-  /** The hash of a document that need not be built to know it. */
+  /** The hash of an OpenAPI v3 document. For custom kinds the hash is computed without building the document. */
   const hashOf = async (entry: GroupVersion): Promise<string> =>
     hasCustomKinds(entry)
       ? hash64(`${version} ${nameOf(entry)} ${revisionOf(entry)}`)

@@ -9,7 +9,7 @@ import { METADATA_DESCRIPTIONS } from './metadata-descriptions.ts';
 
 export type Dialect = 'v2' | 'v3';
 
-/** The definition of what all objects have. */
+/** The definition of ObjectMeta, which all objects have. */
 export const METADATA = 'meta.v1.ObjectMeta';
 
 const PREFIX: Readonly<Record<Dialect, string>> = {
@@ -60,7 +60,7 @@ function propertySchema(dialect: Dialect, field: SchemaField): JsonObject {
   return isReference ? { allOf: [one], ...rules } : { ...one, ...rules };
 }
 
-/** The schema of a definition; if it is unknown, an object with any fields. */
+/** The schema of a definition; for an unknown definition, an object with arbitrary fields. */
 export function definitionSchema(
   dialect: Dialect,
   definition: string,

@@ -13,7 +13,7 @@ import { strategicMerge } from './strategic-merge.ts';
 import { checkShape, PATCHED_DEPTH_LIMIT, SHAPE_LIMITS } from '../request/body-shape.ts';
 import type { Shape } from '../request/body-shape.ts';
 
-/** Returns the patched target, without changing the given one. Throws 400, 413 or 422. */
+/** Returns the patched object without changing `target`. Throws 400, 413 or 422. */
 export type Patch = (target: JsonObject, schema: PatchSchema | undefined) => JsonObject;
 
 const APPLY = 'application/apply-patch+yaml';
@@ -26,7 +26,7 @@ export const PATCH_TYPES: readonly string[] = [
   APPLY,
 ];
 
-/** Users' kinds have no merge rules for strategic patches. */
+/** Custom kinds have no merge rules, so they do not support strategic merge patches. */
 const CUSTOM_PATCH_TYPES = PATCH_TYPES.filter((type) => !type.includes('strategic'));
 
 export const patchTypesFor = (isCustom: boolean): readonly string[] =>
@@ -34,7 +34,7 @@ export const patchTypesFor = (isCustom: boolean): readonly string[] =>
 
 export const patchTypesOf = (kind: KindId): readonly string[] => patchTypesFor(isCustom(kind));
 
-/** Whether this is a server-side apply. Throws 415 for one in CBOR. */
+/** Whether this is a server-side apply. Throws 415 for an apply in CBOR. */
 export function isApplyPatch({ headers }: ApiRequest): boolean {
   const mediaType = mediaTypeOf(headers['content-type']);
   if (mediaType === 'application/apply-patch+cbor') {

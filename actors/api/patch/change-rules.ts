@@ -1,4 +1,4 @@
-// The rules of PATCH, for webhooks and policies that change objects.
+// The merge and patch rules with which mutating webhooks and policies change objects.
 
 import { isObject } from '../../../runtime/index.ts';
 import type { ChangeRules } from '../../admission/change-rules.ts';
@@ -7,7 +7,7 @@ import { fieldTypeOf, isListForm, isObjectForm, LEAF_TYPE, typeFor } from './app
 import { mergeWanted } from './apply/merge.ts';
 import { jsonPatch } from './json-patch.ts';
 
-/** The lists and objects in a configuration that are owned as a whole: merging one would remove the rest of it. */
+/** The atomic lists and objects in a configuration: merging such a value would replace all of its existing content. */
 function wholeParts(value: unknown, given: FieldType, path: string): readonly string[] {
   const type = typeFor(given, value);
   if (Array.isArray(value)) {

@@ -62,7 +62,9 @@ function valueAt(document: unknown, segments: readonly string[]): unknown {
 const holds = (document: unknown, segments: readonly string[]): boolean =>
   valueAt(document, segments) !== undefined;
 
-/** Returns the pointer of an operation that leads to nothing. The library would follow it into prototypes. */
+/**
+ * Returns an operation's JSON pointer if it does not resolve. The library would follow such a pointer into prototypes.
+ */
 function unresolved(document: unknown, operation: Operation): string | undefined {
   const { op, path } = operation;
   const segments = segmentsOf(path);
@@ -73,7 +75,7 @@ function unresolved(document: unknown, operation: Operation): string | undefined
   return holds(document, mayBeNew ? segments.slice(0, -1) : segments) ? undefined : path;
 }
 
-/** The steps for each value that is copied, which stays in memory. */
+/** The cost in steps of each copied value, which stays in memory. */
 const COPY_STEPS = 5;
 /** Moving an item of a list is this much cheaper than copying a value. */
 const SHIFTS_PER_STEP = 100;
@@ -86,7 +88,7 @@ function shiftsOf(document: unknown, { op, path }: Operation): number {
   return Array.isArray(list) ? Math.max(0, list.length - Number(segments.at(-1))) || 0 : 0;
 }
 
-/** `move` and `copy` as `remove` and `add`. The library would copy the whole document to check either. */
+/** Rewrites `move` and `copy` as `remove` and `add`. The library would copy the whole document to check either. */
 function stepsOf(document: unknown, operation: Operation): readonly Operation[] {
   if (operation.op !== 'move' && operation.op !== 'copy') return [structuredClone(operation)];
   const { op, from, path } = operation;
@@ -133,7 +135,7 @@ export function jsonPatch(target: unknown, patch: unknown): unknown {
     for (const step of stepsOf(document, operation)) {
       spend(shiftsOf(document, step) / SHIFTS_PER_STEP);
       try {
-        // The removal of a `move` may have changed where its path leads.
+        // The `remove` step of a `move` may have changed the target of the operation's path.
         if (operation.op === 'move' && unresolved(document, step) !== undefined)
           throw new Error('its path no longer exists after the removal');
         document = fastJsonPatch.applyOperation(document, step, true, true, true).newDocument;

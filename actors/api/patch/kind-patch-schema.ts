@@ -4,7 +4,7 @@ import type { SchemaField } from '../../kinds/schema/schema.ts';
 import { schemaFields } from '../../kinds/schema/schema.ts';
 import type { PatchSchema } from './patch-schema.ts';
 
-/** Built once for each type. */
+/** A cache of the patch schema of each type. */
 const built = new Map<string, PatchSchema>();
 const ofFields = new WeakMap<SchemaField, PatchSchema>();
 

@@ -1,6 +1,6 @@
-// Orders a merged list as the patch asks; elements that it does not name keep their places.
+// Orders a merged list as the patch specifies; elements that the patch does not name keep their positions.
 
-/** What identifies a list element: the value of its merge key, or the element itself. */
+/** Returns a list element's identity: the value of its merge key, or the element itself. */
 export type Identity = (element: unknown) => unknown;
 
 const sortedBy = (
@@ -22,8 +22,8 @@ const positions = (elements: readonly unknown[], identity: Identity): Map<unknow
 };
 
 /**
- * Orders `merged`: elements in `wanted` have its order, and the others that of `before`. An element of `before` stays
- * in front of those that followed it.
+ * Orders `merged`: elements in `wanted` follow the order of `wanted`, and the rest the order of `before`. An element of
+ * `before` stays in front of the elements that followed it.
  */
 export function orderElements(
   merged: readonly unknown[],

@@ -2,7 +2,7 @@
 
 import { tooLarge } from '../status.ts';
 
-/** The most list items and fields that one patch may copy or compare: five times those of the largest object. */
+/** The most list items and fields that one patch may copy or compare: five times as many as the largest object has. */
 const STEPS_LIMIT = 1_000_000;
 
 /** Throws 413 when the steps exceed the limit. */

@@ -14,7 +14,7 @@ const RETAIN_KEYS = '$retainKeys';
 const DELETE_FROM = '$deleteFromPrimitiveList/';
 const ORDER_OF = '$setElementOrder/';
 
-/** The steps for each item of a list that is merged and sorted. */
+/** The cost in steps of each item of a list that is merged and sorted. */
 const MERGE_STEPS = 3;
 
 const isDirective = (key: string): boolean =>
@@ -23,7 +23,7 @@ const isDirective = (key: string): boolean =>
   key.startsWith(DELETE_FROM) ||
   key.startsWith(ORDER_OF);
 
-/** How an element is identified in a list: by `mergeKey`, or by its value without one. */
+/** How an element is identified in a list: by `mergeKey`, or by its value if the list has no merge key. */
 const identityBy =
   (mergeKey: string | undefined): Identity =>
   (element) =>
@@ -34,7 +34,7 @@ function listOf(value: unknown, key: string): readonly unknown[] {
   return value as readonly unknown[];
 }
 
-/** The value that a patch creates where there was none: without nulls and directives. */
+/** The value that a patch creates for a missing field: the patch's value without nulls and directives. */
 function settle(value: unknown): unknown {
   if (Array.isArray(value)) {
     return value
@@ -211,7 +211,7 @@ function mergeMap(
   for (const key of fields) {
     const isGiven = Object.hasOwn(patch, key);
     if (!isGiven && !Array.isArray(result.get(key))) continue;
-    // An order without elements only changes the order.
+    // A $setElementOrder directive without a list in the patch only changes the order.
     const given = isGiven ? patch[key] : [];
     const merged = mergeField(result.get(key), given, schema?.field(key), orders.get(key), spend);
     if (merged === undefined) result.delete(key);

@@ -1,9 +1,9 @@
-// A result on its way to the client. Its memory counts until it is sent, and is dropped if the budget is closed earlier.
+// Streams a query result. Its memory counts against the budget until sent; closing the budget earlier drops the result.
 
 import type { Clock } from '../../../runtime/index.ts';
 import type { QueryBudget } from '../../promql/query-budget.ts';
 
-/** Also ends the budget of a response that is never read. */
+/** The timeout for sending a result. It also releases the budget of a response that the client never reads. */
 const SEND_TIMEOUT_MS = 300_000;
 
 export function budgetedPieces(

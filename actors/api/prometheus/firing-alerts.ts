@@ -1,4 +1,4 @@
-// The firing alerts, in the format of Prometheus' API. They are the alerts of `skein alerts`; there are no others.
+// The firing alerts, in the format of Prometheus' API: exactly the alerts that `skein alerts` lists.
 
 import { isObject } from '../../../runtime/index.ts';
 import type { Authorizer } from '../authorization/attributes.ts';

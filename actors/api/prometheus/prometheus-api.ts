@@ -169,7 +169,7 @@ const alertsOf = ({ options, user }: Asked): ReturnType<typeof firingAlerts> =>
     user,
   );
 
-/** Lists only the alert rules that are firing: all others are built into the program. */
+/** Lists only the alert rules that are firing. The remaining rules are built into Skein and are not listed. */
 async function rules(asked: Asked): Promise<ApiResponse> {
   const alerts = await alertsOf(asked);
   const nameOf = ({ labels }: FiringAlert): string => labels['alertname'] ?? '';

@@ -9,16 +9,16 @@ import type { ApiRequest } from '../request/api-request.ts';
 /** Enough for the longest query, percent-encoded. */
 export const FORM_LIMIT_BYTES = 256 * 1024;
 
-/** Those of a posted form come first. */
+/** The parameters of a request. Parameters in a posted form come before those in the URL. */
 export function formOfQuery({ method, query, body }: ApiRequest): URLSearchParams {
   if (method !== 'POST') return query;
   return new URLSearchParams([...new URLSearchParams(Buffer.from(body).toString()), ...query]);
 }
 
-/** As in `2026-12-21T10:00:00Z`, with a fraction and another zone if need be. */
+/** Matches RFC 3339 times such as `2026-12-21T10:00:00Z`, optionally with a fraction and a UTC offset. */
 const DATE = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i;
 
-/** In milliseconds since 1970. */
+/** Parses a time parameter into milliseconds since the Unix epoch. */
 export function timeIn(form: URLSearchParams, name: string, otherwise: number): number {
   const given = form.get(name) ?? '';
   if (given === '') return otherwise;
@@ -29,7 +29,7 @@ export function timeIn(form: URLSearchParams, name: string, otherwise: number): 
   );
 }
 
-/** Undefined if it is not given. */
+/** Parses a duration parameter; undefined if the parameter is missing. */
 export function durationIn(form: URLSearchParams, name: string): number | undefined {
   const given = form.get(name) ?? '';
   if (given === '') return undefined;
@@ -40,7 +40,7 @@ export function durationIn(form: URLSearchParams, name: string): number | undefi
   );
 }
 
-/** How many results are wanted at most. */
+/** Parses the maximum number of results. */
 export function limitIn(form: URLSearchParams): number {
   const given = form.get('limit') ?? '';
   if (!/^\d*$/.test(given)) {

@@ -19,7 +19,7 @@ const is = (label: string, operator: Matcher['operator'], value: string): Matche
   value,
 });
 
-/** A series may be read if it fits all matchers of one of the lists. No list: nothing may be read. */
+/** A series may be read if it satisfies all matchers of at least one list. Without any list, nothing may be read. */
 export type Readable = readonly (readonly Matcher[])[];
 
 export function readableSeries(

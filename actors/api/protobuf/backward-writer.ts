@@ -15,12 +15,12 @@ export const DELIMITED = 2;
 
 export const writtenBytes = ({ bytes, start }: Backward): number => bytes.length - start;
 
-/** Enough for most objects. Longer ones make it grow, and what has grown is not kept. */
+/** A shared buffer, large enough for most objects. A larger object gets a bigger buffer, which is not retained. */
 const usual = Buffer.allocUnsafe(64 * 1024);
 
 /**
- * Returns the bytes that `write` writes. It runs without a pause, so all calls share one buffer; `write` must not call
- * this function.
+ * Returns the bytes that `write` writes. `write` is synchronous, so all calls share one buffer; it must not call this
+ * function.
  */
 export function written(write: (out: Backward) => void): Uint8Array {
   const out = { bytes: usual, start: usual.length };
@@ -75,7 +75,7 @@ export function putBytes(out: Backward, bytes: Uint8Array): void {
   out.bytes.set(bytes, out.start);
 }
 
-/** Longer texts are left to Node, whose calls cost more than a short loop. */
+/** Longer strings are encoded by Node's Buffer. For short strings, a loop is cheaper than the call. */
 const SHORT_TEXT = 32;
 
 export function putText(out: Backward, text: string): void {
@@ -86,7 +86,7 @@ export function putText(out: Backward, text: string): void {
   out.bytes.write(text, out.start, size);
 }
 
-/** Writes a text that is all ASCII; else false, and nothing is written. */
+/** Writes an ASCII string. Returns false and writes nothing if the string has other characters. */
 function putAscii(out: Backward, text: string): boolean {
   const { length } = text;
   grow(out, length);
@@ -106,7 +106,7 @@ function putAscii(out: Backward, text: string): boolean {
 export const putTag = (out: Backward, field: number, wireType: number): void =>
   putNumber(out, field * 8 + wireType);
 
-/** Writes what `put` writes as the content of a field, with its length. */
+/** Writes a length-delimited field whose content `put` writes. */
 export function putDelimited(out: Backward, field: number, put: () => void): void {
   const before = writtenBytes(out);
   put();

@@ -69,7 +69,7 @@ export function decodeProtobuf(body: Uint8Array, limits?: Shape): JsonObject {
   return object;
 }
 
-/** Errors in the bytes are reported as the client's. */
+/** Reports a decoding error as a client error. */
 function wellFormed<T>(read: () => T): T {
   try {
     return read();
@@ -111,7 +111,9 @@ function readUnknown(bytes: Uint8Array): Unknown {
   return unknown;
 }
 
-/** Calls `take` for each field of a message. Fields that it refuses are skipped, like unknown fields in Kubernetes. */
+/**
+ * Calls `take` for each field of a message. Fields that `take` rejects are skipped, like unknown fields in Kubernetes.
+ */
 export function eachField(
   bytes: Uint8Array,
   take: (reader: Reader, number: number, wireType: number) => boolean,
@@ -174,7 +176,7 @@ function readField(
   const value = readValue(field, reader, wireType, counter);
   const isZero = value === '' || value === 0 || value === false;
   if (value === undefined || (field.omitsZero && isZero)) {
-    // Go sends every field, also those that JSON leaves out.
+    // Go's protobuf encoder sends every field, including the fields that JSON omits, so these are not counted.
     counter.add(-1);
     delete target[name];
   } else target[name] = value;

@@ -1,4 +1,4 @@
-// Encodes the messages of objects. What a message has no field for is left out.
+// Encodes objects as protobuf messages. Properties for which the message has no field are omitted.
 
 import { memoized } from '../../values/bounded-cache.ts';
 import type { JsonObject } from '../request/json-object.ts';
@@ -21,7 +21,7 @@ import { messageFields } from './messages.ts';
 import { otherShape } from './other-shapes.ts';
 import { putSpecial } from './special-forms.ts';
 
-/** Writes a value, with its length if it needs one. */
+/** Writes a value, with a length prefix if its wire type needs one. */
 type Put = (out: Backward, value: unknown) => void;
 
 interface Coding {
@@ -67,7 +67,7 @@ function codingOf(type: string): Coding {
     return delimited((out, value) => putSpecial(out, type, value));
   }
   const shape = otherShape(type);
-  // Looked up late, since messages may contain themselves.
+  // Looked up lazily, since messages may be recursive.
   let parts: readonly Part[] | undefined;
   return delimited((out, value) => {
     parts ??= partsOf(type);
@@ -75,7 +75,7 @@ function codingOf(type: string): Coding {
   });
 }
 
-/** The fields of a message, the last one first. */
+/** The fields of a message, in reverse order. */
 const partsOf = memoized((message: string): readonly Part[] =>
   [...messageFields(message)!]
     .map(([field, { name, type, shape }]) => ({ name, number: field, shape, ...codingOf(type) }))
@@ -101,11 +101,11 @@ function putField(out: Backward, { number: field, wireType, put }: Part, value: 
   putTag(out, field, wireType);
 }
 
-/** A message whose fields JSON shows among those around it. */
+/** Writes an embedded message whose fields are inlined in the parent object in JSON. */
 function putOuterFields(out: Backward, part: Part, object: unknown): void {
   const before = writtenBytes(out);
   part.put(out, object);
-  // An empty one has only its length, a zero.
+  // An empty message consists only of its length, a zero byte, and is dropped.
   if (writtenBytes(out) - before === 1) out.start++;
   else putTag(out, part.number, part.wireType);
 }

@@ -6,7 +6,7 @@ import { createBoundedCache } from '../../values/bounded-cache.ts';
 const CACHE_BYTES_LIMIT = 64 * 1024 * 1024;
 const CACHE_FRACTION = 1 / 32;
 
-/** What an item costs beside its bytes. */
+/** The memory overhead of a cache entry, besides its encoded bytes. */
 const ENTRY_BYTES = 300;
 
 interface CachedItem {
@@ -29,7 +29,7 @@ export function createEncodedCache(memoryBytes = Infinity): EncodedCache {
     const known = items.get(key);
     if (known?.revision === revision) return known.item;
     const item = encode();
-    // A reader of an old revision does not displace the newest one.
+    // An old revision does not replace a newer revision in the cache.
     if (known === undefined || known.revision < revision) items.set(key, { revision, item });
     return item;
   };

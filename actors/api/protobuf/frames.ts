@@ -18,13 +18,13 @@ import {
 import { encodeMessage } from './encode.ts';
 import { messageOfKind } from './messages.ts';
 
-/** What an envelope says about its content. */
+/** The type metadata in a protobuf envelope. */
 export interface TypeMeta {
   readonly apiVersion: string;
   readonly kind: string;
 }
 
-/** An object as an item of a list, and what its envelope says. */
+/** An object encoded as a list item, with the type metadata for its envelope. */
 export interface EncodedObject {
   readonly type: TypeMeta;
   readonly item: Uint8Array;
@@ -35,7 +35,7 @@ export const isEncoded = (object: unknown): object is EncodedObject =>
 
 const MAGIC = Buffer.from('k8s\0');
 
-/** Writes all that goes before a content of this length. */
+/** Writes the part of the envelope that precedes a content of this length. */
 function putEnvelope(out: Backward, { apiVersion, kind }: TypeMeta, length: number): void {
   putNumber(out, length);
   putTag(out, 2, DELIMITED);
@@ -46,7 +46,7 @@ function putEnvelope(out: Backward, { apiVersion, kind }: TypeMeta, length: numb
   putBytes(out, MAGIC);
 }
 
-/** Throws for a kind without a message. */
+/** Throws for a kind without a protobuf message. */
 export function encodeObject(object: TypeMeta): Uint8Array {
   const { apiVersion, kind } = object;
   const content = encodeMessage(messageOfKind(apiVersion, kind)!, object);
@@ -58,7 +58,9 @@ export interface ListHead extends TypeMeta {
   readonly metadata: object;
 }
 
-/** A list in pieces. Its envelope begins with the length of everything, so that of the items is needed first. */
+/**
+ * Yields a protobuf list in chunks. The envelope begins with the total length, so the items' length is needed first.
+ */
 export function* listFrame(
   head: ListHead,
   itemsLength: number,
@@ -72,11 +74,11 @@ export function* listFrame(
   yield* items;
 }
 
-/** The message of an item, without its tag and its length, which ends with the first byte below 128. */
+/** The message of a list item, without its tag and length prefix. The prefix ends with the first byte below 128. */
 const messageOf = (item: Uint8Array): Uint8Array =>
   item.subarray(item.findIndex((byte, at) => at > 0 && byte < 0x80) + 1);
 
-/** How many bytes tell the length of an event. */
+/** The size of a watch event's length prefix. */
 export const LENGTH_BYTES = 4;
 
 export function eventFrame(eventType: string, { type, item }: EncodedObject): Uint8Array {

@@ -30,7 +30,7 @@ export function messageFields(message: string): MessageFields | undefined {
   return fields;
 }
 
-/** All lists are alike, as scripts/derive-protobuf.mjs makes sure, so the table has none of them. */
+/** All list messages have the same shape, which scripts/derive-protobuf.mjs verifies, so the table omits them. */
 function listOf(message: string): string | undefined {
   const item = message.replace(/List$/, '');
   if (item === message || MESSAGES[item]?.startsWith('metadata 1 meta.v1.ObjectMeta') !== true) {
@@ -53,10 +53,10 @@ function parseField(text: string): readonly [number, MessageField] {
   ];
 }
 
-/** Groups whose kinds have messages: those without a dot, and these of Kubernetes' own. */
+/** Matches the API groups that have protobuf messages: groups without a dot, and Kubernetes' own groups. */
 const GROUP = /^([a-z]+)(\.k8s\.io|\.authorization\.k8s\.io|\.apiserver\.k8s\.io)?$/;
 
-/** Kinds of `v1` that are no objects. */
+/** Kinds of `v1` that are not stored objects. */
 const SHARED: ReadonlySet<string> = new Set([
   'APIGroup',
   'APIGroupList',
@@ -65,7 +65,7 @@ const SHARED: ReadonlySet<string> = new Set([
   'Status',
 ]);
 
-/** The name of a kind's message; undefined for kinds without one, such as custom ones. */
+/** The name of a kind's protobuf message; undefined for kinds without a message, such as custom kinds. */
 export function messageOfKind(apiVersion: string, kind: string): string | undefined {
   const isShared = apiVersion === 'v1' && SHARED.has(kind);
   if (isShared || kind === 'DeleteOptions') return `meta.v1.${kind}`;

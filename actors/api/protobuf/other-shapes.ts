@@ -1,8 +1,8 @@
-// Messages that JSON shows as something else than their fields, as `true` or as a schema for example.
+// Protobuf messages whose JSON form is not an object of their fields, but for example `true` or a schema.
 
 import type { JsonObject } from '../request/json-object.ts';
 
-/** How such a message is read and written. */
+/** How a message with a special JSON form is decoded and encoded. */
 export interface OtherShape {
   readonly toFields: (value: unknown) => JsonObject;
   readonly fromFields: (fields: JsonObject) => unknown;
@@ -24,5 +24,5 @@ const SHAPES: Readonly<Record<string, OtherShape>> = {
   },
 };
 
-/** Undefined for messages whose fields are those in JSON. */
+/** Undefined for messages that have the same fields in JSON. */
 export const otherShape = (message: string): OtherShape | undefined => SHAPES[message];

@@ -86,7 +86,7 @@ function rawJson(bytes: Uint8Array, beforeParsing: (text: string) => void): unkn
   return json === '' ? undefined : (JSON.parse(json) as unknown);
 }
 
-/** Writes the content of such a message, its last field first. */
+/** Writes the content of a message that is a single value in JSON, its last field first. */
 export function putSpecial(out: Backward, type: string, value: unknown): void {
   switch (type) {
     case 'time':

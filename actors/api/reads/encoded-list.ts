@@ -1,4 +1,4 @@
-// A list in protobuf: a frame around items that are encoded once, and cached for the next list or watch.
+// A list in protobuf: an envelope around items that are encoded once, and cached for the next list or watch.
 
 import type { KeyValue } from '../../../consensus/index.ts';
 import type { Exchange } from '../exchange.ts';

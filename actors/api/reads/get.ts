@@ -25,7 +25,7 @@ export function lookUp(
   return kv && decodeObject(kv);
 }
 
-/** The newest state of the requested object, with a warning when this peer cannot be sure. Throws 404. */
+/** The newest state of the requested object, with a warning if this peer's data may be outdated. Throws 404. */
 export async function readNewest(exchange: Exchange): Promise<KubernetesObject> {
   const { gateway, route, definition, request } = exchange;
   const bound =

@@ -31,15 +31,15 @@ const CHUNK = 500;
 interface Page {
   readonly texts: readonly KeyValue[];
   readonly revision: number;
-  /** The store key of the last object, when there are more. */
+  /** The store key of the page's last object, if more objects follow. */
   readonly last?: string;
-  /** The number of objects that follow. Undefined if a selector would have to check each of them. */
+  /** The number of objects that follow. Undefined if a selector would have to be checked against each object. */
   readonly remaining?: number;
   /** When the list began. Undefined for a first page. */
   readonly begunAtMs?: number | undefined;
 }
 
-/** The newest state, from the view. */
+/** Reads a page of the newest state from the parsed view. */
 async function pageOfView(exchange: Exchange, selection: Selection, limit: number): Promise<Page> {
   const { objects, clock } = exchange.gateway;
   const { view } = objects;
@@ -63,7 +63,7 @@ async function pageOfView(exchange: Exchange, selection: Selection, limit: numbe
   return { texts, revision };
 }
 
-/** An older revision, from the store; begins after the key `after`. */
+/** Reads a page of an older revision from the store, beginning after the key `after`. */
 async function pageOfStore(
   exchange: Exchange,
   selection: Selection,
@@ -166,7 +166,10 @@ async function readPage(exchange: Exchange, selection: Selection): Promise<Page>
   return cachedPage(() => pageOfStore(exchange, selection, limit, at));
 }
 
-/** The stored text, if it is what clients see: not for another form, nor for defaults that came later. */
+/**
+ * The stored JSON, if it can be sent unchanged: not for another API version, nor if defaults were added since the
+ * write.
+ */
 const textAsServed = ({ form, names, definedAt = 0 }: ServedKind, text: KeyValue) =>
   form === undefined && text.modRevision >= definedAt ? objectText(names, text) : undefined;
 
@@ -185,10 +188,7 @@ async function convertedItems(
   return new Map(other.map((text, i) => [text, converted[i]!]));
 }
 
-/**
- * The items whose stored version does not show whether they are selected, converted to the requested version. Throws
- * 500.
- */
+/** Converts items to the requested version where the selector cannot be evaluated on the stored version. Throws 500. */
 const shownForSelection = async (
   exchange: Exchange,
   { needsAskedVersion }: Selection,

@@ -1,4 +1,4 @@
-// Handles resourceVersion in reads: how fresh an answer must be, and what happens when this peer is behind.
+// Handles resourceVersion in reads: how fresh a response must be, and what happens when this peer lags.
 
 import type { Store } from '../../../consensus/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
@@ -9,7 +9,7 @@ import { revisionTooLarge } from '../status.ts';
 /** How long a read waits until the leader confirms that the data is the newest. */
 const BARRIER_TIMEOUT_MS = 1_000;
 
-/** How long a read waits for a revision that another peer has applied and this one has not. */
+/** How long a read waits for a revision that another peer has applied and this peer has not. */
 const CATCH_UP_TIMEOUT_MS = 3_000;
 
 /** How fresh the answer is, and a warning if it may be outdated. */
@@ -45,14 +45,14 @@ async function applied(
   });
 }
 
-/** The age of the data in whole seconds, for people. */
+/** The age of this peer's data in whole seconds, for messages. */
 function age(store: Store): string {
   const read = store.local(Number.POSITIVE_INFINITY);
   const seconds = read.ok ? Math.ceil(read.value.ageMs / 1_000) : Number.POSITIVE_INFINITY;
   return Number.isFinite(seconds) ? `may be ${Math.max(1, seconds)}s old` : 'is of unknown age';
 }
 
-/** Waits until this peer's data is fresh enough. Throws 504 when it does not reach the requested revision in time. */
+/** Waits until this peer's data is fresh enough. Throws 504 if the requested revision is not applied in time. */
 export async function awaitFreshness(
   store: Store,
   clock: Clock,

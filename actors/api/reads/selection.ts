@@ -8,14 +8,17 @@ import { selectorText } from '../request/parameters.ts';
 import { badRequest } from '../status.ts';
 import type { Matches } from '../watch/watch-events.ts';
 
-/** Each is checked for every object of a list, and for every event of every watch. */
+/** The most requirements in a selector. Each requirement is checked for every listed object and every watch event. */
 const REQUIREMENTS_LIMIT = 256;
 
 export interface Selection {
   readonly matches: Matches;
   /** Whether all objects of the kind in the namespace are selected. */
   readonly selectsAll: boolean;
-  /** Whether only an object in the asked version can be matched: others may lack the field. */
+  /**
+   * Whether objects must be converted to the requested version before matching, since other versions may lack the
+   * field.
+   */
   readonly needsAskedVersion: boolean;
 }
 

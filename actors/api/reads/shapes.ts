@@ -11,7 +11,7 @@ import { badRequest } from '../status.ts';
 /** How much of its object each row of a Table contains. */
 export type IncludeObject = 'None' | 'Metadata' | 'Object';
 
-/** The form in which a request wants its objects. */
+/** The form in which a request's objects are returned. */
 export interface Presentation extends Form {
   readonly include: IncludeObject;
   /** For the ages in tables. */

@@ -11,12 +11,12 @@ export type Shape = 'object' | 'table' | 'partial-metadata';
 export interface MediaRange {
   readonly mediaType: string;
   readonly parameters: Readonly<Record<string, string>>;
-  /** The kind in which objects are asked for, without `List`; empty for their own. */
+  /** The kind in the `as` parameter, without `List`; empty for the objects' own kind. */
   readonly as: string;
   readonly quality: number;
 }
 
-/** The most media types that are read; further ones are ignored. */
+/** The most media types that are read from an Accept header; the rest are ignored. */
 const RANGES_LIMIT = 32;
 
 /** The media types of an Accept header, the preferred ones first. Without a header, everything is accepted. */
@@ -47,7 +47,7 @@ const offersOf = memoized((header: string): readonly MediaRange[] => {
   return ranges.filter((range) => range.quality > 0).sort((a, b) => b.quality - a.quality);
 });
 
-/** How an answer is written. */
+/** The encoding of a response. */
 export type Encoding = 'json' | 'yaml' | 'protobuf';
 
 export const CONTENT_TYPES: Readonly<Record<Encoding, string>> = {
@@ -64,13 +64,13 @@ const ENCODINGS: Readonly<Record<string, Encoding>> = {
   [CONTENT_TYPES.protobuf]: 'protobuf',
 };
 
-/** Whether the media type is one of ours, or includes JSON. */
+/** Whether the server supports the media type, directly or as a wildcard that includes JSON. */
 export const isKnown = ({ mediaType }: MediaRange): boolean => ENCODINGS[mediaType] !== undefined;
 
 /** Whether the media type includes JSON. */
 export const acceptsJson = ({ mediaType }: MediaRange): boolean => ENCODINGS[mediaType] === 'json';
 
-/** What an answer is. */
+/** The type of a response's object, which determines the available encodings. */
 interface Answered {
   readonly apiVersion: string;
   readonly kind: string;
@@ -79,7 +79,7 @@ interface Answered {
 const hasMessage = ({ apiVersion, kind }: Answered): boolean =>
   messageOfKind(apiVersion, kind) !== undefined;
 
-/** The encoding that the media type asks for; undefined when this answer does not exist in it. */
+/** The encoding that the media type requests; undefined if this response is not available in that encoding. */
 function encodingIn({ mediaType }: MediaRange, answered: Answered): Encoding | undefined {
   const encoding = ENCODINGS[mediaType];
   return encoding === 'protobuf' && !hasMessage(answered) ? undefined : encoding;
@@ -115,8 +115,8 @@ export interface Form {
 }
 
 /**
- * The first accepted form that objects of this kind have. Throws 406 when there is none. Custom kinds have no message,
- * but their metadata do, and no table has one. A watch cannot be YAML.
+ * The first accepted form that is available for this kind. Throws 406 if none is. Protobuf is available for the
+ * metadata of custom kinds, but not for their objects, nor for tables. A watch cannot be YAML.
  */
 export function formOf(header: string | undefined, object: Answered, isWatch = false): Form {
   for (const range of parseAccept(header)) {
@@ -130,7 +130,7 @@ export function formOf(header: string | undefined, object: Answered, isWatch = f
   throw refused(object, isWatch);
 }
 
-/** The encoding in which the client accepts this answer first; undefined when it accepts none. */
+/** The client's preferred encoding for this response; undefined if the client accepts no available encoding. */
 export function encodingOf(header: string | undefined, answered: Answered): Encoding | undefined {
   const kind = singular(answered.kind);
   const asked = answered.apiVersion === META ? kind : '';
@@ -141,7 +141,7 @@ export function encodingOf(header: string | undefined, answered: Answered): Enco
   return undefined;
 }
 
-/** Throws 406 unless the client accepts this answer. For those that have neither table rows nor metadata. */
+/** Throws 406 unless the client accepts this response. For responses that have neither a Table nor a metadata form. */
 export function requireAccepted(header: string | undefined, answered: Answered): void {
   if (encodingOf(header, answered) === undefined) throw refused(answered);
 }

@@ -15,7 +15,7 @@ export interface ProxyTarget {
   readonly isSecure: boolean;
   /** The path after `proxy`, as it was sent, without the query. */
   readonly path: string;
-  /** The path before that, for redirects. */
+  /** The path up to and including `proxy`, for rewriting redirects. */
   readonly base: string;
   /** For an extension API server: the TLS settings of both sides, and the headers that identify the user. */
   readonly server?: {
@@ -42,11 +42,11 @@ export interface ApiRequest {
    * `body`.
    */
   readonly readBody?: () => Promise<Uint8Array>;
-  /** The user in the client certificate, after that was verified. */
+  /** The user in the verified client certificate. */
   readonly certificateUser?: User | undefined;
   /** When the client certificate expired, if it was rejected for that reason. */
   readonly certificateExpiredAt?: string | undefined;
-  /** The address that it came from, as far as known. */
+  /** The client's address, if known. */
   readonly from?: string | undefined;
   /** The zone that forwarded the request, if any. */
   readonly remoteOrigin?: RemoteOrigin;
@@ -64,7 +64,7 @@ export interface ApiEvent {
 export interface EventSink {
   /** False when the client is too slow; the watch then ends. */
   readonly event: (event: ApiEvent) => boolean;
-  /** Resolves when the client has read what was sent; rejects when it is gone. */
+  /** Resolves when the client has read the sent events; rejects when the client has disconnected. */
   readonly ready: () => Promise<void>;
   readonly end: () => void;
 }
@@ -91,7 +91,7 @@ export type ApiResponse =
       readonly field: string;
       /** The items as JSON texts. */
       readonly texts: Iterable<string>;
-      /** As for `json`. */
+      /** Whether to indent the JSON; default no. */
       readonly pretty?: boolean;
       /** Whether to send YAML instead; default no. */
       readonly isYaml?: boolean;
@@ -190,13 +190,13 @@ function* prettyPieces({ head, field, texts }: ListResponse): Generator<string> 
 
 type Lists = Extract<ApiResponse, { type: 'list' | 'pieces' }>;
 
-/** The same list, whose items can be read more than once. */
+/** Buffers a list response, so that its items can be read more than once. */
 export const rereadable = (list: Lists): Lists =>
   list.type === 'list'
     ? { ...list, texts: [...list.texts] }
     : { ...list, chunks: [...list.chunks] };
 
-/** The value of an answer with objects; undefined for other answers. For callers in the same process. */
+/** The objects in a response, as a value; undefined for responses without objects. For callers in the same process. */
 export function bodyOf(response: ApiResponse): unknown {
   if (response.type === 'json') return response.body;
   if (response.type === 'list') return JSON.parse([...listPieces(response)].join(''));

@@ -1,4 +1,4 @@
-// Limits on the shape of a body or an object. Its cost depends on the number of its values, far more than on its bytes.
+// Limits on the shape of a body or an object. Processing cost depends far more on the number of values than on bytes.
 
 import { badRequest, tooLarge } from '../status.ts';
 import type { StatusError } from '../status.ts';
@@ -7,15 +7,18 @@ import { endOfString } from './duplicate-fields.ts';
 export interface Shape {
   /** All list items and fields together. */
   readonly values: number;
-  /** The list items that are objects, such as containers. Each has defaults, rules and an owner of its own. */
+  /**
+   * The list items that are objects, such as containers. Each such item has its own defaults, validation and field
+   * owner.
+   */
   readonly listedObjects: number;
   /** The keys of the largest map. */
   readonly keys: number;
-  /** The characters in the keys on the way to one value. Errors and managedFields repeat them for each value. */
+  /** The total length of the keys on the path to one value. Errors and managedFields repeat the path for each value. */
   readonly pathLength: number;
 }
 
-/** A definition of a kind that fills the 1.5 MiB of an object has about half as many values. */
+/** A CustomResourceDefinition of the maximum object size, 1.5 MiB, has about half as many values as allowed here. */
 export const SHAPE_LIMITS: Shape = {
   values: 200_000,
   listedObjects: 20_000,
@@ -85,10 +88,10 @@ export function checkShape(
   return found;
 }
 
-/** What one write may add to such an object. */
+/** How much one write may add to a stored object that already exceeds the usual limits. */
 const SLACK = 1_000;
 
-/** The limits for changing a stored object. One that is beyond the usual limits can still be written. */
+/** The limits for changing a stored object. An object that already exceeds the usual limits can still be written. */
 export function limitsAround(stored: unknown): Shape {
   const { values, listedObjects, keys, pathLength } = checkShape(
     stored,
@@ -113,7 +116,7 @@ const CLOSE_LIST = 0x5d;
 const OPEN_MAP = 0x7b;
 const CLOSE_MAP = 0x7d;
 
-/** Refuses a JSON text with too many values or keys before they are allocated, else counts its values. Throws 413. */
+/** Counts the values of a JSON text before parsing allocates them. Throws 413 for too many values or keys. */
 export function checkJsonText(text: string, limits: Shape): number {
   const keys: number[] = [];
   // The outermost value does not count, but further documents do.

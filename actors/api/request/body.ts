@@ -18,7 +18,7 @@ export const ALIASED_VALUES_LIMIT = 20_000;
 export const mediaTypeOf = (header: string | undefined): string =>
   (header ?? '').split(';', 1)[0]!.trim().toLowerCase();
 
-/** The text of a body. Throws 400 for bytes that are no text. */
+/** Decodes a body as text. Throws 400 if the bytes are not valid text. */
 export function textOf(body: Uint8Array): string {
   const text = decodeText(body);
   if (!text.ok) throw badRequest(`the body cannot be read: ${text.error.message}`);

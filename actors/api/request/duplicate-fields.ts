@@ -32,8 +32,8 @@ export function endOfString(text: string, start: number): number {
 const PATHS_LENGTH_LIMIT = 8 * 1024 * 1024;
 
 /**
- * Calls `visit` for each key, in the order of the text, which must be valid JSON. `pathOf` tells where the key is.
- * Stops early when it has been asked for too many paths.
+ * Calls `visit` for each key, in the order of the text, which must be valid JSON. `pathOf` returns the key's path.
+ * Stops early after too many calls of `pathOf`.
  */
 function visitKeys(text: string, visit: (isRepeated: boolean, pathOf: () => string) => void): void {
   const levels: Level[] = [];
@@ -87,8 +87,8 @@ export function duplicateFields(text: string): readonly string[] {
 export const duplicateField = (path: string): string => `duplicate field ${JSON.stringify(path)}`;
 
 /**
- * Names duplicate and unknown fields as Kubernetes does, in the order of the text. A field that is both is only
- * unknown.
+ * Reports duplicate and unknown fields as Kubernetes does, in the order of the text. An unknown duplicate is reported
+ * only as unknown.
  */
 export function strictFaults(text: string, unknownFields: readonly string[]): readonly string[] {
   const unknown = new Set(unknownFields);

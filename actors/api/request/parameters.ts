@@ -29,7 +29,7 @@ export function flag(query: URLSearchParams, name: string): boolean {
 const DURATION = /^[+-]?(0|((\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h))+)$/;
 
 /**
- * Validates the client's `timeout`, which has no other effect because answers come sooner anyway. Throws 400 for an
+ * Validates the `timeout` parameter, which has no other effect because responses come sooner anyway. Throws 400 for an
  * invalid duration.
  */
 export function checkTimeout(query: URLSearchParams): void {
@@ -43,7 +43,7 @@ export function checkTimeout(query: URLSearchParams): void {
 /** User agents of programs whose output people read directly. */
 const READ_BY_PEOPLE = /^(curl|Wget|Mozilla\/5\.0)/;
 
-/** Whether to format the answer for people: on request, or because of the user agent. */
+/** Whether to indent the response: because of the `pretty` parameter, or because of the user agent. */
 export function isPretty(query: URLSearchParams, userAgent: string | undefined): boolean {
   const given = query.get('pretty') ?? '';
   if (given !== '') return ['1', 't', 'true'].includes(given.toLowerCase());
@@ -83,7 +83,7 @@ export function fieldValidation(query: URLSearchParams): FieldValidation {
   );
 }
 
-/** How resourceVersion limits the answer of a read. */
+/** How resourceVersion constrains the result of a read. */
 export interface VersionBound {
   /** Undefined: the newest data. 0: any data. N: at least N, or exactly N. */
   readonly revision: number | undefined;

@@ -4,9 +4,9 @@ import { endOfString } from './duplicate-fields.ts';
 
 const WHOLE = /^-?\d{16,300}$/;
 
-/** The numbers as they are written, each once. Texts in YAML are not searched. */
+/** The integers that would be rounded, as written and without duplicates. YAML bodies are not searched. */
 export function roundedNumbers(text: string): readonly string[] {
-  // The smallest one has 16 digits, and almost no text has so many.
+  // The smallest integer that can be rounded has 16 digits, and almost no body has that many digits in a row.
   if (!/\d{16}/.test(text) || !/^\s*[{[]/.test(text)) return [];
   const found = new Set<string>();
   const number = /[-+.\deE]+/y;

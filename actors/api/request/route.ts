@@ -40,7 +40,7 @@ export type Route =
 /** The longest path; a name has at most 253 characters. */
 const PATH_LENGTH_LIMIT = 2_048;
 
-/** In a path, the subresources of a namespace are in the same position as the plurals of its objects. */
+/** A namespace's subresources. In a path they have the same position as the plurals of namespaced resources. */
 const NAMESPACE_SUBRESOURCES: ReadonlySet<string> = new Set(['status', 'finalize']);
 
 function decode(segment: string): string {
@@ -100,7 +100,7 @@ const PROXY = /^(\/api\/v1\/(?:namespaces\/[^/]+\/)?(?:pods|services|nodes)\/[^/
 export function parseRoute(method: string, path: string, query: URLSearchParams): Route {
   const [, proxy, proxyPath = ''] = PROXY.exec(path) ?? [];
   if (proxy === undefined) return parseOwn(method, path, query);
-  // The query belongs to the target as well.
+  // The query string is meant for the proxy's target, so it is not parsed.
   const route = parseOwn(method === 'OPTIONS' ? 'GET' : method, proxy, new URLSearchParams());
   return route.type === 'resource' ? { ...route, proxyPath } : route;
 }

@@ -11,7 +11,7 @@ import type { ReviewResource } from './review-table.ts';
 const RESOURCE = 'spec.resourceAttributes';
 const PATH = 'spec.nonResourceAttributes';
 
-/** The most groups in a question, since each is looked up. */
+/** The most groups in an access review, since each group is looked up. */
 const GROUPS_LIMIT = 256;
 
 const wrong = (resource: ReviewResource, field: string, shown: string, detail: string) =>
@@ -32,7 +32,7 @@ function resourceAttributes(given: JsonObject): Attributes {
   };
 }
 
-/** The attributes of the request in question. Throws 400 and 422. */
+/** The request attributes that the review asks about. Throws 400 and 422. */
 function attributesIn(resource: ReviewResource, spec: JsonObject): Attributes {
   const asked = objectAt(spec, 'spec', 'resourceAttributes');
   const path = objectAt(spec, 'spec', 'nonResourceAttributes');
@@ -49,7 +49,7 @@ function attributesIn(resource: ReviewResource, spec: JsonObject): Attributes {
   return { type: 'path', verb, path: at };
 }
 
-/** The user in question. Throws 400 and 422. */
+/** The user that the review asks about. Throws 400 and 422. */
 function subjectIn(resource: ReviewResource, spec: JsonObject): User {
   const name = stringAt(spec, 'spec', 'user');
   const groups = stringsAt(spec, 'spec', 'groups');

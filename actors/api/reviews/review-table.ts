@@ -38,6 +38,6 @@ export const REVIEWS: readonly ReviewResource[] = [
   review(AUTHORIZATION, 'SubjectAccessReview'),
 ];
 
-/** Undefined for a route to another resource. */
+/** The review kind that the route names; undefined for any other resource. */
 export const reviewOf = ({ group, version, plural }: ResourceRoute): ReviewResource | undefined =>
   REVIEWS.find((one) => one.group === group && one.version === version && one.plural === plural);

@@ -15,7 +15,7 @@ export const CHANNEL_PROTOCOLS = [
   'base64.channel.k8s.io',
 ] as const;
 
-/** Empty if the client names no protocol. It then means the oldest one, `channel.k8s.io`. */
+/** Empty if the client names no protocol, which means the oldest protocol, `channel.k8s.io`. */
 export type ChannelProtocol = (typeof CHANNEL_PROTOCOLS)[number] | '';
 
 export const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
@@ -44,7 +44,7 @@ export const packed = (message: Buffer, protocol: ChannelProtocol): Buffer | str
     ? String.fromCharCode(ZERO + message[0]!) + message.subarray(1).toString('base64')
     : message;
 
-/** The inverse of `packed`. */
+/** Decodes a message of this protocol: the inverse of `packed`. */
 function unpacked(data: Buffer, protocol: ChannelProtocol): Buffer {
   if (!isText(protocol) || data.length === 0) return data;
   return frame(data[0]! - ZERO, Buffer.from(data.subarray(1).toString('latin1'), 'base64'));

@@ -1,4 +1,4 @@
-// What all channel protocols over a WebSocket share: back-pressure, close codes, conversion to bytes.
+// Shared code of the WebSocket channel protocols: back-pressure, close codes, conversion to bytes.
 
 import type { Readable } from 'node:stream';
 import type { RawData, WebSocket } from 'ws';

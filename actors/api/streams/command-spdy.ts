@@ -87,7 +87,7 @@ const written = (stream: Duplex): Promise<void> =>
   finished(stream, { readable: false }).catch(() => undefined);
 
 function takeInput(input: Duplex | undefined, { stdin }: ExecSession): void {
-  // The command may end before its input does; `exited` reports its end.
+  // The command may exit before its input ends; `exited` reports the exit.
   stdin.on('error', () => undefined);
   if (input === undefined) {
     stdin.end();
@@ -119,7 +119,7 @@ async function sendOutput(output: Readable, stream: Duplex | undefined): Promise
     output.resume();
     return;
   }
-  // The client should send nothing on this stream. If it does, that must not block the rest of the session.
+  // The client should send nothing on this stream. Any data is discarded, so that it cannot block the session.
   stream.resume();
   output.pipe(stream, { end: false });
   stream.once('close', () => output.unpipe(stream).resume());

@@ -23,7 +23,7 @@ export interface WebSocketCommand {
 
 function takeInput(socket: WebSocket, session: ExecSession, protocol: ChannelProtocol): void {
   const { stdin } = session;
-  // The command may end before its input does; `exited` reports its end.
+  // The command may exit before its input ends; `exited` reports the exit.
   stdin.on('error', () => undefined);
   for (const event of ['drain', 'finish', 'close']) stdin.on(event, () => socket.resume());
   let waiting = 0;

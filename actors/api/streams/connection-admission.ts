@@ -13,9 +13,9 @@ const KINDS: Readonly<Record<string, string>> = {
 };
 const FLAGS = ['stdin', 'stdout', 'stderr', 'tty'];
 
-/** The options as Kubernetes writes them, without those that were not requested. */
+/** The connect options in Kubernetes' format, with only the options that were requested. */
 function optionsOf({ request: { query }, route }: Exchange): JsonObject {
-  // All else in the query of a proxy is meant for the target.
+  // The rest of a proxy request's query is meant for the target.
   if (route.proxyPath !== undefined) return route.proxyPath === '' ? {} : { path: route.proxyPath };
   const ports = forwardedPorts(query);
   const container = query.get('container') ?? '';
@@ -27,7 +27,7 @@ function optionsOf({ request: { query }, route }: Exchange): JsonObject {
   };
 }
 
-/** The request after mutation by webhooks and policies. Throws their refusal. */
+/** The request after mutation by admission webhooks and policies. Throws if admission refuses the request. */
 export async function admitConnection(exchange: Exchange): Promise<Exchange> {
   const { request, route, definition } = exchange;
   const kind = KINDS[route.subresource] ?? `${definition.names.kind}ProxyOptions`;

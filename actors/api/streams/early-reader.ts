@@ -1,8 +1,8 @@
-// Holds a command's output back from WebSocket clients that read before they are ready for it.
+// Delays a command's output for WebSocket clients that start reading before their streams are set up.
 //
-// kubectl and client-go before 1.34 begin to read while they still make their streams. They drop what comes for a
-// stream that is not there yet, and may report success all the same. The protocol has no word for "ready". A client's
-// first message proves it; the answer to a ping shows that it has begun, and a short wait does the rest.
+// kubectl and client-go before 1.34 start reading while they are still creating their streams. They drop data for a
+// stream that does not exist yet, and may still report success. The protocol has no "ready" message. A client's first
+// message proves that it is ready; a pong shows that it has started reading, and a short delay covers the rest.
 
 import type { WebSocket } from 'ws';
 import type { Clock } from '../../../runtime/index.ts';
@@ -10,13 +10,16 @@ import type { ChannelProtocol } from './channel-protocol.ts';
 
 const FIRST_CAREFUL_MINOR = 34;
 
-/** The wait after the client's pong, in which a busy machine gets to run the client's other thread. */
+/** The delay after the client's pong, so that the client's other thread gets to run even on a busy machine. */
 export const SETTLING_MS = 100;
 
-/** A client that answers no ping is not one of the affected clients, and gets its output after this time. */
+/** A client that does not answer pings is not an affected client-go version, and gets its output after this time. */
 export const PONG_TIMEOUT_MS = 2_000;
 
-/** client-go speaks only v5 and always sends a name, but only kubectl's name tells its version. */
+/**
+ * Whether the client may read too early. client-go speaks only v5 and always sends a user agent, but only kubectl's
+ * user agent includes the version.
+ */
 export function mayBeHasty(protocol: ChannelProtocol, userAgent: string | undefined): boolean {
   if (protocol !== 'v5.channel.k8s.io' || userAgent === undefined) return false;
   const minor = /^kubectl(?:\.exe)?\/v1\.(\d+)\./.exec(userAgent)?.[1];

@@ -14,7 +14,7 @@ export type StreamingResponse = Extract<ApiResponse, { type: 'stream' | 'watch' 
 const IN_BASE64 = 'base64.binary.k8s.io';
 const ONE_WAY_PROTOCOLS = ['binary.k8s.io', IN_BASE64];
 
-/** The most unsent bytes for one watcher. One that is further behind is disconnected and must start again. */
+/** The most unsent bytes for one watcher. A watcher that lags further is disconnected and must restart its watch. */
 const BACKLOG_BYTES = 16 * 1024 * 1024;
 
 /** Throws 400 if the request upgrades to something else, and 403 if client and server have no protocol in common. */
@@ -56,7 +56,7 @@ function eventsTo(socket: WebSocket): EventSink {
       }
       sent = new Promise((resolve) => {
         const { whole } = bytesOfEvent(event);
-        // A message has a length of its own, so that of the frame is left out.
+        // A WebSocket message has its own length, so the protobuf frame's length prefix is omitted.
         const binary = isEncoded(event.object);
         socket.send(binary ? whole.subarray(LENGTH_BYTES) : whole, { binary }, () => resolve());
       });

@@ -27,12 +27,15 @@ export type PodConnection =
   | {
       readonly type: 'ports';
       readonly dial: PortDialer;
-      /** The ports in the query; over SPDY each stream names its own. */
+      /** The ports in the query; over SPDY each stream names its port instead. */
       readonly ports: readonly number[];
       readonly transport: PortTransport;
     };
 
-/** A container that has not run has no log yet. The client may wait for that, so it is not reported as a missing pod. */
+/**
+ * A container that has not run has no log yet. The client may wait for the log, so this is not reported as a missing
+ * pod.
+ */
 export function streamRefusal(error: SkeinError, exchange: Exchange, name: string): StatusError {
   if (error.code === 'not-found') return badRequest(error.message);
   return fromSkeinError(error, namesOf(exchange), name);

@@ -12,7 +12,7 @@ import { containerName } from './pod-log.ts';
 const ARGUMENTS_LIMIT = 1_024;
 const COMMAND_LENGTH_LIMIT = 65_536;
 
-/** Which of a command's streams the client wants, and whether there is a terminal. */
+/** Which of a command's streams the client requests, and whether there is a terminal. */
 export interface ExecStreams {
   readonly stdin: boolean;
   readonly stdout: boolean;

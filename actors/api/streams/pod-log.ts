@@ -16,7 +16,7 @@ export function podTarget(pod: Readonly<Pod>): PodTarget {
   return { node, uid: pod.metadata?.uid ?? '' };
 }
 
-/** The requested container, the one in the pod's annotation, or the only one. Throws 400. */
+/** The requested container, else the pod's default container by annotation, else its only container. Throws 400. */
 export function containerName(pod: Readonly<Pod>, asked: string): string {
   const { spec, metadata } = pod;
   const containers = (spec?.containers ?? []).map(({ name }) => name);
@@ -47,7 +47,7 @@ export function whyWaiting({ metadata, status }: Readonly<Pod>, container: strin
   return `container "${container}" in pod "${metadata?.name}" is waiting to start: ${reason}`;
 }
 
-/** In milliseconds since the Unix epoch, and not before it. */
+/** The start time of the requested log, in milliseconds since the Unix epoch; never negative. */
 function since(query: URLSearchParams, nowMs: number): number | undefined {
   const seconds = wholeNumber(query, 'sinceSeconds');
   const time = query.get('sinceTime') ?? '';

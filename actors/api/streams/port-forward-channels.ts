@@ -1,5 +1,5 @@
-// Port forwarding over WebSocket channels: the i-th port of the query has channel 2i for data and 2i+1 for errors.
-// One connection a port, made at once; each channel begins with the port, two bytes, low byte first.
+// Port forwarding over WebSocket channels: the i-th port of the query has channel 2i for data and 2i+1 for errors. Each
+// port gets one connection, opened at once. Each channel begins with the port as two little-endian bytes.
 
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';

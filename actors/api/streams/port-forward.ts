@@ -1,4 +1,4 @@
-// What both port-forwarding protocols share: parses the ports and joins a pod's connection to a client's stream.
+// Shared code of both port-forwarding protocols: parses the ports and joins a pod's connection to a client's stream.
 
 import type { Duplex } from 'node:stream';
 import type { Result } from '../../../runtime/index.ts';

@@ -13,7 +13,7 @@ import { admitConnection } from './connection-admission.ts';
 import { podTarget } from './pod-log.ts';
 import { portNumber } from './port-forward.ts';
 
-/** The port for a request without one, when the pod declares none. */
+/** The default port if neither the request nor the pod names a port. */
 const HTTP_PORT = 80;
 
 /** Parses `[SCHEME:]NAME[:PORT]` in a path. Throws 400. */
@@ -73,7 +73,7 @@ export async function proxyTarget(exchange: Exchange): Promise<ProxyTarget> {
   if (kind !== 'Pod' && kind !== 'Service') throw noSuchPath();
   const { name, port, isSecure } = proxiedName(route.name);
   const { proxyPath: path = '' } = (await admitConnection(exchange)).route;
-  // The query belongs to the target, so it is ignored here, as for a write.
+  // The query is meant for the proxy's target, so it is ignored, as for a write.
   const named: ResourceRoute = { ...route, name, verb: 'create' };
   const object = await readNewest({ ...exchange, route: named });
   const found =
@@ -88,7 +88,7 @@ export async function proxyTarget(exchange: Exchange): Promise<ProxyTarget> {
   };
 }
 
-/** Answers a request without an upgrade. A path that ends with `proxy` is redirected to the one with a slash. */
+/** Serves a proxy request without an upgrade. A path that ends with `proxy` is redirected to `proxy/`. */
 export async function answerProxy(exchange: Exchange): Promise<ApiResponse> {
   const { request, route } = exchange;
   const target = await proxyTarget(exchange);

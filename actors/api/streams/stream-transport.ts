@@ -18,10 +18,10 @@ export type CommandProtocol = (typeof COMMAND_PROTOCOLS)[number];
 /** The protocol for connections to ports, each of which uses two SPDY streams. */
 export const PORT_FORWARD_PROTOCOL = 'portforward.k8s.io';
 
-/** The same SPDY session inside binary messages of a WebSocket. */
+/** The port-forward SPDY session, tunnelled in binary WebSocket messages. */
 export const TUNNEL_PROTOCOL = `SPDY/3.1+${PORT_FORWARD_PROTOCOL}`;
 
-/** The time that a client has to read the rest after all was sent. Its reader may pause, as a pager does. */
+/** How long a client has to read the remaining output after all was sent. The reader may pause, as a pager does. */
 export const LAST_READ_MS = 60 * 60_000;
 
 export type CommandTransport =
@@ -75,7 +75,7 @@ export function commandTransport(headers: Headers): CommandTransport {
   }
 }
 
-/** Works like `commandTransport`. */
+/** Negotiates the port-forward transport. Throws 400 for an unknown upgrade, and 403 without a common protocol. */
 export function portTransport(headers: Headers): PortTransport {
   switch (headers['upgrade']?.toLowerCase()) {
     case 'websocket': {

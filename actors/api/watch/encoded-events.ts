@@ -8,7 +8,7 @@ import type { EncodedObject, TypeMeta } from '../protobuf/frames.ts';
 import { messageOfKind } from '../protobuf/messages.ts';
 import type { ApiEvent } from '../request/api-request.ts';
 
-/** Returns a function that encodes the object of an event. Objects as they are stored are shared with lists. */
+/** Returns a function that encodes an event's object. Stored objects use the same cache as lists. */
 export function eventEncoder({
   definition,
   encodedItems,
@@ -18,8 +18,8 @@ export function eventEncoder({
     const encode = (): Uint8Array =>
       encodeItem(messageOfKind(object.apiVersion, object.kind)!, object);
     const { namespace = '', name = '', resourceVersion } = object.metadata ?? {};
-    // Only objects that are stored are frozen. Others, such as the last state of a deleted one, share its revision with
-    // another state.
+    // Only stored objects are frozen, and only they can be cached. Any other state, such as a deleted object's last
+    // state, shares its revision with a different state.
     if (!Object.isFrozen(object) || resourceVersion === undefined) return encode();
     return encodedItems(storeKey({ kind, namespace, name }), Number(resourceVersion), encode);
   };

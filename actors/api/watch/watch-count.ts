@@ -1,4 +1,4 @@
-// Limits the open watches of a peer, and shares them between tenants: none may hold more than are still free.
+// Limits a peer's open watches and shares them between tenants: no tenant may hold more watches than are still free.
 
 import { tenantOf } from '../flow/tenant.ts';
 import { tooManyRequests } from '../status.ts';
@@ -18,7 +18,7 @@ export interface WatchUse {
 export interface WatchCount {
   /** Throws 429 when this user can have no further watch. */
   readonly check: (user: string) => void;
-  /** Counts a watch. Returns a function that removes it from the count, which may be called twice. */
+  /** Counts a watch. Returns an idempotent function that removes the watch from the count. */
   readonly enter: (user: string) => () => void;
   readonly open: () => number;
   readonly use: () => WatchUse;

@@ -12,7 +12,7 @@ export type Matches = (object: KubernetesObject) => boolean;
 export interface ObjectEvent {
   readonly type: Exclude<ApiEvent['type'], 'ERROR' | 'BOOKMARK'>;
   readonly object: KubernetesObject;
-  /** What a modified object was before. */
+  /** The previous state of a modified object. */
   readonly previous?: KubernetesObject;
 }
 

@@ -15,7 +15,7 @@ import { eventFor } from './watch-events.ts';
 /** The time between two bookmarks of an idle watch. */
 const BOOKMARK_INTERVAL_MS = 60_000;
 
-/** How many objects are sent before it is checked whether the client keeps up. */
+/** How many initial objects are sent between two back-pressure checks. */
 const INITIAL_BATCH = 50;
 
 export interface WatchPlan {
@@ -31,7 +31,7 @@ export interface WatchPlan {
   /** The watch ends after this time, and the client resumes it from its last revision. */
   readonly lifeMs: number;
   readonly matches: Matches;
-  /** Converts an object to the form that the client accepts. `previous` is what it was before it changed. */
+  /** Converts an object to the form that the client accepts. `previous` is the object's state before the change. */
   readonly present: (object: KubernetesObject, previous?: KubernetesObject) => unknown;
   /** Makes an object of the watched kind with only these metadata. */
   readonly bookmark: (metadata: NonNullable<KubernetesObject['metadata']>) => KubernetesObject;

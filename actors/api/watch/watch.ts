@@ -58,7 +58,7 @@ export async function watch(exchange: Exchange, count: WatchCount): Promise<ApiR
   const presentation = presentationOf(exchange);
   const isEncoded = presentation.encoding === 'protobuf';
   const { matches: selects, needsAskedVersion } = selectionOf(exchange);
-  // Otherwise the objects are selected after their conversion.
+  // If the selector needs the requested version, the objects are filtered after their conversion instead.
   const matches: Matches = needsAskedVersion ? () => true : selects;
   const asked = initialEvents(exchange);
   const bound = versionBound(request.query);

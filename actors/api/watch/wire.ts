@@ -20,13 +20,13 @@ export function printFrozen(object: object): string {
 export interface EventBytes {
   /** One line with its line feed, or one frame of protobuf. */
   readonly whole: Uint8Array;
-  /** The same as a chunk of HTTP/1.1 (RFC 9112, 7.1). */
+  /** The event framed as an HTTP/1.1 chunk (RFC 9112, 7.1). */
   readonly chunk: Uint8Array;
 }
 
 const sent = new WeakMap<object, EventBytes & Pick<ApiEvent, 'type'>>();
 
-/** Encodes an event once for all watchers that get the same one. */
+/** Encodes an event once for all watchers that receive the same event. */
 export function bytesOfEvent({ type, object }: ApiEvent): EventBytes {
   const isFrame = isEncoded(object);
   const source = isFrame ? object.item : (object as object);

@@ -1,4 +1,4 @@
-// The admission step of a write: runs webhooks and policies on what a request would write, before it is committed.
+// The admission step of a write: runs webhooks and policies on the object before it is committed.
 //
 //   make or decide --> does a webhook or policy match? --no--> committed
 //                          | yes: with the newest data
@@ -30,7 +30,7 @@ const OPTIONS = {
 const errorOf = ({ code, reason, message, details }: Refusal): StatusError =>
   new StatusError(code, reason, message, details);
 
-/** Throws a refusal, and returns anything else. */
+/** Throws the result if it is a refusal, and otherwise returns it. */
 function unrefused<T extends object | undefined>(result: T | Refusal): T {
   if (result !== undefined && isRefusal(result)) throw errorOf(result);
   return result;
@@ -112,8 +112,7 @@ export async function runAdmission(
 }
 
 /**
- * Runs admission on something that is not an object of the kind, such as a Binding or the options of an exec. May
- * mutate it.
+ * Runs admission on a value that is not an object of the kind, such as a Binding or exec options. May mutate the value.
  */
 export async function admitOther(
   exchange: Exchange,
@@ -144,7 +143,8 @@ export interface Draft {
 }
 
 /**
- * Builds an object. If webhooks or policies exist, an invalid object is a draft, because they may add what is missing.
+ * Builds an object. If webhooks or policies exist, an invalid object is kept as a draft, because they may add the
+ * missing fields.
  */
 export function draft(exchange: Exchange, make: (exchange: Exchange) => KubernetesObject): Draft {
   try {
@@ -156,7 +156,7 @@ export function draft(exchange: Exchange, make: (exchange: Exchange) => Kubernet
   }
 }
 
-/** Calls a function that throws refusals from code that returns them. */
+/** Calls `work`, and returns a thrown refusal as a value. */
 export function returned(work: () => KubernetesObject): KubernetesObject | Refusal {
   try {
     return work();

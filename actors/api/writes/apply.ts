@@ -35,7 +35,7 @@ import { checkWriteOptions, isForced, writerOf } from './writer.ts';
 import { limitsOf } from './write-limits.ts';
 import { checkShape, PATCHED_DEPTH_LIMIT } from '../request/body-shape.ts';
 
-/** The manager of all fields from before the first server-side apply. */
+/** The field manager of all fields that were set before the first server-side apply. */
 const BEFORE_FIRST_APPLY = 'before-first-apply';
 
 interface Outcome {

@@ -32,16 +32,16 @@ import { addressChanges, addressRelease } from './service-writes.ts';
 /** Decides the next state. May throw a StatusError. */
 export type Decide = (old: KubernetesObject, exchange: Exchange) => KubernetesObject;
 
-/** How webhooks and policies see a change. */
+/** How a change is presented to admission webhooks and policies. */
 export interface AdmissionView {
   readonly operation: 'DELETE' | 'UPDATE';
-  /** What they see instead of the object, such as a Scale, and how it is read again. */
+  /** The object that admission sees instead, such as a Scale, and the conversions to and from that object. */
   readonly other?: {
     readonly kind: GroupVersionKind;
     readonly shown: (object: KubernetesObject) => KubernetesObject;
     readonly taken: (other: KubernetesObject, object: KubernetesObject) => KubernetesObject;
   };
-  /** Prepares the object again after they have mutated it. */
+  /** Prepares the object again after admission has mutated it. */
   readonly again?: (
     exchange: Exchange,
     changed: KubernetesObject,
@@ -51,18 +51,18 @@ export interface AdmissionView {
 
 export interface Changed {
   readonly object: KubernetesObject;
-  /** True when the change removed the last finalizer, and so the object. */
+  /** True when the change removed the last finalizer, which deleted the object. */
   readonly removed: boolean;
 }
 
 export interface ChangeOptions {
-  /** Whether to decide again when another write was faster. */
+  /** Whether to retry after a conflict with a concurrent write. */
   readonly retries: boolean;
-  /** Whether the object is only deleted: then it stays in the version in which it is stored. */
+  /** Whether the change only deletes the object, which then keeps its stored version. */
   readonly isRemoval?: boolean;
-  /** Writes nothing; by default as the query says. */
+  /** Whether to skip the write. By default the `dryRun` query parameter decides. */
   readonly dryRun?: boolean;
-  /** Absent when webhooks and policies were asked before. */
+  /** Absent if admission has already run. */
   readonly seen?: AdmissionView;
   /** Further writes in the same transaction. May throw a StatusError. */
   readonly alongside?: (old: KubernetesObject) => readonly ObjectWrite[];
@@ -78,7 +78,7 @@ export const at = (object: KubernetesObject, revision: number): KubernetesObject
 export const dryRunOf = ({ request }: Exchange): boolean =>
   isDryRun(request.query.getAll('dryRun'));
 
-/** What must be released in the transaction that deletes an object: a Service's addresses, or a pod's resources. */
+/** The operations that release a deleted Service's addresses, or a deleted pod's resources, in the same transaction. */
 function released(exchange: Exchange, old: KubernetesObject): Also | undefined {
   const { id: kind } = exchange.definition;
   if (kind === 'Service') return addressRelease(exchange, old as Service);
@@ -88,7 +88,7 @@ function released(exchange: Exchange, old: KubernetesObject): Also | undefined {
   return releaseTransaction({ pod, record }).also;
 }
 
-/** The decided state with what only the server adds, and what is written together with it. */
+/** The new state with the fields that the server allocates, and the further operations of the same transaction. */
 function accompanied(
   exchange: Exchange,
   old: KubernetesObject,
@@ -98,13 +98,13 @@ function accompanied(
   if (removed) return { object: decided, also: released(exchange, old) };
   const { id: kind } = exchange.definition;
   if (kind === 'Service') return addressChanges(exchange, decided as Service, old as Service);
-  // A definition that goes keeps its names until it is gone.
+  // A CustomResourceDefinition that is being deleted keeps its accepted names until it is gone.
   const getsNames =
     kind === 'CustomResourceDefinition' && exchange.route.subresource === '' && !isRemoval;
   return getsNames ? namedDefinition(exchange, decided) : { object: decided, also: undefined };
 }
 
-/** Writes a decision. Undefined when another write was faster. */
+/** Commits the new state. Undefined after a conflict with a concurrent write. */
 async function writeChange(
   exchange: Exchange,
   old: KubernetesObject,
@@ -142,7 +142,7 @@ function growthCharges(
   const { objects, random } = gateway;
   const limited = withLimits(object as Pod, { view: objects.view, random });
   if (typeof limited === 'string') throw forbidden(namesOf(exchange), route.name, limited);
-  // The first release refuses such a write.
+  // A Raft leader that runs Skein's first release would refuse a resize that also updates quotas.
   if (gateway.mayLeaderBeOlder?.() === true) return [];
   const { id: kind } = definition;
   const charges = chargeQuotas(objects.view, route.namespace, [{ kind, object, before }]);
@@ -151,7 +151,7 @@ function growthCharges(
   return charges;
 }
 
-/** The object as this peer knows it, or the newest one once this peer has caught up. Throws 404. */
+/** The object as this peer has it now, or its newest state once this peer has caught up. Throws 404. */
 async function readCurrent(
   exchange: Exchange,
   caughtUp: number | undefined,
@@ -179,7 +179,7 @@ interface ChangeAdmission extends Asked {
   readonly before: KubernetesObject;
 }
 
-/** Undefined if no webhook or policy is concerned. */
+/** The admission of a change; undefined if no webhook or policy matches. */
 function admissionFor(
   exchange: Exchange,
   old: KubernetesObject,
@@ -194,7 +194,7 @@ function admissionFor(
   return needsAdmission(exchange, asked) ? { ...asked, before: old } : undefined;
 }
 
-/** The next state after webhooks and policies. Throws their refusals. */
+/** The next state after admission webhooks and policies. Throws if admission refuses the change. */
 async function admitChange(
   exchange: Exchange,
   asked: ChangeAdmission,
@@ -254,7 +254,7 @@ export async function change(
     }
     const changed = await writeChange(exchange, old, next, others, { dryRun, isRemoval });
     if (changed !== undefined) return changed;
-    // Throws if the request must be handled again in any case.
+    // Throws if the whole request must be restarted.
     caughtUp = await catchUp(exchange);
     if (!retries) break;
   }

@@ -14,7 +14,7 @@ import { namesOf } from '../exchange.ts';
 import { fromSkeinError, unavailable } from '../status.ts';
 import { checkDefinition, underDefinition } from './definition-writes.ts';
 
-/** The time limit for a write; clients are promised an answer within 5 s, besides the time that webhooks take. */
+/** The timeout of a write. Clients are promised a response within 5 s, plus the time that webhooks take. */
 const WRITE_TIMEOUT_MS = 4_800;
 
 /** How long a write waits for the newest data. */
@@ -65,7 +65,7 @@ export async function commit(
   throw fromSkeinError(outcome.error, namesOf(exchange), name);
 }
 
-/** The user's request, so that the leader can check it against what is written. */
+/** The user's request, so that the Raft leader can check the write against it. */
 function actionOf({ route, request }: Exchange): UserAction {
   const asked = attributesOf(route, request.method, request.query);
   assert(asked.type === 'resource', 'only objects of a kind are written');
@@ -85,8 +85,8 @@ async function withDeadline<T>(exchange: Exchange, work: Promise<Result<T>>): Pr
 }
 
 /**
- * Waits until this peer has the newest data. Throws 503, and then nothing was written; and `DefinitionChanged`, which
- * starts the request again.
+ * Waits until this peer has the newest data. Throws 503, in which case nothing was written, or `DefinitionChanged`,
+ * which restarts the request.
  */
 export async function catchUp(exchange: Exchange): Promise<number> {
   const barrier = await exchange.gateway.store.barrier(BARRIER_TIMEOUT_MS);

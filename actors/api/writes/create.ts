@@ -50,7 +50,7 @@ import { checkWriteOptions } from './writer.ts';
 
 const NAMESPACES = { group: '', plural: 'namespaces', kind: 'Namespace' } as const;
 
-/** Sets the namespace of the path in the body's metadata; throws 400 when they differ. */
+/** Sets the path's namespace in the body's metadata; throws 400 if the body names another namespace. */
 function placed(exchange: Exchange, body: JsonObject): JsonObject {
   const { route, definition } = exchange;
   const metadata = body['metadata'] ?? {};
@@ -104,7 +104,9 @@ function admitted(exchange: Exchange, object: KubernetesObject): KubernetesObjec
   throw invalid(namesOf(exchange), object.metadata?.name ?? '', pod.invalid.map(toCause));
 }
 
-/** Throws 403 while some peer may not know this kind, and 405 while its definition is being deleted. */
+/**
+ * Throws 403 while some peer may not support this kind, and 405 while its CustomResourceDefinition is being deleted.
+ */
 function checkIsKnown(exchange: Exchange, object: KubernetesObject): void {
   const { gateway, definition } = exchange;
   const { since, isEnding } = definition;
@@ -118,7 +120,7 @@ function checkIsKnown(exchange: Exchange, object: KubernetesObject): void {
   throw refusedAdmission(exchange, object, why);
 }
 
-/** The changes to its namespace's quotas. Throws 403 when a quota is exceeded. */
+/** The quota updates for a new object. Throws 403 when a quota is exceeded. */
 function chargesOf(exchange: Exchange, object: KubernetesObject): readonly ObjectWrite[] {
   const { gateway, definition, route } = exchange;
   const { id: kind, names } = definition;
@@ -134,7 +136,7 @@ const refusedAdmission = (
   why: string,
 ): StatusError => forbidden(namesOf(exchange), metadata?.name ?? '', why);
 
-/** Makes one attempt. Undefined when it was based on outdated data. */
+/** Makes one attempt to create the object. Undefined if the attempt was based on outdated data. */
 async function tryCreate(
   exchange: Exchange,
   make: Make,
@@ -166,7 +168,7 @@ async function tryCreate(
   return revision === undefined ? undefined : at(object, revision);
 }
 
-/** Whether newer data on this peer could allow the request: its roles, and the definition of a custom kind. */
+/** Whether newer data could allow the request: newer roles, or a newer definition of the custom kind. */
 const mayBeOutdated = ({ definition }: Exchange, error: unknown): boolean =>
   error instanceof StatusError &&
   (error.status.code === 403 ||
@@ -183,8 +185,8 @@ export async function createObject(
 ): Promise<KubernetesObject> {
   const { gateway, route, takeTurns } = exchange;
   const { id } = exchange.definition;
-  // All of these creations change or compare the same objects. If they ran at the same time, all but one would have to
-  // start again.
+  // These creations are serialised because they update or compare the same objects. Run concurrently, all but one would
+  // have to retry.
   const takesTurns =
     id === 'CustomResourceDefinition' ||
     (route.namespace !== '' &&
@@ -226,7 +228,7 @@ async function makeAdmitted(exchange: Exchange, make: Make, mayRename: boolean):
   return mayRename ? renaming(exchange, made) : () => made;
 }
 
-/** The same object with another name at each further attempt. */
+/** Returns the same object with a new generated name for each further attempt. */
 function renaming({ gateway }: Exchange, made: KubernetesObject): Make {
   let isFirst = true;
   return () => {

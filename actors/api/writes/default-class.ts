@@ -6,7 +6,9 @@ import type { Exchange } from '../exchange.ts';
 import { namesOf } from '../exchange.ts';
 import { forbidden } from '../status.ts';
 
-/** Throws 403 for a second default. If two are created at the same moment, both stay, and the lower value counts. */
+/**
+ * Throws 403 for a second default PriorityClass. If two are created concurrently, both stay, and the lower value wins.
+ */
 export function checkOnlyDefault(exchange: Exchange, next: KubernetesObject): void {
   if (exchange.definition.id !== 'PriorityClass') return;
   if ((next as PriorityClass).globalDefault !== true) return;

@@ -35,12 +35,15 @@ function checkDefinitionLimits(exchange: Exchange, definition: KubernetesObject)
   throw forbidden(namesOf(exchange), definition.metadata?.name ?? '', why);
 }
 
-/** Whether it has all names that it wants, so that no other can take them. */
+/** Whether all of the definition's names are accepted, so that no other definition can take them. */
 const hasNames = ({ spec, status }: CustomResourceDefinition): boolean =>
   isConditionTrue(status?.conditions, 'NamesAccepted') &&
   sameJson(spec.names, status?.acceptedNames);
 
-/** The definition with its names among all others. These must not change before it is written if it wants new ones. */
+/**
+ * The CustomResourceDefinition with its accepted names. If it requests new names, the write is conditional on all other
+ * definitions being unchanged.
+ */
 export function namedDefinition(
   exchange: Exchange,
   object: KubernetesObject,
@@ -66,7 +69,7 @@ export function namedDefinition(
 
 const definitionKey = (name: string): string => storeKey({ kind: KIND, namespace: '', name });
 
-/** The definition must still be the one that the request was handled by. */
+/** Makes the write conditional on the CustomResourceDefinition being unchanged since the request was validated. */
 export function underDefinition({ definition }: Exchange): readonly Compare[] {
   const { id, definedAt } = definition;
   if (!isCustom(id) || definedAt === undefined) return [];

@@ -40,7 +40,7 @@ function graceOf(query: URLSearchParams, body: JsonObject): number | undefined {
       `invalid gracePeriodSeconds ${JSON.stringify(given)}: a whole number is needed`,
     );
   }
-  // As in Kubernetes, a negative period means the shortest one above zero.
+  // As in Kubernetes, a negative grace period means one second.
   return Number(given) < 0 ? 1 : Number(given);
 }
 

@@ -1,4 +1,4 @@
-// DELETE of one object or of all that a selector finds.
+// DELETE of one object, or of all objects that match a selector.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
@@ -21,7 +21,7 @@ import { parseDeleteOptions } from './delete-options.ts';
 /** How many objects a deletecollection deletes at once. */
 const CONCURRENT_DELETES = 16;
 
-/** For these kinds the answer contains the deleted object; for others only a success message. */
+/** For these kinds the response contains the deleted object; for other kinds only a success Status. */
 const SHOWN_WHEN_GONE: ReadonlySet<KindId> = new Set([
   ...(['Pod', 'PodTemplate', 'Service', 'ServiceAccount', 'ResourceQuota'] as const),
   ...(['PersistentVolume', 'PersistentVolumeClaim', 'StorageClass', 'VolumeAttachment'] as const),
@@ -62,9 +62,9 @@ function checkPreconditions(
 export interface Removal {
   /** Adds further writes, or refuses. */
   readonly alongside?: ChangeOptions['alongside'];
-  /** Says in the object why it is deleted. */
+  /** Records the reason for the deletion in the object. */
   readonly explain?: (object: KubernetesObject) => KubernetesObject;
-  /** Whether webhooks and policies have seen it already. */
+  /** Whether admission has already run for this deletion. */
   readonly isAdmitted?: boolean;
 }
 
@@ -91,14 +91,15 @@ export async function remove(
     ...(!isAdmitted && { seen: { operation: 'DELETE' } }),
     ...(alongside === undefined ? {} : { alongside }),
   });
-  // The warning also applies while a finalizer keeps the pod: once that is removed, nobody waits for the node.
+  // The warning also applies while a finalizer keeps the pod: once the finalizer is removed, nothing waits for the
+  // node.
   const isHasty = kind === 'Pod' && changed.object.metadata?.deletionGracePeriodSeconds === 0;
   const warning = isHasty ? warningOfHaste(changed.object as Pod) : undefined;
   if (warning !== undefined) exchange.warnings.push(warning);
   return changed;
 }
 
-/** The object as it was before. Only for pods, the deletion timestamp and grace period are kept. */
+/** The object as it was before the deletion. Only pods keep their deletion timestamp and grace period. */
 function asGone(kind: KindId, object: KubernetesObject): KubernetesObject {
   if (kind === 'Pod' || object.metadata === undefined) return object;
   const {
@@ -106,12 +107,12 @@ function asGone(kind: KindId, object: KubernetesObject): KubernetesObject {
     deletionGracePeriodSeconds: _grace,
     ...metadata
   } = object.metadata;
-  // The mark has counted as a change.
+  // Marking the object as deleted incremented its generation; undo that.
   if (metadata.generation !== undefined) metadata.generation -= 1;
   return { ...object, metadata };
 }
 
-/** In the version that was asked for. What cannot be converted any more is shown by its metadata. */
+/** The deleted object in the requested version. If the conversion fails, only its metadata is returned. */
 async function shownAfter(exchange: Exchange, object: KubernetesObject): Promise<KubernetesObject> {
   try {
     const [shown] = await inAskedVersion(exchange, [object]);
@@ -148,7 +149,7 @@ export async function deleteCollection(exchange: Exchange): Promise<ApiResponse>
   const shown = needsAskedVersion ? await inAskedVersion(exchange, all) : all;
   const found = all.filter((_, index) => matches(shown[index]!));
   const waiting = found.entries();
-  /** In the order of the list, regardless of which is deleted first. */
+  /** The results keep the order of the list, whichever deletion finishes first. */
   const deleted: (KubernetesObject | undefined)[] = found.map(() => undefined);
   const work = async (): Promise<void> => {
     for (const [at, { metadata = {} }] of waiting) {
@@ -163,7 +164,7 @@ export async function deleteCollection(exchange: Exchange): Promise<ApiResponse>
   return answer(exchange, presentList(definition, gone, metadata, presentation));
 }
 
-/** Undefined when somebody else deleted it first. */
+/** Undefined if another request deleted the object first. */
 async function removeIfThere(
   exchange: Exchange,
   options: DeleteOptions,

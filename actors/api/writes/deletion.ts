@@ -12,7 +12,7 @@ import { isSingleWriter } from '../../kinds/pod/single-writer.ts';
 export type PropagationPolicy = 'Background' | 'Foreground' | 'Orphan';
 
 export interface DeleteOptions {
-  /** How many seconds a pod gets to end; undefined for the value in its spec. */
+  /** The pod's grace period in seconds; undefined to use the value in its spec. */
   readonly gracePeriodSeconds?: number;
   readonly propagationPolicy?: PropagationPolicy;
   readonly uid?: string;
@@ -46,7 +46,7 @@ export const isFinished = (kind: KindId, object: KubernetesObject): boolean =>
   namespaceFinalizers(kind, object).length === 0 &&
   (object.metadata.deletionGracePeriodSeconds ?? 0) === 0;
 
-/** Only pods that may be running get time to end. */
+/** Only pods that may be running get a grace period. */
 function graceSeconds(kind: KindId, object: KubernetesObject, options: DeleteOptions): number {
   if (kind !== 'Pod') return 0;
   const { spec, status } = object as Pod;
@@ -54,7 +54,7 @@ function graceSeconds(kind: KindId, object: KubernetesObject, options: DeleteOpt
     (spec?.nodeName ?? '') !== '' && !['Succeeded', 'Failed'].includes(status?.phase ?? '');
   if (!isRunning) return 0;
   const usual = spec?.terminationGracePeriodSeconds ?? USUAL_GRACE_SECONDS;
-  // A grace period of zero means not to wait for the node. For a single writer only a person may decide that.
+  // A grace period of zero means not to wait for the node. A single-writer pod gets zero only on explicit request.
   const least = isSingleWriter(object as Pod) ? 1 : 0;
   return options.gracePeriodSeconds ?? Math.max(least, usual);
 }

@@ -11,7 +11,7 @@ import { namesOf } from '../exchange.ts';
 import { forbidden } from '../status.ts';
 
 const GROUP = 'resource.k8s.io';
-/** Only claims in a namespace with this label may have admin access to devices that others use. */
+/** Only claims in a namespace with this label may have admin access to devices that other claims use. */
 const ADMIN_LABEL = 'resource.kubernetes.io/admin-access';
 
 const asksForAdmin = (spec: ResourceClaimSpec | undefined): boolean =>

@@ -18,7 +18,7 @@ import { remove } from './delete.ts';
 import { deleteOptionsOf } from './delete-options.ts';
 import { checkDuplicateFields } from './strict-fields.ts';
 
-/** How many seconds later to try again when a budget was not counted yet. */
+/** The Retry-After, in seconds, for an eviction whose disruption budget has no current status yet. */
 const UNCOUNTED_RETRY_SECONDS = 10;
 
 const COPY_RETRY_SECONDS = 5;
@@ -89,7 +89,7 @@ export async function evict(exchange: Exchange): Promise<ApiResponse> {
     },
     explain: (object) => {
       const pod = object as Pod;
-      // An older leader refuses an eviction that changes the status.
+      // A Raft leader of an older release refuses an eviction that changes the pod's status.
       if (isPodTerminal(pod) || gateway.mayLeaderBeOlder?.() === true) return pod;
       const [reason, message] = ['EvictionByEvictionAPI', 'Eviction API: evicting'];
       return disrupted(pod, reason, message, gateway.clock.wallMs());

@@ -9,7 +9,7 @@ import type { Exchange } from '../exchange.ts';
 import { namesOf } from '../exchange.ts';
 import { forbidden } from '../status.ts';
 
-/** Names one field, as a refusal has named it. May be repeated. */
+/** The query parameter that names one excused field, by its path in the validation error. May be repeated. */
 const PARAMETER = 'excusedField';
 
 /**

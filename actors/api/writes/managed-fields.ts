@@ -23,8 +23,8 @@ const entriesOf = (object: KubernetesObject): readonly ManagedFieldsEntry[] | un
   object.metadata?.managedFields;
 
 /**
- * The managers in an object's managedFields; none when these are invalid. Versions of a user's kind share them: a field
- * is the same in each version that has it.
+ * The managers in an object's managedFields; none if the entries are invalid. All versions of a custom kind share their
+ * managers, since a field is the same in each version that has it.
  */
 export function managersOf(
   { id, names }: AnyDefinition,
@@ -103,7 +103,7 @@ export function ownedPart(
   }
 }
 
-/** That part of a stored object, without its managedFields. */
+/** The part of a stored object that a write concerns, without its managedFields. */
 export function ownable(
   definition: AnyDefinition,
   object: KubernetesObject | undefined,
@@ -119,7 +119,7 @@ const isReset = (entries: readonly ManagedFieldsEntry[] | undefined): boolean =>
   entries !== undefined &&
   (entries.length === 0 || (entries.length === 1 && Object.keys(entries[0]!).length === 0));
 
-/** The managers before this write: those in the request, or else the stored ones. */
+/** The field managers before this write: the managedFields in the request, or else the stored managedFields. */
 function startOf(
   definition: AnyDefinition,
   next: KubernetesObject,

@@ -18,7 +18,7 @@ import { checkDecidedFrom, checkNames, withNames } from './update.ts';
 import { checkWriteOptions } from './writer.ts';
 import { limitsOf } from './write-limits.ts';
 
-/** Answers a patch, and applies it again to the newest state when another write was faster. */
+/** Serves a patch. After a conflict with a concurrent write, the patch is applied again to the newest state. */
 export async function patch(
   exchange: Exchange,
   part: Exclude<Part, 'finalize'>,
@@ -40,7 +40,7 @@ export async function patch(
     exchange,
     (old, exchange) => {
       const now = asServed(definition, asRemoteUserSees(remoteOrigin, old)) as JsonObject;
-      // As in Kubernetes, a status is there before anybody wrote one, so a JSON patch can add to it.
+      // As in Kubernetes, an empty status exists before its first write, so a JSON patch can add to it.
       const patchable = definition.strategy.hasStatus ? { status: {}, ...now } : now;
       const patched = patchOf(patchable, schema);
       checkNames(exchange, patched);

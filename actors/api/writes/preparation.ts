@@ -35,7 +35,7 @@ import { badRequest, forbidden, invalid } from '../status.ts';
 /** The part of an object that a write may change. */
 export type Part = 'object' | 'finalize' | StatusSubresource | PartName;
 
-/** The name of that part in managedFields. */
+/** The name under which managedFields records a write of this part of the object. */
 export const writtenOf = (part: Exclude<Part, 'finalize'>): Written =>
   part === 'object' ? '' : part;
 
@@ -88,7 +88,9 @@ function inStoredForm(exchange: Exchange, body: JsonObject, name: string, isNew:
   return settled(exchange, name, readServed(definition, body, validation, isNew));
 }
 
-/** Unknown fields were found before the object was converted. The stored form may drop what it cannot express. */
+/**
+ * Unknown fields were checked before the conversion. The stored form may silently drop fields that it cannot express.
+ */
 const storedValidation = ({ definition, request }: Exchange): FieldValidation =>
   definition.form === undefined ? fieldValidation(request.query) : 'Ignore';
 
@@ -139,8 +141,8 @@ function checkNew(exchange: Exchange, object: KubernetesObject): void {
 }
 
 /**
- * Prepares an object again after webhooks or policies have mutated it. It keeps its field managers, so the fields that
- * they add have no owner. Throws 422.
+ * Prepares an object again after admission has mutated it. The field managers stay, so fields that admission added have
+ * no owner. Throws 422.
  */
 export function prepareAgain(
   exchange: Exchange,
@@ -161,13 +163,13 @@ export function prepareAgain(
     : { ...next, metadata: { ...next.metadata, managedFields } };
 }
 
-/** How webhooks and policies see an update of this part. */
+/** How an update of this part is presented to admission webhooks and policies. */
 export const updateOf = (part: Part): AdmissionView => ({
   operation: 'UPDATE',
   again: (exchange, changed, old) => prepareAgain(exchange, changed, old, part),
 });
 
-/** Tells the user what is deprecated, probably a mistake, or without effect. */
+/** Adds warnings about fields that are deprecated, probably a mistake, or without effect. */
 function warn(exchange: Exchange, object: KubernetesObject, old?: KubernetesObject): void {
   const { definition, gateway } = exchange;
   const { id: kind } = definition;
@@ -177,17 +179,20 @@ function warn(exchange: Exchange, object: KubernetesObject, old?: KubernetesObje
   }
   const [written, before] = [object, old] as readonly ObjectTypes[KindName][];
   addWarnings(exchange, warningsOf(kind, written!, before));
-  // After a change of labels or of the status, the user has already seen what has no effect.
+  // If only labels or the status changed, the user has already been warned about the ineffective fields.
   const { generation } = object.metadata ?? {};
   const isSame = generation !== undefined && generation === old?.metadata?.generation;
   if (!isSame)
     addWarnings(exchange, claimWarnings(gateway.objects.view, gateway.store.view, object));
-  // Hardly anybody changes pods by hand.
+  // Pod updates get no such warnings, because pods are rarely edited by hand.
   if (!isSame && (old === undefined || kind !== 'Pod'))
     addWarnings(exchange, idleFieldsOf(kind, object));
 }
 
-/** Parsing drops empty maps. But only a RuntimeClass may set an overhead, and admission must refuse even an empty one. */
+/**
+ * Parsing drops empty maps. But only a RuntimeClass may set an overhead, and admission must refuse even an empty
+ * overhead.
+ */
 function withEmptyOverhead(pod: Pod, { spec }: JsonObject): Pod {
   const overhead = isObject(spec) ? spec['overhead'] : undefined;
   if (!isObject(overhead) || Object.keys(overhead).length > 0) return pod;
@@ -261,7 +266,7 @@ function checkSigner(
   if (why !== undefined) throw forbidden(namesOf(exchange), next.metadata?.name ?? '', why);
 }
 
-/** Separates managedFields from the body: they are as large as the rest, and have rules of their own. */
+/** Separates managedFields from the body: they are as large as the rest of the object, and are validated separately. */
 function withoutManagers(body: JsonObject): [JsonObject, ManagedFieldsEntry[] | undefined] {
   const { metadata } = body;
   if (!isObject(metadata) || metadata['managedFields'] === undefined) return [body, undefined];

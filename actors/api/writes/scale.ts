@@ -104,7 +104,7 @@ function scaling({ request, route }: Exchange): (scale: JsonObject) => JsonObjec
   return () => body;
 }
 
-/** Webhooks and policies see and change the Scale. */
+/** Admission webhooks and policies see and mutate the Scale, not the scaled object. */
 const seenScale = (definition: Pick<NamedKind, 'scale'>): AdmissionView => ({
   operation: 'UPDATE',
   other: {

@@ -37,7 +37,7 @@ function allocated(asked: ServiceSpec, context: AllocationContext) {
   }
 }
 
-/** Allocates what the Service needs, and releases what only `old` had. Throws 422. */
+/** Allocates the Service's addresses and ports, and releases the ones that only `old` used. Throws 422. */
 export function addressChanges(
   exchange: Exchange,
   service: Service,

@@ -15,15 +15,15 @@ import { badRequest } from '../status.ts';
 import { invalidPatch } from './preparation.ts';
 import { limitsOf } from './write-limits.ts';
 
-/** The heading of the Go library that Kubernetes reads YAML with. */
+/** The error prefix of the Go library with which Kubernetes parses YAML. */
 const YAML_ERRORS = 'yaml: unmarshal errors:';
 
 const STRICT = 'strict decoding error';
 
-/** How many rounded numbers are named. */
+/** How many rounded numbers a warning lists. */
 const NAMED_LIMIT = 5;
 
-/** What the body is, if it is no object of the route's kind: `Scale`, for instance. */
+/** The body's kind if it differs from the route's kind: `Scale`, for instance. */
 type Other = string | undefined;
 
 /** Finds the unknown fields too, so that the user can fix everything at once. */
@@ -35,7 +35,7 @@ function unknownFields({ definition }: Exchange, body: unknown, other: Other): r
   return paths.filter((path) => !path.includes('$'));
 }
 
-/** YAML contains JSON, which needs no YAML parser as long as nothing is wrong with it. */
+/** A YAML body may be plain JSON, which needs no YAML parser as long as it has no errors. */
 const repetitionsIn = (body: Uint8Array, text: string): readonly string[] =>
   repeatedYamlKeys(body) ?? (duplicateFields(text).length === 0 ? [] : repeatedKeys(text));
 

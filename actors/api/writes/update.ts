@@ -17,7 +17,7 @@ import { checkReadable, prepareChanged, updateOf, writtenOf } from './preparatio
 import { checkWriteOptions } from './writer.ts';
 import { limitsOf } from './write-limits.ts';
 
-/** Whether a write names the version that it is based on. As in Kubernetes, 0 stands for any. */
+/** Whether a write specifies a resourceVersion. As in Kubernetes, 0 means any version. */
 export const namesRevision = ({ resourceVersion }: JsonObject): boolean =>
   (resourceVersion ?? '') !== '' && resourceVersion !== '0';
 

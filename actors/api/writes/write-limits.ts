@@ -1,4 +1,4 @@
-// What a write may cost: the memory that it needs, and the limits on the shape of its object.
+// Write limits: the memory that a write needs, and the limits on the shape of its object.
 
 import { storeKey } from '../../objects/store/object-keys.ts';
 import type { Exchange } from '../exchange.ts';
@@ -10,7 +10,7 @@ import type { ApiOptions } from '../options.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 import type { ResourceRoute } from '../request/route.ts';
 
-/** The requested object as it is stored; empty if there is none. */
+/** The stored text of the requested object; empty if the object does not exist. */
 function storedText({ store, objects }: ApiOptions, route: ResourceRoute): string {
   const { group, version, plural, namespace, name } = route;
   const kind = name === '' ? undefined : objects.view.kinds().at(group, version, plural)?.id;
@@ -18,7 +18,7 @@ function storedText({ store, objects }: ApiOptions, route: ResourceRoute): strin
   return kv?.value ?? '';
 }
 
-/** The heap that a write may need. A small patch of a large object costs as much as sending all of it. */
+/** The heap that a write may need. A small patch of a large object costs as much as sending the whole object. */
 export const heapOfWrite = (
   gateway: ApiOptions,
   { body, headers }: ApiRequest,
@@ -26,10 +26,10 @@ export const heapOfWrite = (
 ): number =>
   heapFor(body, headers['content-type']) + heapFor(Buffer.from(storedText(gateway, route)));
 
-/** The usual limits, or wider ones for a stored object that exceeds them. */
+/** The usual shape limits, or wider limits for a stored object that exceeds them. */
 export function limitsOf(exchange: Exchange): Shape {
   const { gateway, definition, route } = exchange;
-  // An object that is shorter than the longest path exceeds no limit. Secrets are stored compressed.
+  // An object that is shorter than the path length limit cannot exceed any limit. Secrets are stored compressed.
   const isSmall = storedText(gateway, route).length < SHAPE_LIMITS.pathLength;
   if (isSmall && definition.id !== 'Secret') return SHAPE_LIMITS;
   return limitsAround(lookUp(exchange, definition.id, route.namespace, route.name, 0));

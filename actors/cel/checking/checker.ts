@@ -18,9 +18,9 @@ import {
 import type { ObjectType, ValueType } from '../value-type.ts';
 import { moreGeneral, signatureText, Unification } from './unification.ts';
 
-/** What names and functions an expression may use. */
+/** The names and functions that an expression may use. */
 export interface Names {
-  /** Where names are looked for first, such as `a.b`. */
+  /** The CEL container: the namespace in which names are resolved first, such as `a.b`. */
   readonly container: string;
   readonly variable: (name: string) => ValueType | undefined;
   readonly type: (name: string) => ValueType | undefined;
@@ -303,7 +303,7 @@ class Checker {
         const isWhole = node.loop === 'all' || node.loop === 'exists';
         if (isWhole) this.#mismatch(node.condition.at, BOOL, condition);
         else {
-          // Such a macro expands to a conditional between the accumulator and the accumulator with one more item.
+          // A filtering macro expands to a conditional between the accumulator and the accumulator with one more item.
           const isMap = node.loop === 'transformMap' || node.loop === 'transformMapEntry';
           const built = isMap ? mapOf(DYN, DYN) : listOf(first);
           const found = node.loop === 'existsOne' ? INT : built;
@@ -329,7 +329,7 @@ class Checker {
     }
   }
 
-  /** The types of keys, or indices, and items. */
+  /** The key (or index) type and the item type of a comprehension's range. */
   #itemTypes(at: number, range: ValueType): readonly [ValueType, ValueType] {
     switch (range.kind) {
       case 'list':
@@ -351,7 +351,7 @@ class Checker {
   }
 }
 
-/** Whether a value of this type may be what is wanted. */
+/** Whether a value of `type` may be of the `wanted` type. */
 export const isWanted = (type: ValueType, wanted: ValueType): boolean =>
   new Unification().accepts([wanted], [type]);
 

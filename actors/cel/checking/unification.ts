@@ -29,7 +29,7 @@ function partsOf(type: ValueType): readonly ValueType[] {
   }
 }
 
-/** The same type with other parts. */
+/** The same type with `change` applied to each component type. */
 function withParts(type: ValueType, change: (part: ValueType) => ValueType): ValueType {
   switch (type.kind) {
     case 'list': {
@@ -64,7 +64,7 @@ function isAsGeneral(one: ValueType, two: ValueType): boolean {
 export const moreGeneral = (one: ValueType, two: ValueType): ValueType =>
   isAsGeneral(one, two) ? one : two;
 
-/** What is known of the type parameters in one expression. */
+/** The bindings of the type parameters in one expression. */
 export class Unification {
   #known = new Map<string, ValueType>();
   #count = 0;
@@ -85,7 +85,7 @@ export class Unification {
     return types.map(renamed);
   }
 
-  /** The type with all known parameters substituted. Unbound ones become `dyn` if `isLast`. */
+  /** The type with all bound parameters substituted. Unbound parameters become `dyn` if `isLast`. */
   resolve(type: ValueType, isLast = false): ValueType {
     if (type.kind === 'parameter') {
       const known = this.#known.get(type.name);

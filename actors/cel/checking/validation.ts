@@ -27,7 +27,7 @@ function isMoment(value: Value): boolean {
   return isPossible(() => timestampOf(BigInt(value) * SECOND), '');
 }
 
-/** By function, whether its last argument can be used. */
+/** For each function, a test of whether its last argument is valid. */
 const TESTS: Readonly<Record<string, (value: Value) => boolean>> = {
   duration: (value) => isPossible(parseDuration, value),
   timestamp: isMoment,
@@ -44,7 +44,7 @@ function literalProblem({ name, args }: CallNode): Problem | undefined {
 
 const CLAUSE = /%(?:%|(?:\.\d+)?[sdfebxXo])/g;
 
-/** Whether the arguments are as many as the clauses. */
+/** Checks that a format() call has as many arguments as formatting clauses. */
 function formatProblem({ name, target, args, at }: CallNode): Problem | undefined {
   const given = args[0];
   if (name !== 'format' || given?.kind !== 'list') return undefined;
@@ -67,7 +67,7 @@ interface Part {
   readonly isOptional: boolean;
 }
 
-/** All parts must have the type of the first. */
+/** All elements of a list or map literal must have the type of the first element. */
 function* mixedParts(parts: readonly Part[], typeOf: Checked['typeOf']): Generator<Problem> {
   const types = parts.map(({ node, isOptional }): ValueType => {
     const type = typeOf(node);

@@ -9,13 +9,13 @@ import type { SizeRange } from './size-range.ts';
 export interface Bound {
   readonly cost: number;
   readonly size: SizeRange;
-  /** Sizes of its keys and items, where the expression itself shows them. */
+  /** The sizes of the value's keys and items, if they follow from the expression itself. */
   readonly keys?: SizeRange | undefined;
   readonly items?: SizeRange | undefined;
-  /** Its declared type and path, if it is a part of a variable. */
+  /** The declared type and path, if the subexpression is a part of a variable. */
   readonly declared?: ValueType | undefined;
   readonly path?: string | undefined;
-  /** Its value, if it is a literal. */
+  /** The value, if the subexpression is a literal. */
   readonly literal?: Value;
 }
 
@@ -35,7 +35,10 @@ export function isScalar(type: ValueType): boolean {
   return held === undefined ? SCALARS.has(type.kind) : isScalar(held);
 }
 
-/** The size that a type allows; `undefined` if it says nothing. Kubernetes counts scalars and objects as nothing. */
+/**
+ * The size range that a type declares; `undefined` if it declares none. Kubernetes counts scalars and objects as size
+ * 0.
+ */
 export function declaredSize(type: ValueType): SizeRange | undefined {
   const limit = 'sizeLimit' in type ? type.sizeLimit : undefined;
   if (limit !== undefined) return { least: 0, most: limit };

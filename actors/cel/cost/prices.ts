@@ -5,14 +5,14 @@ import type { LoopName } from '../syntax/syntax-tree.ts';
 import { List, MapValue, Optional } from '../values.ts';
 import type { Value } from '../values.ts';
 
-/** To read a variable or a field. */
+/** The cost of reading a variable or a field. */
 export const NAME_COST = 1;
 export const LIST_COST = 10;
 export const MAP_COST = 30;
 export const OBJECT_COST = 40;
-/** For each character that is looked at. */
+/** The cost of each scanned character. */
 export const CHARACTER_COST = 0.1;
-/** For each character of a regular expression, times the text's cost. */
+/** The cost of each character of a regular expression; multiplied by the cost of the searched string. */
 export const PATTERN_COST = 0.25;
 
 /** The cost of each item, and each field, that is visited within a value. Powers of two, so that sums stay exact. */
@@ -26,9 +26,9 @@ interface LoopCost {
    */
   readonly start: number;
   readonly whole: number;
-  /** For each item that is looked at. */
+  /** The cost of each visited item. */
   readonly each: number;
-  /** For each that passes. */
+  /** The cost of each item that passes the macro's condition. */
   readonly taken: number;
   /** The cost of detecting that an item decided the result, unless it was the last. */
   readonly last: number;
@@ -37,7 +37,7 @@ interface LoopCost {
 const building = { start: LIST_COST, whole: 1, each: 0, taken: LIST_COST + 2, last: 0 };
 const mapping = { ...building, start: MAP_COST };
 
-/** What macros cost beside their own parts. */
+/** The overhead of each comprehension macro, besides the cost of its subexpressions. */
 export const LOOP_COSTS: Readonly<Record<LoopName, LoopCost>> = {
   all: { start: 0, whole: 1, each: 3, taken: 0, last: 2 },
   exists: { start: 0, whole: 1, each: 4, taken: 0, last: 3 },

@@ -5,7 +5,7 @@ export interface SizeRange {
   readonly most: number;
 }
 
-/** Stands for sizes that nothing bounds. A number, so that it can be multiplied by zero. */
+/** Represents an unbounded size. It is finite, so that multiplying it by zero gives zero. */
 export const UNBOUNDED = 2 ** 64;
 export const ANY_SIZE: SizeRange = { least: 0, most: UNBOUNDED };
 

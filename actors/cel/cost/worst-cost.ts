@@ -41,7 +41,7 @@ class Estimate {
     this.#unlimited.set(path, Math.max(cost, this.#unlimited.get(path) ?? 0));
   }
 
-  /** A part of a variable that is declared so. */
+  /** The bound of a part of a variable, from the part's declared type. */
   #part(node: Node, cost: number, declared: ValueType | undefined, path: string): Bound {
     if (declared === undefined) return { cost, size: this.#sizeByType(node) };
     return { cost, declared, path, size: declaredSize(declared) ?? this.#sizeByType(node) };

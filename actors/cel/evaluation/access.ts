@@ -13,7 +13,7 @@ import type { Step } from './frame.ts';
 const optionally = (value: Value | undefined): Optional =>
   value === undefined ? Optional.none : new Optional(value);
 
-/** A value without fields lacks this field too. */
+/** Looks up a field; undefined also if the value is not a map or an object. */
 const fieldOf = (value: Value, field: string): Value | undefined =>
   value instanceof MapValue ? value.find(field) : undefined;
 
@@ -22,7 +22,7 @@ const missing = (field: string): ExpressionError => new ExpressionError(`no such
 /** Whether JavaScript objects inherit this property. */
 const isInherited = (name: string): boolean => name in Object.prototype;
 
-/** Reads a field whose type is known before. Anything else is left to `otherwise`. */
+/** Reads a field whose type is known at compile time. All other cases fall back to `otherwise`. */
 function knownFieldStep(type: ObjectType, name: string, operand: Step, otherwise: Step): Step {
   const field = type.field(name);
   if (field === undefined || isInherited(field.name)) return otherwise;
@@ -69,7 +69,7 @@ function anySelectStep({ field, mode }: SelectNode, operand: Step): Step {
   };
 }
 
-/** A whole number of any type as an index. */
+/** Converts a whole number of any numeric type to a list index. */
 function listIndexOf(key: Value): number {
   if (typeof key === 'number') return key;
   if (typeof key === 'bigint') return -1;

@@ -19,13 +19,13 @@ import { loopStep, truthOf } from './loops.ts';
 
 interface Local {
   readonly slot: number;
-  /** Of `cel.bind`: the value is only computed when it is first used. */
+  /** For `cel.bind`: computes the variable's value, on first use. */
   readonly value?: Step;
 }
 
 type Locals = ReadonlyMap<string, Local>;
 
-/** The name that a type has as a value. */
+/** The runtime value that represents a type. */
 function typeValue(type: ValueType): TypeValue {
   switch (type.kind) {
     case 'null':
@@ -45,7 +45,7 @@ function typeValue(type: ValueType): TypeValue {
 class Compiler {
   readonly #variables: readonly string[];
   readonly #checked: Checked;
-  /** Each variable of a macro has a slot of its own, since some are only computed within others. */
+  /** Each macro variable has its own slot, since lazily bound variables may be evaluated inside other macros. */
   #slots: number;
 
   constructor(checked: Checked, variables: readonly string[]) {
@@ -61,7 +61,7 @@ class Compiler {
       const value = step({ slots: [], variables: {}, budget: new Budget(Infinity) });
       return () => value;
     } catch {
-      // The step has no value, but it may never be evaluated.
+      // The constant fails to evaluate. The error is deferred to run time, since the step may never be evaluated.
       return step;
     }
   }
@@ -214,7 +214,7 @@ class Compiler {
   }
 }
 
-/** Keys and values of those entries that are there. */
+/** Evaluates the entries of a map or object literal, and omits optional entries that have no value. */
 function given<K extends Value>(
   frame: Frame,
   entries: readonly (readonly [(frame: Frame) => K, Step, boolean])[],
@@ -230,7 +230,10 @@ function given<K extends Value>(
   return found;
 }
 
-/** `||` for `true` and `&&` for `false`: one such operand decides, even if others fail to evaluate. */
+/**
+ * Evaluates `||` (decided by `true`) or `&&` (decided by `false`). A deciding operand wins, even if other operands
+ * fail.
+ */
 const anyStep =
   (args: readonly Step[], deciding: boolean): Step =>
   (frame) => {

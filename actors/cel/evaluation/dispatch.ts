@@ -31,7 +31,7 @@ const PARTLESS: ReadonlySet<ValueType['kind']> = new Set([
   'uint',
 ]);
 
-/** Whether a value may be given for this type. */
+/** A run-time test of whether a value matches this type. */
 function testOf(type: ValueType): Test | undefined {
   switch (type.kind) {
     case 'bool':
@@ -91,7 +91,7 @@ function choiceOf(overload: Overload): Choice {
 
 const fits = (test: Test | undefined, value: Value): boolean => test === undefined || test(value);
 
-/** Calls the first function that takes these values. */
+/** Calls the first overload that accepts the argument values. */
 export function callStep(overloads: readonly Overload[], args: readonly Step[]): Step {
   const known = overloads.map(choiceOf);
   const [first, second] = args;

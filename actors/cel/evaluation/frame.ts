@@ -4,7 +4,7 @@ import type { Budget } from '../budget.ts';
 import type { Value } from '../values.ts';
 
 export interface Frame {
-  /** Variables of the caller, then those of macros; `undefined` until they are read. */
+  /** The caller's variables, then the macro variables; `undefined` until they are read. */
   readonly slots: (Value | undefined)[];
   readonly variables: Readonly<Record<string, unknown>>;
   readonly budget: Budget;

@@ -10,13 +10,13 @@ import type { Frame, Step } from './frame.ts';
 export interface Loop {
   readonly loop: LoopName;
   readonly range: Step;
-  /** Where the variables are; one of them, or the key and the item. */
+  /** The frame slots of the loop variables: a single variable, or the key and the item. */
   readonly slots: readonly number[];
   readonly condition: Step | undefined;
   readonly result: Step | undefined;
 }
 
-/** Calls `each` with the key of every item, its variables set, until it returns true. */
+/** Sets the loop variables for each item and calls `each` with the item's key, until `each` returns true. */
 function forEach(
   { loop, range, slots }: Loop,
   frame: Frame,
@@ -51,7 +51,7 @@ export function truthOf(value: Value): boolean {
   throw noSuchOverload();
 }
 
-/** Whether one item decides. An error only counts if no item does. */
+/** Whether any item decides the result. An error counts only if no item decides. */
 const decides =
   (loop: Loop, deciding: boolean): Step =>
   (frame) => {

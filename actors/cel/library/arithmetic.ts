@@ -20,7 +20,7 @@ export function uintOf(value: bigint): Uint {
   return new Uint(value);
 }
 
-/** Quick for small numbers, exact for large ones. Zero has no sign. */
+/** Integer arithmetic: fast for small numbers, exact for large numbers. Never yields negative zero. */
 const ints =
   (quick: (one: number, two: number) => number, exact: (one: bigint, two: bigint) => bigint) =>
   (one: Int, two: Int): Int => {
@@ -90,7 +90,7 @@ export const ARITHMETIC: Readonly<Record<string, Implementation>> = {
   ),
   '_*_(uint, uint): uint': uints((one, two) => one * two),
   '_*_(double, double): double': doubles((one, two) => one * two),
-  // The remainder goes first, since a quotient may be rounded up.
+  // The remainder is subtracted first, since a floating-point quotient may be rounded up.
   '_/_(int, int): int': ints(
     (one, two) => (one - (one % two)) / nonZero(two, 'division'),
     (one, two) => one / nonZero(two, 'division'),

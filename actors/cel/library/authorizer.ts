@@ -29,7 +29,7 @@ export interface AccessRequest {
 export interface AccessDecision {
   readonly allowed: boolean;
   readonly reason?: string;
-  /** Why there is no answer. */
+  /** The error that prevented a decision. */
   readonly error?: string;
 }
 
@@ -44,7 +44,7 @@ const [AUTHORIZER, PATH, GROUP, RESOURCE, DECISION] = [
   'Decision',
 ].map(name) as [string, string, string, string, string];
 
-/** The type of the variable `authorizer`, and that of `authorizer.requestResource`. */
+/** The types of the variable `authorizer` and of `authorizer.requestResource`. */
 export const AUTHORIZER_TYPE = opaque(AUTHORIZER);
 export const RESOURCE_CHECK_TYPE = opaque(RESOURCE);
 
@@ -113,7 +113,7 @@ const check = {
   cost: () => 350_000,
 };
 
-/** Each second character may start a requirement, which is a list and an object. */
+/** The cost of parsing a selector. Every second character may start a requirement, which costs a list and an object. */
 const perSelector = (_: number, size: number): number =>
   LIST_COST + Math.ceil(size * CHARACTER_COST) + Math.ceil(size / 2) * (LIST_COST + OBJECT_COST);
 

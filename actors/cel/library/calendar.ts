@@ -7,7 +7,7 @@ import type { Implementation } from './signature.ts';
 
 const OFFSET = /^([+-]?)(\d\d):(\d\d)$/;
 
-/** A date whose UTC parts are those of the zone's clock. */
+/** A Date whose UTC fields show the local time in the given time zone. */
 function dateIn({ nanos }: Timestamp, zone: string): Date {
   const date = dateOf(nanos);
   if (zone === 'UTC' || zone === '') return date;
@@ -28,7 +28,9 @@ function dateIn({ nanos }: Timestamp, zone: string): Date {
   return local;
 }
 
-/** By time zone in lower case, since any case is accepted. There are some 600, so this stays small. */
+/**
+ * Formatters by lower-case time zone name, since any case is accepted. With some 600 time zones, the cache stays small.
+ */
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 function formatOf(timeZone: string): Intl.DateTimeFormat {

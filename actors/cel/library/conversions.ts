@@ -19,7 +19,7 @@ type Int = number | bigint;
 
 const SECOND = 1_000_000_000n;
 
-/** As Go writes it: with an exponent for very small and very large numbers. */
+/** Formats a double as Go does: with an exponent for very small and very large numbers. */
 export function doubleText(value: number): string {
   if (Number.isNaN(value)) return 'NaN';
   if (!Number.isFinite(value)) return value > 0 ? '+Inf' : '-Inf';
@@ -58,7 +58,7 @@ function whole(text: string, type: 'int' | 'uint'): bigint {
   return value;
 }
 
-/** The limits themselves are refused too, since a double may only be near them. */
+/** Truncates a double to an integer. The bounds themselves count as overflow, since a double only approximates them. */
 function truncated({ value }: Double, least: number, most: number, overflow: string): bigint {
   if (!(value > least && value < most)) throw new ExpressionError(overflow);
   return BigInt(Math.trunc(value));

@@ -83,7 +83,7 @@ function validate({ problems }: NamedFormat, text: string): Optional {
   return found.length === 0 ? Optional.none : new Optional(new List(found));
 }
 
-/** As long as the longest pattern that a format stands for. */
+/** For the cost: the length of the longest regular expression behind a named format. */
 const PATTERN_LENGTH = 128;
 
 export const formats: Library = {

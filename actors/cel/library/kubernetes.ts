@@ -16,7 +16,7 @@ import { strings } from './strings.ts';
 import { urls } from './urls.ts';
 import { versions } from './versions.ts';
 
-/** `list.all(index, item, ...)` and others that see keys and items. */
+/** Two-variable comprehensions, such as `list.all(index, item, ...)`. */
 const twoVariables: Library = { macros: MACROS.twoVariables, overloads: () => [] };
 /** `cel.bind(name, value, ...)`, which only device selectors have. */
 const bindings: Library = { macros: MACROS.bindings, overloads: () => [] };

@@ -4,9 +4,9 @@ import type { MacroName } from '../syntax/macros.ts';
 import type { Overload } from './signature.ts';
 
 export interface Library {
-  /** Made when first asked for. */
+  /** Builds the overloads on first use. */
   readonly overloads: () => readonly Overload[];
   readonly macros?: readonly MacroName[];
-  /** Names of types that may stand in expressions, as in `type(x) == net.IP`. */
+  /** Type names that may appear in expressions, as in `type(x) == net.IP`. */
   readonly types?: readonly string[];
 }

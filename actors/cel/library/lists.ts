@@ -23,7 +23,7 @@ const ZEROS = {
 } as const;
 const ORDERED = [...Object.keys(ZEROS), 'bool', 'timestamp', 'string', 'bytes'];
 
-/** The same function for lists of each of these types; `TYPE` stands for it. */
+/** Declares one overload for each item type; `TYPE` in the signature is replaced by the item type. */
 const forTypes = (
   types: readonly string[],
   signature: string,
@@ -115,23 +115,23 @@ function range(budget: Budget, size: number | bigint): List {
   if (size < 0) {
     throw new ExpressionError(`lists.range: size must be non-negative, got ${size}`);
   }
-  // Before the list is made, since nothing else bounds it.
+  // The cost is charged before the list is built, since nothing else limits the list's size.
   budget.spend(Number(size));
   return new List(Array.from({ length: Number(size) }, (_, i) => i));
 }
 
 const numberOr = ({ literal }: Bound, otherwise: number): number =>
   typeof literal === 'number' ? literal : otherwise;
-/** What it costs to call a function that makes a list. */
+/** The base cost of calling a function that builds a list. */
 const MAKING = 1 + LIST_COST;
 const perPair = (size: number): number => MAKING + 2 * size * size;
-/** Texts take longer to compare. */
+/** Strings cost more to compare than other values. */
 const perPairOf = (type: string) => (size: number) =>
   MAKING + Math.ceil((isText(type) ? 2.1 : 2) * size * size);
 const sameSize = ({ size }: Bound) => size;
 const making = { cost: (size: number) => MAKING + size, size: sameSize };
 
-/** What Kubernetes has had from the start, and `includes`, which it has since 1.37. */
+/** Kubernetes' original list functions, and `includes`, which was added in 1.37. */
 export const kubernetesLists: Library = {
   overloads: overloadsOf({
     ...forTypes(ORDERED, 'list(TYPE).isSorted(): bool', (type) => ({

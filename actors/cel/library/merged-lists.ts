@@ -1,4 +1,4 @@
-// `+` of lists. Lists of a schema that are sets or have keys are merged, not just joined.
+// The `+` operator on lists. Lists whose schema has the list type `set` or `map` are merged, not concatenated.
 
 import type { Budget } from '../budget.ts';
 import { ITEM_COST } from '../cost/prices.ts';
@@ -25,8 +25,8 @@ function sameness(
 }
 
 /**
- * Items of the first list keep their positions. Items of the second replace those with the same identity, or are
- * appended.
+ * Items of the first list keep their positions. An item of the second list replaces the item with the same identity, or
+ * is appended.
  */
 export function mergedLists(budget: Budget, one: List, two: List): List {
   const isSame = one instanceof JsonList ? sameness(one.type, budget) : undefined;

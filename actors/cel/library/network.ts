@@ -100,7 +100,7 @@ const isUnspecified = isIn('0.0.0.0/32', '::/128');
 const isLoopback = isIn('127.0.0.0/8', '::1/128');
 const isMulticast = isIn('224.0.0.0/4', 'ff00::/8');
 const isLinkLocal = isIn('169.254.0.0/16', 'fe80::/10');
-/** In IPv6 the second digit, the flags, may be any. */
+/** In IPv6 the flags nibble of a multicast address may have any value. */
 const isLinkLocalMulticast = ({ address }: IpValue): boolean => {
   const [first, second, third] = address.toByteArray();
   return address instanceof ipaddr.IPv4
@@ -115,7 +115,7 @@ const containsIp = ({ range }: CidrValue, { address }: IpValue): boolean =>
   cidrContains(range, { address, bits: address.toByteArray().length * 8 });
 
 const perText = { cost: perCharacter };
-/** Addresses have at most 16 bytes, and two are compared. */
+/** The cost of comparing two addresses of at most 16 bytes. */
 const COMPARED = 4;
 const containing = (more: number) => ({
   cost: (_: number, other: number) => COMPARED + more + (other > 1 ? perCharacter(other) : 0),

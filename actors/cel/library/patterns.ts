@@ -15,7 +15,7 @@ function findAll(budget: Budget, text: string, pattern: string, limit = -1): Lis
   for (const finding of patternOf(pattern).findings(text)) {
     found.push(finding.text);
     if (found.length === limit) break;
-    // The search for the next one may go through all that is left.
+    // The search for the next match may scan the whole rest of the string.
     budget.spend(Math.floor((text.length - finding.end) * CHARACTER_COST));
   }
   return new List(found);

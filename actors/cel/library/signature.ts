@@ -31,7 +31,7 @@ export interface Cost {
    * else. By default 1.
    */
   readonly cost?: (...sizes: readonly number[]) => number;
-  /** The most that it costs, where that is not the cost of the largest sizes. */
+  /** The worst-case cost, if it differs from the cost at the largest argument sizes. */
   readonly worst?: (...given: readonly Bound[]) => number;
   /** How large the result can be. */
   readonly size?: (...given: readonly Bound[]) => SizeRange;
@@ -44,7 +44,7 @@ export interface Overload extends Cost {
   readonly parameters: readonly ValueType[];
   readonly result: ValueType;
   readonly run: (...given: readonly never[]) => Value;
-  /** Whether it spends budget itself, and so is given that first. */
+  /** Whether the implementation charges the budget itself, and so takes the budget as its first argument. */
   readonly isSpending: boolean;
 }
 
@@ -54,7 +54,7 @@ export type Implementation =
   | (Cost & { readonly run: Run })
   | (Cost & { readonly spend: (budget: Budget, ...given: never[]) => Value });
 
-/** For what the compiler knows itself, such as `&&`: only the types are declared. */
+/** A placeholder for operators that the compiler implements itself, such as `&&`: only their types are declared. */
 export const compiledInPlace = (): never => {
   throw new Error('this function is compiled in place');
 };
@@ -111,7 +111,7 @@ function parts(implementation: Implementation): Pick<Overload, 'run' | 'isSpendi
   return { run: spend, isSpending: true, ...cost };
 }
 
-/** `receivers` are the opaque types that have methods here. */
+/** `receivers` are the opaque types for which this library defines methods. */
 function overloadOf(
   signature: string,
   implementation: Implementation,

@@ -16,7 +16,7 @@ import type { Library } from './library.ts';
 import { compiledInPlace, overloadsOf } from './signature.ts';
 import type { Implementation } from './signature.ts';
 
-/** Two values are compared until the shorter one ends. */
+/** The cost of a comparison, which stops at the end of the shorter value. */
 const perPair = (one: number, two: number): number => perCharacter(Math.min(one, two));
 export const perPattern = (text: number, pattern: number): number =>
   perCharacter(text + 1) * Math.ceil(pattern * PATTERN_COST);
@@ -39,7 +39,7 @@ const PAIRS = [
   ...NUMBERS.flatMap((one) => NUMBERS.map((two) => [one, two])),
 ];
 
-/** An order between all pairs of types that have one. */
+/** Declares an ordering operator for all pairs of comparable types. */
 const order = (
   operator: string,
   holds: (order: number) => boolean,

@@ -53,7 +53,7 @@ function lastIndexOf(text: string, part: string, from?: number): number {
   return position === -1 ? -1 : lengthOf(text.slice(0, position));
 }
 
-/** At most `limit` pieces, the last of them with all that is left. */
+/** Splits into at most `limit` pieces; the last piece holds the rest of the string. */
 function split(text: string, separator: string, limit = -1): List {
   if (limit === 0) return new List([]);
   const pieces = separator === '' ? Array.from(text) : text.split(separator);
@@ -66,7 +66,7 @@ function replace(budget: Budget, text: string, part: string, by: string, limit =
   if (part === '' && text !== '') pieces.push('');
   const positions = part === '' ? Math.max(1, pieces.length - 1) : pieces.length - 1;
   const count = limit < 0 || limit > positions ? positions : limit;
-  // The result may be much longer than what it is made of.
+  // The result may be much longer than the arguments, so its growth is charged too.
   budget.spend(Math.max(0, Math.floor((count * by.length - text.length) * CHARACTER_COST)));
   if (text === '' && part === '') return count > 0 ? by : '';
   const [start, rest] = [pieces.slice(0, count + 1), pieces.slice(count + 1)];
@@ -103,7 +103,7 @@ const quote = (text: string): string =>
     // oxlint-disable-next-line no-control-regex
     .replaceAll(/[\u0007\b\f\n\r\t\v\\"]/g, (sign) => ESCAPES[sign]!)}"`;
 
-/** How long a text can be after each part is replaced. */
+/** The maximum length of a string after all replacements. */
 function replacedSize(
   { size: text }: Bound,
   { size: part }: Bound,
@@ -126,7 +126,7 @@ function joinedSize(list: Bound, separator?: Bound): SizeRange {
   return separator === undefined ? whole : together(whole, product(separator.size, gaps));
 }
 
-/** What Go takes for white space. JavaScript's own trim() differs in two characters. */
+/** White space as Go defines it. JavaScript's own trim() differs in two characters. */
 const SPACE = /[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]/;
 
 function trimmed(text: string): string {

@@ -18,7 +18,7 @@ import type { Value } from '../values.ts';
 import { doubleText, textOfBytes } from './conversions.ts';
 
 const PRECISION = 6;
-/** More digits than these say nothing about a number. */
+/** The highest precision of a formatting clause. More digits add no information. */
 const PRECISION_LIMIT = 100;
 
 const ANY =
@@ -35,7 +35,7 @@ const wholeOf = (value: Value): bigint | undefined => {
 const quoted = (text: string): string =>
   JSON.stringify(text).replaceAll(/\\u00([0-9a-f]{2})/g, String.raw`\x$1`);
 
-/** As it stands within a list or map: texts have quotes there. */
+/** Formats a value inside a list or map, where strings are quoted. */
 function inner(value: Value): string {
   if (typeof value === 'string') return quoted(value);
   if (value instanceof Uint8Array) return `b${quoted(textOfBytes(value))}`;
@@ -87,7 +87,7 @@ function scientific(value: number): string {
   return `${number}×10${power!.startsWith('-') ? '⁻' : ''}${digits}`;
 }
 
-/** `NaN` and `Infinity` may be given as texts. */
+/** `NaN` and `Infinity` may be given as strings. */
 function doubleOf(value: Value, clause: string): number {
   if (value instanceof Double) return value.value;
   if (value === 'NaN' || value === 'Infinity' || value === '-Infinity') return Number(value);

@@ -9,11 +9,14 @@ import { overloadsOf } from './signature.ts';
 const URL_TYPE = 'kubernetes.URL';
 
 const PARTS = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/([^/?]*))?([^?]*)(?:\?(.*))?$/s;
-/** With `user@` before and a port behind. Names may have escapes, IPv6 addresses stand in brackets. */
+/**
+ * Matches a URL's authority, with optional `user@` and port. Host names may have escapes; IPv6 addresses are in
+ * brackets.
+ */
 const AUTHORITY =
   /^(?:[\w.~!$&'()*+,;=:%-]*@)?((?:\[[\w.:%~-]*\]|(?:[\w.~!$&'()*+,;="<>\-\u0080-\uffff]|%[89A-Fa-f][0-9A-Fa-f])*)(?::\d*)?)$/;
 const WRONG_ESCAPE = /%(?![0-9A-Fa-f]{2})/;
-/** What may stand in a path as it is. */
+/** Matches a path that needs no further escaping. */
 const PATH = /^(?:[\w.~!$&'()*+,;=:@[\]/-]|%[0-9A-Fa-f]{2})*$/;
 
 interface Parts {
@@ -33,7 +36,7 @@ function partsOf(text: string): Parts | string {
     return problem('net/url: invalid control character in URL');
   const [, scheme = '', authority = '', rest = '', query = ''] = PARTS.exec(text)!;
   if (scheme === '' && !text.startsWith('/')) return problem('invalid URI for request');
-  // Without a scheme, what follows two slashes is a path too.
+  // Without a scheme, the text after two slashes is part of the path.
   const path = scheme === '' && authority !== '' ? `//${authority}${rest}` : rest;
   const host = scheme === '' ? '' : AUTHORITY.exec(authority)?.[1];
   if (host === undefined) return problem('invalid character or port in host name');
@@ -67,7 +70,7 @@ class UrlValue extends OpaqueValue {
 
 function escapedPath(path: string): string {
   if (PATH.test(path)) return path;
-  // Only what is wrong is escaped again.
+  // Only the characters that are invalid in a path are escaped.
   return path.replaceAll(/[^\w.~$&+,;=:@/%-]+/g, (part) =>
     encodeURIComponent(part).replaceAll(
       /[!'()*]/g,
@@ -76,7 +79,7 @@ function escapedPath(path: string): string {
   );
 }
 
-/** Pieces with wrong escapes, or with a semicolon, are left out. */
+/** Parses a query string. Pairs with invalid escapes or a semicolon are dropped. */
 function queryOf(query: string): Entries {
   const found = new Map<string, string[]>();
   for (const piece of query.split('&')) {

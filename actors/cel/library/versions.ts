@@ -10,7 +10,7 @@ export const SEMVER = 'kubernetes.Semver';
 
 const PATTERN =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(?:-((?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(?:\.(?:0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*))?(?:\+[0-9a-zA-Z-]+(?:\.[0-9a-zA-Z-]+)*)?$/;
-/** Short forms such as `v1` and `1.02`. Only one with all three numbers may have more behind them. */
+/** Matches short versions such as `v1` and `1.02`. A suffix is allowed only after all three numbers. */
 const SHORT = /^v?0*(0|[1-9]\d*)(?!\d)(?:\.0*(0|[1-9]\d*)(?!\d)(?:\.0*(0|[1-9]\d*)(?!\d)(.*))?)?$/s;
 
 function completed(text: string): string {
@@ -32,7 +32,7 @@ function compareStages(one: string, other: string | undefined): number {
 export class Version extends OpaqueValue {
   readonly typeName = SEMVER;
   readonly numbers: readonly bigint[];
-  /** Empty for a release. */
+  /** The pre-release identifiers; empty for a release. */
   readonly stages: readonly string[];
 
   private constructor(numbers: readonly bigint[], stages: readonly string[]) {

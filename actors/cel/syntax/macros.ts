@@ -3,7 +3,7 @@
 import { SyntaxProblem } from './syntax-error.ts';
 import type { BindNode, CallNode, LoopName, LoopNode, Node } from './syntax-tree.ts';
 
-/** The macros by the library that brings them. */
+/** The macros of each library. */
 export const MACROS = {
   standard: ['has', 'all', 'exists', 'exists_one', 'existsOne', 'filter', 'map'],
   optionals: ['optMap', 'optFlatMap'],

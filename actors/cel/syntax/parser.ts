@@ -15,7 +15,10 @@ import type { Token } from './tokens.ts';
 
 /** How deep an expression may be nested. */
 export const DEPTH_LIMIT = 250;
-/** How deep the tree may be. It is deeper than its text where operators follow each other: `a + b + c`. */
+/**
+ * The maximum depth of the syntax tree. Operator chains such as `a + b + c` make the tree deeper than the text's
+ * nesting.
+ */
 const TREE_LIMIT = 1_000;
 /** The most characters of an expression. */
 export const TEXT_LIMIT = 100_000;
@@ -46,7 +49,7 @@ const CONSTANTS: ReadonlyMap<string, { readonly value: Value; readonly type: Val
   ],
 );
 
-/** Names that are kept for the future of the language. They may be fields, but nothing else. */
+/** Words reserved for future versions of CEL. They are allowed only as field names. */
 export const RESERVED: ReadonlySet<string> = new Set(
   'as break const continue else for function if import let loop package namespace return var void while'.split(
     ' ',
@@ -58,7 +61,7 @@ const EXPECTED =
 
 export interface Grammar {
   readonly macros: ReadonlySet<MacroName>;
-  /** Whether a.`b-c` is a field. Kubernetes does not have this. */
+  /** Whether field names may be quoted with backticks, as in a.`b-c`. Kubernetes does not enable this. */
   readonly quotedNames?: boolean;
 }
 
@@ -235,7 +238,7 @@ class Parser {
         if (token.text === '[') return this.#list(at);
         if (token.text === '{') return this.#map(at);
         if (token.text === '-') {
-          // Anywhere else a minus belongs to a number.
+          // Outside of operator positions, a minus is the sign of a number literal.
           const number = this.#take();
           if (number.kind !== 'int' && number.kind !== 'double') {
             const found = `no viable alternative at input '-${number.text}'`;
@@ -268,7 +271,7 @@ class Parser {
     return expandMacro(call, this.#grammar.macros) ?? call;
   }
 
-  /** Parts between commas. The last may be followed by one, except in calls. */
+  /** Parses comma-separated items up to `end`. A trailing comma is allowed, except in calls. */
   #until<T>(end: string, read: () => T): readonly T[] {
     const parts: T[] = [];
     while (!this.#accept(end)) {
@@ -312,7 +315,7 @@ class Parser {
   }
 }
 
-/** `a.b.c` if the node is nothing but names. */
+/** The qualified name, such as `a.b.c`, if the node consists only of identifiers. */
 export function nameOf(node: Node): string | undefined {
   if (node.kind === 'name') return node.name;
   if (node.kind !== 'select' || node.mode !== 'value') return undefined;
@@ -331,7 +334,7 @@ function tooDeep(root: Node): Node | undefined {
   return undefined;
 }
 
-/** The tree, or all that is wrong. */
+/** Returns the syntax tree, or all syntax errors. */
 export function parse(text: string, grammar: Grammar): Node | readonly Problem[] {
   if (text.length > TEXT_LIMIT) {
     const size = `size: ${text.length}, limit: ${TEXT_LIMIT}`;

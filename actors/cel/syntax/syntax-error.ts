@@ -1,4 +1,4 @@
-// Where and why an expression is wrong, in the form that users of CEL know.
+// CEL syntax errors with their position, in the format that users of CEL know.
 
 export interface Problem {
   /** The offset in the text. */

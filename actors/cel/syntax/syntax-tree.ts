@@ -4,7 +4,7 @@ import type { ValueType } from '../value-type.ts';
 import type { Value } from '../values.ts';
 
 interface SourcePosition {
-  /** Where in the text: the offset of the operator or name that the node stands for. */
+  /** The offset in the source text of the node's operator or name. */
   readonly at: number;
 }
 
@@ -16,7 +16,7 @@ export interface LiteralNode extends SourcePosition {
 
 export interface NameNode extends SourcePosition {
   readonly kind: 'name';
-  /** Starts with a dot if it must not be a variable of a macro. */
+  /** A leading dot means that the name must not resolve to a macro variable. */
   readonly name: string;
 }
 
@@ -76,11 +76,11 @@ export interface LoopNode extends SourcePosition {
   readonly kind: 'loop';
   readonly loop: LoopName;
   readonly range: Node;
-  /** One or two; a second one makes the first the index or key. */
+  /** One or two loop variables; with two, the first is the index or key. */
   readonly variables: readonly string[];
-  /** Which items count; without it all do. */
+  /** The filter condition; without a condition all items count. */
   readonly condition: Node | undefined;
-  /** What becomes of an item, for the macros that build something. */
+  /** The expression that transforms an item, for macros that build a list or map. */
   readonly result: Node | undefined;
 }
 

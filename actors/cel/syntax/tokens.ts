@@ -87,7 +87,7 @@ export function tokensOf(text: string): Tokens {
   return { tokens, problems };
 }
 
-/** Where to go on. */
+/** Reports an invalid token, and returns the offset at which to continue. */
 function skipped(text: string, at: number, pattern: RegExp, problems: Problem[]): number {
   pattern.lastIndex = at;
   const found = pattern.exec(text)![0];

@@ -7,7 +7,7 @@ export const ADMISSION_GROUP = 'admissionregistration.k8s.io';
 
 type Text = string | undefined;
 
-/** Which requests match. `*` stands for all. */
+/** The requests that a rule matches. `*` matches everything. */
 export interface AdmissionRule {
   operations?: string[];
   apiGroups?: string[];
@@ -87,7 +87,7 @@ export interface PolicyVariable {
   expression: string;
 }
 
-/** What validating and mutating policies have in common. */
+/** The fields that validating and mutating policies share. */
 export interface PolicySpec {
   paramKind?: ParamKind;
   matchConstraints?: MatchResources;

@@ -27,7 +27,7 @@ export interface AdmissionScope {
   readonly hasAuthorizer: boolean;
   /** The variables that the policy defines. */
   readonly variables?: ValueType;
-  /** Whether `Object{}` and `JSONPatch{}` can be made. */
+  /** Whether expressions may construct `Object{}` and `JSONPatch{}`. */
   readonly changes?: boolean;
   /** The type of `object` and `oldObject`, if it is known. */
   readonly object?: ValueType;
@@ -101,7 +101,7 @@ const scopeOf = (scope: AdmissionScope): Scope => ({
   ...(scope.changes === true && { objectType: mutationType }),
 });
 
-/** Compiles an expression that must give one of these types; by default any. */
+/** Compiles an expression whose result must have one of the given types; by default any type. */
 export function compileAdmission(
   text: string,
   scope: AdmissionScope,
@@ -115,13 +115,13 @@ export function compileAdmission(
   return { ok: false, problem: `must evaluate to ${wanted} but got ${given}` };
 }
 
-/** The variables that a policy defines. Each may use those before it. */
+/** Compiles the variables that a policy defines. Each variable may use the earlier ones. */
 export const nameVariables = (
   variables: readonly PolicyVariable[],
   scope: AdmissionScope,
 ): NamedExpressions => nameExpressions(variables, scopeOf(scope));
 
-/** The scope of the other expressions of the policy. */
+/** The scope of a policy's expressions, extended by the policy's variables. */
 export const withVariables = (scope: AdmissionScope, named: NamedExpressions): AdmissionScope => ({
   ...scope,
   variables: named.scope.variables['variables']!,

@@ -17,7 +17,7 @@ export const MATCH_POLICIES = ['Exact', 'Equivalent'];
 const SCOPES = ['Cluster', 'Namespaced', '*'];
 const CONDITIONS_LIMIT = 64;
 
-/** `*` stands for all, so nothing else may stand beside it. */
+/** `*` matches everything, so it must be the only value in its list. */
 const aloneIfAll = (path: string, values: readonly string[], what: string): Errors =>
   values.length > 1 && values.includes('*')
     ? [invalid(path, values, `if '*' is present, must not specify other ${what}`)]
@@ -126,7 +126,7 @@ export function validateConditions(
   ];
 }
 
-/** What is wrong with an expression, which is required. */
+/** Validates a required CEL expression. */
 export function expressionErrors(
   path: string,
   expression: string,

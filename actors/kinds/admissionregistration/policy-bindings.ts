@@ -1,4 +1,5 @@
-// ValidatingAdmissionPolicyBinding and MutatingAdmissionPolicyBinding: where a policy holds, and by which parameters.
+// ValidatingAdmissionPolicyBinding and MutatingAdmissionPolicyBinding: where a policy applies, and with which
+// parameters.
 
 import { ageColumn, column, nameColumn, selectorText } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';

@@ -68,7 +68,7 @@ function validateParamKind({ apiVersion, kind }: ParamKind): Errors {
   ];
 }
 
-/** What both kinds of policies share, and the scope of their other expressions. */
+/** Validates the fields that both kinds of policies share, and returns the scope for their remaining expressions. */
 function validateShared(
   spec: PolicySpec,
   changes: boolean,
@@ -176,7 +176,7 @@ export function validateValidatingPolicy(policy: Readonly<ValidatingAdmissionPol
   ];
 }
 
-/** The forms of a change: the field that holds it, and what its expression gives. */
+/** For each patch type: the field that holds the mutation, and the result type of its expression. */
 export const PATCH_TYPES = {
   ApplyConfiguration: { field: 'applyConfiguration', gives: 'Object' },
   JSONPatch: { field: 'jsonPatch', gives: 'list(JSONPatch)' },

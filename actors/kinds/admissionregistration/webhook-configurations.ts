@@ -26,7 +26,7 @@ export const setRuleDefaults = (rules: readonly AdmissionRule[] | undefined): vo
   for (const rule of rules ?? []) rule.scope ??= '*';
 };
 
-/** What webhooks and policies share. */
+/** Sets the defaults of the match fields that webhooks and policies share. */
 export function setMatchDefaults(
   match: Pick<MatchResources, 'matchPolicy' | 'namespaceSelector' | 'objectSelector'>,
 ): void {

@@ -1,4 +1,4 @@
-// Validates webhook configurations: where each webhook is, when it is called, and what it declares.
+// Validates webhook configurations: each webhook's address, match rules and other settings.
 
 import { duplicate, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
@@ -96,7 +96,7 @@ function validateVersions(path: string, versions: readonly string[]): Errors {
   ];
 }
 
-/** Where a webhook is: an address or a Service. */
+/** Validates a webhook's clientConfig: a URL or a Service. */
 export function validateClientConfig(path: string, { url, service }: WebhookClientConfig): Errors {
   if ((url === undefined) === (service === undefined)) {
     return [required(path, 'exactly one of url or service is required')];

@@ -1,4 +1,5 @@
-// API approval: a definition in one of Kubernetes' own groups must say where it was approved, or that it was not.
+// API approval: a CustomResourceDefinition in a Kubernetes group must link to its approval, or declare itself
+// unapproved.
 
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import type { Condition } from '../meta/conditions.ts';
@@ -56,7 +57,7 @@ export function approvalErrors(
   return reason === 'InvalidAnnotation' ? [invalid(at, annotation, message)] : [];
 }
 
-/** Undefined for groups that anybody may use. */
+/** The approval condition; undefined for groups that need no approval. */
 export function approvalCondition(definition: Definition): Condition | undefined {
   if (!isProtected(definition)) return undefined;
   const { reason, message } = approvalOf(definition);

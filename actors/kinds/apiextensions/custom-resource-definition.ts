@@ -53,7 +53,7 @@ export const customResourceDefinitionKind: KindDefinition<'CustomResourceDefinit
 };
 
 function completeNames({ spec }: CustomResourceDefinition): void {
-  // What is missing is reported after the defaults.
+  // Missing required fields are reported after defaulting, so they may be absent here.
   const { names } = (spec ?? {}) as Partial<typeof spec>;
   if (names === undefined) return;
   if ((names.singular ?? '') === '') names.singular = (names.kind ?? '').toLowerCase();

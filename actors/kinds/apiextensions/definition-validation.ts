@@ -24,7 +24,7 @@ type Definition = Readonly<CustomResourceDefinition>;
 type Names = Readonly<CustomResourceDefinitionNames>;
 type Spec = Definition['spec'];
 
-/** All problems in one error, as for the names of definitions. */
+/** Joins all problems into one error, as is done for the names of CustomResourceDefinitions. */
 const joined = (path: string, value: string, problems: readonly string[], before = ''): Errors =>
   problems.length === 0 ? [] : [invalid(path, value, before + problems.join(','))];
 
@@ -115,7 +115,7 @@ function versionsErrors({ versions }: Spec, old: Definition | undefined): Errors
   return errors;
 }
 
-/** Objects may still be stored in a version that was the storage version once. */
+/** Objects may still be stored in a former storage version. */
 function storedErrors({ spec, status }: Definition): Errors {
   const names = new Set(spec.versions.map(({ name }) => name));
   return (status?.storedVersions ?? []).flatMap((version, i) => {
@@ -125,7 +125,7 @@ function storedErrors({ spec, status }: Definition): Errors {
   });
 }
 
-/** The definition's name must say what it defines. */
+/** A CustomResourceDefinition's name must be `PLURAL.GROUP`. */
 const misnamed = ({ metadata, spec }: Definition): Errors =>
   metadata?.name === `${spec.names.plural}.${spec.group}`
     ? []
@@ -136,7 +136,7 @@ const misnamed = ({ metadata, spec }: Definition): Errors =>
 /** Validates a new or updated definition. Schemas that have not changed are not validated again. */
 export function definitionErrors(next: Definition, old: Definition | undefined): Errors {
   const { spec } = next;
-  // What is missing is reported before.
+  // Missing required fields have been reported already.
   if (spec?.names === undefined || spec.versions === undefined) return [];
   const { group, scope, names, conversion } = spec;
   const kept =
@@ -158,7 +158,7 @@ export function definitionErrors(next: Definition, old: Definition | undefined):
   ];
 }
 
-/** The fields by which objects are stored cannot change. */
+/** The fields that determine how objects are stored are immutable. */
 function fixedErrors({ spec }: Definition, old: Definition): Errors {
   const isServed = isConditionTrue(old.status?.conditions, 'Established');
   return [

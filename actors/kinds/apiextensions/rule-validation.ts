@@ -12,7 +12,7 @@ import type { PlacedSchema } from './schema-position.ts';
 /** The worst-case cost limit of one rule, over all values that it is evaluated for, and of all rules of one schema. */
 export const RULE_COST_LIMIT = 10_000_000;
 export const SCHEMA_COST_LIMIT = 100_000_000;
-/** Rules that cost less are not blamed for the cost of the whole schema. */
+/** Rules that cost less than this are not listed in the error about the whole schema's cost. */
 const BLAMED_COST = SCHEMA_COST_LIMIT / 100;
 const BLAMED_LIMIT = 4;
 
@@ -36,7 +36,7 @@ const costText = (what: string, cost: number, limit: number): string =>
   `${what} exceeds budget by factor of ${factorOf(cost, limit)} ` +
   '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)';
 
-/** The rules of one schema. */
+/** Compiles the CEL rules of one schema, and returns their errors and costs. */
 export function ruleVerdict({ schema, position }: PlacedSchema): RuleVerdict {
   const isWhole = position.isRoot || isResource(schema);
   const rules = schema['x-kubernetes-validations'] ?? [];
@@ -91,7 +91,7 @@ export function ruleVerdict({ schema, position }: PlacedSchema): RuleVerdict {
   return { errors, costs };
 }
 
-/** What all rules of the schema at this path cost together. */
+/** Checks the total cost of all rules of the schema at this path. */
 export function totalCostErrors(costs: readonly RuleCost[], path: string): readonly FieldError[] {
   const total = costs.reduce((sum, { cost }) => sum + cost, 0);
   if (total <= SCHEMA_COST_LIMIT) return [];

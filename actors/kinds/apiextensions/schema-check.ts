@@ -9,7 +9,10 @@ import { schemaFormErrors } from './schema-form.ts';
 import { placedSchemas } from './schema-position.ts';
 import { structuralErrors } from './structural-form.ts';
 
-/** With a status of its own, the schema of a status is used alone, so the root may not add to it. */
+/**
+ * The keywords allowed at the schema's root with a status subresource. The status is then validated by its own schema
+ * alone, so the root must not constrain it.
+ */
 const ROOT_KEYWORDS: ReadonlySet<string> = new Set([
   'description',
   'type',
@@ -62,7 +65,7 @@ export function schemaProblems(
     errors.push(...schemaFormErrors(one, position));
     if (!position.isNested) errors.push(...structuralErrors(one, position));
   }
-  // Defaults and rules only make sense in a schema that does.
+  // Defaults and CEL rules are checked only if the schema itself is valid.
   if (errors.length > 0) return errors.slice(0, ERRORS_LIMIT);
   for (const { schema: one, position } of all) errors.push(...defaultErrors(one, position));
   if (errors.length > 0) return errors.slice(0, ERRORS_LIMIT);

@@ -126,7 +126,7 @@ function setErrors(items: WrittenSchema, path: string): Errors {
     : [];
 }
 
-/** The keys of an item must always be there. */
+/** The key fields of a map list's items must always be present. */
 function keyErrors(items: WrittenSchema, keys: readonly string[], path: string): Errors {
   const listKeys = `${path}.x-kubernetes-list-map-keys`;
   const errors: FieldError[] = [];
@@ -171,7 +171,7 @@ const REASONS = [
 const isBlank = (text: string | undefined): boolean => text !== undefined && text.trim() === '';
 const hasBreaks = (text: string): boolean => /[\n\r]/.test(text.trim());
 
-/** What is wrong around a rule. Its expressions are compiled later. */
+/** Validates the fields of a CEL rule. Its expressions are compiled later. */
 function ruleFormErrors(schema: WrittenSchema, given: ValidationRule, path: string): Errors {
   const { rule, message, messageExpression, reason, fieldPath } = given;
   const errors: FieldError[] = [];
@@ -197,7 +197,7 @@ function ruleFormErrors(schema: WrittenSchema, given: ValidationRule, path: stri
   return errors;
 }
 
-/** What is wrong with a schema itself, not with those inside of it. */
+/** Validates one schema, without its nested schemas. */
 export const schemaFormErrors = (schema: WrittenSchema, position: SchemaPosition): Errors => [
   ...keywordErrors(schema, position),
   ...mergeErrors(schema, position),

@@ -1,4 +1,4 @@
-// The position of a schema within a definition, and what follows from it.
+// The position of a schema within a CustomResourceDefinition, and the restrictions that follow from the position.
 
 import type { WrittenSchema } from '../custom/structural-schema.ts';
 
@@ -6,17 +6,17 @@ export interface SchemaPosition {
   /** Such as `spec.versions[0].schema.openAPIV3Schema.properties[spec]`. */
   readonly path: string;
   readonly isRoot: boolean;
-  /** Whether it describes the metadata, kind or version of a resource. */
+  /** Whether the schema describes the metadata, kind or apiVersion of a resource. */
   readonly ofIdentity: boolean;
-  /** Why it may have no default. */
+  /** Why the schema must not have a default; undefined if it may. */
   readonly noDefault: string | undefined;
   /** The enclosing list whose items cannot be correlated, so that a value's old state is unknown. */
   readonly unorderedList: string | undefined;
-  /** Whether it only adds conditions to another schema, as `anyOf` does. */
+  /** Whether the schema only adds constraints to another schema, as inside `anyOf`. */
   readonly isNested: boolean;
-  /** How many times its values can occur; undefined without a limit. */
+  /** How often the schema's values can occur in one object; undefined if unbounded. */
   readonly times: number | undefined;
-  /** The list or map without a limit that it is in. */
+  /** The enclosing list or map that has no size limit. */
   readonly unlimited: string | undefined;
 }
 
@@ -45,7 +45,7 @@ const below = (
   unlimited: around.unlimited,
 });
 
-/** Within a list or map with at most so many values. */
+/** The position inside a list or map with a given maximum size. */
 const repeated = (
   inner: SchemaPosition,
   around: SchemaPosition,
@@ -99,7 +99,7 @@ function add(all: PlacedSchema[], schema: WrittenSchema, position: SchemaPositio
   addConditions(all, schema, position);
 }
 
-/** The schema and all inside of it. */
+/** The schema and all its nested schemas, each with its position. */
 export function placedSchemas(schema: WrittenSchema, path: string): readonly PlacedSchema[] {
   const all: PlacedSchema[] = [];
   add(all, schema, {

@@ -1,5 +1,5 @@
-// A schema must be structural: each field has one place that says its type, and conditions only add to it. Only then
-// is it known which fields an object has.
+// Structural schemas: each field's type is declared in exactly one place, and `anyOf` and the like only add
+// constraints. Only then are an object's fields known.
 
 import { userPattern } from '../../values/user-pattern.ts';
 import type { WrittenSchema } from '../custom/structural-schema.ts';
@@ -38,7 +38,7 @@ function typeErrors(schema: WrittenSchema, position: SchemaPosition): Errors {
   return [required(at, `must not be empty ${where}`)];
 }
 
-/** What a schema may say of the metadata of objects: only conditions for names. */
+/** A schema for `metadata` may only constrain `name` and `generateName`. */
 const isBareMetadata = ({ properties, type: _type, default: _default, ...rest }: WrittenSchema) =>
   Object.keys(rest).length === 0 &&
   Object.keys(properties ?? {}).every((name) => name === 'name' || name === 'generateName');
@@ -90,7 +90,7 @@ function extensionErrors(schema: WrittenSchema, position: SchemaPosition): Error
   return errors;
 }
 
-/** Keywords that only the schema itself may use, with what conditions must have instead. */
+/** Keywords that are forbidden inside `allOf`, `anyOf`, `oneOf` and `not`, each with its error message. */
 const SPINE_WORDS: Readonly<Record<string, string>> = {
   type: 'must be empty to be structural',
   additionalProperties: 'must be undefined to be structural',
@@ -118,7 +118,7 @@ function conditionErrors(schema: WrittenSchema, path: string): Errors {
   return errors;
 }
 
-/** Every field that a condition mentions must be in the schema itself. */
+/** Every field that `anyOf` or a similar keyword mentions must also be declared in the schema itself. */
 function completenessErrors(
   condition: WrittenSchema,
   spine: WrittenSchema | undefined,
@@ -145,11 +145,11 @@ function completenessErrors(
   return errors;
 }
 
-/** `integer` or `string` may be said in old ways too, with types in conditions. */
+/** Matches the legacy way to declare int-or-string: with `integer` and `string` types inside `anyOf`. */
 const isOldIntOrString = (schemas: readonly WrittenSchema[] | undefined): boolean =>
   sameJson(schemas, INT_OR_STRING);
 
-/** The conditions directly at a schema, with all conditions inside of them. */
+/** Validates a schema's `allOf`, `anyOf`, `oneOf` and `not`, including the ones nested in them. */
 function conditionsAt(schema: WrittenSchema, path: string): Errors {
   const errors: FieldError[] = [];
   const visit = (condition: WrittenSchema, at: string, skipsAnyOf: boolean): void => {
@@ -174,7 +174,7 @@ function conditionsAt(schema: WrittenSchema, path: string): Errors {
   return errors;
 }
 
-/** Kubernetes asks this of the whole schema only, not of those inside of it. */
+/** Kubernetes checks completeness only for the root schema, not for nested schemas. */
 function rootCompletenessErrors(schema: WrittenSchema, path: string): Errors {
   const { allOf = [], anyOf = [], oneOf = [], not } = schema;
   return completenessErrors({ allOf, anyOf, oneOf, ...(not && { not }) }, schema, path, path);

@@ -1,4 +1,4 @@
-// Validates what a version of a definition says beside its schema: columns, selectable fields, subresources.
+// Validates a CustomResourceDefinition version apart from its schema: columns, selectable fields, subresources.
 
 import type {
   CustomResourceColumnDefinition,
@@ -125,7 +125,7 @@ function warningProblems({ deprecated, deprecationWarning: text }: Version): rea
   return problems;
 }
 
-/** `isSame` says whether its schema has already been validated. */
+/** `isSame` is true if the version's schema has already been validated. */
 export function versionErrors(version: Version, path: string, isSame: boolean): Errors {
   const { name, subresources, additionalPrinterColumns = [], selectableFields = [] } = version;
   const schema = version.schema?.openAPIV3Schema as WrittenSchema | undefined;

@@ -19,7 +19,7 @@ export interface APIService {
     version?: string;
     groupPriorityMinimum: number;
     versionPriority: number;
-    /** The server of this group and version. Absent when it is served here. */
+    /** The extension API server of this group and version. Absent for a local APIService. */
     service?: { namespace?: string; name?: string; port?: number };
     /** PEM as base64. */
     caBundle?: string;

@@ -1,4 +1,4 @@
-// Validates what all workloads have: the selector, the number of replicas and the pod template.
+// Validates the fields that all workloads have: the selector, the number of replicas and the pod template.
 
 import type { PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
@@ -95,7 +95,7 @@ export function validatePodTemplate(
   return errors;
 }
 
-/** Replaces each volume that has the name of a claim by that claim. */
+/** Replaces each volume that has the name of a claim template by a volume for that claim. */
 function withClaims(spec: PodSpec | undefined, claims: readonly string[]): PodSpec | undefined {
   if (spec === undefined || claims.length === 0) return spec;
   const others = (spec.volumes ?? []).filter(({ name }) => !listHas(claims, name));

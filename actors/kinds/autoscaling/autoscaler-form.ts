@@ -1,4 +1,4 @@
-// Converts HorizontalPodAutoscalers to autoscaling/v1 and back: what v1 has no field for is kept in annotations.
+// Converts HorizontalPodAutoscalers to autoscaling/v1 and back. Fields that v1 lacks are kept in annotations.
 
 import type {
   HorizontalPodAutoscaler,

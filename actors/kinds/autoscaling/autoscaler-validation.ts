@@ -24,7 +24,7 @@ export function validateAutoscaler({ spec }: Readonly<HorizontalPodAutoscaler>):
   if (spec === undefined) return [required('spec')];
   const { minReplicas, maxReplicas, scaleTargetRef, metrics, behavior } = spec;
   const errors: FieldError[] = [];
-  // Without pods, only a metric of something else can tell that some are needed.
+  // Scaling to zero needs an Object or External metric, since without pods no pod metric can trigger a scale-up.
   const least = metrics?.some(({ type }) => type === 'Object' || type === 'External') ? 0 : 1;
   if (minReplicas !== undefined && minReplicas < least) {
     const detail = `must be greater than or equal to ${least}`;

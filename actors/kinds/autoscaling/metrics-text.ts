@@ -8,7 +8,7 @@ import type {
   MetricValueStatus,
 } from 'kubernetes-types/autoscaling/v2.d.ts';
 
-/** How many metrics the cell names; the rest is counted. */
+/** How many metrics the table cell lists; the rest are only counted. */
 const SHOWN = 2;
 const UNKNOWN = '<unknown>';
 

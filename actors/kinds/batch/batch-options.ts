@@ -9,7 +9,7 @@ import { notSupported } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { parseIndexRanges } from './index-ranges.ts';
 
-/** With `"true"`, the pods that a Job wants at once start together or not at all. */
+/** With `"true"`, a Job's parallel pods start together or not at all. */
 export const GANG = 'skein.dev/gang';
 /** With `"true"`, service pods of the same priority may preempt the Job's pods. */
 export const GIVES_WAY = 'skein.dev/gives-way';
@@ -37,7 +37,7 @@ export const batchAnnotationsOf = ({ metadata }: Readonly<Job>): Readonly<Record
     }),
   );
 
-/** A value that would have no effect is refused. */
+/** Refuses annotation values that would have no effect. */
 export const validateBatchAnnotations = (
   metadata: Readonly<ObjectMeta> | undefined,
   path: string,
@@ -49,13 +49,13 @@ export const validateBatchAnnotations = (
       : [notSupported(`${path}.annotations[${option}]`, value, ['true', 'false'])];
   });
 
-/** Whether the pod was preempted, as its Job had offered. That does not count as a failure of the Job. */
+/** Whether the pod was preempted because its Job is preemptible. This does not count as a failure of the Job. */
 export function hasYielded(pod: Readonly<Pod>): boolean {
   const condition = findCondition(pod.status?.conditions, 'DisruptionTarget');
   return condition?.reason === 'PreemptionByScheduler' && (givesWay(pod) || isInGang(pod));
 }
 
-/** How many pods the Job wants to run at the same time from now on. */
+/** How many of the Job's pods should run in parallel from now on. */
 export function podsAtOnce({ spec, status }: Readonly<Job>): number {
   const { parallelism = 1, completions } = spec ?? {};
   const { succeeded = 0, failedIndexes = '' } = status ?? {};

@@ -11,7 +11,7 @@ export interface CronFields {
   readonly months: ReadonlySet<number>;
   /** Sunday is 0. */
   readonly weekdays: ReadonlySet<number>;
-  /** Whether one of day and weekday is enough, because both are restricted. */
+  /** Whether a match of either day of month or weekday is enough, which is the case if both fields are restricted. */
   readonly isEitherDay: boolean;
 }
 
@@ -23,10 +23,10 @@ interface Field {
   readonly names?: readonly string[];
 }
 
-/** What a field or a part of it allows. */
+/** The values that a cron field, or one part of a field, allows. */
 interface Allowed {
   readonly values: ReadonlySet<number>;
-  /** It contains `*` or `?` without a step. */
+  /** Whether the field contains `*` or `?` without a step. */
   readonly isAny: boolean;
 }
 
@@ -55,7 +55,7 @@ const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, 
 /** Longer schedules are refused unread. */
 const LENGTH_LIMIT = 1_024;
 
-/** A string says what is wrong with it. */
+/** Parses a cron schedule. Returns an error message as a string if the schedule is invalid. */
 export function parseCronSchedule(schedule: string): CronSchedule | string {
   if (schedule.length > LENGTH_LIMIT) return `must be no more than ${LENGTH_LIMIT} characters`;
   if (schedule.includes('TZ')) {

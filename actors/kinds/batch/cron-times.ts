@@ -1,13 +1,13 @@
-// Computes when a schedule is due: at each minute that a clock in its time zone shows and that the schedule names. Pure.
+// Computes when a cron schedule is due: at each matching minute of local time in its time zone. Pure.
 //
-// So where clocks are put forward, minutes that no clock shows are left out. Where they are put back, those that it shows
-// twice are due twice. Kubernetes does the same.
+// So when clocks are put forward, the skipped minutes are never due. When clocks are put back, the repeated minutes are
+// due twice. Kubernetes does the same.
 
 import type { CronFields, CronSchedule } from './cron-schedule.ts';
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
-/** A schedule that is not due within five years never is, such as one for the 31st of February. */
+/** A schedule that is not due within five years is never due, such as a schedule for the 31st of February. */
 const DAYS_LIMIT = 5 * 366;
 
 /** Explains what is wrong with the name of a time zone; undefined when it is valid. */
@@ -29,7 +29,7 @@ function isTimeZone(name: string): boolean {
   }
 }
 
-/** Tells how far clocks in a time zone are ahead of UTC at a moment. */
+/** Returns a function that gives a time zone's offset from UTC at a given time. */
 function createZoneClock(timeZone: string): (atMs: number) => number {
   const format = new Intl.DateTimeFormat('en', {
     timeZone,
@@ -66,7 +66,7 @@ export function zonedTimestamp(atMs: number, timeZone = 'UTC'): string {
   return `${shown}${aheadMs < 0 ? '-' : '+'}${two(minutes / 60)}:${two(minutes % 60)}`;
 }
 
-/** `dayMs` is midnight as if the clock showed UTC. */
+/** `dayMs` is local midnight, expressed as if local time were UTC. */
 function isDueOn({ days, months, weekdays, isEitherDay }: CronFields, dayMs: number): boolean {
   const date = new Date(dayMs);
   const [isDay, isWeekday] = [days.has(date.getUTCDate()), weekdays.has(date.getUTCDay())];
@@ -75,7 +75,9 @@ function isDueOn({ days, months, weekdays, isEitherDay }: CronFields, dayMs: num
   );
 }
 
-/** The first minute of a day from `fromMs` on at which the schedule is due and `holds`, in ms since midnight. */
+/**
+ * The first minute of a day, from `fromMs` on, that matches the schedule and satisfies `holds`; in ms since midnight.
+ */
 function firstMinute(
   { hours, minutes }: CronFields,
   fromMs: number,
@@ -88,11 +90,11 @@ function firstMinute(
   return undefined;
 }
 
-/** A function that tells when the schedule is next due after a moment; undefined if never. */
+/** Makes a function that returns the schedule's next due time after a given time; undefined if never. */
 function nextAfter(fields: CronFields, timeZone: string): (afterMs: number) => number | undefined {
   const aheadMs = timeZone === 'UTC' ? () => 0 : createZoneClock(timeZone);
   const firstOn = (dayMs: number, afterMs: number): number | undefined => {
-    // Two, if clocks are changed about then.
+    // There are two UTC offsets if daylight saving time starts or ends around this day.
     const offsets = new Set([aheadMs(dayMs - DAY_MS), aheadMs(dayMs + 2 * DAY_MS)]);
     const dues = [...offsets].flatMap((offsetMs) => {
       const startMs = dayMs - offsetMs;
@@ -114,13 +116,13 @@ function nextAfter(fields: CronFields, timeZone: string): (afterMs: number) => n
 }
 
 export interface CronTimes {
-  /** The last moment after `sinceMs` and up to `nowMs` at which it was due. */
+  /** The last time after `sinceMs` and up to `nowMs` at which the schedule was due. */
   readonly last: (sinceMs: number, nowMs: number) => number | undefined;
-  /** The first moment after `nowMs` at which it is due. `@every` counts from `sinceMs`. */
+  /** The first time after `nowMs` at which the schedule is due. `@every` counts from `sinceMs`. */
   readonly next: (sinceMs: number, nowMs: number) => number | undefined;
 }
 
-/** Without a time zone, clocks show UTC, wherever the peers are. */
+/** Without a time zone the schedule uses UTC, wherever the peers are. */
 export function createCronTimes(schedule: CronSchedule, timeZone = 'UTC'): CronTimes {
   if ('everyMs' in schedule) {
     const { everyMs } = schedule;
@@ -137,7 +139,7 @@ export function createCronTimes(schedule: CronSchedule, timeZone = 'UTC'): CronT
   const next = nextAfter(schedule, timeZone);
   return {
     last: (sinceMs, nowMs) => {
-      // Looks back further and further, so that a long gap costs no more than a short one.
+      // Doubles the look-back window each time, so that a long gap costs no more than a short gap.
       for (let backMs = MINUTE_MS; ; backMs *= 2) {
         const fromMs = Math.max(sinceMs, nowMs - backMs);
         let lastMs: number | undefined;

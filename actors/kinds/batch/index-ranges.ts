@@ -5,7 +5,7 @@ export interface IndexRanges {
   readonly count: number;
 }
 
-/** Parses ascending ranges of indexes below `completions`; a string says what is wrong. */
+/** Parses ascending ranges of indexes below `completions`. Returns an error message as a string if they are invalid. */
 export function parseIndexRanges(text: string, completions: number): IndexRanges | string {
   if (text === '') return { count: 0 };
   let last = -1;

@@ -10,7 +10,10 @@ const JOB_NAME = 'batch.kubernetes.io/job-name';
 const OLD_CONTROLLER_UID = 'controller-uid';
 const OLD_JOB_NAME = 'job-name';
 
-/** Gives a Job without labels those of its template. It is the same object, so that it is recognised as a copy. */
+/**
+ * Gives a Job without labels the labels of its template. Both share one object, so that the defaulting can be detected
+ * later.
+ */
 export function copyTemplateLabels({ metadata, spec }: Job): void {
   const labels = spec?.template?.metadata?.labels;
   if (metadata === undefined || labels === undefined) return;
@@ -36,7 +39,7 @@ export function generateSelector({ metadata, spec }: Job): void {
   selector.matchLabels = { [CONTROLLER_UID]: uid, ...selector.matchLabels };
 }
 
-/** Checks that there is a selector, and that a generated one is the expected one. */
+/** Checks that the Job has a selector, and that a generated selector has the expected value. */
 export function validateGeneratedSelector({
   metadata,
   spec,

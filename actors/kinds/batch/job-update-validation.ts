@@ -42,7 +42,7 @@ function validateCompletions(spec: Readonly<JobSpec>, was: Readonly<JobSpec>): E
   return [invalid('spec.completions', spec.completions, detail)];
 }
 
-/** A Job that is suspended and has no pods may still change where its pods run and what they get. */
+/** A suspended Job without pods may still change its pods' scheduling settings and resources. */
 const isWaiting = (next: Readonly<Job>, { spec, status }: Readonly<Job>): boolean =>
   spec?.suspend === true &&
   (status?.active ?? 0) === 0 &&
@@ -76,7 +76,7 @@ function withOldMutableFields(next: PodTemplateSpec, old: PodTemplateSpec): PodT
   return { metadata, spec };
 }
 
-/** Each container with the resources of the old one at its place, if that has its name. */
+/** Each container with the resources of the old container at the same index, if both have the same name. */
 const withResources = (next: readonly Container[], old: readonly Container[] = []): Container[] =>
   next.map((container, at) => {
     if (old[at]?.name !== container.name) return container;

@@ -17,11 +17,11 @@ export const isRescheduled = ({ spec }: Readonly<CronJob>, old: Readonly<CronJob
 const deadlineMs = ({ spec }: Readonly<CronJob>): number =>
   (spec?.startingDeadlineSeconds ?? Infinity) * 1_000;
 
-/** A new schedule skips its past runs, and a longer deadline does not revive a run that missed the old one. */
+/** A new schedule skips its past runs, and a longer deadline does not revive a run that missed the old deadline. */
 export function recordSkippedRuns(next: CronJob, old: Readonly<CronJob>, nowMs: number): void {
   const isExtended = old.spec?.suspend !== true && deadlineMs(next) > deadlineMs(old);
   const untilMs = Math.max(
-    // A time in the future was written by a user, who may take it back.
+    // A timestamp in the future was set by a user, who may remove it again.
     Math.min(skippedUntilMs(old), nowMs),
     isRescheduled(next, old) ? nowMs - RECENT_RUN_MS : 0,
     isExtended ? nowMs - deadlineMs(old) : 0,

@@ -46,13 +46,13 @@ export const KEY_TYPES = [
 ] as const;
 export type KeyType = (typeof KEY_TYPES)[number];
 
-/** A key and a certificate that a pod wants as files. */
+/** A key and a certificate that are projected into a pod as files. */
 export interface PodCertificateProjection {
   signerName: string;
   keyType: KeyType;
   maxExpirationSeconds?: number;
   userAnnotations?: Record<string, string>;
-  /** For both in one file. */
+  /** The path of a single file with both key and certificate. */
   credentialBundlePath?: string;
   keyPath?: string;
   certificateChainPath?: string;
@@ -68,6 +68,6 @@ export interface ProjectedSource extends VolumeProjection {
   podCertificate?: PodCertificateProjection;
 }
 
-/** The sources of all projected volumes among these. */
+/** The sources of all projected volumes in the list. */
 export const projectedSources = (volumes: readonly Volume[] = []): readonly ProjectedSource[] =>
   volumes.flatMap(({ projected }) => projected?.sources ?? []);

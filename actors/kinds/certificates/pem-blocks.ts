@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 
 export interface PemBlock {
   readonly type: string;
-  /** All between its first and its last line, without white space. */
+  /** The text between the block's BEGIN and END lines, without white space. */
   readonly body: string;
 }
 
@@ -27,7 +27,7 @@ export function pemBlocks(text: string): readonly PemBlock[] {
 export const pemText = ({ type, body }: PemBlock): string =>
   `-----BEGIN ${type}-----\n${body.replace(/.{1,64}/g, '$&\n')}-----END ${type}-----\n`;
 
-/** The certificate in a block, or what is wrong with the block. */
+/** The certificate in a PEM block, or an error message. */
 export function certificateIn({ type, body }: PemBlock): X509Certificate | string {
   if (type !== 'CERTIFICATE') return `has bad block type: ${type}`;
   if (body.includes(':')) return 'has PEM block headers';

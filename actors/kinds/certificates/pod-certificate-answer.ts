@@ -17,10 +17,10 @@ type Request = Readonly<PodCertificateRequest>;
 const ANSWERS = ['Issued', 'Denied', 'Failed'];
 const CHAIN = 'status.certificateChain';
 const CHAIN_LIMIT = 100 * 1_024;
-/** A renewal begins no nearer than this to either end of a certificate's life. */
+/** The minimum distance between the start of a renewal and either end of the certificate's lifetime. */
 const MARGIN_MS = 10 * 60_000;
 
-/** Undefined while the signer has not answered. */
+/** The signer's final condition; undefined until the signer has responded. */
 export const answerOf = ({ status }: Request): Readonly<Condition> | undefined =>
   status?.conditions?.[0];
 
@@ -67,7 +67,7 @@ function validateIssued(request: Request): Errors {
 function isFor(leaf: X509Certificate, { spec }: Request): boolean {
   const key = requestedKey(spec?.stubPKCS10Request ?? '');
   try {
-    // Keys of different types cannot be compared as such.
+    // Keys are compared as DER, because key objects of different types cannot be compared.
     const form = { format: 'der', type: 'spki' } as const;
     return typeof key !== 'string' && key.export(form).equals(leaf.publicKey.export(form));
   } catch {

@@ -1,11 +1,11 @@
-// Takes a PKCS #10 request apart, if the bytes have the shape of one. Its signature is not checked here.
+// Splits a PKCS #10 certificate request into its parts. Its signature is not checked here.
 //
 //   SEQUENCE { SEQUENCE { INTEGER, SEQUENCE name, SEQUENCE key, [0] attributes }, SEQUENCE algorithm, BIT STRING }
 
 interface Element {
   readonly tag: number;
   readonly content: Uint8Array;
-  /** With its tag and length. */
+  /** The element's bytes, including its tag and length. */
   readonly whole: Uint8Array;
 }
 
@@ -24,7 +24,7 @@ const ATTRIBUTES = 0xa0;
 const TRUNCATED = 'asn1: syntax error: sequence truncated';
 const MISMATCH = "asn1: structure error: tags don't match";
 
-/** A text explains what is wrong with the bytes (DER). */
+/** Parses a DER request. Returns an error message as a string if the bytes are invalid. */
 export function requestParts(der: Uint8Array): RequestParts | string {
   const outer = elementsOf(der);
   if (outer === undefined) return TRUNCATED;
@@ -44,7 +44,7 @@ export function requestParts(der: Uint8Array): RequestParts | string {
 const hasTags = (elements: readonly Element[], tags: readonly number[]): boolean =>
   elements.length === tags.length && elements.every(({ tag }, i) => tag === tags[i]);
 
-/** The sequence of elements in these bytes; undefined when one exceeds their end. */
+/** The sequence of DER elements in these bytes; undefined if an element is truncated. */
 function elementsOf(bytes: Uint8Array): readonly Element[] | undefined {
   const elements: Element[] = [];
   for (let at = 0; at < bytes.length;) {

@@ -1,4 +1,4 @@
-// The public key in the request of a pod, if it is of a kind that pods may have and has signed the request.
+// Extracts the public key of a pod's certificate request, if its type is allowed and the request is signed with it.
 
 import { createPublicKey, verify } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
@@ -11,7 +11,7 @@ const HASHES = ['sha256', 'sha384', 'sha512'];
 /** OpenSSL's numbers for PKCS #1 and PSS. */
 const RSA_PADDINGS = [1, 6];
 
-/** `request` is PKCS #10 as DER, in base64. A text says what is wrong with it. */
+/** `request` is PKCS #10 as DER, in base64. Returns an error message as a string if the request is invalid. */
 export function requestedKey(request: string): KeyObject | string {
   const parts = requestParts(Buffer.from(request, 'base64'));
   const key = typeof parts === 'string' ? undefined : keyOf(parts);
@@ -43,7 +43,7 @@ function kindProblem({ asymmetricKeyType, asymmetricKeyDetails }: KeyObject): st
   return 'unknown public key type; supported types are Ed25519, ECDSA, and RSA';
 }
 
-/** Any of the usual ways to sign shows that the private key is known. */
+/** A signature by any common algorithm proves possession of the private key. */
 function isSignedBy(key: KeyObject, { signed, signature }: RequestParts): boolean {
   if (key.asymmetricKeyType === 'ed25519') return verify(null, signed, key, signature);
   const keyOptions =

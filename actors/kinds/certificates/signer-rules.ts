@@ -1,4 +1,4 @@
-// Validates the name of a signer, and what a pod may ask of one.
+// Validates a signer's name, and the options that a pod passes to a signer.
 
 import { invalid, required, tooLong } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
@@ -11,7 +11,7 @@ type Errors = readonly FieldError[];
 export const SHORTEST_LIFETIME_SECONDS = 3_600;
 export const DEFAULT_LIFETIME_SECONDS = 24 * 3_600;
 
-/** Of a pod's certificate. Signers under Kubernetes' own domain give a day at most. */
+/** The maximum lifetime of a pod's certificate. Signers under Kubernetes' own domain allow one day at most. */
 export const longestLifetimeSeconds = (signer: string): number =>
   /^([^/]*\.)?kubernetes\.io\//.test(signer)
     ? DEFAULT_LIFETIME_SECONDS

@@ -29,8 +29,8 @@ export const leaseKind: KindDefinition<'Lease'> = {
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults: ({ spec }) => {
-      // These fields belong to coordinated leader election, which is off in Kubernetes by default, so it drops them as
-      // well.
+      // These fields belong to coordinated leader election, which is off by default in Kubernetes. Kubernetes drops
+      // them too.
       for (const field of ['strategy', 'preferredHolder']) {
         if (spec !== undefined) delete (spec as Record<string, unknown>)[field];
       }

@@ -1,4 +1,4 @@
-// What ConfigMaps and Secrets share: rules for keys and sizes, and immutable data.
+// Validation that ConfigMaps and Secrets share: keys, sizes, and immutable data.
 
 import { forbidden } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
@@ -15,7 +15,7 @@ const KEY_PROBLEM =
   "a valid config key must consist of alphanumeric characters, '-', '_' or '.' " +
   "(e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')";
 
-/** Keys become file names, so none may lead out of its directory. */
+/** Keys become file names, so a key must not escape the volume's directory. */
 export function keyProblems(key: string): readonly string[] {
   const problems: string[] = [];
   if (key.length > KEY_LENGTH) problems.push(`must be no more than ${KEY_LENGTH} characters`);

@@ -49,7 +49,7 @@ const validateAddress = (path: string, { ip, hostname, nodeName }: EndpointAddre
   ...nameIfSet(`${path}.nodeName`, nodeName, subdomainProblems),
 ];
 
-/** Ports are distinguished by name, so only a single port may lack one. */
+/** Ports are distinguished by name, so a port may be unnamed only if it is the only port. */
 const validatePort = (path: string, port: EndpointPort, needsName: boolean): Errors => [
   ...(needsName ? requiredName : optionalName)(`${path}.name`, port.name, labelProblems),
   ...invalidBecause(`${path}.port`, port.port, portProblems(port.port)),

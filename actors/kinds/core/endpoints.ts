@@ -6,7 +6,7 @@ import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { validateEndpoints } from './endpoints-validation.ts';
 
-/** How many endpoints the cell names; the rest is counted. */
+/** How many endpoints the table cell lists; the rest are only counted. */
 const SHOWN = 3;
 
 export const endpointsKind: KindDefinition<'Endpoints'> = {

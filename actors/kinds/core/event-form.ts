@@ -1,4 +1,4 @@
-// Converts Events to events.k8s.io/v1, which renames some fields and is stricter on new ones.
+// Converts Events to events.k8s.io/v1, which renames some fields and validates new Events more strictly.
 
 import type { Event } from 'kubernetes-types/core/v1.d.ts';
 import { invalid, required } from '../rules/field-errors.ts';

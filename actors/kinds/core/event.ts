@@ -73,7 +73,7 @@ export const eventKind: KindDefinition<'Event'> = {
   },
 };
 
-/** A bookmark in a watched table is an event without an object. */
+/** A bookmark in a watched table is an Event without an involvedObject. */
 const aboutOf = ({ involvedObject }: Readonly<Partial<Event>>): ObjectReference =>
   involvedObject ?? {};
 

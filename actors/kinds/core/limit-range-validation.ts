@@ -63,8 +63,8 @@ const nanosOf = (amount: string): bigint => parseQuantity(amount)?.nanos ?? 0n;
 type Field = (typeof AMOUNTS)[number];
 
 /**
- * Pairs whose first value may not exceed the second. The other two say where the error is reported and whose value it
- * shows.
+ * In each row, the value of `low` must not exceed `high`. The error is reported at `told` and shows the value of
+ * `shown`.
  */
 const ORDER: readonly (readonly [low: Field, high: Field, told: Field, shown: Field])[] = [
   ['min', 'max', 'min', 'min'],

@@ -5,12 +5,12 @@ import { isConditionTrue } from '../meta/conditions.ts';
 import { otherAmounts } from '../pod/pod-requests.ts';
 import { quantityMillis, quantityUnits } from '../../values/quantity.ts';
 
-/** Whether its Ready condition is True. */
+/** Whether the node's Ready condition is True. */
 export const isNodeReady = ({ status }: Readonly<Node>): boolean =>
   isConditionTrue(status?.conditions, 'Ready');
 
 /**
- * Whether new pods may be scheduled there: it is ready, not cordoned and not being deleted. The scheduler checks
+ * Whether new pods may be scheduled on the node: it is ready, not cordoned and not being deleted. The scheduler checks
  * taints itself.
  */
 export const isNodeSchedulable = (node: Readonly<Node>): boolean =>
@@ -18,7 +18,7 @@ export const isNodeSchedulable = (node: Readonly<Node>): boolean =>
   node.spec?.unschedulable !== true &&
   node.metadata?.deletionTimestamp === undefined;
 
-/** What a node can give to pods: its allocatable resources, or else its capacity. */
+/** The resources that a node offers to pods: its allocatable resources, or else its capacity. */
 export interface NodeAllocatable {
   readonly cpuMillis: number;
   readonly memoryBytes: number;

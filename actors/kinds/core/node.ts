@@ -71,7 +71,7 @@ export const nodeKind: KindDefinition<'Node'> = {
   },
 };
 
-/** The range is in an old and a new field; if they differ, the old one counts. */
+/** Reconciles `podCIDR` and `podCIDRs`. If they differ, the older field `podCIDR` wins. */
 function setPodRange(spec: NodeSpec): void {
   const { podCIDR = '', podCIDRs = [] } = spec;
   if (podCIDR === '' && podCIDRs[0] !== undefined) spec.podCIDR = podCIDRs[0];

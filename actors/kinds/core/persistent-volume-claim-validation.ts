@@ -79,7 +79,7 @@ function validatePair(path: string, spec: Readonly<PersistentVolumeClaimSpec>): 
 const SPEC_IS_FIXED =
   'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
 
-/** A claim cannot change, except for the size and the attributes class of a bound one. */
+/** A claim is immutable, except for the size and the attributes class of a bound claim. */
 export function validatePersistentVolumeClaimUpdate(
   next: Readonly<PersistentVolumeClaim>,
   old: Readonly<PersistentVolumeClaim>,
@@ -93,7 +93,7 @@ export function validatePersistentVolumeClaimUpdate(
   ];
 }
 
-/** The part that must stay the same; the binder may still set the volume's name. */
+/** The immutable part of a claim's spec; the binder may still set the volume's name. */
 function fixedPart({ spec }: Readonly<PersistentVolumeClaim>, old: PersistentVolumeClaim): object {
   const { volumeName, resources, volumeAttributesClassName, ...rest } = spec ?? {};
   const isOpen = (old.spec?.volumeName ?? '') === '';
@@ -110,7 +110,7 @@ function fixedPart({ spec }: Readonly<PersistentVolumeClaim>, old: PersistentVol
 const storageOf = (amounts: Readonly<Record<string, string>> | undefined) =>
   parseQuantity(amounts?.['storage'] ?? '0')!;
 
-/** A requested size may be reduced again, as far as the volume has not grown yet. */
+/** A requested size may be reduced again, as long as the volume has not grown beyond the new size. */
 function validateSize(
   next: Readonly<PersistentVolumeClaim>,
   old: Readonly<PersistentVolumeClaim>,

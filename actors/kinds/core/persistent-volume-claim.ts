@@ -77,7 +77,7 @@ export function setClaimDefaults(spec: PersistentVolumeClaimSpec): void {
   pairSources(spec);
 }
 
-/** dataSource and dataSourceRef must be the same, unless the newer one refers to another namespace. */
+/** dataSource and dataSourceRef must be the same, unless dataSourceRef refers to another namespace. */
 function pairSources(spec: PersistentVolumeClaimSpec): void {
   const { dataSource, dataSourceRef } = spec;
   if (dataSource !== undefined && dataSourceRef === undefined) {

@@ -13,7 +13,7 @@ type Errors = readonly FieldError[];
 
 const RECLAIM_POLICIES = ['Delete', 'Recycle', 'Retain'];
 
-/** The fields of a spec that name a volume's source. If there are two, the error is reported for the later one. */
+/** The spec fields that name a volume's source. If two are set, the error is reported for the later field. */
 const SOURCES = [
   'hostPath',
   'gcePersistentDisk',

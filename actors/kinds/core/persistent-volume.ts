@@ -81,8 +81,8 @@ export const persistentVolumeKind: KindDefinition<'PersistentVolume'> = {
 };
 
 /**
- * Only nodes record where a volume is mounted, and their writes skip this step. A manifest that replaces the volume
- * must not free it for other nodes.
+ * Preserves the mounted-on annotation. Only nodes set it, and their writes skip this step. A manifest that replaces the
+ * volume must not free it for other nodes.
  */
 function setMounts({ metadata }: PersistentVolume, nodes: string | undefined): void {
   if (metadata === undefined || metadata.annotations?.[MOUNTED_ON] === nodes) return;

@@ -54,7 +54,7 @@ export function resourceProblems(name: string): Problems {
 /** Whether Kubernetes itself defines the resource; other domains are for devices and the like. */
 const isNative = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/');
 
-/** Whether it is an extended resource. Its name must stay valid when quotas put `requests.` before it. */
+/** Whether the name is an extended resource. The name must stay valid with the quota prefix `requests.`. */
 const isExtended = (name: string): boolean =>
   !isNative(name) &&
   !name.startsWith('requests.') &&
@@ -82,12 +82,12 @@ export function quotaResourceProblems(name: string): Problems {
   return ['must be a standard resource for quota'];
 }
 
-/** Whether it is a standard resource that does not belong to pods, so that scopes do not apply to it. */
+/** Whether the name is a standard resource that does not belong to pods, so that quota scopes do not apply. */
 export const isQuotaBeyondPods = (name: string): boolean =>
   isQuotaResource(name) && !OF_PODS.has(name) && !name.includes('hugepages-');
 
-/** Whether it can only be a whole number. */
+/** Whether amounts of this resource must be integers. */
 export const isWholeNumber = (name: string): boolean => COUNTED.has(name) || isExtended(name);
 
-/** Whether its limit may exceed its request, because not all pods need it at once. */
+/** Whether the resource can be overcommitted, so that a limit may exceed the request. */
 export const isShareable = (name: string): boolean => isNative(name) && !isHugePages(name);

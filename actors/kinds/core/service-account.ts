@@ -29,7 +29,7 @@ export const serviceAccountKind: KindDefinition<'ServiceAccount'> = {
   selectableFields: {},
   strategy: {
     nameProblems: subdomainProblems,
-    // A secret is in the account's own namespace, so only its name is kept.
+    // A referenced Secret is always in the ServiceAccount's namespace, so only the Secret's name is kept.
     setDefaults: (account) => {
       if (account.secrets === undefined) return;
       account.secrets = account.secrets.map(({ name = '' }) => (name === '' ? {} : { name }));

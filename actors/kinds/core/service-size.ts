@@ -1,4 +1,4 @@
-// Limits how many nftables entries one Service becomes on every node.
+// Limits how many nftables entries one Service creates on every node.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { forbidden } from '../rules/field-errors.ts';
@@ -9,7 +9,7 @@ const COMBINATIONS_LIMIT = 20_000;
 
 const SOURCE_RANGES_ANNOTATION = 'service.beta.kubernetes.io/load-balancer-source-ranges';
 
-/** The annotation counts where the field is empty, as in Kubernetes. */
+/** The load balancer source ranges. The annotation applies if the field is empty, as in Kubernetes. */
 export function sourceRangeTexts(
   metadata: Service['metadata'],
   ranges: readonly string[] = [],

@@ -74,11 +74,11 @@ function validateByType(spec: Readonly<ServiceSpec>): Errors {
   return errors;
 }
 
-/** Whether a load balancer checks for each node if it has pods of the service. */
+/** Whether a load balancer health-checks each node for local pods of the Service. */
 export const isHealthChecked = ({ type, externalTrafficPolicy }: Readonly<ServiceSpec>): boolean =>
   type === 'LoadBalancer' && externalTrafficPolicy === 'Local';
 
-/** Whether it can be reached from outside the cluster, so that an external traffic policy makes sense. */
+/** Whether the Service is reachable from outside the cluster, so that an external traffic policy makes sense. */
 export const isExternal = ({ type, externalIPs }: Readonly<ServiceSpec>): boolean =>
   type === 'NodePort' ||
   type === 'LoadBalancer' ||

@@ -23,7 +23,9 @@ export const VOLUME_PROTECTION = 'kubernetes.io/pv-protection';
 /** The annotation of a PersistentVolume that names the nodes where it is mounted, separated by commas. */
 export const MOUNTED_ON = 'skein.dev/mounted-on';
 
-/** Added at creation, since an object that is deleted right afterwards may be in use already. */
+/**
+ * Adds the protection finalizer at creation, since an object that is deleted right afterwards may already be in use.
+ */
 export function protect({ metadata }: KubernetesObject, finalizer: string): void {
   const finalizers = metadata?.finalizers ?? [];
   if (finalizers.includes(finalizer)) return;

@@ -10,7 +10,7 @@ import { isConditionTrue, withCondition } from '../meta/conditions.ts';
 
 type Definition = Readonly<CustomResourceDefinition>;
 
-/** The names that others of the group already have, in the order in which they are checked. */
+/** The name conflicts with other definitions of the group, in the order in which they are checked. */
 const RULES: readonly (readonly [
   reason: string,
   of: (names: CustomResourceDefinitionNames) => readonly (string | undefined)[],
@@ -59,11 +59,13 @@ const NOT_ESTABLISHED: Condition = {
   message: 'not all names are accepted',
 };
 
-/** Whether its kind is served. Once it is, only its deletion ends that. */
+/** Whether the definition's kind is served. An established kind stays served until the definition is deleted. */
 export const isEstablished = ({ status }: Definition): boolean =>
   isConditionTrue(status?.conditions, 'Established');
 
-/** The definition with its names, conditions and stored versions, among all definitions. `now` is in RFC 3339. */
+/**
+ * The definition with its accepted names, conditions and stored versions, given all definitions. `now` is in RFC 3339.
+ */
 export function withAcceptedNames(
   definition: Definition,
   all: readonly Definition[],

@@ -11,14 +11,14 @@ import type { StructuralSchema } from './structural-schema.ts';
 export interface CompiledRule {
   readonly rule: ValidationRule;
   readonly type: ValueType;
-  /** Absent if it cannot be compiled. */
+  /** Absent if the rule does not compile. */
   readonly condition?: Expression;
   readonly conditionProblem?: string;
   readonly message?: Expression;
   readonly messageProblem?: string;
-  /** Whether it compares with the value from before. */
+  /** Whether the rule uses `oldSelf`. */
   readonly usesOld: boolean;
-  /** Where its refusal points to, below the value; empty for the value itself. */
+  /** The path at which a failure is reported, relative to the validated value; empty for the value itself. */
   readonly fieldPath: string;
 }
 
@@ -29,10 +29,10 @@ const problemOf = (compiled: Compiled, kind: 'bool' | 'string'): string | undefi
       ? undefined
       : `must evaluate to a ${kind}`;
 
-/** A rule belongs to one schema, and is needed for defaults, for its cost, and for objects. */
+/** A cache of compiled rules. A rule belongs to one schema, and is needed to check defaults, cost and objects. */
 const known = new WeakMap<ValidationRule, CompiledRule>();
 
-/** `type` is that of the schema's values. */
+/** `type` is the CEL type of the schema's values. */
 export function compileRule(
   rule: ValidationRule,
   schema: StructuralSchema,

@@ -12,7 +12,7 @@ type Written = Readonly<CustomResourceColumnDefinition>;
 const textOf = (value: unknown): string =>
   typeof value === 'string' ? value : JSON.stringify(value);
 
-/** A cell is empty where the value does not fit the column. */
+/** A cell is empty if the value does not match the column's type. */
 function cellOf(type: string, value: unknown, nowMs: number): Cell {
   if (value === undefined || value === null) return null;
   switch (type) {
@@ -43,7 +43,7 @@ function columnOf(written: Written): Column<CustomKind> {
   };
 }
 
-/** The name, then what the definition says, or else the age. */
+/** The name column, then the definition's printer columns, or the age column if the definition has none. */
 export const customColumns = (written: readonly Written[] = []): readonly Column<CustomKind>[] => [
   nameColumn(),
   ...(written.length === 0 ? [ageColumn<CustomKind>()] : written.map(columnOf)),

@@ -23,8 +23,8 @@ type Definition = Readonly<CustomResourceDefinition>;
 type Version = Readonly<CustomResourceDefinitionVersion>;
 
 /**
- * What a definition serves, the stored version first. Schemas are large and most are never asked for, so they are read
- * again with `reload` and compiled when the first object comes.
+ * The kinds that a definition serves, the storage version first. Schemas are large and most are never used, so they are
+ * read again with `reload` and compiled for the first object.
  */
 export function customKindsOf(
   definition: Definition,

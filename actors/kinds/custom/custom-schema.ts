@@ -13,7 +13,7 @@ import { withoutDescriptions } from './structural-schema.ts';
 import { uniquenessErrors } from './unique-items.ts';
 import { schemaErrors } from './value-checks.ts';
 
-/** The part of a version in a definition that shapes its objects. */
+/** The fields of a CustomResourceDefinition version that determine the shape of its objects. */
 export interface VersionSchema {
   readonly schema?: { readonly openAPIV3Schema?: object };
 }
@@ -50,7 +50,7 @@ const TOO_MANY_DEFAULTS = invalidWithout(
   `the defaults of the schema add more than ${DEFAULTS_LIMIT} characters to the object`,
 );
 
-/** Objects that did not get all of their defaults. */
+/** Objects whose defaulting was stopped at the size limit. */
 const overfilled = new WeakSet<object>();
 
 export function compileSchema({ schema }: VersionSchema): CustomSchema {

@@ -18,7 +18,7 @@ export function earlierField(earlier: Earlier | undefined, name: string): Earlie
   return schema && { value: earlier.value[name], schema };
 }
 
-/** Undefined for an item that cannot be told from others. */
+/** The keys of a list item; undefined if the item cannot be identified. */
 function keysOf(item: unknown, keys: readonly string[]): string | undefined {
   if (!isObject(item)) return undefined;
   const values = keys.map((key) => item[key] ?? undefined);
@@ -26,7 +26,7 @@ function keysOf(item: unknown, keys: readonly string[]): string | undefined {
   return isNamed ? JSON.stringify(values) : undefined;
 }
 
-/** Finds what an item was. Only items of keyed lists can be told apart. */
+/** Makes a function that finds a list item's old state. Only items of keyed lists can be correlated. */
 export function earlierItems(earlier: Earlier | undefined): (item: unknown) => Earlier | undefined {
   const { value, schema } = earlier ?? {};
   const items = schema?.items;

@@ -1,4 +1,4 @@
-// Resources inside of resources, such as a template: they need a kind, a version, and metadata that is right.
+// Validates embedded resources, such as a template: they need a kind, an apiVersion, and valid metadata.
 
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import { invalid, required } from '../rules/field-errors.ts';
@@ -36,7 +36,7 @@ function identityErrors({ apiVersion, kind, metadata }: Fields, path: string) {
     errors.push(invalid(`${path}.kind`, kind, message));
   }
   if (metadata === undefined) return errors;
-  // A resource that is not there yet needs no name.
+  // An embedded resource does not exist by itself yet, so it needs no name.
   const { name = '', namespace = '', ...rest } = metadata as ObjectMeta;
   const named = { ...rest, namespace, name: name === '' ? 'unnamed' : name };
   const found = validateMetadata(
@@ -48,7 +48,7 @@ function identityErrors({ apiVersion, kind, metadata }: Fields, path: string) {
   return [...errors, ...found.map((error) => ({ ...error, path: `${path}.${error.path}` }))];
 }
 
-/** What is wrong with the resources inside of the value. */
+/** Validates the embedded resources in a value. */
 export function embeddedErrors(
   schema: StructuralSchema | undefined,
   value: unknown,

@@ -5,9 +5,9 @@ import type { StructuralSchema } from './structural-schema.ts';
 
 export interface FoundField {
   readonly ok: true;
-  /** As errors write it, without the first dot. */
+  /** The path as written in errors, without the leading dot. */
   readonly path: string;
-  /** The names on the way. */
+  /** The field names along the path. */
   readonly names: readonly string[];
   readonly schema: StructuralSchema;
 }
@@ -34,7 +34,7 @@ const unescaped = (text: string): string =>
 
 const lost = (problem: string): LostField => ({ ok: false, problem });
 
-/** Finds the field. Numbers are no names: items of lists cannot be reached. */
+/** Finds the field at a path. Indexes are not supported, so list items cannot be reached. */
 export function findField(
   schema: StructuralSchema,
   text: string,

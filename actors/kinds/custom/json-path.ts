@@ -71,7 +71,7 @@ function filterStep(text: string): Step | undefined {
 const STEP =
   /\.?\[\s*(?:'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|(\*)|(-?\d+)|(-?\d*):(-?\d*)|\?\(((?:"[^"]*"|'[^']*'|[^"')])*)\))\s*\]|\.(\*)|\.?((?:[^.[\]\\]|\\.)+)|\./gsy;
 
-/** The patterns above may take quadratic time. */
+/** The maximum length of a path, because the regular expressions that parse it may take quadratic time. */
 const LENGTH_LIMIT = 2_048;
 
 /** Undefined for a path that is not understood, or too long. */

@@ -19,7 +19,7 @@ const ERRORS_LIMIT = 100;
 
 const join = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
 
-/** Metadata has one form everywhere, whatever the schema says of it. */
+/** Metadata is always read as ObjectMeta, regardless of the custom schema. */
 function copyMetadata(walk: Walk, value: unknown, path: string): unknown {
   const read = checkAgainstSchema('meta.v1.ObjectMeta', value);
   walk.unknownFields.push(...read.unknownFields.map((field) => join(path, field)));
@@ -29,7 +29,7 @@ function copyMetadata(walk: Walk, value: unknown, path: string): unknown {
   return read.value;
 }
 
-/** The fields that make an object a resource; undefined for others. */
+/** Copies `apiVersion`, `kind` or `metadata`; undefined for any other field. */
 function copyIdentity(walk: Walk, name: string, value: unknown, path: string): unknown {
   if (name === 'metadata') return copyMetadata(walk, value, path);
   if (typeof value !== 'string') walk.malformed.push(wrongType(path, value, 'string'));
@@ -38,7 +38,7 @@ function copyIdentity(walk: Walk, name: string, value: unknown, path: string): u
 
 const IDENTITY: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 
-/** A null stands for a missing field, unless the schema allows it, or has a default in its place. */
+/** A null is treated as a missing field, unless the schema is nullable or has a default that replaces the null. */
 const isDropped = (value: unknown, schema: StructuralSchema | undefined): boolean =>
   value === null &&
   schema !== undefined &&

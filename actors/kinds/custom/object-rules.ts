@@ -16,7 +16,7 @@ import type { Earlier } from './earlier-value.ts';
 import { isResource } from './structural-schema.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 
-/** What one rule may cost when it runs, and all rules of one object. */
+/** The run-time cost limits of one rule, and of all rules of one object. */
 export const CALL_COST_LIMIT = 1_000_000;
 export const OBJECT_COST_LIMIT = 10_000_000;
 /** No further rules run after so many errors. */
@@ -24,7 +24,7 @@ const ERRORS_LIMIT = 100;
 /** Longer messages of rules are dropped. */
 const MESSAGE_LIMIT_BYTES = 5 * 1024;
 
-/** The rules of a schema and of those inside of it. */
+/** The CEL rules of a schema and of its nested schemas. */
 export interface RuleTree {
   readonly schema: StructuralSchema;
   readonly rules: readonly CompiledRule[];
@@ -68,7 +68,7 @@ interface Run {
   readonly budget: Budget;
 }
 
-/** No further rules run. */
+/** Thrown when the cost budget is spent. No further rules run. */
 class OutOfBudget extends Error {}
 
 /** A value's old state. `isKept` says whether the value, or else the value that contains it, is unchanged. */
@@ -89,7 +89,7 @@ const wordsOf = ({ message = '', rule }: ValidationRule): string =>
 const OUT_OF_BUDGET =
   'validation failed due to running out of cost budget, no further validation rules will be run';
 
-/** Evaluates with the budget of one call. Throws OutOfBudget after telling that it is spent. */
+/** Evaluates with the budget of one call. If the budget is spent, reports an error and throws OutOfBudget. */
 function evaluated(
   run: Run,
   expression: Expression,
@@ -108,7 +108,7 @@ function evaluated(
   }
 }
 
-/** What the user reads: the text of the message's expression if it gives one, else the message, else the rule. */
+/** A failed rule's message: the result of `messageExpression` if usable, else `message`, else the rule itself. */
 function messageOf(
   run: Run,
   { rule, message }: CompiledRule,

@@ -4,7 +4,7 @@ import { setOwnField } from '../../../runtime/index.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 import { schemaOfField } from './structural-schema.ts';
 
-/** Whether the default stands in for a null. */
+/** Whether the value is a null that the schema's default replaces. */
 const needsDefault = (value: unknown, schema: StructuralSchema | undefined): boolean =>
   value === null && schema !== undefined && schema.nullable !== true;
 
@@ -34,8 +34,8 @@ function defaultsOf(schema: StructuralSchema): readonly Default[] {
 }
 
 /**
- * Changes the value. Defaults are filled in too: `spec: {}` brings the defaults of the fields of `spec`. False if that
- * was stopped at the limit.
+ * Fills in defaults in place, also inside default values: `spec: {}` gets the defaults of the fields of `spec`. False
+ * if defaulting stopped at the size limit.
  */
 export function fillDefaults(root: unknown, rootSchema: StructuralSchema | undefined): boolean {
   let added = 0;

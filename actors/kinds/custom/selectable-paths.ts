@@ -5,7 +5,7 @@ import type { KindForm } from '../kind-definition.ts';
 import type { CustomKind } from '../kinds.ts';
 import { textAt } from '../scale-paths.ts';
 
-/** Such paths name fields only, `.spec.colour`. */
+/** Splits a selectable field's path, which consists only of field names, such as `.spec.colour`. */
 export const plainPath = (path: string): readonly string[] => path.replace(/^\./, '').split('.');
 
 export const selectablePaths = (

@@ -77,10 +77,10 @@ export function withoutDescriptions(schema: WrittenSchema): StructuralSchema {
   );
 }
 
-/** What a schema says of values whose fields it does not name: `additionalProperties: true`. */
+/** The schema of unnamed fields under `additionalProperties: true`. */
 const ANYTHING: StructuralSchema = {};
 
-/** The schema of a named field, or that of additional properties; undefined for an unknown field. */
+/** The schema of a named field, else the schema of additional properties; undefined for an unknown field. */
 export function schemaOfField(
   { properties, additionalProperties }: StructuralSchema,
   name: string,

@@ -25,10 +25,10 @@ function isDateTime(text: string): boolean {
 const UNITS =
   /^(ns|nano.*|us|µs|micro.*|ms|milli.*|s|sec.*|m|min.*|h|hr|hour.*|d|day.*|w|wk|week.*)$/i;
 
-/** Searching for parts takes longer for long texts, and no duration is longer. */
+/** The maximum length of a duration string. Parsing is slow for long strings, and no real duration is longer. */
 const DURATION_LENGTH_LIMIT = 1_000;
 
-/** Go's durations, such as `1h30m`, and whole numbers with units that say more: `2 days`. */
+/** Accepts Go durations, such as `1h30m`, and integers with longer unit names, such as `2 days`. */
 const isDuration = (text: string): boolean =>
   text.length <= DURATION_LENGTH_LIMIT &&
   (/^[+-]?(0|((\d+(\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h))+)$/.test(text) ||
@@ -50,7 +50,7 @@ function isHostname(text: string): boolean {
 // oxlint-disable-next-line no-control-regex
 const CONTROL = /[\u0000-\u001f\u007f]/;
 
-/** A path, or an address with a scheme. */
+/** Accepts a path, or a URL with a scheme. */
 const isUri = (text: string): boolean =>
   !CONTROL.test(text) &&
   (text.startsWith('/') ||
@@ -91,7 +91,7 @@ function isCard(text: string): boolean {
 
 const LEVEL = String.raw`\s*(0|[1-9]\d?|1\d\d?|2[0-4]\d|25[0-5])\s*`;
 
-/** By name without hyphens, since `date-time` and `datetime` are the same. */
+/** The format checks, by name without hyphens, since `date-time` and `datetime` are the same. */
 const FORMATS: ReadonlyMap<string, (text: string) => boolean> = new Map([
   ['bsonobjectid', by(/^[0-9a-f]{24}$/i)],
   ['uri', isUri],
@@ -134,12 +134,12 @@ const NUMBER_FORMATS: Readonly<Record<string, readonly string[]>> = {
   number: ['float', 'double'],
 };
 
-/** Whether the format means something for values of this type. Others are ignored. */
+/** Whether the format applies to values of this type. Formats that do not apply are ignored. */
 export const isKnownFormat = (type: string, format: string): boolean =>
   type === '' || type === 'string'
     ? FORMATS.has(format.replaceAll('-', ''))
     : NUMBER_FORMATS[type]?.includes(format) === true;
 
-/** Whether the text has the format. Those without rules fit all. */
+/** Whether the string has the format. A format without a check accepts every string. */
 export const fitsFormat = (text: string, format: string): boolean =>
   FORMATS.get(format.replaceAll('-', ''))?.(text) ?? true;

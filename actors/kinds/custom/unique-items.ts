@@ -1,4 +1,4 @@
-// Lists of type set and map: no item, and no keys of an item, may be there twice.
+// Checks lists of type `set` for duplicate items, and lists of type `map` for duplicate keys.
 
 import { isObject } from '../../../runtime/index.ts';
 import { duplicate, invalid } from '../rules/field-errors.ts';
@@ -7,7 +7,7 @@ import { canonicalJson } from '../values/canonical-json.ts';
 import { schemaOfField } from './structural-schema.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 
-/** The index of the second of equal values; a third is not reported. */
+/** The index of each value's second occurrence; further occurrences are not reported. */
 function repeated(values: readonly unknown[]): readonly number[] {
   const times = new Map<string, number>();
   return values.flatMap((value, i) => {
@@ -43,7 +43,7 @@ function repeatedItems(
   return repeated(identities).map((i) => duplicate(`${path}[${i}]`, identities[i]));
 }
 
-/** What is there twice in any list of the value. */
+/** Reports the duplicates in all set and map lists of the value. */
 export function uniquenessErrors(
   schema: StructuralSchema | undefined,
   value: unknown,

@@ -14,7 +14,7 @@ import { fitsFormat, isKnownFormat } from './text-formats.ts';
 /** Errors about the whole value, such as those of `oneOf`, name their path only in their message. */
 const NO_PATH = '<nil>';
 
-/** `matches` counts the checks that passed. Of several alternatives, the errors of the best one are reported. */
+/** `matches` counts the checks that passed. Of several alternatives, the best match's errors are reported. */
 interface Verdict {
   readonly errors: readonly FieldError[];
   readonly matches: number;
@@ -25,14 +25,17 @@ type CheckValue = (schema: StructuralSchema) => Verdict;
 /** No further items and fields of a value are validated after this many errors. */
 const ERRORS_LIMIT = 100;
 
-/** The most pairs of a value and a schema for one object. With `anyOf` and the like, a value has several. */
+/**
+ * The most checks of a value against a schema for one object. With `anyOf` and the like, a value is checked several
+ * times.
+ */
 const STEPS_LIMIT = 1_000_000;
-/** So many characters of a text that is checked count as one step. */
+/** This many characters of a checked string count as one step. */
 const STEP_LENGTH = 64;
 
 interface Work {
   steps: number;
-  /** Whether parts that an update leaves as they were are passed over. Their errors never count. */
+  /** Whether values that an update leaves unchanged are skipped. Their errors are never reported anyway. */
   readonly skipsUnchanged: boolean;
 }
 
@@ -78,7 +81,7 @@ function typeError(schema: StructuralSchema, value: unknown, path: string): Fiel
 function textErrors(schema: StructuralSchema, text: string, path: string): readonly FieldError[] {
   const { type = '', format = '', maxLength, minLength, pattern = '' } = schema;
   const errors: FieldError[] = [];
-  // Most texts are short enough, whatever their characters.
+  // Counting code points is skipped for most strings, whose UTF-16 length is already within the limit.
   if (maxLength !== undefined && text.length > maxLength && lengthOf(text) > maxLength) {
     errors.push(tooLong(about(path), maxLength));
   } else if (minLength !== undefined && lengthOf(text) < minLength) {
@@ -102,7 +105,7 @@ function textErrors(schema: StructuralSchema, text: string, path: string): reado
 
 const INT32_LIMIT = 2 ** 31;
 const INT64_LIMIT = 2 ** 63;
-/** What a quotient may differ from a whole number, as floats are not exact. */
+/** How far a quotient may differ from an integer, as floats are not exact. */
 const TOLERANCE = 1e-9;
 
 function isMultiple(value: number, factor: number): boolean {
@@ -159,7 +162,7 @@ function sizeErrors(
 
 const merged = (...verdicts: readonly Verdict[]): Verdict => mergedOver(verdicts, (one) => one);
 
-/** The verdict on all parts, or on those before the limit of errors. */
+/** The merged verdict on all parts. Checking stops at the error limit. */
 function mergedOver<T>(parts: readonly T[], check: (part: T, index: number) => Verdict): Verdict {
   const errors: FieldError[] = [];
   let matches = 0;
@@ -331,7 +334,7 @@ function limitedErrors(
     return checkValue(schema, value, '', earlier, { steps: 0, skipsUnchanged }).errors;
   } catch (error) {
     if (!(error instanceof TooManySteps)) throw error;
-    // A stored object stays writable, whatever it costs.
+    // A stored object must stay writable however costly it is to check, so only the changed values are checked again.
     if (earlier !== undefined && !skipsUnchanged)
       return limitedErrors(schema, value, earlier, true);
     const message = `Too many: checking the object against its schema takes more than ${STEPS_LIMIT} steps`;

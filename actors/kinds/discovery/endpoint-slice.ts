@@ -6,7 +6,7 @@ import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { validateEndpointSlice, validateEndpointSliceUpdate } from './endpoint-slice-validation.ts';
 
-/** How many endpoints and ports a cell names; the rest is counted. */
+/** How many endpoints and ports a table cell lists; the rest are only counted. */
 const SHOWN = 3;
 
 export const endpointSliceKind: KindDefinition<'EndpointSlice'> = {

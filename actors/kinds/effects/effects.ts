@@ -1,8 +1,8 @@
-// The types of the tables that say which part of a peer acts on which field.
+// The types of the tables that record which component of a peer acts on which field.
 
 /**
- * A folder below actors/. `kinds` is for fields that defaults and validation handle. `clients` stands for users and
- * their programs, which read what others write.
+ * A folder below actors/. `kinds` is for fields that defaults and validation handle. `clients` is for fields that only
+ * users and their programs read.
  */
 export type Component =
   | 'admission'
@@ -24,9 +24,9 @@ export type Component =
 
 /** A field that is checked and stored, and then has no effect. */
 export interface Idle {
-  /** What happens instead, for the warning and for docs/reference/kubernetes.md. */
+  /** Describes what Skein does instead, for the warning and for docs/reference/kubernetes.md. */
   readonly instead: string;
-  /** Values that ask for nothing, such as the default. */
+  /** Values that request no behaviour and so cause no warning, such as the default. */
   readonly unless?: readonly unknown[];
 }
 

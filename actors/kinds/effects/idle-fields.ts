@@ -27,13 +27,13 @@ export const EFFECTS: EffectTable = {
   ...ADMISSION_EFFECTS,
 };
 
-/** What a peer writes or reads itself, in every kind alike. */
+/** The fields that Skein handles in the same way for every kind. */
 const OWN_FIELDS = new Set(['apiVersion', 'kind', 'metadata', 'status']);
 
 const isIdle = ({ unless = [] }: Idle, value: unknown): boolean =>
   !isNothing(value) && !unless.some((harmless) => sameValue(harmless, value));
 
-/** Whether the value asks for nothing, whatever the field. */
+/** Whether the value is empty and so requests no behaviour, in any field. */
 const isNothing = (value: unknown): boolean =>
   value === undefined ||
   value === null ||
@@ -43,7 +43,7 @@ const isNothing = (value: unknown): boolean =>
 
 const leading = new Map<string, boolean>();
 
-/** Whether an object of this definition can hold an idle field. Most cannot, and are not looked at. */
+/** Whether an object of this definition can contain an ineffective field. Most cannot, and are skipped. */
 function leadsToIdle(definition: string): boolean {
   const known = leading.get(definition);
   if (known !== undefined) return known;
@@ -79,7 +79,7 @@ function* idleIn(definition: string, value: Fields, path: string): Generator<str
   }
 }
 
-/** Whether objects of this kind can have such fields. */
+/** Whether objects of this kind can have fields without effect. */
 export const hasIdleFields = (kind: KindId): kind is KindName =>
   !isCustom(kind) && leadsToIdle(kindDefinition(kind).schema);
 

@@ -6,7 +6,7 @@ const NOT_MOUNTED: Idle = {
   instead: 'no node can mount such a volume, so pods that use it do not start',
 };
 
-/** The volume types that Kubernetes has had itself or leaves to drivers. */
+/** The volume types that Kubernetes used to have in-tree or leaves to drivers. */
 const FOREIGN_TYPES = {
   awsElasticBlockStore: NOT_MOUNTED,
   azureDisk: NOT_MOUNTED,

@@ -25,7 +25,7 @@ const queuing = (
     },
   });
 
-/** Nobody can change their specs, apart from the field `exempt`. */
+/** The mandatory priority levels. Their specs are immutable, apart from the field `exempt`. */
 export const MANDATORY_LEVELS: readonly PriorityLevelConfiguration[] = [
   level('exempt', {
     type: 'Exempt',

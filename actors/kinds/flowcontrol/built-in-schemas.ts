@@ -51,7 +51,7 @@ function schema(
   };
 }
 
-/** Nobody can change their specs. */
+/** The mandatory FlowSchemas. Their specs are immutable. */
 export const MANDATORY_SCHEMAS: readonly FlowSchema[] = [
   schema('exempt', ['exempt', 1], { subjects: groups('system:masters'), ...EVERYTHING }),
   schema('catch-all', ['catch-all', 10_000, 'ByUser'], { subjects: EVERYBODY, ...EVERYTHING }),

@@ -77,7 +77,7 @@ const SUBJECTS = { ServiceAccount: 'serviceAccount', User: 'user', Group: 'group
 
 const isSubject = (kind: string): kind is keyof typeof SUBJECTS => Object.hasOwn(SUBJECTS, kind);
 
-/** The field that belongs to the kind of the subject must be there, and no other. */
+/** A subject must set the field that matches its kind, and no other field. */
 function validateSubject(subject: Subject, path: string): Errors {
   const { kind } = subject;
   if (!isSubject(kind)) return [notSupported(`${path}.kind`, kind, Object.keys(SUBJECTS))];
@@ -111,7 +111,7 @@ function validateSubject(subject: Subject, path: string): Errors {
   ];
 }
 
-/** The list needs an entry, and a star stands alone. */
+/** The list must not be empty, and `*` must be its only entry if present. */
 function whole(path: string, list: readonly string[] | undefined, empty: string, others: string) {
   if ((list ?? []).length === 0) return [required(path, empty)];
   return list!.length > 1 && list!.includes(ALL)

@@ -14,7 +14,10 @@ type Errors = readonly FieldError[];
 type Spec = NonNullable<PriorityLevelConfiguration['spec']>;
 
 const QUEUES_LIMIT = 10_000_000;
-/** Kubernetes deals the queues of a flow from a hash of this length, and so refuses larger hands. */
+/**
+ * Kubernetes' shuffle sharding derives a flow's queues from a hash with this many bits, and refuses hand sizes that
+ * need more.
+ */
 const HASH_BITS = 60;
 
 export function validatePriorityLevel({

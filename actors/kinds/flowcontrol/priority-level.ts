@@ -77,7 +77,7 @@ function setDefaults({ spec }: PriorityLevelConfiguration): void {
   limited.lendablePercent ??= 0;
   const queuing = limited.limitResponse?.queuing;
   if (queuing === undefined) return;
-  // Here, a zero counts as missing.
+  // For these queuing fields, zero counts as unset.
   queuing.handSize ||= QUEUING.handSize;
   queuing.queues ||= QUEUING.queues;
   queuing.queueLengthLimit ||= QUEUING.queueLengthLimit;

@@ -1,6 +1,6 @@
 // Finds and sets conditions in a status.
 
-/** The fields that all conditions have; those of pods, nodes and deployments have more. */
+/** The fields that all conditions have; conditions of Pods, Nodes and Deployments have more. */
 export interface Condition {
   type: string;
   status: string;
@@ -22,7 +22,7 @@ export const isConditionTrue = (
 ): boolean => findCondition(conditions, type)?.status === 'True';
 
 /**
- * Replaces the condition of the same type by this one. If the status differs, `now` (RFC 3339) becomes its
+ * Replaces the condition of the same type with the given condition. If the status differs, `now` (RFC 3339) becomes the
  * lastTransitionTime; otherwise the old time stays. Returns the same list if nothing changed.
  */
 export function withCondition<C extends Condition>(

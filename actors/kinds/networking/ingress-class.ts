@@ -16,7 +16,7 @@ import {
 } from '../../values/name-rules.ts';
 import { ageColumn, column } from '../columns.ts';
 
-/** The annotation that marks the class of Ingresses that name none. */
+/** The annotation that marks the default class, for Ingresses that name no class. */
 const DEFAULT_MARK = 'ingressclass.kubernetes.io/is-default-class';
 
 export const ingressClassKind: KindDefinition<'IngressClass'> = {

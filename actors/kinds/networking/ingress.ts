@@ -10,7 +10,7 @@ import {
   validateIngressStatus,
 } from './ingress-validation.ts';
 
-/** How many hosts the cell names; the rest is counted. */
+/** How many hosts the table cell lists; the rest are only counted. */
 const SHOWN = 3;
 
 export const ingressKind: KindDefinition<'Ingress'> = {

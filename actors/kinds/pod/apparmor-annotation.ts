@@ -2,7 +2,7 @@
 
 import type { AppArmorProfile } from 'kubernetes-types/core/v1.d.ts';
 
-/** The name of the container follows. */
+/** The annotation's prefix, which is followed by the container's name. */
 export const APPARMOR_ANNOTATION = 'container.apparmor.security.beta.kubernetes.io/';
 
 /** Parses `runtime/default`, `unconfined` and `localhost/NAME`. */

@@ -1,4 +1,4 @@
-// Validates the sources of a projected volume that give certificates: those to trust, and the pod's own.
+// Validates the certificate sources of a projected volume: trust bundles, and the pod's own certificate.
 
 import type { ClusterTrustBundleProjection } from 'kubernetes-types/core/v1.d.ts';
 import { CERTIFICATE_PATHS, KEY_TYPES } from '../certificates/certificate-kinds.ts';

@@ -90,7 +90,7 @@ export function validateContainer(
   ];
 }
 
-/** Among init containers, only sidecars (those that always restart) may have probes and lifecycle hooks. */
+/** Among init containers, only sidecars (restartPolicy Always) may have probes and lifecycle hooks. */
 function validateInitContainer(container: Readonly<Container>, path: string): Errors {
   if (container.restartPolicy === 'Always') return [];
   const errors: FieldError[] = [];

@@ -14,7 +14,7 @@ export interface PodClaim {
   readonly resourceClaimTemplateName?: string;
 }
 
-/** What a container says of a claim: all of it, or one request. */
+/** A container's reference to a claim: to the whole claim, or to one of its requests. */
 interface ClaimUse {
   readonly name: string;
   readonly request?: string;
@@ -23,7 +23,7 @@ interface ClaimUse {
 export const podClaims = (spec: Readonly<PodSpec> | undefined): readonly PodClaim[] =>
   spec?.resourceClaims ?? [];
 
-/** The name of the ResourceClaim behind an entry; undefined while none was made from its template. */
+/** The name of the ResourceClaim for an entry; undefined until a claim has been created from the entry's template. */
 export function claimNameFor(
   { status }: Readonly<Pod>,
   { name, resourceClaimName }: PodClaim,

@@ -49,7 +49,7 @@ export function wasLostWithNode({ metadata, status }: Readonly<Pod>): boolean {
   );
 }
 
-/** The old pod with the condition that another state of it has; the same pod if that has none. */
+/** `old` with the DisruptionTarget condition of `next`; `old` unchanged if `next` lacks the condition. */
 export function disruptedAs<P extends Pod>(next: Pod, old: P): P {
   const condition = findCondition(next.status?.conditions, TYPE);
   if (condition === undefined) return old;

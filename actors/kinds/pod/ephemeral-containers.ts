@@ -32,7 +32,7 @@ const containersOf = (pod: Readonly<Pod>): readonly EphemeralContainer[] =>
 export const refuseEphemeralContainers = (pod: Readonly<Pod>): Errors =>
   containersOf(pod).length === 0 ? [] : [forbidden(PATH, 'cannot be set on create')];
 
-/** For pods/ephemeralcontainers: the old pod with the given list. */
+/** For pods/ephemeralcontainers: the old pod with the given list of ephemeral containers. */
 export const ephemeralContainersPart: PartStrategy<'Pod'> = {
   take: (given, old) => {
     const { ephemeralContainers } = given.spec ?? {};
@@ -67,7 +67,7 @@ function validateAll(pod: Readonly<Pod>): Errors {
 function validateFields(container: Readonly<EphemeralContainer>, path: string): Errors {
   const detail = 'cannot be set for an Ephemeral Container';
   const fields = container as unknown as Readonly<Record<string, unknown>>;
-  // Resources are an empty object by default, which does not count.
+  // `resources` defaults to an empty object, which does not count as set.
   const set = NOT_FOR_THEM.filter((name) => Object.keys(fields[name] ?? {}).length > 0);
   const mounts = container.volumeMounts ?? [];
   return [

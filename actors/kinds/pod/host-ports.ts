@@ -17,8 +17,8 @@ export function hostPortsOf(spec: Readonly<PodSpec> | undefined): readonly strin
 }
 
 /**
- * Whether one of these ports is already in use. A port on all addresses conflicts with the same port on any single
- * one.
+ * Whether any wanted port is already in use. A port on all addresses conflicts with the same port on any single
+ * address.
  */
 export function isAnyTaken(wanted: readonly string[], taken: Iterable<string>): boolean {
   if (wanted.length === 0) return false;

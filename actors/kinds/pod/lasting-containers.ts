@@ -1,4 +1,4 @@
-// The containers that run as long as their pod, and so can serve: the main ones, then the sidecars.
+// The containers that run for the pod's whole life and so can serve traffic: the main containers, then the sidecars.
 
 import type { Container, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 

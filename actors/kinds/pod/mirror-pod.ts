@@ -7,8 +7,8 @@ import { hash64 } from '../values/stable-hash.ts';
 export const MIRROR_ANNOTATION = 'kubernetes.io/config.mirror';
 
 /**
- * The uid is the same for the same manifest on the same node, so a restarted peer recognises its pods; a changed
- * manifest has another one. It is a version 8 UUID, which no other pod has.
+ * A static pod's uid. It is the same for the same manifest on the same node, so a restarted peer recognises its pods; a
+ * changed manifest gets a new uid. It is a version 8 UUID, which only static pods have.
  */
 export function staticUid(text: string): string {
   const digits = hash64(text) + hash64(`${text}\n`);

@@ -39,12 +39,12 @@ function holds({ operator, values = [] }: Expression, value: string | undefined)
     case 'Lt':
       return compare(value, values[0]) < 0n;
     default:
-      // Validation refuses other operators; if one is there anyway, it selects nothing.
+      // Validation refuses other operators; an unknown operator that was stored anyway selects nothing.
       return false;
   }
 }
 
-/** All expressions of a term must hold; a term without any selects nothing. */
+/** All expressions of a term must hold; a term without expressions selects nothing. */
 export function matchesTerm(term: NodeSelectorTerm, node: Selectable): boolean {
   const expressions = term.matchExpressions ?? [];
   const fields = term.matchFields ?? [];

@@ -1,4 +1,4 @@
-// Validates paths below a volume or a directory of the node: none may lead out of it.
+// Validates paths below a volume or a directory of the node: no path may escape its parent.
 
 import { invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
@@ -8,13 +8,13 @@ type Errors = readonly FieldError[];
 export const validateNoBacksteps = (path: string, value: string): Errors =>
   value.split('/').includes('..') ? [invalid(path, value, "must not contain '..'")] : [];
 
-/** The path must be relative and never lead upwards. */
+/** The path must be relative and must not contain `..`. */
 export const validateDescending = (path: string, value: string): Errors =>
   value.startsWith('/')
     ? [invalid(path, value, 'must be a relative path')]
     : validateNoBacksteps(path, value);
 
-/** The file must be inside the volume, and outside of the volume's own bookkeeping. */
+/** The file must be inside the volume, and must not collide with the volume's internal files. */
 export function validateFile(path: string, file: string): readonly FieldError[] {
   const errors = validateDescending(path, file);
   if (errors.length > 0) return errors;

@@ -59,7 +59,7 @@ export function podStatusText(pod: Readonly<Pod>): string {
   if (metadata?.deletionTimestamp !== undefined && !isPodTerminal(pod)) return 'Terminating';
   if (isSuperseded(pod) && !isPodTerminal(pod)) return 'Superseded';
   const init = initText(pod);
-  // After the init containers, the status comes from the main ones, unless these have none.
+  // Once the pod is initialized, the status comes from the main containers, unless they report none.
   const isInitialized = init === undefined || isConditionTrue(status?.conditions, 'Initialized');
   return isInitialized ? containersText(pod, init) : init;
 }

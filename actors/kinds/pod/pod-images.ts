@@ -7,7 +7,7 @@ export interface ImageVolumeSource {
   pullPolicy?: string;
 }
 
-/** The published declarations do not have this source yet. */
+/** The published Kubernetes type declarations do not have the `image` volume source yet. */
 export const imageSourceOf = (volume: Volume): ImageVolumeSource | undefined =>
   (volume as { readonly image?: ImageVolumeSource }).image;
 

@@ -1,4 +1,4 @@
-// What a pod requests from its node: the most that it needs at any moment of its life.
+// The resource requests of a pod: the most that the pod needs from its node at any moment of its life.
 
 import type { Pod, PodSpec, ResourceRequirements } from 'kubernetes-types/core/v1.d.ts';
 import { quantityMillis, quantityUnits } from '../../values/quantity.ts';
@@ -12,7 +12,7 @@ export interface PodAllocation {
   readonly storageBytes?: number;
   /** Extended resources and huge pages, by name; absent for the many pods that request none. */
   readonly others?: Readonly<Record<string, number>>;
-  /** The host ports that it uses, in the form of `hostPortsOf`. */
+  /** The host ports that the pod uses, in the form of `hostPortsOf`. */
   readonly hostPorts: readonly string[];
 }
 

@@ -66,7 +66,7 @@ function validateResize(next: Readonly<Pod>, old: Readonly<Pod>): readonly Field
   return errors;
 }
 
-/** Containers keep each request and limit that they have, with another amount. */
+/** A resize may change the amount of a request or limit, but must not remove it. */
 function removals(next: Readonly<Pod>, old: Readonly<Pod>): readonly FieldError[] {
   return (['initContainers', 'containers'] as const).flatMap((list) =>
     (old.spec?.[list] ?? []).flatMap(({ resources: had }, i) =>

@@ -70,7 +70,7 @@ export function validatePodSpec(spec: Readonly<PodSpec> | undefined, path: strin
   ];
 }
 
-/** The node looks at all containers of a pod after each event of one, so the cost is their square. */
+/** The node checks all containers of a pod after each container event, so the cost is quadratic in their number. */
 const CONTAINERS_LIMIT = 250;
 
 function validateContainerCount(spec: Readonly<PodSpec>, path: string): Errors {

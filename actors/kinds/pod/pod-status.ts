@@ -5,11 +5,11 @@ import { findCondition, isConditionTrue } from '../meta/conditions.ts';
 import { parseTimestamp } from '../meta/meta.ts';
 import { podLevelResources } from './pod-requests.ts';
 
-/** Whether it has finished, as Succeeded or Failed. */
+/** Whether the pod has finished, as Succeeded or Failed. */
 export const isPodTerminal = ({ status }: Readonly<Pod>): boolean =>
   status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
-/** Whether its deletion was requested. */
+/** Whether the pod's deletion was requested. */
 export const isPodTerminating = ({ metadata }: Readonly<Pod>): boolean =>
   metadata?.deletionTimestamp !== undefined;
 
@@ -22,22 +22,22 @@ export const SUPERSEDED = 'skein.dev/Superseded';
 export const isSuperseded = ({ status }: Readonly<Pod>): boolean =>
   isConditionTrue(status?.conditions, SUPERSEDED);
 
-/** Whether it has not finished and is not being deleted. */
+/** Whether the pod has not finished and is not being deleted. */
 export const isPodLive = (pod: Readonly<Pod>): boolean =>
   !isPodTerminal(pod) && !isPodTerminating(pod);
 
-/** Whether it counts towards the replicas of its owner. */
+/** Whether the pod counts towards the replicas of its owner. */
 export const isPodActive = (pod: Readonly<Pod>): boolean => isPodLive(pod) && !isSuperseded(pod);
 
-/** Whether it holds resources of its node: it is bound and has not finished. */
+/** Whether the pod holds resources of its node: it is bound and has not finished. */
 export const isPodHolding = (pod: Readonly<Pod>): boolean =>
   (pod.spec?.nodeName ?? '') !== '' && !isPodTerminal(pod);
 
-/** Whether its Ready condition is True. */
+/** Whether the pod's Ready condition is True. */
 export const isPodReady = ({ status }: Readonly<Pod>): boolean =>
   isConditionTrue(status?.conditions, 'Ready');
 
-/** Whether it has been ready for at least `minReadySeconds` at `nowMs`. */
+/** Whether the pod has been ready for at least `minReadySeconds` at `nowMs`. */
 export function isPodAvailable(
   pod: Readonly<Pod>,
   minReadySeconds: number,

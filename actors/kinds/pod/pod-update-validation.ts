@@ -55,7 +55,7 @@ function fixedPart(spec: Readonly<PodSpec>, was: Readonly<PodSpec>): PodSpec {
   return fixedWithGates(fixed, was);
 }
 
-/** The mark cannot change, because the node used it to decide how to run the pod. */
+/** The single-writer mark is immutable, because the node used it to decide how to run the pod. */
 function validateSingleWriter(next: Readonly<Pod>, old: Readonly<Pod>): readonly FieldError[] {
   const annotationOf = (pod: Readonly<Pod>): string | undefined =>
     pod.metadata?.annotations?.[SINGLE_WRITER];
@@ -79,7 +79,7 @@ function validateTolerations(
   spec: Readonly<PodSpec>,
   was: Readonly<PodSpec>,
 ): readonly FieldError[] {
-  // Without tolerationSeconds, which may change.
+  // A toleration's identity, without tolerationSeconds, which may change.
   const bare = ({ key, operator, value, effect }: Toleration): string =>
     JSON.stringify([key, operator, value, effect]);
   const next = new Set(spec.tolerations?.map(bare));

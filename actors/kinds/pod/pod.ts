@@ -69,7 +69,7 @@ export const podKind: KindDefinition<'Pod'> = {
     countsGenerations: true,
     keptByStatus: ['ownerReferences'],
     prepareUpdate: ({ spec }, { spec: was }) => {
-      // Admission chose these values, so an update may leave them out.
+      // Admission filled in these spec fields, so an update may omit them.
       if (spec === undefined || was === undefined) return;
       if (was.priority !== undefined) spec.priority ??= was.priority;
       if (was.preemptionPolicy !== undefined) spec.preemptionPolicy ??= was.preemptionPolicy;

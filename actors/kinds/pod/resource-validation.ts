@@ -37,7 +37,7 @@ export function validateResources(
 
 const OF_WHOLE_PODS = ['cpu', 'hugepages-', 'memory'];
 
-/** What a pod asks for as a whole. Of other resources, only its containers can ask. */
+/** Validates pod-level resources. Resources that pods do not support can only be requested by containers. */
 export function validatePodResources(spec: Readonly<PodSpec>, path: string): Errors {
   const resources = podLevelResources(spec);
   if (resources === undefined) return [];
@@ -54,7 +54,7 @@ export function validatePodResources(spec: Readonly<PodSpec>, path: string): Err
   ];
 }
 
-/** The node sets aside what the pod requests, so its containers cannot count on more. */
+/** The node reserves the pod-level requests, so the containers' requests must not exceed them. */
 function validateCovering(requests: Amounts, spec: Readonly<PodSpec>, path: string): Errors {
   const { cpuMillis, memoryBytes } = containerRequests(spec);
   const isShort = {
@@ -69,7 +69,7 @@ function validateCovering(requests: Amounts, spec: Readonly<PodSpec>, path: stri
 
 const WHOLE = 1_000_000_000n;
 
-/** `nameProblems` checks which resources are allowed there. */
+/** `nameProblems` checks which resource names are allowed at this path. */
 export const validateAmounts = (
   path: string,
   amounts: Amounts | undefined,

@@ -29,7 +29,7 @@ export function validateGates(
     : added;
 }
 
-/** What may not change, with or without gates. */
+/** The spec without the fields that scheduling gates allow to change. */
 export function fixedWithGates(spec: Readonly<PodSpec>, was: Readonly<PodSpec>): PodSpec {
   const { schedulingGates: _gates, ...rest } = spec;
   if (!isGated(was)) return rest;

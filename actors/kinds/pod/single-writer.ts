@@ -24,21 +24,23 @@ export const isSingleWriter = (pod: Readonly<Pod>): boolean => {
 };
 
 /**
- * Whether its node knew this before it started the pod. A pod that a StatefulSet adopted later was started without a
- * lease.
+ * Whether the pod was marked as a single writer before its node started it. A pod that a StatefulSet adopted later was
+ * started without a lease.
  */
 export const isMarkedSingleWriter = (pod: Readonly<Pod>): boolean =>
   pod.metadata?.annotations?.[SINGLE_WRITER] === 'true' && !isMirror(pod);
 
 /**
- * The condition with status False that a peer writes before it starts a pod that nothing would kill at its deadline.
- * For a fenced pod it is absent or True.
+ * A peer sets this condition to False before it starts a pod that nothing would kill when the lease expires. For a
+ * fenced pod the condition is absent or True.
  */
 export const FENCED = 'skein.dev/Fenced';
 
-/** The condition of a deleted pod that may still run, with what it waits for. */
+/**
+ * The condition of a deleted single writer that may still be running. The condition states what the deletion waits for.
+ */
 export const AWAITING_FENCE = 'skein.dev/AwaitingFence';
-/** The reason of that condition when only a person can say that the pod has ended. */
+/** The reason of the AwaitingFence condition when only an operator can confirm that the pod has stopped. */
 export const FENCE_UNKNOWN = 'FenceUnknown';
 
 export const isUnfenced = ({ status }: Readonly<Pod>): boolean =>
@@ -47,7 +49,7 @@ export const isUnfenced = ({ status }: Readonly<Pod>): boolean =>
 /** The reason of `FENCED` for a pod that needs no deadline, because no other node has its volume. */
 export const LOCAL_VOLUME = 'LocalVolume';
 
-/** Whether the pod runs without a lease, and the zone knows it. */
+/** Whether the pod's status records that the pod runs without a lease. */
 export const isExemptFromLease = ({ status }: Readonly<Pod>): boolean =>
   findCondition(status?.conditions, FENCED)?.reason === LOCAL_VOLUME;
 
@@ -60,10 +62,10 @@ export function runsOnFormerPeer({ status }: Readonly<Pod>, peer: string | undef
   return holder !== undefined && peer !== undefined && holder !== peer;
 }
 
-/** This key ends with the lease under which a node runs its single writers. */
+/** The store key that expires with the lease under which a node runs its single writers. */
 export const fenceKey = (node: string): string => `/skein/fences/${node}`;
 
-/** This key ends with the longer lease that a peer obtains before a planned restart. */
+/** The store key that expires with the longer lease that a peer obtains before a planned restart. */
 export const extensionKey = (node: string): string => `/skein/fence-extensions/${node}`;
 
 /**
@@ -72,7 +74,7 @@ export const extensionKey = (node: string): string => `/skein/fence-extensions/$
  */
 export const leaseKeys = (node: string): readonly string[] => [fenceKey(node), extensionKey(node)];
 
-/** The value of those keys. */
+/** The value of a node's fence keys. */
 export interface FenceHolder {
   /** The peer's id. After a restart the same peer may continue the lease; another peer with that name may not. */
   readonly peer: string;

@@ -8,7 +8,7 @@ const SOURCE_DEFAULTS: Readonly<Record<string, object>> = {
   scaleIO: { storageMode: 'ThinProvisioned', fsType: 'xfs' },
 };
 
-/** `volume` contains its source in a field named after its kind. */
+/** `volume` holds its source in a field that is named after the source's type. */
 export function setSourceDefaults(volume: object): void {
   for (const [source, defaults] of Object.entries(SOURCE_DEFAULTS)) {
     const given = (volume as Readonly<Record<string, object | undefined>>)[source];

@@ -86,7 +86,7 @@ const RULES: Rules = {
   ],
 };
 
-/** `definition` is the schema with all sources, and `source` has one of them. */
+/** `definition` is the schema with all volume sources, and `source` sets one of the sources. */
 export function validateSource(
   definition: 'core.v1.Volume' | 'core.v1.PersistentVolumeSpec',
   source: string,

@@ -110,7 +110,7 @@ function validateProjected(
   return errors;
 }
 
-/** The files that no other source may name; '' for none. */
+/** The file paths of a projected source, which no other source may use; '' for an unset path. */
 function pathsOf(source: Readonly<ProjectedSource>): readonly string[] {
   const { secret, configMap, downwardAPI, clusterTrustBundle, podCertificate } = source;
   return [
@@ -120,7 +120,7 @@ function pathsOf(source: Readonly<ProjectedSource>): readonly string[] {
   ];
 }
 
-/** Validates files with fields of the pod, or with amounts of a container, which must be named. */
+/** Validates downward API files, which hold pod fields or a container's resources. The container must be named. */
 const fieldsOf = (items: readonly DownwardAPIVolumeFile[] | undefined, path: string): Errors =>
   (items ?? []).flatMap((item, i) => {
     const { path: file, fieldRef, resourceFieldRef, mode } = item;

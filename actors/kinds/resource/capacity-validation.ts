@@ -8,7 +8,7 @@ import type { Errors } from './device-rules.ts';
 
 const VALUES_LIMIT = 10;
 
-/** The schema has checked the text already. */
+/** The schema has already validated the quantity. */
 const nanosOf = (text: string): bigint => parseQuantity(text)?.nanos ?? 0n;
 
 /** `whole` is the capacity of the device. */

@@ -1,4 +1,4 @@
-// Validates what claims ask for. Pure.
+// Validates the spec of a ResourceClaim. Pure.
 
 import { forbidden, invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';

@@ -15,7 +15,7 @@ export interface DeviceToleration {
   tolerationSeconds?: number;
 }
 
-/** What a request asks for, as its only option or as one of several alternatives. */
+/** The devices that a request asks for, as its only option or as one of several alternatives. */
 export interface DeviceRequestOption {
   deviceClassName: string;
   selectors?: DeviceSelector[];
@@ -36,7 +36,7 @@ export interface DeviceSubRequest extends DeviceRequestOption {
 export interface DeviceRequest {
   name: string;
   exactly?: ExactDeviceRequest;
-  /** The first one that can be fulfilled counts. */
+  /** The first subrequest that can be fulfilled is used. */
   firstAvailable?: DeviceSubRequest[];
 }
 
@@ -97,7 +97,7 @@ export interface ClaimConsumer {
   uid: string;
 }
 
-/** What a driver says of a device after it was given. */
+/** The status that a driver reports for an allocated device. */
 export interface DeviceStatus {
   driver: string;
   pool: string;
@@ -169,7 +169,7 @@ export interface DeviceTaint {
   timeAdded?: string;
 }
 
-/** On which nodes a device can be used: exactly one of these is set. */
+/** The nodes on which a device can be used. Exactly one of these fields is set. */
 export interface DeviceReach {
   nodeName?: string;
   nodeSelector?: NodeSelector;
@@ -208,7 +208,7 @@ export interface DeviceTaintRule {
   readonly kind?: 'DeviceTaintRule';
   metadata?: ObjectMeta;
   spec?: {
-    /** Without it the rule is for no device, and with an empty one for all. */
+    /** Without a selector the rule matches no device; an empty selector matches all devices. */
     deviceSelector?: { driver?: string; pool?: string; device?: string };
     taint: DeviceTaint;
   };

@@ -36,7 +36,7 @@ const IDENTIFIER_LENGTH = 32;
 const TOLERATIONS_LIMIT = 16;
 const IDENTIFIER = /^[A-Za-z_][A-Za-z0-9_]*$/;
 
-/** Checks each item of a list that may not have more than `limit`. */
+/** Validates each item of a list that may have at most `limit` items. */
 export function validateList<T>(
   path: string,
   items: readonly T[] | undefined,
@@ -48,7 +48,7 @@ export function validateList<T>(
   return all.flatMap((item, i) => validate(item, `${path}[${i}]`));
 }
 
-/** The same for a list whose items must differ in their key. */
+/** Like `validateList`, for a list whose items must have unique keys. */
 export function validateSet<T>(
   path: string,
   items: readonly T[] | undefined,

@@ -21,7 +21,7 @@ export const SELECTOR_COST_LIMIT = 100_000;
 const COMPILED_LIMIT_BYTES = 16 * 1024 * 1024;
 const SELECTOR_BYTES = 4_096;
 const CHARACTER_BYTES = 200;
-/** A device has at most so many attributes, with domains, names and values of limited length. */
+/** The most attributes of a device. Their domains, names and values have limited length. */
 const FIELDS_LIMIT = 32;
 const TEXT_LIMIT = 64;
 

@@ -48,7 +48,7 @@ function stateOf({ metadata, status }: Readonly<ResourceClaim>): string {
   return states.join(',');
 }
 
-/** What a driver said of a device that the claim no longer has is gone with it. */
+/** Drops the driver's status for devices that are no longer allocated to the claim. */
 function dropReturnedDevices(next: ResourceClaim, old: Readonly<ResourceClaim>): void {
   const { status } = next;
   if (status?.devices === undefined) return;

@@ -1,4 +1,4 @@
-// What a device selector sees as `device`: its attributes and capacities, by domain.
+// The CEL variable `device` in device selectors: the device's attributes and capacities, by domain.
 
 import { Amount } from '../../cel/library/quantities.ts';
 import { Version } from '../../cel/library/versions.ts';
@@ -14,7 +14,7 @@ export function domainAndName(name: string, driver: string): readonly [string, s
 
 const NOTHING = new Entries([]);
 
-/** A domain that the device does not know is one without fields. */
+/** Attributes or capacities by domain. An unknown domain yields an empty map. */
 class Domains extends MapValue {
   readonly #domains: ReadonlyMap<Value, MapValue>;
 

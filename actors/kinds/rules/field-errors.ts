@@ -24,7 +24,7 @@ export interface FieldError {
 
 /** The most errors that the rules of a built-in kind may find in one object. Each takes memory. */
 const FOUND_LIMIT = 10_000;
-/** How many of them are reported then. */
+/** How many errors are reported when validation stops at the error limit. */
 const REPORTED_COUNT = 100;
 
 class TooManyErrors extends Error {}
@@ -37,7 +37,9 @@ function counted(error: FieldError): FieldError {
   return error;
 }
 
-/** Runs a validation, but ends it at the limit, and then returns its first errors and one that says so. */
+/**
+ * Runs a validation, but stops at the error limit. Then returns the first errors, plus an error that reports the limit.
+ */
 export function withErrorLimit(validate: () => readonly FieldError[]): readonly FieldError[] {
   const outer = made;
   const errors: FieldError[] = (made = []);
@@ -63,7 +65,7 @@ export const invalid = (path: string, value: unknown, detail: string): FieldErro
     message: `Invalid value: ${show(value)}: ${detail}`,
   });
 
-/** For a value that would say too much. */
+/** An "Invalid value" error that does not show the value. */
 export const invalidWithout = (path: string, detail: string): FieldError =>
   counted({
     path,
@@ -151,7 +153,7 @@ export function formatFieldErrors(errors: readonly FieldError[]): string {
 /** Longer values are shortened in messages. */
 const SHOWN_CHARACTERS = 1_000;
 
-/** Many errors may show the same long list. */
+/** Caches the shortened text of values, since many errors may show the same long list. */
 const shortened = new WeakMap<object, string>();
 
 function show(value: unknown): string {

@@ -133,7 +133,7 @@ export function validateValues(
 
 const IMMUTABLE = 'field is immutable';
 
-/** Checks that both are equal, as `sameValue` defines it. */
+/** Checks that the new value equals the old value, as `sameValue` defines it. */
 export const unchanged = (path: string, next: unknown, old: unknown): Errors =>
   sameValue(next, old) ? [] : [invalid(path, next, IMMUTABLE)];
 

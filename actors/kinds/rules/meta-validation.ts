@@ -79,7 +79,7 @@ export const validateBareFinalizers = (
     invalidBecause(`${list}[${i}]`, finalizer, qualifiedNameProblems(finalizer)),
   );
 
-/** What users should know of finalizers without a domain, in Kubernetes' words. */
+/** Warnings about finalizers without a domain, in Kubernetes' words. */
 export const finalizerWarnings = (
   { finalizers = [] }: Readonly<ObjectMeta>,
   old: Readonly<ObjectMeta> | undefined,

@@ -1,6 +1,6 @@
 // The shapes of the kinds that Kubernetes does not have, in the notation of schema.generated.ts.
 
-/** By definition, by property. */
+/** The field types, by definition name and then by property name. */
 export const OWN_DEFINITIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'skein.dev/v1.AlertReceiver': {
     apiVersion: 'string',

@@ -72,8 +72,8 @@ function copyObject(
 }
 
 /**
- * Whether the value means the same as a missing field. That is so for an empty list or map and for most zeros, but not
- * for an empty object, which may ask for something with default settings.
+ * Whether the value means the same as a missing field: true for an empty list or map and for most zero values, but not
+ * for an empty object, which may request a feature with default settings.
  */
 const isEmpty = ({ shape, omitsZero }: SchemaField, value: unknown): boolean =>
   shape === 'one'
@@ -107,7 +107,7 @@ const EMPTY_VALUES: Readonly<Record<string, unknown>> = {
   boolean: false,
 };
 
-/** The value for null among the items of a list or a map. */
+/** The value that replaces a null item in a list or a map. */
 const emptyOf = (type: string): unknown =>
   type === 'bytes' ? '' : schemaFields(type) === undefined ? (EMPTY_VALUES[type] ?? null) : {};
 

@@ -23,7 +23,7 @@ const TYPES: readonly ReceiverType[] = [
 export const REACHED = 'Reached';
 
 const ADDRESSES_LIMIT = 20;
-/** Allows nothing that could end a line of an e-mail, or begin another address. */
+/** Matches an e-mail address without characters that could end a header line or begin another address. */
 const ADDRESS = /^[^\s@<>,;:"()]+@[^\s@<>,;:"()]+$/;
 
 export const alertReceiverKind: KindDefinition<'AlertReceiver'> = {
@@ -90,7 +90,7 @@ function validateUrl(text: string, type: ReceiverType | undefined): readonly Fie
   const problem = receiverUrlProblem(text, type);
   if (problem !== undefined) return [invalidWithout(path, problem)];
   const { username, password } = new URL(text);
-  // The object can be read by more people than a Secret.
+  // The URL must not contain credentials, because more users can read an AlertReceiver than a Secret.
   return username === '' && password === ''
     ? []
     : [
@@ -101,7 +101,7 @@ function validateUrl(text: string, type: ReceiverType | undefined): readonly Fie
       ];
 }
 
-/** What is wrong with an address, without repeating it: it may be secret. */
+/** Why a receiver's URL is invalid. The message does not repeat the URL, which may be secret. */
 export function receiverUrlProblem(
   text: string,
   type: ReceiverType | undefined,

@@ -20,7 +20,10 @@ export const ZONES_LIMIT = 16;
 /** A namespace has one Placement, so it always has the same name. */
 export const PLACEMENT_NAME = 'placement';
 
-/** The annotation that lists, separated by commas, the zones whose own objects may be replaced by the home zone's. */
+/**
+ * The annotation that lists, separated by commas, the zones whose local objects may be replaced by the home zone's
+ * objects.
+ */
 export const ADOPT = 'skein.dev/adopt';
 export const adoptsAt = (placement: KubernetesObject | undefined, zone: string): boolean =>
   (placement?.metadata?.annotations?.[ADOPT] ?? '').split(',').includes(zone);

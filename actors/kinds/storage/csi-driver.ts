@@ -9,7 +9,7 @@ import { ageColumn, column, nameColumn } from '../columns.ts';
 import { driverNameProblems } from './driver-name.ts';
 import { firstIndex } from '../values/first-index.ts';
 
-/** With what Kubernetes has added since the types were made. */
+/** The spec with the fields that are newer than the published Kubernetes type declarations. */
 type LaterSpec = CSIDriverSpec & { preventPodSchedulingIfMissing?: boolean };
 
 export const csiDriverKind: KindDefinition<'CSIDriver'> = {

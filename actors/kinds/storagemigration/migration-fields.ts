@@ -3,7 +3,7 @@
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import type { Condition } from '../meta/conditions.ts';
 
-/** The published declarations have only an older version. */
+/** Declared here because the published Kubernetes type declarations have only an older version. */
 export interface StorageVersionMigration {
   readonly apiVersion?: 'storagemigration.k8s.io/v1';
   readonly kind?: 'StorageVersionMigration';

@@ -14,7 +14,7 @@ const STATES = ['Succeeded', 'Failed', 'Running'] as const;
 const stateOf = ({ status }: Readonly<StorageVersionMigration>): string =>
   STATES.find((type) => isConditionTrue(status?.conditions, type)) ?? 'Pending';
 
-/** Whether it has done its work, or never will. */
+/** Whether the migration has succeeded or failed permanently. */
 export const isMigrated = (migration: Readonly<StorageVersionMigration>): boolean =>
   ['Succeeded', 'Failed'].includes(stateOf(migration));
 

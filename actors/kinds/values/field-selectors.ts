@@ -46,7 +46,7 @@ export function parseFieldSelector<K extends KindId>(
   return ok(requirements);
 }
 
-/** The name that objects must have to be selected; undefined when they may have several. For any kind. */
+/** The object name that a field selector requires, for any kind; undefined if the selector can match several names. */
 export function selectedName(text: string): string | undefined {
   const terms = text === '' ? [] : splitTerms(text).map((term) => TERM.exec(term));
   const exact = terms.find((term) => term?.[1]!.trim() === 'metadata.name' && term[2] !== '!=');

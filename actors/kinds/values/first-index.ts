@@ -5,7 +5,7 @@ const SHORT_LIST = 32;
 
 const indexes = new WeakMap<readonly unknown[], ReadonlyMap<unknown, number>>();
 
-/** The index of the first such item, or -1. The list must not change after the first call. */
+/** The index of the first occurrence of `item`, or -1. The list must not change after the first call. */
 export function firstIndex<T>(list: readonly T[], item: T): number {
   if (list.length <= SHORT_LIST) return list.indexOf(item);
   let index = indexes.get(list);
@@ -17,5 +17,5 @@ export function firstIndex<T>(list: readonly T[], item: T): number {
   return index.get(item) ?? -1;
 }
 
-/** `includes` in the same way. */
+/** Like `includes`, but uses the index of `firstIndex` for long lists. */
 export const listHas = <T>(list: readonly T[], item: T): boolean => firstIndex(list, item) >= 0;

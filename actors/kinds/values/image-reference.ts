@@ -17,7 +17,9 @@ const REGISTRY = /^(?:[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?|\[[0-9a-fA-F:]+\
 const TAG = /^\w[\w.-]{0,127}$/;
 const DIGEST = /^[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,}$/;
 const REPOSITORY_LIMIT = 255;
-/** Container engines take these as if no registry were named, and find an image only by the name that results. */
+/**
+ * Container engines treat these registry names as the default registry, and find an image only by its normalised name.
+ */
 const HUB_NAMES: ReadonlySet<string> = new Set(['docker.io', 'index.docker.io']);
 
 /** Undefined when the text is not the name of an image. */
@@ -50,7 +52,7 @@ function splitRegistry(path: string): Pick<ImageReference, 'registry' | 'reposit
   return { registry: 'docker.io', repository: isOfficial ? `library/${repository}` : repository };
 }
 
-/** The full name, equal for different spellings of one image; the text itself when it is no name. */
+/** The fully qualified image name, equal for all spellings of one image. An invalid name is returned unchanged. */
 export const fullImageName = memoized((text: string): string => {
   const reference = parseImageReference(text);
   if (reference === undefined) return text;

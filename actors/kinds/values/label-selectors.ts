@@ -46,7 +46,7 @@ function holds({ key, operator, values }: LabelRequirement, labels: Labels): boo
 const isInteger = (text: string | undefined): text is string =>
   text !== undefined && /^-?\d{1,19}$/.test(text);
 
-/** Converts an object's selector. A missing one matches nothing, an empty one everything. */
+/** Converts an object's selector. A missing selector matches nothing, and an empty selector matches everything. */
 export function selectorOf(selector: LabelSelector | undefined): Selector | undefined {
   if (selector === undefined) return undefined;
   const requirements = [...equalities(selector.matchLabels ?? {})];
@@ -154,7 +154,7 @@ const COMPARISONS = {
   '<': 'less',
 } as const;
 
-/** What is wrong with the key or a value of a requirement. */
+/** Why the key or a value of a requirement is invalid. */
 function requirementProblem({ key, operator, values }: LabelRequirement): string | undefined {
   const [keyProblem] = qualifiedNameProblems(key);
   if (keyProblem !== undefined) return `key: Invalid value: ${JSON.stringify(key)}: ${keyProblem}`;

@@ -18,7 +18,7 @@ const isMapped = (address: Address): address is ipaddr.IPv6 =>
 const plainText = (address: Address): string =>
   formatAddress(isMapped(address) ? address.toIPv4Address() : address);
 
-/** An invalid address is the business of validation. */
+/** Warns of an oddly spelled IP address. Invalid addresses are left to validation. */
 export function addressWarnings(text: string | undefined, path: string): Warnings {
   const address = parseAddress(text ?? '');
   if (address === undefined) return [];
@@ -30,7 +30,7 @@ export function addressWarnings(text: string | undefined, path: string): Warning
   return better === text ? [] : [`${path}: IPv6 address ${quoted} ${CANONICAL} ("${better}")`];
 }
 
-/** The same for a range such as `10.0.0.0/8`. */
+/** Warns of an oddly spelled CIDR range. A range is written like `10.0.0.0/8`. */
 export function rangeWarnings(text: string | undefined, path: string): Warnings {
   const range = parseCidr(text ?? '');
   if (range === undefined) return [];

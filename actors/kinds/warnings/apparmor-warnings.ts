@@ -9,7 +9,9 @@ import { annotationWarnings } from './deprecated-names.ts';
 const isSame = (one: AppArmorProfile | undefined, other: AppArmorProfile | undefined): boolean =>
   one?.type === other?.type && one?.localhostProfile === other?.localhostProfile;
 
-/** An annotation is fine if the container has the field too, or if it says the same as the field of the pod. */
+/**
+ * An annotation causes no warning if the container sets the field too, or if the annotation matches the pod's field.
+ */
 export function appArmorWarnings({ metadata, spec }: PodTemplateSpec, path: string): Warnings {
   const annotations = metadata?.annotations ?? {};
   const own = spec?.securityContext?.appArmorProfile;

@@ -19,7 +19,7 @@ export const containersOf = (spec: PodSpec, path: string): readonly Placed[] =>
     })),
   );
 
-/** A repeated variable is fine if it extends the first one, as in `$(PATH):/more`. */
+/** A repeated variable causes no warning if it extends the earlier value, as in `$(PATH):/more`. */
 function variableWarnings({ env = [] }: Container, path: string): Warnings {
   const seen = new Set<string>();
   return env.flatMap(({ name, value = '', valueFrom }, i) => {
@@ -52,7 +52,7 @@ function between({ port }: Port, { port: other, path }: Port): Warnings {
     : [];
 }
 
-/** A port is compared with the first few that have its number, not with all. */
+/** A port is compared with only this many earlier ports that have the same number. */
 const ALIKE_LIMIT = 4;
 
 function portWarnings(ports: readonly Port[]): Warnings {

@@ -32,7 +32,7 @@ const warningsIn = ({ spec }: Definition): ReadonlySet<string> =>
     }),
   );
 
-/** Each once, and not again with every update. */
+/** Each warning is returned once, and is not repeated with every update. */
 export function definitionWarnings(next: Definition, old: Definition | undefined): Warnings {
   const found = warningsIn(next);
   if (found.size === 0 || old === undefined) return [...found];

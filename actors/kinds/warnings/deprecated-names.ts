@@ -44,7 +44,7 @@ export function labelAt(label: string, path: string): Warnings {
 export const termWarnings = ({ matchExpressions = [] }: NodeSelectorTerm, path: string): Warnings =>
   matchExpressions.flatMap(({ key }, i) => labelNamed(key, `${path}.matchExpressions[${i}].key`));
 
-/** A preferred term may also have values that no label can have. A required one is refused then. */
+/** Also warns of invalid label values, which a preferred term may have. In a required term they are refused. */
 export const preferenceWarnings = (term: NodeSelectorTerm, path: string): Warnings => [
   ...termWarnings(term, path),
   ...(term.matchExpressions ?? []).flatMap(({ values = [] }, i) =>
@@ -56,7 +56,7 @@ export const preferenceWarnings = (term: NodeSelectorTerm, path: string): Warnin
   ),
 ];
 
-/** The same for a selector of labels. */
+/** Warns of deprecated labels in a label selector. */
 export const selectorWarnings = (selector: LabelSelector | undefined, path: string): Warnings => [
   ...termWarnings({ matchExpressions: selector?.matchExpressions ?? [] }, path),
   ...Object.keys(selector?.matchLabels ?? {}).flatMap((label) =>

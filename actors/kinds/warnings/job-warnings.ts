@@ -1,4 +1,4 @@
-// Warns of Jobs with so many indexes that failures may be forgotten, and of what their pods say. Pure.
+// Warns of Jobs with so many indexes that failures may go unrecorded, and of problems in their pod templates. Pure.
 
 import type { JobSpec } from 'kubernetes-types/batch/v1.d.ts';
 import type { Warnings } from './deprecated-names.ts';

@@ -80,7 +80,7 @@ interface WithMetadata {
   readonly metadata?: ObjectMeta;
 }
 
-/** Controllers update such objects often, so a warning is only repeated after a change of the spec. */
+/** Repeats a rule's warnings only after a change of the spec, because controllers update these objects often. */
 const onSpecs =
   <T extends WithMetadata>(warn: (object: Readonly<T>) => Warnings): WarningRule<T> =>
   (object, old) =>
@@ -88,7 +88,7 @@ const onSpecs =
       ? []
       : warn(object);
 
-/** The name counts only once, because it cannot change. */
+/** Warns about the name only at creation, because the name cannot change. */
 const withName =
   <T extends WithMetadata>(warn: WarningRule<T>, whose = PODS): WarningRule<T> =>
   (object, old) => [
@@ -102,7 +102,7 @@ interface WithTemplate extends WithMetadata {
 const ofTemplate = onSpecs<WithTemplate>(({ spec }) => podWarnings(spec?.template, SPEC_TEMPLATE));
 
 const KINDS: { readonly [K in KindName]?: WarningRule<ObjectTypes[K]> } = {
-  // Hardly anybody changes pods by hand, and their status changes all the time.
+  // Pods get warnings only at creation: they are rarely edited by hand, and their status changes all the time.
   Pod: withName((pod, old) => (old === undefined ? podWarnings(pod) : []), "the Pod's hostname"),
   PodTemplate: onSpecs(({ template }) => podWarnings(template, 'template.')),
   Deployment: withName(ofTemplate),
@@ -168,7 +168,7 @@ const KINDS: { readonly [K in KindName]?: WarningRule<ObjectTypes[K]> } = {
     ),
 };
 
-/** For a new object, or for one that replaces `old`. */
+/** The warnings for a new object, or for an update that replaces `old`. */
 export const warningsOf = <K extends KindName>(
   kind: K,
   object: Readonly<ObjectTypes[K]>,
@@ -184,7 +184,7 @@ const STATUS: { readonly [K in KindName]?: (object: Readonly<ObjectTypes[K]>) =>
   Ingress: balancerWarnings,
 };
 
-/** For an object with a new status. */
+/** The warnings for a status update. */
 export const statusWarningsOf = <K extends KindName>(
   kind: K,
   object: Readonly<ObjectTypes[K]>,

@@ -1,4 +1,4 @@
-// Warns of oddly spelled addresses in the kinds of the network, and of addresses that are names. Pure.
+// Warns of oddly spelled IP addresses in networking kinds, and of host names in place of addresses. Pure.
 
 import type { Endpoints, EndpointSubset, Node } from 'kubernetes-types/core/v1.d.ts';
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
@@ -6,7 +6,7 @@ import type { NetworkPolicy, NetworkPolicyPeer } from 'kubernetes-types/networki
 import { addressWarnings, rangeWarnings } from './address-warnings.ts';
 import type { Warnings } from './deprecated-names.ts';
 
-/** Controllers put these labels on what they write, in plain addresses. */
+/** Whether the labels mark an object written by an endpoint controller, which always uses canonical addresses. */
 const isKept = (labels: Readonly<Record<string, string>> = {}): boolean =>
   labels['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller' ||
   ['endpointslice-controller.k8s.io', 'endpointslicemirroring-controller.k8s.io'].includes(
@@ -62,7 +62,7 @@ interface Balanced {
   readonly status?: { readonly loadBalancer?: { readonly ingress?: readonly { ip?: string }[] } };
 }
 
-/** For the status of a Service or an Ingress. */
+/** Warns of the load balancer addresses in the status of a Service or an Ingress. */
 export const balancerWarnings = ({ status }: Readonly<Balanced>): Warnings =>
   (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }, i) =>
     addressWarnings(ip, `status.loadBalancer.ingress[${i}]`),

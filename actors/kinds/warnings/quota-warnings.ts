@@ -1,4 +1,4 @@
-// Warns of quotas that allow more to be requested than the limits may add up to. Pure.
+// Warns of ResourceQuotas whose quota for requests exceeds the quota for limits. Pure.
 
 import type { ResourceQuota } from 'kubernetes-types/core/v1.d.ts';
 import { formatQuantity, parseQuantity } from '../../values/quantity.ts';
@@ -7,7 +7,7 @@ import type { Warnings } from './deprecated-names.ts';
 export function quotaWarnings({ spec }: Readonly<ResourceQuota>): Warnings {
   const hard: Readonly<Record<string, string>> = spec?.hard ?? {};
   return ['cpu', 'memory', 'storage', 'ephemeral-storage'].flatMap((name) => {
-    // Only for these two, the name alone means the requests.
+    // Only for `cpu` and `memory` does the bare resource name mean the requests.
     const isShort = hard[`requests.${name}`] === undefined && ['cpu', 'memory'].includes(name);
     const asked = isShort ? name : `requests.${name}`;
     const request = parseQuantity(hard[asked] ?? '');

@@ -19,7 +19,7 @@ const PLUGINS: Readonly<Record<string, string>> = {
 /** The names in Kubernetes' messages, if they differ from the field's name. */
 const CALLED: Readonly<Record<string, string>> = { storageos: 'storageOS' };
 
-/** For the sources of a volume or of a PersistentVolume. */
+/** Warns of removed volume plugins among the sources of a volume or a PersistentVolume. */
 export const pluginWarnings = (sources: object, path: string): Warnings =>
   Object.entries(PLUGINS).flatMap(([name, why]) =>
     name in sources ? [`${path}.${CALLED[name] ?? name}: ${why}`] : [],
@@ -40,12 +40,12 @@ const filesOf = (
 const shown = ({ path, source }: File): string =>
   source === '' ? `"${path}"` : `"${path}" (${source})`;
 
-/** More than fit in a response. */
+/** The most overlaps that are reported; already more than fit into a response's warnings. */
 const OVERLAPS_LIMIT = 100;
 
-/** The pairs of files of which one is, or is inside, the other, in the order of the list. */
+/** Warns of pairs of paths that are equal or nested, in the order of the list. */
 function overlapsOf(files: readonly File[]): Warnings {
-  // Sorted, a directory is followed at once by all that is inside it.
+  // After sorting, a directory is directly followed by all paths inside it.
   const sorted = files
     .flatMap(({ path }, index) => (path === '' ? [] : [{ prefix: `${path}/`, index }]))
     .sort((one, other) => Number(one.prefix > other.prefix) - Number(one.prefix < other.prefix));

@@ -48,7 +48,7 @@ function useRights(workload: Workload): Rights {
   return rights;
 }
 
-/** The revision before the present one; undefined where there is none. */
+/** The revision before the current revision; undefined if there is no earlier revision. */
 async function revisionBefore({
   kind,
   namespace,
@@ -63,7 +63,7 @@ async function revisionBefore({
 }
 
 interface Earlier {
-  /** The workload's version at the time. */
+  /** The workload's version when the earlier revision was looked up. */
   readonly version: string;
   readonly revision: Revision | undefined;
 }

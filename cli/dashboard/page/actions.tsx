@@ -27,7 +27,7 @@ interface Failure {
 const current = signal<Step | undefined>(undefined);
 const failures = signal<readonly Failure[]>([]);
 
-/** Another action may have been started meanwhile, and continues. */
+/** Runs an action. Another action that was started meanwhile continues unaffected. */
 async function carryOut(action: Action): Promise<void> {
   const { method, path, body, type } = action;
   const step: Step = { type: 'underway', deed: action };
@@ -42,7 +42,7 @@ async function carryOut(action: Action): Promise<void> {
   }
 }
 
-/** If another action is waiting, it runs at once. */
+/** Starts an action's countdown. An action that is still waiting runs at once. */
 export function begin(action: Action): void {
   const before = current.value;
   current.value = { type: 'waiting', deed: action };

@@ -1,4 +1,4 @@
-// The cluster as all pages see it: live objects, and what follows from them.
+// The cluster state that all pages share: live objects, and the values derived from them.
 
 import type { ReadonlySignal } from '@preact/signals';
 import { computed, signal } from '@preact/signals';
@@ -25,7 +25,7 @@ import { follow, poll } from './live.ts';
 
 const TICK_MS = 10_000;
 const PEERS_MS = 5_000;
-/** The doctor asks every machine. */
+/** The diagnosis is polled rarely, because it queries every machine. */
 const DOCTOR_MS = 60_000;
 
 /** The authenticated user, and the namespace that is shown; empty for all. */

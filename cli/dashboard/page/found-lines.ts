@@ -6,7 +6,7 @@ import { joinLines, logSearchQuery } from '../log-search.ts';
 import { linesOf } from './ask.ts';
 
 const PATH = '/apis/skein.dev/v1/logs';
-/** The lines in the first response, and in each request for older ones. */
+/** The number of lines in the first response, and in each request for older lines. */
 const LIMIT = 500;
 const SHOWN_LIMIT = 5_000;
 const AGAIN_MS = 3_000;
@@ -66,7 +66,7 @@ export function useFoundLines({ typed, since }: LogSearch, isLive: boolean): Sea
         setFound((before) => ({
           ...before,
           lines: joinLines(before.lines, lines, SHOWN_LIMIT),
-          // Older lines are counted from the first answer.
+          // Keeps the cursor for older lines from the first response.
           end: { ...end, ...(before.end?.until !== undefined && { until: before.end.until }) },
         }));
       }

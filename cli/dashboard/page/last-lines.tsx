@@ -9,7 +9,7 @@ import { Command } from './parts.tsx';
 
 const LINES_LIMIT = 200;
 const TAIL = 50;
-/** Lines that come together are shown together. */
+/** Lines that arrive within this time are rendered together. */
 const GATHER_MS = 100;
 
 interface Said {

@@ -17,7 +17,7 @@ export interface Live<T> {
 }
 
 export interface Followed<T> extends Live<ReadonlyMap<string, T>> {
-  /** Whether the API has sent the list, or refused it. Before that, an empty list means nothing. */
+  /** Whether the API has sent or refused the list. Until then, an empty list means nothing. */
   readonly isKnown: ReadonlySignal<boolean>;
 }
 
@@ -31,7 +31,7 @@ interface WatchEvent<T> {
   readonly object: T;
 }
 
-/** The retry delay: the first, and the longest. */
+/** The first and the longest retry delay. */
 const RETRY_MS = 300;
 const RETRY_LIMIT_MS = 5_000;
 /** Events are rendered in batches, less often when there are thousands of objects. */
@@ -94,7 +94,7 @@ export function follow<T extends AnyObject>(path: string, stopped: AbortSignal):
     for await (const line of linesOf(`${path}?${query}`, signal)) {
       if (line === '') continue;
       const { type, object } = JSON.parse(line) as WatchEvent<T>;
-      // The version is no longer kept: the list is read again.
+      // The resourceVersion has been compacted, so the list is read again.
       if (type === 'ERROR') throw new Refused(410, 'expired');
       version = object.metadata?.resourceVersion ?? version;
       if (type === 'DELETED') change().delete(keyOf(object));

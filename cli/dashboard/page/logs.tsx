@@ -11,7 +11,7 @@ import { useFoundLines } from './found-lines.ts';
 import { Command, Heading, Words } from './parts.tsx';
 
 const TYPING_MS = 400;
-/** In pixels. */
+/** Within this many pixels of the end, the list counts as scrolled to the end. */
 const NEAR_END = 40;
 const SPANS: readonly (readonly [string, string])[] = [
   ['15m', '15 minutes'],
@@ -80,7 +80,7 @@ function useNewest(lines: readonly LogLine[]): RefObject<HTMLOListElement> {
       if (isAtEnd.current) current.scrollTop = current.scrollHeight;
     };
     goToEnd();
-    // Rows get their true height when they are first seen.
+    // Rows get their real height only when first rendered, so scroll again in the next frame.
     requestAnimationFrame(goToEnd);
     const update = (): void => {
       const below = current.scrollHeight - current.scrollTop - current.clientHeight;

@@ -60,7 +60,7 @@ export const HealthMark = ({ of, isSaid = false }: { of: Mark; isSaid?: boolean 
   </svg>
 );
 
-/** A skein of geese. */
+/** Skein's logo: a skein of geese. */
 export const Geese = (): VNode => (
   <svg class="geese" viewBox="0 0 32 24" aria-hidden="true">
     <path d="M2 17l4-3 4 3M8 10.500l4-3 4 3M14.500 4.500l4-3 4 3M19 11.500l4-3 4 3M22.500 19l4-3 4 3" />

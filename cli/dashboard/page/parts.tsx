@@ -31,7 +31,7 @@ export function Command({ line }: { line: string }): VNode {
 
 const NOW_MS = 5_000;
 
-/** `4m ago`, with the exact time behind it. */
+/** Shows an age such as `4m ago`, with the exact time as a tooltip. */
 export const Ago = ({ time, nowMs }: { time: string; nowMs: number }): VNode => (
   <time dateTime={time} title={new Date(time).toLocaleString()}>
     {nowMs - Date.parse(time) < NOW_MS ? 'just now' : `${agoText(time, nowMs)} ago`}

@@ -4,10 +4,10 @@ import { signal } from '@preact/signals';
 
 const KEY = 'skein-token';
 
-/** `skein dashboard` speaks without TLS on loopback; peers never do. */
+/** Whether `skein dashboard` serves the page. It uses plain HTTP on loopback, which peers never do. */
 export const isLocal = location.protocol === 'http:';
 
-/** Empty where the browser may have a certificate. */
+/** The bearer token. Empty if there is none, in which case the browser may have a client certificate. */
 export const token = signal(sessionStorage.getItem(KEY) ?? '');
 
 export function keepToken(next: string): void {

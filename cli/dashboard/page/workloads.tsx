@@ -16,7 +16,7 @@ import { UsageCell, useUsage } from './usage.tsx';
 /** Further rows are rendered on request. */
 const ROWS_LIMIT = 200;
 
-/** Without registry and hash, which say little in a row. */
+/** An image name without registry and digest, which add little in a table row. */
 const shortImage = (image: string): string => (image.split('/').at(-1) ?? '').replace(/@.*$/, '');
 
 function Row({ workload, usage }: { workload: Workload; usage: Usage }): VNode {
@@ -41,7 +41,7 @@ function Row({ workload, usage }: { workload: Workload; usage: Usage }): VNode {
   );
 }
 
-/** The arrows go from row to row, as in a list. */
+/** The arrow keys move the focus from row to row. */
 function moveFocus(event: KeyboardEvent): void {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
   if (step === undefined) return;

@@ -1,4 +1,4 @@
-// Writes audit events to a file, as JSON Lines. A full file is rotated, and old ones are deleted.
+// Writes audit events to a file, as JSON Lines. A full file is rotated, and old files are deleted.
 //
 //   audit.log  --full-->  audit-2026-11-22T12-00-00.000Z.log  --too many or too old-->  deleted
 
@@ -21,11 +21,11 @@ export interface AuditFileOptions {
 
 export interface AuditSink {
   readonly write: (event: AuditEvent) => void;
-  /** Resolves when everything is written that can be. */
+  /** Resolves when all pending events have been written or given up. */
   readonly close: () => Promise<void>;
 }
 
-/** The most text that waits for a slow disk. Further events are lost, and counted in the log. */
+/** The most bytes that are buffered for a slow disk. Further events are dropped, and their number is logged. */
 const WAITING_LIMIT_BYTES = 64 * 1024 * 1024;
 
 export function createAuditFile(
@@ -50,7 +50,10 @@ export function createAuditFile(
   const isOld = (name: string): boolean => name.startsWith(`${stem}-`) && name.endsWith(ending);
   const newestFirst = async () => (await readdir(folder)).filter(isOld).toSorted().toReversed();
 
-  /** Later than that of all old files, so that none is replaced within one millisecond or by a clock set back. */
+  /**
+   * The timestamp for the next rotated file's name. It is later than all existing ones, so that no file is overwritten
+   * within one millisecond or after the clock was set back.
+   */
   const nextTimeMs = async (): Promise<number> => {
     const times = (await newestFirst()).map((name) =>
       Date.parse(

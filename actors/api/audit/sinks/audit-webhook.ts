@@ -12,7 +12,7 @@ import type { WebhookAccess } from './webhook-access.ts';
 
 const BATCH_LIMIT = 400;
 const BATCH_INTERVAL_MS = 1_000;
-/** Further events are lost, and counted in the log. */
+/** The most audit events that are buffered. Further events are dropped, and their number is logged. */
 const WAITING_LIMIT = 10_000;
 const TRIES_LIMIT = 6;
 const RETRY_MS = 100;

@@ -18,7 +18,7 @@ export interface WebhookAccess {
 const refuse = (path: string, why: string): SkeinError =>
   new SkeinError('invalid', `${path} is not a valid audit webhook configuration: ${why}`, { path });
 
-/** The entry of this name, or the first one. */
+/** The kubeconfig list entry with this name, or the first entry. */
 function entryOf(config: JsonObject, list: string, field: string, name: unknown): JsonObject {
   const entries = Array.isArray(config[list]) ? (config[list] as unknown[]).filter(isObject) : [];
   const entry = entries.find((one) => one['name'] === name) ?? entries[0];
@@ -39,7 +39,7 @@ export function readWebhookAccess(path: string): WebhookAccess {
   if (typeof server !== 'string' || !/^https?:\/\//.test(server)) {
     throw refuse(path, 'clusters[0].cluster.server must be an http or https URL');
   }
-  /** The bytes in the field, or those of the file that it names. */
+  /** The bytes given inline in the kubeconfig field, or the content of the file that the field names. */
   const bytes = (from: JsonObject, field: string): Buffer | undefined => {
     const [data, file] = [from[`${field}-data`], from[field]];
     if (typeof data === 'string') return Buffer.from(data, 'base64');

@@ -11,7 +11,7 @@ import { fieldTypeOf } from './field-type.ts';
 import { listProblem } from './object-fields.ts';
 import type { Shape } from '../../request/body-shape.ts';
 
-/** What the applied configuration must match. */
+/** The version, kind and schema that the applied configuration must match. */
 export interface Applicable {
   readonly apiVersion: string;
   readonly kind: string;

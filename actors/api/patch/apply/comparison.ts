@@ -55,8 +55,8 @@ const objectOf = (value: unknown): Readonly<Record<string, unknown>> =>
   isObject(value) ? value : {};
 
 /**
- * Whether both are compared as a whole: for atomic types, and for empty values, so that adding or removing one is
- * noticed.
+ * Whether both values are compared as a whole: atomic types, and empty values, so that adding or removing an empty
+ * value is noticed.
  */
 function isLeafFor(old: unknown, next: unknown, type: FieldType): boolean {
   if (isListForm(type)) return listOf(old).length === 0 && listOf(next).length === 0;

@@ -44,7 +44,7 @@ export function unionOf(sets: readonly FieldSet[]): FieldSet {
   );
 }
 
-/** A set with these children, of which several may have the same element. */
+/** A set with these children. Several children may have the same path element. */
 function joined(
   member: boolean,
   parts: readonly Iterable<readonly [string, FieldSet]>[],
@@ -187,8 +187,8 @@ function read(fields: unknown, depth: number, mayEnd: boolean): FieldSet | undef
 }
 
 /**
- * The canonical form of a path element; undefined for an invalid one. Results are remembered, since objects of a kind
- * have the same ones.
+ * The canonical form of a path element; undefined if invalid. Cached, since objects of a kind share their path
+ * elements.
  */
 const canonicalElement = memoized((key: string): string | undefined => {
   const rest = key.slice(2);

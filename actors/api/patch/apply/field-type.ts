@@ -21,7 +21,7 @@ export interface FieldType {
   readonly keys: readonly string[];
   /** The values of keys that an item may omit. */
   readonly keyDefaults?: Readonly<Record<string, unknown>>;
-  /** Whether the value exists in every object, even if it is empty. Then nobody owns its existence. */
+  /** Whether the field exists in every object, even when empty. No field manager owns the existence of such a field. */
   readonly alwaysThere: boolean;
 }
 
@@ -36,7 +36,7 @@ export const LEAF_TYPE: FieldType = {
 /** The type of values that no schema describes. */
 export const FREE_TYPE: FieldType = { ...LEAF_TYPE, form: 'free', field: () => FREE_TYPE };
 
-/** What a type is for these values of a field. */
+/** Resolves a schemaless type by the field's values: a map if all values are objects, else a leaf. */
 export const typeFor = (type: FieldType, ...values: readonly unknown[]): FieldType => {
   if (type.form !== 'free') return type;
   const given = values.filter((value) => value !== undefined);
@@ -67,7 +67,7 @@ export const fieldTypeOf = (schema: string | ObjectSchema): FieldType =>
 
 const ofSchemas = new WeakMap<StructuralSchema, FieldType>();
 
-/** `isWhole`: whether its values are resources, with metadata. */
+/** `isWhole` is true if the schema's values are resources, with metadata. */
 function typeOfStructure(schema: StructuralSchema, isWhole = isResource(schema)): FieldType {
   const known = ofSchemas.get(schema);
   if (known !== undefined) return known;
@@ -164,7 +164,7 @@ function shapeOf(field: SchemaField): FieldType {
   return fieldTypeOf(field.type);
 }
 
-/** The path element of an item in a set or keyed list; an error text when it has none. */
+/** The path element of an item in a set or keyed list; an error message if the item has no path element. */
 export function itemElement(
   type: FieldType,
   item: unknown,
@@ -188,7 +188,7 @@ export function itemElement(
   return { element: keyElement(keys) };
 }
 
-/** The items by path element, in order. Items without one are omitted. */
+/** The list items by path element, in order. Items without a path element are omitted. */
 export function itemsByElement(
   type: FieldType,
   list: readonly unknown[],

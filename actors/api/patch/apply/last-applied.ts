@@ -22,7 +22,7 @@ function annotationsOf(object: unknown): JsonObject {
   return isObject(annotations) ? annotations : {};
 }
 
-/** What helps when a manifest is too large for the copy of it that `kubectl apply` keeps in that annotation. */
+/** Warnings with advice for a manifest that is too large for the last-applied annotation of `kubectl apply`. */
 export function copyWarnings(object: unknown): readonly string[] {
   const lastApplied = annotationsOf(object)[ANNOTATION];
   return typeof lastApplied === 'string' && Buffer.byteLength(lastApplied) > BYTES_LIMIT
@@ -53,7 +53,7 @@ export function remainingConflicts(
     .filter(({ fields }) => !isEmpty(fields));
 }
 
-/** Updates the annotation with the last applied configuration, if the object has one. */
+/** Updates the last-applied annotation, if the object has this annotation. */
 export function withLastApplied(object: JsonObject, applied: JsonObject): JsonObject {
   if (annotationsOf(object)[ANNOTATION] === undefined) return object;
   const { [ANNOTATION]: _old, ...others } = annotationsOf(applied);

@@ -19,24 +19,21 @@ export interface Manager {
 /** A manager without its fields. */
 export type Writer = Omit<Manager, 'time' | 'fields'>;
 
-/** The most entries for updates; older ones are merged into one. */
+/** The most managedFields entries for updates; older entries are merged into one. */
 const UPDATERS_LIMIT = 10;
 const OLD_UPDATERS = 'ancient-changes';
 
 /** The most entries that are read; valid objects have fewer. */
 const ENTRIES_LIMIT = 1_000;
 
-/**
- * Two entries belong to the same manager when all of this is equal. Applying with another version does not make a new
- * manager.
- */
+/** Whether a managedFields entry belongs to this writer. For an apply, the API version is not compared. */
 export const isBy = (manager: Writer, writer: Writer): boolean =>
   manager.name === writer.name &&
   manager.operation === writer.operation &&
   manager.subresource === writer.subresource &&
   (writer.operation === 'Apply' || manager.apiVersion === writer.apiVersion);
 
-/** Clients may write these entries, so their types are checked. */
+/** Clients may write managedFields entries, so the types of their fields are checked. */
 const isSaid = (entry: ManagedFieldsEntry): boolean => {
   const { manager, apiVersion, time, subresource } = entry as Readonly<Record<string, unknown>>;
   const fields = [manager, apiVersion, time, subresource];
@@ -92,14 +89,14 @@ function inOrder(left: Manager, right: Manager): number {
   return 0;
 }
 
-/** Whether both manage the same fields, regardless of the times. */
+/** Whether both lists of managers own the same fields, ignoring timestamps. */
 export const sameManagers = (left: readonly Manager[], right: readonly Manager[]): boolean =>
   left.length === right.length &&
   left.every((one) =>
     right.some((other) => isBy(one, other) && equalSets(one.fields, other.fields)),
   );
 
-/** Without managers that own nothing, and with the oldest updates merged into one entry. */
+/** Drops the managers that own nothing, and merges the oldest updates into one entry. */
 export function kept(managers: readonly Manager[]): readonly Manager[] {
   const some = managers.filter(({ fields }) => !isEmpty(fields));
   const updaters = some.filter(({ operation }) => operation === 'Update').sort(inOrder);

@@ -37,7 +37,10 @@ const elementOf = (type: FieldType, item: unknown): string => {
   return 'element' in found ? found.element : '';
 };
 
-/** Applied items come in their own order. Other items stay in front of those that followed them before. */
+/**
+ * Applied items keep the order of the configuration. Every other item stays in front of the items that followed it
+ * before.
+ */
 function mergeItems(
   live: readonly unknown[],
   wanted: readonly unknown[],

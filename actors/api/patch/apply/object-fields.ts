@@ -41,7 +41,7 @@ function fieldsOfItems(list: readonly unknown[], type: FieldType): FieldSet {
   return fieldSet(false, children);
 }
 
-/** Adds the fields on the way to the set's members. */
+/** Adds the parent fields of the set's members to the set. */
 export function withNamedFields(set: FieldSet, type: FieldType): FieldSet {
   if (set.children.size === 0) return set;
   const children = new Map<string, FieldSet>();
@@ -55,7 +55,7 @@ export function withNamedFields(set: FieldSet, type: FieldType): FieldSet {
   return fieldSet(set.member, children);
 }
 
-/** Why a list cannot be merged: an item lacks its keys, or two items have the same ones. */
+/** Why a list cannot be merged: an item lacks its keys, or two items have the same keys. */
 export function listProblem(value: unknown, given: FieldType, path = ''): string | undefined {
   const type = typeFor(given, value);
   if (isListForm(type)) return Array.isArray(value) ? itemProblem(value, type, path) : undefined;

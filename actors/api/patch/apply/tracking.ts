@@ -33,7 +33,7 @@ export type Applied =
   | { readonly ok: true; readonly object: unknown; readonly managers: readonly Manager[] }
   | { readonly ok: false; readonly conflicts: readonly Conflict[] };
 
-/** Nobody owns the fields that only the server decides. */
+/** The fields that only the server sets, which no field manager owns. */
 const NOBODYS: FieldSet = fromFieldsV1({
   'f:apiVersion': {},
   'f:kind': {},
@@ -68,7 +68,9 @@ const withoutChanged = (
   return managers.map((manager) => ({ ...manager, fields: difference(manager.fields, lost) }));
 };
 
-/** The managers after an update: the writer owns what it added or changed, and removed fields have no owner. */
+/**
+ * The managers after an update: the writer owns the fields that it added or changed, and removed fields have no owner.
+ */
 export function trackUpdate(
   managers: readonly Manager[],
   old: unknown,
