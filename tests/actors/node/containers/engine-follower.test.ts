@@ -21,7 +21,7 @@ describe('an engine that sends an exit event', () => {
         sandboxes: { get: () => undefined },
         container: () => ({}),
         refresh: async () => ok(undefined),
-        look: async () => {
+        inspect: async () => {
           const state = states[shown.length] ?? 'exited';
           shown.push(state);
           if (state === 'exited') done();

@@ -95,7 +95,7 @@ describe('logs that are exported to Loki', () => {
     assert.equal(headers['x-scope-orgid'], 'team-a');
     status = 503;
     file.write('stdout', Buffer.from('three\n'));
-    await assert.rejects(send(session), /answers 503/);
+    await assert.rejects(send(session), /responded with status 503/);
     status = 204;
     file.write('stdout', Buffer.from('four\n'));
     file.close();

@@ -81,7 +81,7 @@ function zone(
         return ok(near);
       },
     };
-    const parts = { node, view, mesh, clock, answers };
+    const parts = { node, view, mesh, clock, engine: answers };
     return [node, createSeriesSource(parts as unknown as SeriesSourceDependencies)] as const;
   });
   return new Map(sources);

@@ -52,7 +52,7 @@ describe('a scrape by HTTP', () => {
     const short = await scrape((_, response) =>
       response.setHeader('content-type', 'application/openmetrics-text').end('a 1\n'),
     );
-    assert.match(short, /cut short/);
+    assert.match(short, /truncated/);
   });
 
   it('reports why a target is unreachable', async () => {

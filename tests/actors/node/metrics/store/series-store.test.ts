@@ -155,7 +155,7 @@ describe('the store of series', () => {
     for (let row = 0; row < 500; row++) {
       await run(add(store, START_MS + row * PERIOD_MS, { text: `row ${row}` }));
     }
-    assert.match(store.problem() ?? '', /no room/);
+    assert.match(store.problem() ?? '', /no disk space/);
     const lost = log.lines().find(({ message }) => message.startsWith('dropping metrics'));
     assert.equal(lost?.fields['from'], new Date(START_MS).toISOString());
   });

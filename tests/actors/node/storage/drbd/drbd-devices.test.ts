@@ -91,7 +91,7 @@ function openMachine(network: KernelNetwork, directory: string, number: number):
   return {
     address,
     ask,
-    look: () => insist('look'),
+    look: () => insist('inspect'),
     act: (where, step) => insist('act', where, step),
     run: (...line) => insist('run', ...line),
   };
