@@ -3,7 +3,7 @@
 //   open --+-- answer                      -> ok
 //          +-- deadline, or the link is lost -> timeout: it may or may not have been done
 //          +-- it ends as a dead letter      -> unavailable or overloaded: it was not done
-//          +-- the asker stops or restarts   -> no outcome: nobody is left to hear it
+//          +-- the asker stops or restarts   -> no outcome: its recipient is gone
 
 import { formatAddress, parseAddress, peerOf } from './address.ts';
 import type { Address } from './address.ts';

@@ -34,7 +34,7 @@ export function createTimers(clock: Clock, deposit: (parcel: Parcel) => void): T
       if (timers.size >= TIMERS_LIMIT) {
         throw new SkeinError(
           'overloaded',
-          `timer "${key}" is one too many: an actor has at most ${TIMERS_LIMIT}, cancel some or share keys`,
+          `cannot set timer "${key}": an actor has at most ${TIMERS_LIMIT} timers; cancel some or share keys`,
           { key, maxTimers: TIMERS_LIMIT },
         );
       }

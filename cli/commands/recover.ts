@@ -1,7 +1,7 @@
 // `skein recover`: recovers a zone that has permanently lost its quorum, from this machine's Raft replica.
 //
 //   survey printed --dry run--> end
-//                  --yes, or a person says so--> the log is a new replica's, alone in a new epoch --> `skein up`
+//                  --yes, or confirmed--> the log belongs to the only replica of a new epoch --> `skein up`
 
 import { createInterface } from 'node:readline/promises';
 import type { Command, Invocation } from '../shell/command.ts';

@@ -1,6 +1,6 @@
 // The server of `skein dashboard`: a proxy on loopback through which one browser calls peers as the kubeconfig's user.
 //
-//   link with a word --the page gives it back once--> token --in each request--> the first peer that answers
+//   link with a one-time code --redeemed by the page--> token --in each request--> the first peer that answers
 //
 // Browsers open six connections at most to a server without TLS, and a page has more watches than that. So long-running
 // responses are sent over WebSockets, which have no such limit.

@@ -1,6 +1,6 @@
 // The receiving side of a snapshot transfer: reads chunks in order into a fresh state, and asks for more.
 //
-//   chunk 0 -> gathering --each next one--> read, kept --the last--> whole -> collected, once
+//   chunk 0 -> gathering --each next chunk--> parsed --last chunk--> complete -> collected, once
 //                  |                            \__ it makes no sense __> refused: not taken for a while
 //                  \__ one ahead of its turn: kept until those before it are there
 

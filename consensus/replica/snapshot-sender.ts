@@ -2,7 +2,7 @@
 //
 //   start --read--> chunk 0 sent, read on --wanted n--> window moves: read on ... last sent --wanted the next--> done
 //                        \______ wanted n, late: what is in the window is sent again
-//                        \______ nothing heard for too long ___________________________________________--> failed
+//                        \______ acknowledgement timeout ______________________________________________--> failed
 
 import type { InstallSnapshot } from '../raft/messages.ts';
 import type { ReplicaId } from '../raft/types.ts';

@@ -1,6 +1,6 @@
 // Adapter: encrypts a dedicated connection with TLS-PSK, using a key that only the two ends of the link have.
 //
-//   dialler ---- first byte, id of the link ----> acceptor: knows the id, or ends it without a word
+//   dialler ---- first byte, id of the link ----> acceptor: knows the id, or closes the connection
 //           <=== TLS: both prove the key =======>
 
 import { constants } from 'node:crypto';

@@ -2,7 +2,7 @@
 // delta answers.
 //
 //   opening: hash, news --newer here--> (nothing)      --newer there--> pull --> delta
-//                       --hashes differ, no news says why--> bucket hashes --> digest of those that differ --> delta, pull
+//                       --hashes differ, cause unknown--> bucket hashes --> digest of those that differ --> delta, pull
 //
 // A hint sends an urgent change to all peers at once; exchanges find what it misses.
 

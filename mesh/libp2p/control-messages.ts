@@ -1,7 +1,7 @@
 // The control messages of a link: keep-alives, and closing a link that neither side uses. Pure.
 //
 //   echo(n) ------> | <------ reply(n)          silence for long means that the link is dead, whatever TCP believes
-//   may-end(ms) --> | <------ ended             both have not used it for so long: it ends in order, nobody died
+//   may-end(ms) --> | <------ ended             idle on both sides for that long: a graceful close, not a failure
 //                   | (no answer)               the other side has use for it
 //
 // And those of a lane that has a dedicated connection, see ../dedicated/dedicated-lane.ts:

@@ -2,7 +2,7 @@
 //
 //   rising --all lanes open--> present --a better one is present, or both sides have no use for it--> retired --> closed
 //      \                          |                                                    (what was sent still arrives)
-//       \----- broken ------------+-- broken, silent, replaced by a newer one --> closed, and the mesh is told
+//       \----- broken ------------+-- broken, timed out or replaced --> closed, and the mesh is notified
 
 import type { Connection } from '@libp2p/interface';
 import type { Timer } from '../../runtime/index.ts';

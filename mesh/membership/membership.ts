@@ -6,7 +6,7 @@
 //       |  |  refuted: higher |                  came back with a      |
 //       |  +--- incarnation --+                  higher incarnation    |
 //       +--------------------------------------------------------------+
-//     alive or suspect -- says so itself --> left -- higher incarnation --> alive
+//     alive or suspect -- announces it --> left -- higher incarnation --> alive
 //
 // Only a peer itself can raise its incarnation, because the claim needs its signature. Pure: time is passed in with
 // each call, and changes are returned as data.

@@ -68,7 +68,7 @@ export async function commit(
 /** The user's request, so that the Raft leader can check the write against it. */
 function actionOf({ route, request }: Exchange): UserAction {
   const asked = attributesOf(route, request.method, request.query);
-  assert(asked.type === 'resource', 'only objects of a kind are written');
+  assert(asked.type === 'resource', 'only resource requests can write objects');
   const { verb, group, resource, subresource, namespace, name } = asked;
   return { verb, group, resource, subresource, namespace, name };
 }

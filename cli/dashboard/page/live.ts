@@ -1,6 +1,6 @@
 // Live objects for the page: a list and then its watch, as kubectl does it. Resources without a watch are polled.
 //
-//   asking --> live --(nobody answers)--> lost --> live
+//   asking --> live --(no peer responds)--> lost --> live
 //      \--(403)--> refused
 
 import type { ReadonlySignal } from '@preact/signals';
