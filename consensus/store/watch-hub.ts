@@ -1,6 +1,6 @@
 // Serves the watches on this replica: first the kept history, then each revision as it is applied.
 //
-//   watch --revision retained--> catching up (at once) --> live (events, or progress when there are none) --stop--> gone
+//   watch --revision retained--> catching up (at once) --> live (events, or progress when idle) --stop--> gone
 //     |                                        '--restored past it--> ended: compacted
 //     '--too old--> ended: compacted           '--replica closes----> ended: stopped
 

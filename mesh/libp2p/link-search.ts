@@ -2,7 +2,7 @@
 //
 //   addresses, staggered --+--> first that opens --> hello --> lanes --> a direct link
 //                          |
-//  no response after 1.5 s +--> relays, staggered --> hello --> lanes --> a relayed link; the addresses go on being tried
+//  no response after 1.5 s +--> relays, staggered --> hello --> lanes --> a relayed link; direct dials continue
 
 import { setMaxListeners } from 'node:events';
 import type { Connection, Stream } from '@libp2p/interface';
