@@ -10,8 +10,11 @@ import type { Cluster } from './cluster.ts';
 
 /** Simulated clocks are up to 1 % fast. */
 const SILENCE_LIMIT_MS = 150_000 * 0.99;
-/** The exit codes after SIGTERM and SIGKILL. A container that crashes by itself has another. */
-const SIGNALLED = [143, 137];
+/**
+ * A scale-down does not compare the pods that it keeps, as in Kubernetes. It cannot know of a pod that was deleted
+ while * its own write was in flight. */ const RACE_MS = 50;
+/** The exit codes after SIGTERM and SIGKILL. A container
+ that crashes by itself has another. */ const SIGNALLED = [143, 137];
 
 interface Stop {
   readonly what: string;
@@ -38,15 +41,23 @@ export function checkHarm(cluster: Cluster, wrong: (what: string) => void): () =
     } else if (!lostAtMs.has(key.name)) lostAtMs.set(key.name, simulation.nowMs());
   };
 
-  const objection = (pod: Pod, view: ObjectView): string | undefined => {
+  /** When each owner's pods were deleted by a user, a drain or the loss of a node. */
+  const removals: { readonly owner: string | undefined; readonly atMs: number }[] = [];
+
+  const isRemovedFromOutside = (pod: Pod): boolean => {
     const node = pod.spec?.nodeName ?? '';
-    if (cluster.members().find(({ name }) => name === node)?.standing !== 'staying')
-      return undefined;
-    if (simulation.nowMs() - (lostAtMs.get(node) ?? Infinity) >= SILENCE_LIMIT_MS) return undefined;
-    if (cluster.deletedByUser.has(`${pod.metadata?.namespace}/${pod.metadata?.name}`)) {
-      return undefined;
-    }
-    return ownerObjection(pod, view);
+    return (
+      cluster.members().find(({ name }) => name === node)?.standing !== 'staying' ||
+      simulation.nowMs() - (lostAtMs.get(node) ?? Infinity) >= SILENCE_LIMIT_MS ||
+      cluster.deletedByUser.has(`${pod.metadata?.namespace}/${pod.metadata?.name}`)
+    );
+  };
+
+  const objection = (pod: Pod, view: ObjectView): string | undefined => {
+    const [owner, atMs] = [controllerOf(pod)?.uid, simulation.nowMs()];
+    if (isRemovedFromOutside(pod)) return void removals.push({ owner, atMs });
+    const concurrent = removals.filter((one) => one.owner === owner && atMs - one.atMs <= RACE_MS);
+    return ownerObjection(pod, view, concurrent.length);
   };
 
   cluster.onUp((_member, { objects: { view } }) => {
@@ -94,7 +105,7 @@ const originalOf = (pod: Pod): string =>
   pod.metadata?.annotations?.['skein.dev/replaces'] ?? uidOf(pod);
 
 /** Undefined if the pod's owner, as users last defined it, has no need for the pod. `view` is after the deletion. */
-function ownerObjection(pod: Pod, view: ObjectView): string | undefined {
+function ownerObjection(pod: Pod, view: ObjectView, concurrent: number): string | undefined {
   const { kind, uid = '' } = controllerOf(pod) ?? {};
   if (kind === 'StatefulSet') {
     const version = view.getByUid(kind, uid)?.spec?.template.metadata?.annotations?.['version'];
@@ -108,5 +119,5 @@ function ownerObjection(pod: Pod, view: ObjectView): string | undefined {
     const isBroken = pod.status?.containerStatuses?.every(({ ready }) => ready) !== true;
     return originalOf(pod) !== uidOf(pod) || isBroken ? undefined : 'it is a healthy original';
   }
-  return others.length >= (set.spec?.replicas ?? 1) ? undefined : 'its set needs it';
+  return others.length + concurrent >= (set.spec?.replicas ?? 1) ? undefined : 'its set needs it';
 }
