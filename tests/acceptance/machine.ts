@@ -99,6 +99,9 @@ export function createMachine(plan: MachinePlan): Machine {
       );
     },
     powerOff: async () => {
+      // The network namespace outlives its processes for a moment, and a kernel without power responds to nothing.
+      if (running !== undefined)
+        await tryShell('ip link set eth0 down', { inside: enter('--net') });
       const stopped = running?.stop();
       running = undefined;
       await stopped;
