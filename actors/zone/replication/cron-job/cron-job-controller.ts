@@ -57,7 +57,10 @@ const referenceTo = ({ metadata }: Job): Active[number] => ({
   uid: metadata?.uid ?? '',
 });
 
-/** The CronJob's Jobs that still run. Also records Events for its Jobs that have finished or disappeared. */
+/**
+ * The CronJob's Jobs that still run, including those that were started by hand. Also records Events for its Jobs that
+ * have finished or disappeared.
+ */
 function stillActive(
   cronJob: CronJob,
   runs: readonly Job[],
@@ -74,7 +77,11 @@ function stillActive(
     }
     return run !== undefined && end === undefined;
   });
-  return { active, notes };
+  const listed = new Set(active.map(({ uid }) => uid));
+  const unlisted = runs.filter(
+    (run) => endOf(run) === undefined && !isEnding(run) && !listed.has(run.metadata?.uid),
+  );
+  return { active: [...active, ...unlisted.map(referenceTo)], notes };
 }
 
 function remove(cronJob: CronJob, runs: readonly Stored<'Job'>[]): Omit<Decision, 'active'> {

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import type { CronJob, CronJobSpec, Job } from 'kubernetes-types/batch/v1.d.ts';
 import { timestamp } from '../../../../../actors/kinds/meta/meta.ts';
+import { controllerReference } from '../../../../../actors/kinds/meta/owner-reference.ts';
 import { prepareCreate, prepareUpdate } from '../../../../../actors/kinds/write-preparation.ts';
 import type { ObjectChange } from '../../../../../actors/objects/objects.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
@@ -143,6 +144,21 @@ describe('replication/cron-job/cron-job-controller', () => {
       const world = await createWorld({ concurrencyPolicy });
       await world.at(10);
       await world.at(20);
+      assert.deepEqual([namesOf(world.jobs()), world.active()], [jobs, jobs], concurrencyPolicy);
+    }
+  });
+
+  it('applies the concurrency policy to a Job that was started by hand', async () => {
+    for (const [concurrencyPolicy, jobs] of [
+      ['Allow', ['by-hand', run(10)]],
+      ['Forbid', ['by-hand']],
+      ['Replace', [run(10)]],
+    ] as const) {
+      const world = await createWorld({ concurrencyPolicy });
+      const ownerReferences = [controllerReference('CronJob', world.cronJob())];
+      const metadata = { name: 'by-hand', namespace: 'default', uid: 'manual', ownerReferences };
+      await world.objects.write([{ type: 'create', kind: 'Job', object: { metadata } }]);
+      await world.at(10);
       assert.deepEqual([namesOf(world.jobs()), world.active()], [jobs, jobs], concurrencyPolicy);
     }
   });
