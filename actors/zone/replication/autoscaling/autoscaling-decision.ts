@@ -12,7 +12,7 @@ import type {
 import { findCondition, withCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { formatSelector, matchesLabels } from '../../../kinds/values/label-selectors.ts';
+import { formatSelector } from '../../../kinds/values/label-selectors.ts';
 import type { NodeUsage } from '../../../objects/metrics/node-usage.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { Note } from '../../duties/controller.ts';
@@ -96,10 +96,11 @@ function selectorProblem(
     return refusal('InvalidSelector', "the HPA target's scale is missing a selector");
   }
   const namespace = autoscaler.metadata?.namespace ?? '';
+  const uids = new Set(pods.map(({ metadata }) => metadata?.uid));
   const rivals = view.list('HorizontalPodAutoscaler', namespace).filter((other) => {
     const target = scaleTargetOf(view, namespace, other.spec!.scaleTargetRef);
     if (typeof target === 'string') return false;
-    return pods.some(({ metadata }) => matchesLabels(target.selector, metadata?.labels));
+    return target.pods.some(({ metadata }) => uids.has(metadata?.uid));
   });
   if (rivals.length <= 1) return undefined;
   const names = rivals.map(qualified).join(' ');

@@ -10,7 +10,7 @@ import type {
   ObjectMetricSource,
   PodsMetricSource,
 } from 'kubernetes-types/autoscaling/v2.d.ts';
-import { isPodActive, isPodReady } from '../../../kinds/pod/pod-status.ts';
+import { isPodReady } from '../../../kinds/pod/pod-status.ts';
 import {
   bytesQuantity,
   millisQuantity,
@@ -23,7 +23,7 @@ import { metricKey } from './metrics-now.ts';
 import type { CurrentMetric, CurrentMetrics } from './metrics-now.ts';
 import { podMetrics } from './pod-metrics.ts';
 import type { Measure, PodMetric } from './pod-metrics.ts';
-import { proposeReplicas } from './replica-proposal.ts';
+import { proposeReplicas, sizeForLoad } from './replica-proposal.ts';
 import type { Target, Tolerance } from './replica-proposal.ts';
 import type { ScaleTarget } from './scale-target.ts';
 
@@ -172,9 +172,8 @@ function byTotal(readable: Readable, total: number, { type, value, averageValue 
   if (replicas === 0) return { replicas: Math.ceil(ratio), current };
   if (isWithin(ratio)) return { replicas, current };
   // Pods that are still starting have not lowered the value yet: counting them would scale up without end.
-  const ready = pods.filter((pod) => isPodActive(pod) && isPodReady(pod)).length + remoteReplicas;
-  const proposed = Math.ceil(ratio * ready);
-  return { replicas: ratio > 1 ? Math.max(replicas, proposed) : proposed, current };
+  const ready = pods.filter(isPodReady).length + remoteReplicas;
+  return { replicas: sizeForLoad(ratio, ready, replicas), current };
 }
 
 function readExternal(

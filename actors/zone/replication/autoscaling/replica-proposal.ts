@@ -5,7 +5,6 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
-import { isPodTerminating, isSuperseded } from '../../../kinds/pod/pod-status.ts';
 import { requestOf } from './pod-metrics.ts';
 import type { Measure, PodMetric, PodMetrics } from './pod-metrics.ts';
 
@@ -70,7 +69,6 @@ function groupsOf({ pods, metrics, measure, nowMs }: ProposalInput): Groups {
   for (const pod of pods) {
     const uid = pod.metadata?.uid ?? '';
     const metric = metrics.get(uid);
-    if (isPodTerminating(pod) || isSuperseded(pod) || pod.status?.phase === 'Failed') continue;
     if ((pod.status?.phase ?? 'Pending') === 'Pending') starting.push(uid);
     else if (metric === undefined) missing.push(uid);
     else if (measure.resource === 'cpu' && isStarting(pod, metric, nowMs)) starting.push(uid);
@@ -113,6 +111,15 @@ function requestsOf({ pods, measure, target }: ProposalInput): Values | string {
   return requests;
 }
 
+/**
+ * The size for a load that is `ratio` times its target, measured with this many pods. A rollout has more pods than
+ * replicas, and its extra pods are no reason to grow. Missing pods are no reason to shrink.
+ */
+export const sizeForLoad = (ratio: number, pods: number, replicas: number): number =>
+  ratio > 1
+    ? Math.max(replicas, Math.ceil(ratio * Math.min(pods, replicas)))
+    : Math.min(replicas, Math.ceil(ratio * pods));
+
 /** The proposal, or why there is none. */
 export function proposeReplicas(input: ProposalInput): ReplicaProposal | string {
   const { target, tolerance, replicas, pods, metrics, measure, remoteReplicas = 0 } = input;
@@ -134,7 +141,7 @@ export function proposeReplicas(input: ProposalInput): ReplicaProposal | string 
   if (idle.length === 0 && missing.length === 0) {
     return isWithin(ratio)
       ? stay
-      : { replicas: Math.ceil(ratio * (counted.size + remoteReplicas)), ...seen };
+      : { replicas: sizeForLoad(ratio, counted.size + remoteReplicas, replicas), ...seen };
   }
   const busy = (uid: string): number =>
     target.type === 'average'
@@ -146,9 +153,7 @@ export function proposeReplicas(input: ProposalInput): ReplicaProposal | string 
     ...(ratio < 1 ? missing.map((uid) => [uid, busy(uid)] as const) : []),
   ]);
   const softened = loadOf(all, requests, target).ratio;
-  const proposed = Math.ceil(softened * (all.size + remoteReplicas));
   // Assumed values must not reverse the direction of scaling.
-  const isTurned =
-    ratio > 1 ? softened < 1 || proposed < replicas : softened > 1 || proposed > replicas;
-  return isWithin(softened) || isTurned ? stay : { replicas: proposed, ...seen };
+  if (isWithin(softened) || ratio > 1 !== softened > 1) return stay;
+  return { replicas: sizeForLoad(softened, all.size + remoteReplicas, replicas), ...seen };
 }

@@ -4,6 +4,8 @@ import type { CrossVersionObjectReference } from 'kubernetes-types/autoscaling/v
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { isCustom } from '../../../kinds/kinds.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
+import { controllerOf } from '../../../kinds/meta/meta.ts';
+import { isPodActive } from '../../../kinds/pod/pod-status.ts';
 import { fieldAt, textAt, USUAL_SCALE, withFieldAt } from '../../../kinds/scale-paths.ts';
 import type { ServedKind } from '../../../kinds/served-kinds.ts';
 import {
@@ -20,6 +22,7 @@ export interface ScaleTarget {
   /** The target's desired number of replicas. */
   readonly replicas: number;
   readonly selector: Selector | undefined;
+  /** The target's own pods, without those that have finished, are terminating or were superseded. */
   readonly pods: readonly Pod[];
 }
 
@@ -42,9 +45,26 @@ export function scaleTargetOf(
   }
   const { scale = USUAL_SCALE } = kind;
   const selector = selectorIn(kind, object);
-  const pods = view.listSelected('Pod', namespace, selector);
+  const pods = view
+    .listSelected('Pod', namespace, selector)
+    .filter((pod) => isPodActive(pod) && belongsTo(view, kind, object, pod));
   const replicas = (fieldAt(object, scale.wanted) as number | undefined) ?? 1;
   return { kind, object, replicas, selector, pods };
+}
+
+/** A selector may also match the pods of a Job or of another workload. For a custom resource, only it is known. */
+function belongsTo(
+  view: ObjectView,
+  { id }: ServedKind,
+  { metadata }: KubernetesObject,
+  pod: Pod,
+): boolean {
+  if (isCustom(id)) return true;
+  const owner = controllerOf(pod);
+  if (id !== 'Deployment') return owner?.uid === metadata?.uid;
+  if (owner?.kind !== 'ReplicaSet') return false;
+  const replicaSet = view.get('ReplicaSet', metadata?.namespace ?? '', owner.name);
+  return controllerOf(replicaSet ?? {})?.uid === metadata?.uid;
 }
 
 /** The selector of the target's pods. Custom resources give it as a string. */

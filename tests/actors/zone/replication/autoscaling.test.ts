@@ -10,12 +10,15 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { UsageCollection } from '../../../../actors/objects/metrics/node-usage.ts';
 import { uidOfNamespace } from '../../../../actors/objects/namespace-uid.ts';
 import type { CallService } from '../../../../actors/objects/routing/services/service-client.ts';
+import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import type { LeafQuery, LeafSeries, LeafSource } from '../../../../actors/promql/leaf.ts';
 import type { Target } from '../../../../actors/zone/replication/autoscaling/replica-proposal.ts';
 import { proposeReplicas } from '../../../../actors/zone/replication/autoscaling/replica-proposal.ts';
+import { scaleTargetOf } from '../../../../actors/zone/replication/autoscaling/scale-target.ts';
 import { paceOf } from '../../../../actors/zone/replication/autoscaling/scaling-behavior.ts';
 import type { ScalingRequest } from '../../../../actors/zone/replication/autoscaling/scaling-behavior.ts';
 import { ok } from '../../../../runtime/index.ts';
+import { createMemoryStore } from '../../objects/memory-store.ts';
 import { createCluster, testDeployment } from './cluster.ts';
 import type { Cluster } from './cluster.ts';
 
@@ -23,14 +26,14 @@ const NOW_MS = Date.UTC(2026, 0, 1);
 const MINUTE_MS = 60_000;
 const time = (ms: number): string => new Date(ms).toISOString();
 
-/** A pod that requests one processor: `unready` for long, `hot` that has just started, `pending`, `failed`, `ending`. */
+/** A pod that requests one processor: `unready` for long, `hot` that has just started, `pending`. */
 function testPod(name: string, state: string): Pod {
   const startMs = NOW_MS - (state === 'hot' ? 8_000 : 10 * MINUTE_MS);
   const isReady = ['ready', 'hot'].includes(state);
-  const phase = state === 'pending' ? 'Pending' : state === 'failed' ? 'Failed' : 'Running';
+  const phase = state === 'pending' ? 'Pending' : 'Running';
   const lastTransitionTime = time(startMs + 5_000);
   return {
-    metadata: { name, uid: name, ...(state === 'ending' && { deletionTimestamp: time(NOW_MS) }) },
+    metadata: { name, uid: name },
     spec: { containers: [{ name: 'main', resources: { requests: { cpu: '1' } } }] },
     status: {
       phase,
@@ -76,24 +79,10 @@ describe('replication/autoscaling', () => {
         3,
         40,
       ],
-      [
-        'failed pods do not count',
-        2,
-        percent(30),
-        [500, 700, null, null],
-        ['ready', 'ready', 'failed', 'failed'],
-        4,
-        60,
-      ],
-      [
-        'ending pods do not count',
-        2,
-        percent(30),
-        [500, 700, 900],
-        ['ready', 'ready', 'ending'],
-        4,
-        60,
-      ],
+      ['idle during a rollout', 1, percent(65), [500, 500], all(2), 1, 50],
+      ['busy during a rollout', 4, percent(65), [800, 800, 800, 800, 800], all(5), 5, 80],
+      ['load spread over the extra pods', 3, percent(50), [380, 380, 380, 380], all(4), 3, 38],
+      ['busy, and pods are missing', 5, percent(50), [600, 600], all(2), 5, 60],
       ['too idle', 5, percent(50), [100, 300, 500, 250, 250], all(5), 3, 28],
       [
         'too idle, two unready',
@@ -137,6 +126,47 @@ describe('replication/autoscaling', () => {
       const { utilization, average: mean } = answer;
       assert.deepEqual([answer.replicas, utilization ?? mean], [size, load], what);
     }
+  });
+
+  it('measures only the running pods that belong to the target', async () => {
+    const objects = createObjects(createMemoryStore());
+    const labels = { app: 'web' };
+    const meta = (name: string, kind?: string, owner = '') => ({
+      name,
+      uid: name,
+      namespace: 'default',
+      labels,
+      ownerReferences:
+        kind === undefined
+          ? []
+          : [{ apiVersion: '', kind, name: owner, uid: owner, controller: true }],
+    });
+    const spec = { selector: { matchLabels: labels }, template: {} };
+    const pods: readonly Pod[] = [
+      { metadata: meta('own', 'ReplicaSet', 'web-1') },
+      { metadata: meta('failed', 'ReplicaSet', 'web-1'), status: { phase: 'Failed' } },
+      { metadata: meta('succeeded', 'ReplicaSet', 'web-1'), status: { phase: 'Succeeded' } },
+      { metadata: { ...meta('ending', 'ReplicaSet', 'web-1'), deletionTimestamp: time(NOW_MS) } },
+      { metadata: meta('canary', 'ReplicaSet', 'canary-1') },
+      { metadata: meta('migration', 'Job', 'migrate') },
+      { metadata: meta('bare') },
+    ];
+    const written = await objects.write([
+      { type: 'create', kind: 'Deployment', object: { metadata: meta('web'), spec } },
+      ...['web', 'canary'].map((owner) => ({
+        type: 'create' as const,
+        kind: 'ReplicaSet' as const,
+        object: { metadata: meta(`${owner}-1`, 'Deployment', owner), spec },
+      })),
+      ...pods.map((object) => ({ type: 'create', kind: 'Pod', object }) as const),
+    ]);
+    assert.ok(written.ok);
+    const podsOf = (kind: string, name: string): unknown => {
+      const target = scaleTargetOf(objects.view, 'default', { apiVersion: 'apps/v1', kind, name });
+      return typeof target === 'string' ? target : target.pods.map((pod) => pod.metadata?.name);
+    };
+    assert.deepEqual(podsOf('Deployment', 'web'), ['own']);
+    assert.deepEqual(podsOf('ReplicaSet', 'canary-1'), ['canary']);
   });
 
   it('counts pods of other zones as being as busy as those here', () => {
