@@ -81,7 +81,7 @@ export function machinePorts({
   const deviceLog = options.log.child({ part: 'devices' });
   const announcer = createLanAddressAnnouncer(random);
   const ownPorts = [options.meshListen.port, options.apiListen.port];
-  const metrics = hostMetrics(paths.metrics, options);
+  const metrics = hostMetrics(paths.metrics, options, clock);
   return {
     clock,
     random,

@@ -2,9 +2,10 @@
 
 import { rmSync, statfsSync } from 'node:fs';
 import { nodeDisk } from '../../../consensus/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
 import { scrapeByHttp } from '../../node/metrics/scrape/http-scrape.ts';
 import {
-  measureClaims,
+  createClaimMeter,
   measureMachine,
 } from '../../node/metrics/telemetry/exporters/measure-machine.ts';
 import type { MetricsPorts } from '../peer-ports.ts';
@@ -19,6 +20,7 @@ const DEFAULT_LIMIT_BYTES = 1.5 * 1024 ** 3;
 export function hostMetrics(
   directory: string,
   { dataDirectory, metricsBudgetBytes }: HostOptions,
+  clock: Clock,
 ): MetricsPorts | undefined {
   if (metricsBudgetBytes === 0) {
     rmSync(directory, { recursive: true, force: true });
@@ -30,7 +32,7 @@ export function hostMetrics(
     budgetBytes: metricsBudgetBytes ?? usualBudget(dataDirectory),
     scrape: scrapeByHttp,
     measureMachine,
-    measureClaims,
+    measureClaims: createClaimMeter(clock),
   };
 }
 

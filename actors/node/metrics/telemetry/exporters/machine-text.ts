@@ -1,5 +1,6 @@
 // Parses machine metrics from /proc, under the names of Prometheus' node exporter. Pure.
 
+import type { DirectorySize } from './directory-meter.ts';
 import type { MetricFamily, Sample } from '../peer/metric-family.ts';
 
 /** The texts of the files in /proc. Those that are missing are empty. */
@@ -94,6 +95,13 @@ export interface UsedClaim {
   readonly namespace: string;
   readonly claim: string;
   readonly path: string;
+  /** The size that the claim was granted, if it is known. */
+  readonly claimedBytes?: number | undefined;
+}
+
+export interface MountedClaim extends UsedClaim {
+  /** Of the file system that holds the volume. It differs from `path` if the volume is only a directory there. */
+  readonly mountpoint: string;
 }
 
 /** The types of network file systems. */
@@ -106,7 +114,7 @@ const NETWORK_FILE_SYSTEMS = /^(nfs|cifs|smb|ceph|9p|fuse|glusterfs|afs)/;
 export function claimsOnLocalDisks(
   mounts: string,
   claims: readonly UsedClaim[],
-): readonly UsedClaim[] {
+): readonly MountedClaim[] {
   const mountPoints = wordsOf(mounts).map(([, path = '', type = '']) => ({ path, type }));
   return claims.flatMap((claim) => {
     const { path } = claim;
@@ -115,30 +123,53 @@ export function claimsOnLocalDisks(
     );
     const nearest = above.reduce((a, b) => (b.path.length >= a.path.length ? b : a), above[0]!);
     const isNear = nearest !== undefined && !NETWORK_FILE_SYSTEMS.test(nearest.type);
-    return isNear ? [{ ...claim, path: nearest.path }] : [];
+    return isNear ? [{ ...claim, mountpoint: nearest.path }] : [];
   });
 }
 
-export interface ClaimSpace extends UsedClaim, Omit<DiskSpace, keyof MountedDisk> {}
+export interface ClaimSpace extends MountedClaim, Omit<DiskSpace, keyof MountedDisk> {
+  /** For a volume that is a directory, once it has been measured. */
+  readonly directory?: DirectorySize | undefined;
+}
 
-const CLAIM_SPACE_METRICS: readonly (readonly [string, string, (space: ClaimSpace) => number])[] = [
-  ['capacity_bytes', 'Size of the file system.', ({ sizeBytes }) => sizeBytes],
-  ['available_bytes', 'Free bytes.', ({ availableBytes }) => availableBytes],
-  ['used_bytes', 'Used bytes.', ({ sizeBytes, freeBytes }) => sizeBytes - freeBytes],
-  ['inodes', 'Total inodes.', ({ files }) => files],
-  ['inodes_free', 'Free inodes.', ({ filesFree }) => filesFree],
-];
+/** A directory shares its disk: it has the size of its claim, and no more free space than the disk has. */
+function claimUsage(space: ClaimSpace): Readonly<Record<ClaimMetric, number>> | undefined {
+  const { sizeBytes, freeBytes, availableBytes, files, filesFree, directory } = space;
+  const isDirectory = space.path !== space.mountpoint;
+  if (isDirectory && directory === undefined) return undefined;
+  const capacity = isDirectory ? (space.claimedBytes ?? sizeBytes) : sizeBytes;
+  const used = directory?.bytes ?? sizeBytes - freeBytes;
+  return {
+    capacity_bytes: capacity,
+    available_bytes: Math.min(availableBytes, Math.max(0, capacity - used)),
+    used_bytes: used,
+    inodes: files,
+    inodes_free: filesFree,
+    inodes_used: directory?.inodes ?? files - filesFree,
+  };
+}
+
+const CLAIM_METRICS = {
+  capacity_bytes: 'Size of the volume.',
+  available_bytes: 'Free bytes.',
+  used_bytes: 'Used bytes.',
+  inodes: 'Total inodes.',
+  inodes_free: 'Free inodes.',
+  inodes_used: 'Used inodes.',
+} as const;
+type ClaimMetric = keyof typeof CLAIM_METRICS;
 
 /** Under the kubelet's metric names. */
-export const claimSeries = (rooms: readonly ClaimSpace[]): readonly MetricFamily[] =>
-  CLAIM_SPACE_METRICS.map(([name, help, valueOf]) => ({
+export const claimSeries = (spaces: readonly ClaimSpace[]): readonly MetricFamily[] =>
+  Object.entries(CLAIM_METRICS).map(([name, help]) => ({
     name: `kubelet_volume_stats_${name}`,
     help,
     type: 'gauge',
-    samples: rooms.map((space) => ({
-      labels: { namespace: space.namespace, persistentvolumeclaim: space.claim },
-      value: valueOf(space),
-    })),
+    samples: spaces.flatMap((space) => {
+      const value = claimUsage(space)?.[name as ClaimMetric];
+      const labels = { namespace: space.namespace, persistentvolumeclaim: space.claim };
+      return value === undefined ? [] : [{ labels, value }];
+    }),
   }));
 
 export interface DiskSpace extends MountedDisk {

@@ -2,8 +2,11 @@
 
 import { readFile, statfs } from 'node:fs/promises';
 import { totalmem } from 'node:os';
+import type { Clock } from '../../../../../runtime/index.ts';
+import { directoryUsage } from '../../../containers/volumes/disk/directory-usage.ts';
 import type { MetricFamily } from '../peer/metric-family.ts';
 import { single } from '../peer/metric-family.ts';
+import { createDirectoryMeter } from './directory-meter.ts';
 import {
   claimSeries,
   diskSeries,
@@ -44,14 +47,20 @@ async function withSpace<T>(
   });
 }
 
-/** The capacity and free space of these claims' volumes. */
-export async function measureClaims(
-  claims: readonly UsedClaim[],
-): Promise<readonly MetricFamily[]> {
-  if (claims.length === 0) return [];
-  return claimSeries(
-    await withSpace(claimsOnLocalDisks(await read('self/mounts'), claims), ({ path }) => path),
-  );
+/** Measures the capacity, usage and free space of claims' volumes. */
+export function createClaimMeter(
+  clock: Clock,
+): (claims: readonly UsedClaim[]) => Promise<readonly MetricFamily[]> {
+  const sizesOf = createDirectoryMeter(directoryUsage, clock);
+  return async (claims) => {
+    const local = claims.length === 0 ? [] : claimsOnLocalDisks(await read('self/mounts'), claims);
+    const sizes = sizesOf(
+      local.flatMap(({ path, mountpoint }) => (path === mountpoint ? [] : path)),
+    );
+    const spaces = await withSpace(local, ({ mountpoint }) => mountpoint);
+    const measured = spaces.map((space) => ({ ...space, directory: sizes.get(space.path) }));
+    return claims.length === 0 ? [] : claimSeries(measured);
+  };
 }
 
 export async function measureMachine(): Promise<readonly MetricFamily[]> {

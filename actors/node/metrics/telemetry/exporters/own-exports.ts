@@ -12,6 +12,7 @@ import type { MetricFamily, Sample } from '../peer/metric-family.ts';
 import type { UsageSample } from '../usage-report.ts';
 import { containerSeries } from './container-series.ts';
 import type { MeasuredContainer } from './container-series.ts';
+import { quantityUnits } from '../../../../values/quantity.ts';
 import type { UsedClaim } from './machine-text.ts';
 import { nodeSeries } from './node-series.ts';
 import { podSeries } from './pod-series.ts';
@@ -59,6 +60,11 @@ export function createOwnExports(
     const uid = namespace === undefined ? '' : uidOfNamespace(view, namespace);
     return uid === '' ? sample : { ...sample, labels: { ...sample.labels, [NAMESPACE_UID]: uid } };
   };
+  const withSize = (used: UsedClaim): UsedClaim => {
+    const claim = view.get('PersistentVolumeClaim', used.namespace, used.claim);
+    const size = claim?.status?.capacity?.['storage'];
+    return { ...used, claimedBytes: size === undefined ? undefined : quantityUnits(size) };
+  };
   const printed = (families: readonly MetricFamily[]): string =>
     printMetrics(families.map((family) => ({ ...family, samples: family.samples.map(withUid) })));
   return async () => {
@@ -66,7 +72,7 @@ export function createOwnExports(
       deps.readMachine(),
       deps.readContainers(),
       deps.measureMachine(),
-      deps.measureClaims(deps.claimsInUse()),
+      deps.measureClaims(deps.claimsInUse().map(withSize)),
     ]);
     const memoryBytes = machine.memoryBytes - machine.memoryAvailableBytes;
     deps.reportUsage({

@@ -139,6 +139,6 @@ describe('what a peer measures itself', () => {
       claim: path,
       path,
     }));
-    assert.deepEqual(claimsOnLocalDisks(mounts, claims), [{ ...claims[1], path: '/' }]);
+    assert.deepEqual(claimsOnLocalDisks(mounts, claims), [{ ...claims[1], mountpoint: '/' }]);
   });
 });
