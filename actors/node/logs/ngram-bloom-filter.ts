@@ -26,6 +26,8 @@ const sizeFor = (bytes: number): number => {
   return Math.min(FILTER_LIMIT_BYTES, Math.max(MIN_FILTER_BYTES, wanted));
 };
 
+export const FILTER_OF_ANYTHING: Uint8Array = new Uint8Array(MIN_FILTER_BYTES).fill(0xff);
+
 /** The filter for the texts of these lines. */
 export function filterOf(lines: Uint8Array): Uint8Array {
   const filter = new Uint8Array(sizeFor(lines.length));

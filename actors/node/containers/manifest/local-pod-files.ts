@@ -4,7 +4,6 @@ import { open, mkdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asSkeinError, failed, ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { parseCriLine } from '../../../objects/logs/cri-log.ts';
 import { readLogLines } from '../streams/log-reader.ts';
 import type { PodFiles } from './pod-files.ts';
 
@@ -61,10 +60,8 @@ export function createLocalPodFiles(directory: string): PodFiles {
         isEnded: undefined,
         signal: new AbortController().signal,
       };
-      for await (const bytes of readLogLines(logPath, options)) {
-        const line = parseCriLine(bytes);
-        if (line !== undefined)
-          texts.push(`${line.text.toString()}${line.tag === 'F' ? '\n' : ''}`);
+      for await (const { text, tag } of readLogLines(logPath, options)) {
+        texts.push(`${text.toString()}${tag === 'F' ? '\n' : ''}`);
       }
       return texts.join('').slice(-mostBytes);
     },

@@ -1,6 +1,6 @@
 // Formats log lines for `logs`: since a time, with timestamps, up to a size. Pure.
 
-import { parseCriLine } from '../../../objects/logs/cri-log.ts';
+import type { CriLine } from '../../../objects/logs/cri-log.ts';
 
 export interface LogOutputOptions {
   readonly timestamps: boolean;
@@ -11,24 +11,22 @@ export interface LogOutputOptions {
 
 export interface LogOutput {
   /** The output for a line of the log; undefined once the limit is reached. */
-  readonly take: (line: Buffer) => Buffer | undefined;
+  readonly take: (line: CriLine) => Buffer | undefined;
 }
 
 const newline = Buffer.from('\n');
 
 export function createLogOutput({ timestamps, sinceMs, limitBytes }: LogOutputOptions): LogOutput {
   let left = limitBytes ?? Infinity;
-  // A long line is split into several lines of the log, and only the first shows its time.
+  // A huge line arrives in parts, and only the first shows its time.
   let isLineBegin = true;
   return {
-    take: (line) => {
+    take: ({ time, tag, text }) => {
       if (left <= 0) return undefined;
-      const parsed = parseCriLine(line);
-      if (parsed === undefined) return Buffer.alloc(0);
-      if (sinceMs !== undefined && Date.parse(parsed.time) < sinceMs) return Buffer.alloc(0);
-      const parts = [parsed.text];
-      if (timestamps && isLineBegin) parts.unshift(Buffer.from(`${parsed.time} `));
-      isLineBegin = parsed.tag === 'F';
+      if (sinceMs !== undefined && Date.parse(time) < sinceMs) return Buffer.alloc(0);
+      const parts = [text];
+      if (timestamps && isLineBegin) parts.unshift(Buffer.from(`${time} `));
+      isLineBegin = tag === 'F';
       if (isLineBegin) parts.push(newline);
       const bytes = Buffer.concat(parts);
       const shown = bytes.length > left ? bytes.subarray(0, left) : bytes;

@@ -5,10 +5,19 @@ import type { FSWatcher } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { parseCriLine } from '../../../objects/logs/cri-log.ts';
+import type { CriLine } from '../../../objects/logs/cri-log.ts';
+import { createLineAssembler } from '../../../objects/logs/line-assembler.ts';
 import { filesOfLog, newestNumber } from '../../../objects/logs/rotated-files.ts';
+import { createTailFinder } from './log-tail.ts';
+import type { TailBegin } from './log-tail.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 0x0a;
+/** A longer line is passed on in parts, between which lines of the other stream may appear. */
+const JOINED_LIMIT_BYTES = 1024 * 1024;
+/** Enough for the time, the stream and the tag of a record. */
+const RECORD_HEAD_BYTES = 128;
 
 /** Notifications of changes may get lost, so the file is checked at least this often. */
 const POLL_INTERVAL_MS = 1_000;
@@ -30,20 +39,34 @@ interface LogFilePart {
   readonly number: number;
 }
 
-/** The lines of all files without their line feeds, oldest first. */
-export async function* readLogLines(path: string, reading: LogReading): AsyncGenerator<Buffer> {
-  // Caps the line count, because lines written during the read would exceed `tailLines`.
-  let left = reading.isEnded === undefined ? (reading.tailLines ?? Infinity) : Infinity;
-  if (left <= 0) return;
-  for await (const line of linesOfAll(path, reading)) {
-    yield line;
-    left--;
-    if (left === 0) return;
-  }
+interface LogPosition {
+  readonly number: number;
+  readonly offset: number;
 }
 
-async function* linesOfAll(path: string, reading: LogReading): AsyncGenerator<Buffer> {
-  const begin = await findBegin(path, reading.tailLines);
+/** The lines of all files in the order in which they end. An incomplete line, or a part of a huge one, has tag P. */
+export async function* readLogLines(path: string, reading: LogReading): AsyncGenerator<CriLine> {
+  // Caps the line count, because lines written during the read would exceed `tailLines`.
+  const most = reading.isEnded === undefined ? (reading.tailLines ?? Infinity) : Infinity;
+  if (most <= 0) return;
+  const { position, skip } = await findBegin(path, reading.tailLines);
+  const assembler = createLineAssembler(JOINED_LIMIT_BYTES);
+  let ended = -skip;
+  for await (const bytes of recordsOfAll(path, position, reading)) {
+    const record = parseCriLine(bytes);
+    const line = record && assembler.push(record);
+    if (line === undefined) continue;
+    if (ended >= 0) yield line;
+    if (line.tag === 'F' && ++ended === most) return;
+  }
+  yield* assembler.flush();
+}
+
+async function* recordsOfAll(
+  path: string,
+  begin: LogPosition,
+  reading: LogReading,
+): AsyncGenerator<Buffer> {
   let part = await openAfter(path, begin.number - 1);
   let next: LogFilePart | undefined;
   let offset = part?.number === begin.number ? begin.offset : 0;
@@ -51,12 +74,12 @@ async function* linesOfAll(path: string, reading: LogReading): AsyncGenerator<Bu
   try {
     if (reading.isEnded !== undefined) changes = watchDirectory(path);
     while (part !== undefined) {
-      offset = yield* linesFrom(part.file, offset, reading.signal);
+      offset = yield* recordsFrom(part.file, offset, reading.signal);
       if (reading.signal.aborted) return;
       // Checked before the last read, so that everything that the container wrote before it ended is still read.
       const isEnded = reading.isEnded === undefined || (await reading.isEnded());
       next = await openBegunAfter(path, part.number);
-      offset = yield* linesFrom(part.file, offset, reading.signal);
+      offset = yield* recordsFrom(part.file, offset, reading.signal);
       if (next !== undefined) {
         await part.file.close();
         part = next;
@@ -76,8 +99,8 @@ async function* linesOfAll(path: string, reading: LogReading): AsyncGenerator<Bu
   }
 }
 
-/** Returns the complete lines from `offset` on, and finally where the incomplete rest begins. */
-async function* linesFrom(
+/** Returns the complete records from `offset` on, and finally where the incomplete rest begins. */
+async function* recordsFrom(
   file: FileHandle,
   offset: number,
   signal: AbortSignal,
@@ -136,45 +159,57 @@ async function openNumber(path: string, number: number): Promise<FileHandle | un
 async function findBegin(
   path: string,
   tailLines: number | undefined,
-): Promise<{ readonly number: number; readonly offset: number }> {
+): Promise<TailBegin<LogPosition>> {
   const oldest = { number: 1, offset: 0 };
-  if (tailLines === undefined) return oldest;
-  let wanted = tailLines;
+  if (tailLines === undefined) return { position: oldest, skip: 0 };
+  const finder = createTailFinder(tailLines, oldest);
   for (const { number } of filesOfLog(path).toReversed()) {
     const file = await openNumber(path, number);
     if (file === undefined) continue;
     try {
-      const found = await lastLines(file, wanted);
-      if (found.offset !== undefined) return { number, offset: found.offset };
-      wanted -= found.lines;
+      for await (const records of recordsBackwards(file)) {
+        for (const { head, begin, end } of records) {
+          const record = parseCriLine(head);
+          if (record === undefined) continue;
+          if (tailLines === 0) return { position: { number, offset: end }, skip: 0 };
+          if (!finder.take(record, { number, offset: begin })) return finder.begin();
+        }
+      }
     } finally {
       await file.close();
     }
   }
-  return oldest;
+  return finder.begin();
 }
 
-/** The offset of the last `wanted` lines in a file, or the number of its lines if there are fewer. */
-async function lastLines(
-  file: FileHandle,
-  wanted: number,
-): Promise<{ readonly offset: number | undefined; readonly lines: number }> {
-  const { size } = await file.stat();
-  const buffer = Buffer.alloc(CHUNK_BYTES);
-  let newlines = 0;
-  for (let end = size; end > 0;) {
-    const begin = Math.max(0, end - CHUNK_BYTES);
-    const { bytesRead } = await file.read(buffer, 0, end - begin, begin);
-    for (let i = bytesRead - 1; i >= 0; i--) {
-      if (buffer[i] !== NEWLINE) continue;
-      if (newlines === wanted) return { offset: begin + i + 1, lines: newlines };
-      newlines++;
+interface RecordPlace {
+  /** The first bytes of the record. */
+  readonly head: Buffer;
+  readonly begin: number;
+  /** After its line feed. */
+  readonly end: number;
+}
+
+/** The complete records of a file from the last to the first, a chunk at a time. */
+async function* recordsBackwards(file: FileHandle): AsyncGenerator<readonly RecordPlace[]> {
+  const buffer = Buffer.alloc(CHUNK_BYTES + RECORD_HEAD_BYTES);
+  let end: number | undefined;
+  for (let to = (await file.stat()).size; to > 0; to -= CHUNK_BYTES) {
+    const from = Math.max(0, to - CHUNK_BYTES);
+    await file.read(buffer, 0, to - from + RECORD_HEAD_BYTES, from);
+    const records: RecordPlace[] = [];
+    // At -1 is the beginning of the file, where a record begins too.
+    for (let i = to - from - 1; i >= (from === 0 ? -1 : 0); i--) {
+      if (i >= 0 && buffer[i] !== NEWLINE) continue;
+      const begin = from + i + 1;
+      const headBytes = Math.min(RECORD_HEAD_BYTES, (end ?? 0) - begin);
+      if (end !== undefined) {
+        records.push({ head: buffer.subarray(i + 1, i + 1 + headBytes), begin, end });
+      }
+      end = begin;
     }
-    end = begin;
+    yield records;
   }
-  return newlines === wanted
-    ? { offset: 0, lines: newlines }
-    : { offset: undefined, lines: newlines };
 }
 
 interface Changes {

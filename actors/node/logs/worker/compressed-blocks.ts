@@ -5,14 +5,15 @@
 
 import { readSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { filterOf } from '../ngram-bloom-filter.ts';
+import { FILTER_OF_ANYTHING, filterOf } from '../ngram-bloom-filter.ts';
 import type { LineTime } from '../found-line.ts';
+import { openStreams, wholeLines } from './whole-lines.ts';
 
 /** Bytes of log lines, before compression. */
 export const BLOCK_BYTES = 256 * 1024;
 
 /**
- * Lines are never split, so a block may be much larger than `BLOCK_BYTES`. This limit keeps a damaged block from
+ * Records are never split, so a block may be much larger than `BLOCK_BYTES`. This limit keeps a damaged block from
  * filling the memory.
  */
 const LINES_LIMIT_BYTES = 64 * 1024 * 1024;
@@ -44,7 +45,8 @@ export interface BlockHead {
 
 /** `first` and `last` are the times of the block's first and last lines. */
 export function compressBlock(lines: Buffer, first: LineTime, last: LineTime): Buffer {
-  const filter = filterOf(lines);
+  // A line that continues after the block may have any text.
+  const filter = openStreams([lines]).size > 0 ? FILTER_OF_ANYTHING : filterOf(wholeLines(lines));
   const packed = gzipSync(lines, { level: LEVEL });
   const head = Buffer.alloc(FILTER_AT + filter.length);
   packed.copy(head, 0, 0, GZIP_HEADER_BYTES);

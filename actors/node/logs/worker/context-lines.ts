@@ -2,6 +2,7 @@
 
 import type { LinePosition } from '../line-matcher.ts';
 import { lineTest } from '../line-matcher.ts';
+import { readOrEmpty } from './joined-segment.ts';
 import type { OpenSegment } from './open-segment.ts';
 
 const everyLine = lineTest({ contains: [], not: [], regexp: [] });
@@ -20,13 +21,13 @@ export function linesAround<T>(
   };
   const before = [...take(lines, index, start, count)];
   for (let at = index - 1; at >= 0 && before.length < count; at--) {
-    before.unshift(...take(readable(open, at), at, -1, count - before.length));
+    before.unshift(...take(readOrEmpty(open, at), at, -1, count - before.length));
   }
   const after = [...following(lines, end + 1, count)].map((position) =>
     held(lines, position, index),
   );
   for (let at = index + 1; at < open.blocks && after.length < count; at++) {
-    const block = readable(open, at);
+    const block = readOrEmpty(open, at);
     const positions = [...following(block, 0, count - after.length)];
     after.push(...positions.map((position) => held(block, position, at)));
   }
@@ -39,14 +40,5 @@ function* following(block: Buffer, from: number, count: number): Generator<LineP
   for (const { start, text, end } of everyLine.find(block.subarray(from))) {
     if (left-- === 0) return;
     yield { start: start + from, text: text + from, end: end + from };
-  }
-}
-
-/** A damaged block is reported when it is searched itself. */
-function readable(open: Pick<OpenSegment, 'read'>, index: number): Buffer {
-  try {
-    return open.read(index);
-  } catch {
-    return Buffer.alloc(0);
   }
 }

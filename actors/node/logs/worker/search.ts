@@ -12,6 +12,7 @@ import { createNewestLines, newerFirst } from '../newest-lines.ts';
 import type { NewestLines, PositionedLine } from '../newest-lines.ts';
 import type { PodRecord } from '../pod-record.ts';
 import { missingSegments } from './gaps.ts';
+import { joinedSegment } from './joined-segment.ts';
 import { shownLine } from './long-lines.ts';
 import { openSegment } from './open-segment.ts';
 import type { OpenSegment } from './open-segment.ts';
@@ -69,6 +70,8 @@ export function* searchLogs(task: SearchTask): Generator<FoundLine | ResultEnd> 
       .filter(({ podUid }) => recordOf(podUid) !== undefined)
       .sort((a, b) => b.endedMs - a.endedMs);
   const segments = listed();
+  const logs = new Map(segments.map(({ log }) => [log, [] as Segment[]]));
+  for (const segment of segments) logs.get(segment.log)!.push(segment);
   for (const gap of missingSegments(segments, question)) {
     searching.newest.add(heldGap(gap, recordOf(gap.after.podUid)!));
   }
@@ -80,7 +83,8 @@ export function* searchLogs(task: SearchTask): Generator<FoundLine | ResultEnd> 
     const open = openSegment(segment) ?? openMoved(segment, segments, listed);
     if (open === undefined) continue;
     try {
-      if (!searchSegment(searching, segment, recordOf(segment.podUid)!, open)) {
+      const joined = joinedSegment(open, segment, logs.get(segment.log)!);
+      if (!searchSegment(searching, segment, recordOf(segment.podUid)!, joined)) {
         searchedToMs = segment.endedMs;
         break;
       }

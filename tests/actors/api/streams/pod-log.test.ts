@@ -1,6 +1,7 @@
 // What a request for a log asks of the pod's peer.
 
 import assert from 'node:assert/strict';
+import { parseCriLine } from '../../../../actors/objects/logs/cri-log.ts';
 import { createLogOutput } from '../../../../actors/node/containers/streams/log-output.ts';
 import { Readable } from 'node:stream';
 import type { JsonObject } from '../../../../actors/api/request/json-object.ts';
@@ -54,7 +55,10 @@ describe("a pod's log", () => {
     await fixture.ask('GET', `${PODS}/one/log?sinceSeconds=10`);
     const { take } = createLogOutput(streams.logRequests[0]!.options);
     const lines = ['2026-11-22T11:59:49Z stdout F old', '2026-11-22T11:59:51Z stdout F new'];
-    assert.equal(lines.map((line) => take(Buffer.from(line))?.toString()).join(''), 'new\n');
+    assert.equal(
+      lines.map((line) => take(parseCriLine(Buffer.from(line))!)?.toString()).join(''),
+      'new\n',
+    );
   });
 
   it('needs a container where there are several', async () => {

@@ -167,7 +167,7 @@ describe('log lines', () => {
           const take = (tag: 'P' | 'F', text: Buffer): void => {
             assert.ok(text.length <= CRI_LINE_BYTES);
             const line = formatCriLine(criTime(0), 'stdout', tag, text);
-            shown.push(output.take(line.subarray(0, -1))!);
+            shown.push(output.take(parseCriLine(line.subarray(0, -1))!)!);
           };
           for (const chunk of all) cutter.push(chunk, take);
           cutter.end(take);
@@ -183,7 +183,7 @@ describe('log lines', () => {
       '2026-01-01T00:00:02.000000000Z stdout P lo',
       '2026-01-01T00:00:03.000000000Z stdout F ng',
       '2026-01-01T00:00:04.000000000Z stderr F last',
-    ].map((text) => Buffer.from(text));
+    ].map((text) => parseCriLine(Buffer.from(text))!);
     const show = (options: Parameters<typeof createLogOutput>[0]): string => {
       const output = createLogOutput(options);
       return Buffer.concat(lines.map((line) => output.take(line) ?? Buffer.alloc(0))).toString();

@@ -17,6 +17,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { readFileSync } from 'node:fs';
+import fc from 'fast-check';
 import { openLogFile } from '../../../../actors/node/containers/keeper/log-file.ts';
 import { archivePaths } from '../../../../actors/node/logs/archive-paths.ts';
 import type { ArchivePaths, LiveLog } from '../../../../actors/node/logs/archive-paths.ts';
@@ -29,6 +30,7 @@ import type { PodRecord } from '../../../../actors/node/logs/pod-record.ts';
 import { criTime } from '../../../../actors/objects/logs/cri-log.ts';
 import { handOverAll, handOverTo } from '../../../../actors/objects/logs/log-inbox.ts';
 import { skipBecause } from '../../../skip-because.ts';
+import { FRAGMENTED_BEGUN_MS, fragmentedLogs } from './fragmented-logs.ts';
 
 const LINES = Number(process.env['SKEIN_LINES'] ?? 30_000);
 const FILE_BYTES = LINES > 100_000 ? 1_000_000 : 100_000;
@@ -217,6 +219,31 @@ describe('the archive of logs', () => {
       assert.match(lines[1]!.text, /^xä+ … skein: \d+ more bytes of this line are not shown$/);
       for (const line of lines) assert.ok(JSON.stringify(line).length < 1024 ** 2);
     }
+  });
+
+  it('searches, counts and limits whole lines, however the engine split them', () => {
+    remember(record('a'));
+    const property = fc.property(fragmentedLogs, ({ files, lines }) => {
+      for (const place of [places.inbox, places.packed]) {
+        for (const name of readdirSync(place)) rmSync(join(place, name));
+      }
+      for (const [i, file] of files.entries()) {
+        const name = `a_main_0.${String(i + 1).padStart(6, '0')}.${FRAGMENTED_BEGUN_MS + 100 + i}`;
+        writeFileSync(join(places.inbox, name), file);
+      }
+      const all = lines.map(({ text }) => text);
+      const spanning = all.flatMap((text) => text.match(/<\d+>/g)?.slice(-1) ?? []);
+      for (const isPacked of [false, true]) {
+        if (isPacked) pack();
+        assert.deepEqual(texts(), all);
+        assert.deepEqual(texts({ limit: 2 }), all.slice(-2));
+        for (const text of spanning) {
+          const having = all.filter((line) => line.includes(text));
+          assert.deepEqual(texts({ contains: [text] }), having);
+        }
+      }
+    });
+    fc.assert(property, { seed: 1, numRuns: 25 });
   });
 
   it('can be read with zcat, and says where a file was cut', () => {
