@@ -7,7 +7,7 @@ import type { GroupVersionKind } from '../../admission/admission-request.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { samenessOf } from '../../kinds/sameness.ts';
 import { withLimits } from '../../objects/pod-admission/limit-range.ts';
-import { chargeQuotas } from '../../objects/pod-admission/quota.ts';
+import { chargeQuotas, quotaRefusal } from '../../objects/pod-admission/quota.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { inAskedVersion, inStoredVersion } from '../conversion.ts';
 import type { Exchange } from '../exchange.ts';
@@ -131,20 +131,27 @@ async function writeChange(
   return revision === undefined ? undefined : { object: at(next, revision), removed };
 }
 
-/** A resized pod must meet the limits of its namespace, and is counted again in its quotas. Throws 403. */
+/** The kinds whose usage of a quota can grow by an update: a larger volume, more node ports. */
+const GROWING_KINDS: ReadonlySet<string> = new Set(['PersistentVolumeClaim', 'Service']);
+
+/** An object that grows must fit its quotas. A resized pod must also meet the limits of its namespace. Throws 403. */
 function growthCharges(
   exchange: Exchange,
   before: KubernetesObject,
   object: KubernetesObject,
 ): readonly ObjectWrite[] {
   const { gateway, route, definition } = exchange;
-  if (route.subresource !== 'resize') return [];
   const { objects, random } = gateway;
+  const { id: kind } = definition;
+  if (route.subresource === '' && GROWING_KINDS.has(kind)) {
+    const refusal = quotaRefusal(objects.view, route.namespace, { kind, object, before });
+    if (refusal !== undefined) throw forbidden(namesOf(exchange), route.name, refusal.message);
+  }
+  if (route.subresource !== 'resize') return [];
   const limited = withLimits(object as Pod, { view: objects.view, random });
   if (typeof limited === 'string') throw forbidden(namesOf(exchange), route.name, limited);
   // A Raft leader that runs Skein's first release would refuse a resize that also updates quotas.
   if (gateway.mayLeaderBeOlder?.() === true) return [];
-  const { id: kind } = definition;
   const charges = chargeQuotas(objects.view, route.namespace, [{ kind, object, before }]);
   if (charges instanceof SkeinError)
     throw forbidden(namesOf(exchange), route.name, charges.message);

@@ -1,16 +1,11 @@
 // Counts what an object uses of a ResourceQuota.
 
-import type {
-  PersistentVolumeClaim,
-  Pod,
-  ResourceQuota,
-  ScopedResourceSelectorRequirement,
-  Service,
-} from 'kubernetes-types/core/v1.d.ts';
+import type { PersistentVolumeClaim, Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 import { kindDefinition } from '../../kinds/kind-table.ts';
 import { isCustom } from '../../kinds/kinds.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
-import { isSuperseded, qosClassOf } from '../../kinds/pod/pod-status.ts';
+import { isSuperseded } from '../../kinds/pod/pod-status.ts';
+import type { ResourceClaim } from '../../kinds/resource/device-kinds.ts';
 import type { Quantity } from '../../values/quantity.ts';
 import { addQuantities, parseQuantity } from '../../values/quantity.ts';
 import { podAmounts } from './limit-range.ts';
@@ -29,6 +24,10 @@ const COUNTED_BY_PLURAL: ReadonlyMap<KindId, string> = new Map([
   ['Secret', 'secrets'],
   ['Service', 'services'],
 ]);
+
+const DEVICES_OF_CLASS = '.deviceclass.resource.k8s.io/devices';
+/** A request for all matching devices counts as the most that a claim can get. */
+const ALL_DEVICES = 32;
 
 /** A finished pod uses no resources, but still counts as an object. */
 const hasEnded = ({ status }: Pod): boolean =>
@@ -49,6 +48,7 @@ const OF_PODS =
 export function mayUse(kind: KindId, name: string): boolean {
   if (name === countName(kind)) return true;
   if (kind === 'Pod') return OF_PODS.test(name);
+  if (kind === 'ResourceClaim') return name.endsWith(DEVICES_OF_CLASS);
   if (kind === 'PersistentVolumeClaim' && name.includes('storage')) return true;
   return name.split('.', 1)[0] === COUNTED_BY_PLURAL.get(kind);
 }
@@ -62,6 +62,7 @@ export function usageOf(kind: KindId, object: KubernetesObject): Usage {
   if (kind === 'Pod') addPod(usage, object as Pod);
   if (kind === 'PersistentVolumeClaim') addClaim(usage, object as PersistentVolumeClaim);
   if (kind === 'Service') addService(usage, object as Service);
+  if (kind === 'ResourceClaim') addDevices(usage, object as ResourceClaim);
   return usage;
 }
 
@@ -94,35 +95,19 @@ function addService(usage: Map<string, Quantity>, { spec }: Service): void {
   }
 }
 
-/** Whether the quota applies to this object: its scopes select pods. */
-export function isScoped({ spec }: Readonly<ResourceQuota>, object: KubernetesObject): boolean {
-  const named = (spec?.scopes ?? []).map((scopeName) => ({ scopeName, operator: 'Exists' }));
-  const scopes = [...named, ...(spec?.scopeSelector?.matchExpressions ?? [])];
-  return scopes.every((scope) => isInScope(scope as ScopedResourceSelectorRequirement, object));
-}
-
-function isInScope(
-  { scopeName, operator, values = [] }: ScopedResourceSelectorRequirement,
-  object: KubernetesObject,
-): boolean {
-  if (object.kind !== 'Pod') return false;
-  const pod = object as Pod;
-  switch (scopeName) {
-    case 'BestEffort':
-      return qosClassOf(pod) === 'BestEffort';
-    case 'NotBestEffort':
-      return qosClassOf(pod) !== 'BestEffort';
-    case 'Terminating':
-      return pod.spec?.activeDeadlineSeconds !== undefined;
-    case 'NotTerminating':
-      return pod.spec?.activeDeadlineSeconds === undefined;
-    case 'PriorityClass': {
-      const name = pod.spec?.priorityClassName ?? '';
-      if (operator === 'Exists') return name !== '';
-      if (operator === 'DoesNotExist') return name === '';
-      return values.includes(name) === (operator === 'In');
+/** A request with alternatives counts, for each class, as its largest alternative of that class. */
+function addDevices(usage: Map<string, Quantity>, { spec }: ResourceClaim): void {
+  for (const { exactly, firstAvailable = [] } of spec?.devices?.requests ?? []) {
+    const largest = new Map<string, number>();
+    for (const { deviceClassName, allocationMode, count = 1 } of exactly
+      ? [exactly]
+      : firstAvailable) {
+      const name = `${deviceClassName}${DEVICES_OF_CLASS}`;
+      const devices = allocationMode === 'All' ? ALL_DEVICES : count;
+      largest.set(name, Math.max(devices, largest.get(name) ?? 0));
     }
-    default:
-      return false;
+    for (const [name, devices] of largest) {
+      usage.set(name, addQuantities(usage.get(name) ?? counted(0), counted(devices)));
+    }
   }
 }

@@ -19,7 +19,8 @@ import {
   formatQuantity,
   parseQuantity,
 } from '../../values/quantity.ts';
-import { countName, isScoped, mayUse, usageOf } from './quota-usage.ts';
+import { isScoped } from './quota-scopes.ts';
+import { countName, mayUse, usageOf } from './quota-usage.ts';
 
 export interface Creation {
   readonly kind: KindId;
@@ -100,6 +101,7 @@ export function chargeQuotas(
   view: Pick<ObjectView, 'list'>,
   namespace: string,
   creations: readonly Creation[],
+  { recounts = false }: { readonly recounts?: boolean } = {},
 ): readonly ObjectWrite[] | SkeinError {
   const writes: ObjectWrite[] = [];
   if (creations.length === 0) return writes;
@@ -119,7 +121,7 @@ export function chargeQuotas(
     }
     if (requested.size === 0) continue;
     // A new or changed quota has not been counted yet.
-    const isCounted = sameValue(quota.status?.hard, hard);
+    const isCounted = !recounts && sameValue(quota.status?.hard, hard);
     const used = isCounted ? (quota.status?.used ?? {}) : usedOf(view, quota);
     const next = new Map(
       [...requested].map(([of, amount]) => [of, addQuantities(parsed(used, of), amount)] as const),
@@ -138,6 +140,19 @@ export function chargeQuotas(
     writes.push({ type: 'update', kind: 'ResourceQuota', object: { ...quota, status } });
   }
   return writes;
+}
+
+/**
+ * For writes that cannot update quotas in their transaction: counts the namespace anew, and returns the error if this
+ * change does not fit. The quota controller records the usage afterwards.
+ */
+export function quotaRefusal(
+  view: Pick<ObjectView, 'list'>,
+  namespace: string,
+  change: Creation,
+): SkeinError | undefined {
+  const charges = chargeQuotas(view, namespace, [change], { recounts: true });
+  return charges instanceof SkeinError ? charges : undefined;
 }
 
 /** Whether a write only raises the quota's count, as the creation of objects does. */

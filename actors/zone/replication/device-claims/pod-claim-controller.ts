@@ -15,6 +15,8 @@ import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { quotaRefusal } from '../../../objects/pod-admission/quota.ts';
+import { RETRY_MS } from '../pod-creation.ts';
 
 /** The most characters of a generated name before its random end. */
 const BASE_LENGTH = 57;
@@ -72,7 +74,9 @@ function newClaim(
     },
     { nowMs, uid: randomUuid(random) },
   );
-  return prepared.ok ? prepared.object : prepared.message;
+  if (!prepared.ok) return prepared.message;
+  const { object } = prepared;
+  return quotaRefusal(view, namespace, { kind: 'ResourceClaim', object })?.message ?? object;
 }
 
 const sameNames = (pod: Pod, names: ReadonlyMap<string, string>): boolean =>
@@ -95,7 +99,8 @@ export function reconcilePodClaims(view: ObjectView, key: string, moment: Moment
     if (typeof claim === 'string') {
       const message = `PodResourceClaim ${entry.name}: ${claim}`;
       const reason = 'FailedResourceClaimCreation';
-      return { writes: [], notes: [{ kind: 'Pod', about: pod, type: 'Warning', reason, message }] };
+      const note = { kind: 'Pod', about: pod, type: 'Warning', reason, message } as const;
+      return { writes: [], notes: [note], requeueAfterMs: RETRY_MS };
     }
     names.set(entry.name, claim.metadata?.name ?? '');
     if (claim.metadata?.resourceVersion === undefined) {

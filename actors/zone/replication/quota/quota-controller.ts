@@ -5,6 +5,7 @@ import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
+import { isScoped } from '../../../objects/pod-admission/quota-scopes.ts';
 import { usageOf } from '../../../objects/pod-admission/quota-usage.ts';
 import { parseQuantity } from '../../../values/quantity.ts';
 import type { QuotaCounts } from './quota-counts.ts';
@@ -44,7 +45,9 @@ function keysOf(
     object !== undefined &&
     previous !== undefined &&
     sameAmounts(usageOfOne(kind, object), usageOfOne(kind, previous));
-  return isSame ? [] : quotas.map(({ metadata }) => workKey(key.namespace, metadata?.name));
+  return quotas
+    .filter((quota) => !isSame || isScoped(quota, object) !== isScoped(quota, previous))
+    .map(({ metadata }) => workKey(key.namespace, metadata?.name));
 }
 
 type Amounts = ReturnType<typeof usageOfOne>;
