@@ -24,10 +24,9 @@ export const POD_EFFECTS: EffectTable = {
       'automountServiceAccountToken overhead preemptionPolicy priorityClassName runtimeClassName serviceAccount',
     'zone/scheduling':
       'affinity nodeSelector schedulerName schedulingGates tolerations topologySpreadConstraints',
-    kinds: 'resourceClaims',
+    kinds: 'hostnameOverride resourceClaims',
     nobody: {
       evictionResponders: { instead: 'pods are evicted without them' },
-      hostnameOverride: { instead: "the pod's host name is `hostname`, or the pod's name" },
       schedulingGroup: { instead: 'use a Job with the annotation `skein.dev/gang`' },
     },
   },

@@ -20,6 +20,7 @@ import {
   validateLabelSelector,
   within,
 } from '../rules/field-rules.ts';
+import { validateHostnameOverride } from './hostname-override.ts';
 import { isOldIpAddress, IP_PROBLEM } from '../../values/ip-addresses.ts';
 import {
   labelProblems,
@@ -92,6 +93,7 @@ function validateNames(spec: Readonly<PodSpec>, path: string): Errors {
     ...optionalName(`${path}.nodeName`, spec.nodeName, subdomainProblems),
     ...optionalName(`${path}.serviceAccountName`, spec.serviceAccountName, subdomainProblems),
     ...optionalName(`${path}.hostname`, spec.hostname, labelProblems),
+    ...validateHostnameOverride(spec, path),
     ...optionalName(`${path}.subdomain`, spec.subdomain, labelProblems),
     ...optionalName(`${path}.priorityClassName`, spec.priorityClassName, subdomainProblems),
     ...nameIfSet(`${path}.runtimeClassName`, spec.runtimeClassName, subdomainProblems),

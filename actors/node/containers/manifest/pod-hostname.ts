@@ -3,12 +3,12 @@
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { HOSTNAME_LIMIT, hostnameOverrideOf } from '../../../kinds/pod/hostname-override.ts';
 
-/** The longest hostname that the kernel accepts. */
-const HOSTNAME_LIMIT = 64;
-
-/** As in Kubernetes: spec.hostname, or else the pod's name, cut to a valid length. */
+/** As in Kubernetes: spec.hostnameOverride, or spec.hostname, or else the pod's name, cut to a valid length. */
 export function hostnameOf({ spec, metadata }: Stored<'Pod'>): string {
+  const override = hostnameOverrideOf(spec);
+  if (override !== undefined) return override;
   const name = spec?.hostname ?? metadata?.name ?? '';
   return name.slice(0, 63).replace(/[-.]+$/, '');
 }
@@ -16,7 +16,7 @@ export function hostnameOf({ spec, metadata }: Stored<'Pod'>): string {
 /** The full name of a pod with a subdomain, such as `web-0.web.shop.svc.cluster.local`. */
 export function domainNameOf(pod: Stored<'Pod'>, clusterDomain: string): string | undefined {
   const { subdomain = '' } = pod.spec ?? {};
-  if (subdomain === '') return undefined;
+  if (subdomain === '' || hostnameOverrideOf(pod.spec) !== undefined) return undefined;
   return `${hostnameOf(pod)}.${subdomain}.${pod.metadata?.namespace}.svc.${clusterDomain}`;
 }
 

@@ -111,6 +111,10 @@ describe('DNS and hostname settings of a pod', () => {
     const full = { subdomain: 'web', setHostnameAsFQDN: true };
     assert.equal(hostnameOf(full), 'web-0.web.shop.svc.cluster.local');
     assert.match(hostnameOf({ ...full, subdomain: 'w'.repeat(40) }), /has 69 characters/);
+    const overridden = { hostname: 'a', subdomain: 'web', hostnameOverride: 'db.example.test' };
+    assert.equal(hostnameOf(overridden), 'db.example.test');
+    const hosts = hostsFile(podOf(overridden), ['10.0.0.1'], node, undefined);
+    assert.match(hosts, /^10\.0\.0\.1\tdb\.example\.test$/m);
   });
 });
 
