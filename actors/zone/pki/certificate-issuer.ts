@@ -19,6 +19,9 @@ import {
 } from './x509-authority.ts';
 import type { ClientSubject } from './x509-authority.ts';
 
+/** As in Kubernetes, a certificate whose lifetime was requested is valid from at most this long before it was signed. */
+const REQUESTED_BACKDATE_MS = 5 * 60_000;
+
 /** How long certificates are valid. */
 export interface Lifetimes {
   readonly membershipMs: number;
@@ -107,8 +110,11 @@ export function createIssuer(
         signServing(authority.api, servingRequest, name, [apiAddress, ...hosts], period),
       );
     },
-    client: (authority, request, subject, lifetimeMs = Infinity) => {
-      const period = validity(clock.wallMs(), Math.min(lifetimeMs, lifetimes.clientMs));
+    client: (authority, request, subject, lifetimeMs) => {
+      const nowMs = clock.wallMs();
+      const usual = validity(nowMs, Math.min(lifetimeMs ?? Infinity, lifetimes.clientMs));
+      const earliestMs = lifetimeMs === undefined ? 0 : nowMs - REQUESTED_BACKDATE_MS;
+      const period = { ...usual, notBeforeMs: Math.max(usual.notBeforeMs, earliestMs) };
       return signed(signClient(authority.api, request, subject, period));
     },
   };
