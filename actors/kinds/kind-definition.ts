@@ -140,6 +140,9 @@ export interface OtherForm<K extends KindId> {
   readonly selectableFields: KindForm<K>['selectableFields'];
 }
 
+/** The value of a selectable field, or several that all match it. */
+export type FieldValue = string | readonly string[];
+
 /** The schema of a custom kind. */
 export interface ObjectSchema {
   /** Returns a pruned and defaulted copy of the value. */
@@ -162,7 +165,9 @@ export interface KindForm<K extends KindId> {
   /** The paths of the replica counts for the `scale` subresource, if they differ from a Deployment's. */
   readonly scale?: ScalePaths;
   /** The fields that field selectors can use besides metadata.name and metadata.namespace; a missing field is ''. */
-  readonly selectableFields: Readonly<Record<string, (object: Readonly<ObjectTypes[K]>) => string>>;
+  readonly selectableFields: Readonly<
+    Record<string, (object: Readonly<ObjectTypes[K]>) => FieldValue>
+  >;
   /**
    * The feature that all peers of the zone must support before an object of this kind can be created; see
    * consensus/store/format-levels.ts.

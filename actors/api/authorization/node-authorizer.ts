@@ -3,12 +3,12 @@
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { claimNamesFor } from '../../kinds/pod/device-claims.ts';
 import type { ObjectView } from '../../objects/objects.ts';
+import { LEASES_NAMESPACE } from '../reads/node-leases.ts';
 import type { User } from '../request/api-request.ts';
 import type { Attributes, Decision, ResourceAttributes } from './attributes.ts';
 
 const NODES_GROUP = 'system:nodes';
 const NODE_USER = 'system:node:';
-const LEASES_NAMESPACE = 'kube-node-lease';
 
 /** The node's name if the user is a node; undefined for other users. */
 export const nodeOf = ({ name, groups }: User): string | undefined =>

@@ -9,6 +9,7 @@ import { answerObject, namesOf } from '../exchange.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import { versionBound } from '../request/parameters.ts';
 import { notFound } from '../status.ts';
+import { nodeLeases } from './node-leases.ts';
 import { awaitFreshness } from './revisions.ts';
 
 /** The object as this peer knows it; read from the store when the parsed view is behind. */
@@ -33,7 +34,9 @@ export async function readNewest(exchange: Exchange): Promise<KubernetesObject> 
   const fresh = await awaitFreshness(gateway.store, gateway.clock, bound);
   if (fresh.warning !== undefined) exchange.warnings.push(fresh.warning);
   const { id: kind } = definition;
-  const found = lookUp(exchange, kind, route.namespace, route.name, fresh.atLeast);
+  const found =
+    lookUp(exchange, kind, route.namespace, route.name, fresh.atLeast) ??
+    (route.verb === 'get' ? nodeLeases(exchange)[0] : undefined);
   if (found === undefined) throw notFound(namesOf(exchange), route.name);
   const [shown] = await inAskedVersion(exchange, [found]);
   return shown!;

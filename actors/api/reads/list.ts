@@ -9,7 +9,7 @@ import { storePrefix } from '../../objects/store/object-keys.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { inAskedVersion } from '../conversion.ts';
 import type { Exchange } from '../exchange.ts';
-import { presentationOf, warningHeaders } from '../exchange.ts';
+import { answer, presentationOf, warningHeaders } from '../exchange.ts';
 import { createPace } from '../pace.ts';
 import { encodeItem } from '../protobuf/encode.ts';
 import { messageOfKind } from '../protobuf/messages.ts';
@@ -18,12 +18,13 @@ import { versionBound, wholeNumber } from '../request/parameters.ts';
 import { badRequest, expired } from '../status.ts';
 import { encodedList } from './encoded-list.ts';
 import { mapped } from './mapped.ts';
+import { asksForNodeLeases, nodeLeases } from './node-leases.ts';
 import type { Continuation } from './continue-token.ts';
 import { isOver, parseContinuation, printContinuation } from './continue-token.ts';
 import { awaitFreshness } from './revisions.ts';
 import type { Selection } from './selection.ts';
 import { selectionOf } from './selection.ts';
-import { listShape } from './shapes.ts';
+import { listShape, presentList } from './shapes.ts';
 
 /** How many objects are read from the store at once. */
 const CHUNK = 500;
@@ -200,7 +201,8 @@ const shownForSelection = async (
 export async function list(exchange: Exchange): Promise<ApiResponse> {
   const presentation = presentationOf(exchange);
   const { definition, gateway } = exchange;
-  const page = await readPage(exchange, selectionOf(exchange));
+  const selection = selectionOf(exchange);
+  const page = await readPage(exchange, selection);
   const { texts, revision, last, remaining, begunAtMs = gateway.clock.wallMs() } = page;
   const metadata = {
     resourceVersion: String(revision),
@@ -209,6 +211,12 @@ export async function list(exchange: Exchange): Promise<ApiResponse> {
       : { continue: printContinuation({ revision, after: last, begunAtMs, left: remaining }) }),
     ...(remaining === undefined ? {} : { remainingItemCount: remaining }),
   };
+  if (asksForNodeLeases(exchange)) {
+    // The computed ones come with the last page, whatever its limit.
+    const computed = last === undefined ? nodeLeases(exchange).filter(selection.matches) : [];
+    const leases = [...texts.map((text) => gateway.objects.view.parsed(text)), ...computed];
+    return answer(exchange, presentList(definition, leases, metadata, presentation));
+  }
   const shape = listShape(definition, metadata, presentation);
   const { head, field } = shape;
   const converted = await convertedItems(exchange, texts);

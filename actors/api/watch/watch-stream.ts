@@ -7,6 +7,7 @@ import type { Store } from '../../../consensus/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
+import { sameJson } from '../../kinds/values/canonical-json.ts';
 import type { ApiEvent, EventSink } from '../request/api-request.ts';
 import { expired } from '../status.ts';
 import type { Matches, ObjectEvent } from './watch-events.ts';
@@ -25,6 +26,10 @@ export interface WatchPlan {
   readonly after: number;
   /** The objects at revision `after`, which are sent as ADDED first. */
   readonly initial: readonly KubernetesObject[];
+  /** Objects that are not stored, and are compared with their previous state at this interval. */
+  readonly computed?:
+    | { readonly intervalMs: number; readonly read: () => readonly KubernetesObject[] }
+    | undefined;
   /** Whether a bookmark marks the end of the initial objects. */
   readonly marksInitialEnd: boolean;
   readonly bookmarks: boolean;
@@ -38,6 +43,30 @@ export interface WatchPlan {
 }
 
 const INITIAL_END = 'k8s.io/initial-events-end';
+
+/** Returns a function that stops it. */
+function watchComputed(
+  clock: Clock,
+  computed: WatchPlan['computed'],
+  report: (event: ObjectEvent) => void,
+): () => void {
+  if (computed === undefined) return () => undefined;
+  const byName = (): Map<string | undefined, KubernetesObject> =>
+    new Map(computed.read().map((object) => [object.metadata?.name, object]));
+  let known = byName();
+  const compare = (): void => {
+    timer = clock.setTimer(computed.intervalMs, compare);
+    const before = known;
+    known = byName();
+    for (const [name, object] of before) if (!known.has(name)) report({ type: 'DELETED', object });
+    for (const [name, object] of known) {
+      if (!before.has(name)) report({ type: 'ADDED', object });
+      else if (!sameJson(object, before.get(name))) report({ type: 'MODIFIED', object });
+    }
+  };
+  let timer = clock.setTimer(computed.intervalMs, compare);
+  return () => timer.cancel();
+}
 
 /** Starts the watch. Returns a function that stops it. */
 export function startWatch(
@@ -59,6 +88,7 @@ export function startWatch(
     timeoutTimer.cancel();
     bookmarkTimer.cancel();
     stopStore();
+    stopComputed();
     sink.end();
   };
   const send = (event: ApiEvent): void => {
@@ -114,6 +144,11 @@ export function startWatch(
     if (plan.bookmarks && following) sendBookmark();
     close();
   };
+  const stopComputed = watchComputed(clock, plan.computed, ({ type, object }) => {
+    // A client resumes from the revision of its last event, which must not be ahead of the stored changes.
+    const metadata = { ...object.metadata, resourceVersion: String(sent) };
+    if (following) sendObject({ type, object: { ...object, metadata } });
+  });
   let bookmarkTimer = clock.setTimer(BOOKMARK_INTERVAL_MS, onBookmarkTime);
   const timeoutTimer = clock.setTimer(plan.lifeMs, onTimeout);
 

@@ -6,6 +6,7 @@ import { storePrefix } from '../../objects/store/object-keys.ts';
 import { convertingSink } from '../conversion.ts';
 import type { Exchange } from '../exchange.ts';
 import { presentationOf, warningHeaders } from '../exchange.ts';
+import { asksForNodeLeases, LEASE_RENEW_INTERVAL_MS, nodeLeases } from '../reads/node-leases.ts';
 import { awaitFreshness } from '../reads/revisions.ts';
 import { selectionOf } from '../reads/selection.ts';
 import { presentObject } from '../reads/shapes.ts';
@@ -80,7 +81,10 @@ export async function watch(exchange: Exchange, count: WatchCount): Promise<ApiR
     return {
       prefix: storePrefix(kind, route.namespace),
       after: resumes && !sendsInitial ? bound.revision : view.revision(),
-      initial: all.filter(matches),
+      initial: [...all, ...(sendsInitial ? nodeLeases(exchange) : [])].filter(matches),
+      computed: asksForNodeLeases(exchange)
+        ? { intervalMs: LEASE_RENEW_INTERVAL_MS, read: () => nodeLeases(exchange).filter(matches) }
+        : undefined,
       marksInitialEnd: asked === true && bookmarks,
       bookmarks,
       lifeMs: lifetime,
@@ -91,8 +95,17 @@ export async function watch(exchange: Exchange, count: WatchCount): Promise<ApiR
     };
   };
   const encode = isEncoded ? eventEncoder(exchange) : (event: ApiEvent) => event;
-  const shown = (object: KubernetesObject): unknown =>
-    presentObject(definition, object, presentation);
+  let hasSentColumns = false;
+  const shown = (object: KubernetesObject): unknown => {
+    const presented = presentObject(definition, object, presentation);
+    // As in Kubernetes, only the first table of a streamed list defines the columns.
+    if (presentation.shape !== 'table' || asked !== true) return presented;
+    const table = hasSentColumns
+      ? { ...(presented as object), columnDefinitions: null }
+      : presented;
+    hasSentColumns = true;
+    return table;
+  };
   return {
     type: 'watch',
     status: 200,

@@ -6,6 +6,7 @@ import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
 import type { OtherForm } from '../kind-definition.ts';
 import { qualifiedNameProblems } from '../../values/name-rules.ts';
+import { componentNames } from './event-components.ts';
 
 type Errors = readonly FieldError[];
 
@@ -48,7 +49,7 @@ export const eventForm: OtherForm<'Event'> = {
     'regarding.resourceVersion': ({ involvedObject }) => involvedObject.resourceVersion ?? '',
     'regarding.fieldPath': ({ involvedObject }) => involvedObject.fieldPath ?? '',
     reason: ({ reason }) => reason ?? '',
-    reportingController: ({ reportingComponent }) => reportingComponent ?? '',
+    reportingController: ({ reportingComponent }) => componentNames(reportingComponent),
     type: ({ type }) => type ?? '',
   },
 };

@@ -4,6 +4,7 @@ import type { Event, ObjectReference } from 'kubernetes-types/core/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageSince, column, wideColumn } from '../columns.ts';
+import { componentNames } from './event-components.ts';
 import { eventForm } from './event-form.ts';
 import { validateEvent } from './event-validation.ts';
 
@@ -59,8 +60,9 @@ export const eventKind: KindDefinition<'Event'> = {
     'involvedObject.resourceVersion': ({ involvedObject }) => involvedObject.resourceVersion ?? '',
     'involvedObject.fieldPath': ({ involvedObject }) => involvedObject.fieldPath ?? '',
     reason: ({ reason }) => reason ?? '',
-    reportingComponent: ({ reportingComponent }) => reportingComponent ?? '',
-    source: ({ source, reportingComponent }) => source?.component ?? reportingComponent ?? '',
+    reportingComponent: ({ reportingComponent }) => componentNames(reportingComponent),
+    source: ({ source, reportingComponent }) =>
+      componentNames(source?.component ?? reportingComponent),
     type: ({ type }) => type ?? '',
   },
   strategy: {

@@ -2,7 +2,7 @@
 
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import type { NamedKind } from '../kind-definition.ts';
+import type { FieldValue, NamedKind } from '../kind-definition.ts';
 import type { KindId, ObjectTypes } from '../kinds.ts';
 
 export interface FieldRequirement {
@@ -59,9 +59,10 @@ export const matchesFields = <K extends KindId>(
   selector: FieldSelector,
   object: Readonly<ObjectTypes[K]>,
 ): boolean =>
-  selector.every(
-    ({ field, equal, value }) => ((fieldOf(offer, field)?.(object) ?? '') === value) === equal,
-  );
+  selector.every(({ field, equal, value }) => {
+    const found = fieldOf(offer, field)?.(object) ?? '';
+    return (typeof found === 'string' ? found === value : found.includes(value)) === equal;
+  });
 
 /** The fields that selectors of this kind can use. */
 const selectableFieldsOf = <K extends KindId>(offer: Offer<K>): readonly string[] => [
@@ -73,7 +74,7 @@ const selectableFieldsOf = <K extends KindId>(offer: Offer<K>): readonly string[
 function fieldOf<K extends KindId>(
   { names, selectableFields }: Offer<K>,
   field: string,
-): ((object: Readonly<ObjectTypes[K]>) => string) | undefined {
+): ((object: Readonly<ObjectTypes[K]>) => FieldValue) | undefined {
   if (field === 'metadata.name') return (object) => object.metadata?.name ?? '';
   if (field === 'metadata.namespace' && names.namespaced) {
     return (object) => object.metadata?.namespace ?? '';

@@ -280,9 +280,24 @@ describe('a kind that is served in two forms', () => {
         ['BOOKMARK', 'Table'],
       ],
     );
+    const hasColumns = events.map(
+      ({ object }) => (object as JsonObject)['columnDefinitions'] !== null,
+    );
+    assert.deepEqual(hasColumns, [true, false]);
     const plain = await fixture.watch(`${NEW}?${query}`);
     await settle();
     assert.equal((plain.events[0]!.object as JsonObject)['note'], 'all is well');
+  });
+
+  it("is found by the name of Kubernetes' component as well as by Skein's", async () => {
+    await json('POST', OLD, { ...oldEvent('a'), source: { component: 'scheduler' } });
+    const found = async (selector: string): Promise<number> =>
+      items(await json('GET', `${OLD}?fieldSelector=${encodeURIComponent(selector)}`)).length;
+    const selectors = ['=scheduler', '=default-scheduler', '!=default-scheduler', '=kubelet'];
+    assert.deepEqual(
+      await Promise.all(selectors.map((one) => found(`source${one}`))),
+      [1, 1, 0, 0],
+    );
   });
 
   it('is deleted by selector in the requested version', async () => {
