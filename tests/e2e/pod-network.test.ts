@@ -77,7 +77,8 @@ describe('pods of machines whose engines have no network', function () {
     const before = await state();
     await shell(
       'echo 0 > /proc/sys/net/ipv4/ip_forward; ip link del skein-mesh; ip link set skein-post down; ' +
-        'ip route flush table local dev lo root 10.0.0.0/8; nft flush table ip skein',
+        'ip route flush table local dev lo root 10.0.0.0/8; nft flush table ip skein; ' +
+        `link=$(ip route show ${addressOf('peer-1')} | cut -d ' ' -f 3); ip address flush dev $link scope global`,
     );
     assert.notEqual(await state(), before);
     await eventually(state, (now) => now === before);

@@ -11,7 +11,7 @@ const FRAME_LINKS = 'skein-mesh skein-lan';
 export const LIST_ENTRIES = [
   `ip route show proto ${ROUTE_PROTOCOL}`,
   `ip -6 route show proto ${ROUTE_PROTOCOL}`,
-  'wg show skein-wire peers',
+  'wg show skein-wire allowed-ips',
   `for link in ${FRAME_LINKS}; do ${[
     'bridge fdb show dev $link | sed "s/^/place $link /"',
     'ip neigh show dev $link nud permanent | sed "s/^/neighbour $link /"',

@@ -82,6 +82,14 @@ export function machineEntries(machine: MachineLinks): LinkEntries {
       expected: [` ${name} `, ` ${tunnelAddress(range)}/`],
     })),
   ];
+  const upWithAddress = (name: string): readonly LinkStep[] => [
+    ...up(name),
+    {
+      // Setting the address deletes the link's neighbours, even if it is the same.
+      command: `ip link show ${name} | grep -qF 'ether ${linkAddress(main)}' || ip link set ${name} address ${linkAddress(main)}`,
+      expected: [` ${name}: `, `link/ether ${linkAddress(main)}`],
+    },
+  ];
   const links: (readonly [string, LinkEntry])[] = [
     link('skein-post', 'type bridge', [
       {
@@ -97,11 +105,11 @@ export function machineEntries(machine: MachineLinks): LinkEntries {
     link(
       'skein-mesh',
       `${frames(POST_ADDRESS, inner)} srcport ${sender} ${sender + 1}`,
-      up('skein-mesh'),
+      upWithAddress('skein-mesh'),
     ),
   ];
   if (lanAddress !== undefined) {
-    links.push(link('skein-lan', frames(lanAddress, ports.lan), up('skein-lan')));
+    links.push(link('skein-lan', frames(lanAddress, ports.lan), upWithAddress('skein-lan')));
   }
   if (wireKey !== undefined) {
     links.push(
@@ -112,6 +120,8 @@ export function machineEntries(machine: MachineLinks): LinkEntries {
         [
           {
             command: `printf %s ${wireKey} | wg set skein-wire listen-port ${ports.wire} private-key /dev/stdin`,
+            // WireGuard changes some bits in the first and last bytes of a private key.
+            expected: ['skein-wire ', wireKey.slice(2, -4), ` ${ports.wire} .`],
           },
           ...up('skein-wire'),
         ],
@@ -165,11 +175,12 @@ function linkThat(
 ): [string, LinkEntry] {
   // Routing may be asymmetric, so use loose reverse path filtering (2). The kernel takes the higher of this value and
   // the one for `all`.
-  const looseRpFilter = `echo 2 > /proc/sys/net/ipv4/conf/${name}/rp_filter`;
-  const put = `${isThere} || { ${make}; }; ${[...then.map(({ command }) => command), looseRpFilter].join('; ')}`;
+  const sysctls = `echo 2 > /proc/sys/net/ipv4/conf/${name}/rp_filter; echo 1 > /proc/sys/net/ipv4/conf/${name}/forwarding`;
+  const put = `${isThere} || { ${make}; }; ${[...then.map(({ command }) => command), sysctls].join('; ')}`;
   const expected = [
     ...then.flatMap((step) => (step.expected ? [step.expected] : [])),
     [`${name}/rp_filter:2`],
+    [`${name}/forwarding:1`],
   ];
   return [`link ${name}`, { put, drop: `ip link del ${name}`, expected }];
 }

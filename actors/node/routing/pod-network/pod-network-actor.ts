@@ -11,7 +11,7 @@ import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import { peerOfNode } from '../../../objects/node-member.ts';
-import { READ_KERNEL_STATE } from './kernel-drift.ts';
+import { readKernelState } from './kernel-drift.ts';
 import { createKnownPaths } from './known-paths.ts';
 import { createLostMachines } from './lost-machines.ts';
 import { markUnapplied } from './network-links.ts';
@@ -95,7 +95,7 @@ export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetwo
         if (working !== undefined && !state.isOpening) {
           const { entries } = state.memory;
           ctx.run(
-            () => state.links.ask(READ_KERNEL_STATE),
+            () => state.links.ask(readKernelState(working.machine.own)),
             (outcome) => ({ type: 'read', entries, outcome }),
           );
         }

@@ -3,6 +3,7 @@
 import type { Result } from '../../../../runtime/index.ts';
 import { entriesOfUnknownMachines } from './leftover-entries.ts';
 import { driftedEntries } from './kernel-drift.ts';
+import { RESTORED } from './local-pod-routes.ts';
 import { linkCommands, markUnapplied } from './network-links.ts';
 import type { LinkEntries } from './network-links.ts';
 import { expectsMoreMachines, undiscoveredRanges } from './remote-machines.ts';
@@ -54,10 +55,12 @@ export function markDrift(
   const drifted = driftedEntries(entries, printed).filter(
     (name) => memory.entries.get(name)?.put === entries.get(name)?.put,
   );
-  if (drifted.length === 0) return false;
+  const restored = printed.split('\n').filter((line) => line.startsWith(RESTORED));
+  const changed = [...drifted, ...restored.map((line) => line.slice(RESTORED.length))];
+  if (changed.length === 0) return false;
   ctx.log.warn('another program has changed the pod network; restoring it', {
-    entries: drifted.slice(0, LOGGED_LIMIT).join(', '),
-    count: drifted.length,
+    entries: changed.slice(0, LOGGED_LIMIT).join(', '),
+    count: changed.length,
   });
   const marked = markUnapplied(new Map(drifted.map((name) => [name, entries.get(name)!])));
   memory.entries = new Map([...memory.entries, ...marked]);

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { driftedEntries } from '../../../../../actors/node/routing/pod-network/kernel-drift.ts';
 import { podRoutes } from '../../../../../actors/node/routing/pod-network/route-plan.ts';
+import { wireGuardPeers } from '../../../../../actors/node/routing/pod-network/wireguard-peers.ts';
 
 const way = { link: 'skein-mesh', mtu: 16_000 } as const;
 const entries = podRoutes(
@@ -18,6 +19,15 @@ neighbour skein-mesh 10.244.2.0 lladdr 0a:58:0a:f4:02:00 PERMANENT
 describe('drift of the pod network', () => {
   it('is none while the kernel has what was written', () => {
     assert.deepEqual(driftedEntries(entries, printed), []);
+  });
+
+  it('includes the ranges that a WireGuard peer may send from', () => {
+    const key = `${'A'.repeat(43)}=`;
+    const peers = wireGuardPeers([{ key, host: 'b', ranges: ['10.244.2.0/24', 'fd00::/64'] }], 1);
+    assert.deepEqual(driftedEntries(peers, `${key}\tfd00::/64 10.244.2.0/24\n`), []);
+    for (const ranges of ['(none)', '10.244.2.0/24', '10.244.2.0/24 fd00::/64 0.0.0.0/0']) {
+      assert.deepEqual(driftedEntries(peers, `${key}\t${ranges}\n`), [`wire ${key}`]);
+    }
   });
 
   it('names what is missing or differs', () => {
