@@ -258,6 +258,14 @@ describe('the architecture', () => {
     assert.deepEqual(wrong, []);
   });
 
+  it('gives no test a shorter timeout than the default, which a loaded machine would exceed', () => {
+    const isShortened = (file: string): boolean =>
+      [...textOf(file).matchAll(/(?:this|\}\))\.timeout\(([\d_]+)\)/g)].some(
+        ([, ms]) => Number(ms!.replaceAll('_', '')) < 300_000,
+      );
+    assert.deepEqual(filesUnder('tests').filter(isShortened), []);
+  });
+
   it('names tests after one source file only where they start no program and open no connection', () => {
     const wrong = quickTests().flatMap((name) =>
       [...withHelpers(`${name}.ts`)]

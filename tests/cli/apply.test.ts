@@ -36,8 +36,7 @@ const service = (...ports: readonly string[]): JsonObject => ({
 const text = (...objects: readonly unknown[]): string =>
   objects.map((object) => JSON.stringify(object)).join('\n---\n');
 
-describe('skein apply', function () {
-  this.timeout(30_000);
+describe('skein apply', () => {
   let api: ApiServer;
   before(async () => {
     api = await startApiServer();

@@ -16,8 +16,7 @@ import { startApiServer } from './api-server.ts';
 
 const TAB = '\t';
 
-describe('completion', function () {
-  this.timeout(30_000);
+describe('completion', () => {
   let api: ApiServer;
   let environment: Record<string, string>;
 
@@ -137,7 +136,6 @@ describe('completion', function () {
   }
 
   it('fish and zsh complete names', async function () {
-    this.timeout(90_000);
     const { fish, zsh } = await shellsOrSkip(this);
     const asked =
       "skein completion fish | source; complete -C 'skein get pod/w'; complete -C 'skein logs --context my'";

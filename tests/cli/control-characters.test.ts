@@ -7,8 +7,7 @@ import type { ApiServer } from './api-server.ts';
 const TEXT = '\u001b]0;title\u0007\u001b[2J\r\u009b\u202e';
 const CONTROL = /[^\P{Cc}\n\t]|\u202e/u;
 
-describe('control characters in an object', function () {
-  this.timeout(30_000);
+describe('control characters in an object', () => {
   let api: ApiServer;
   before(async () => {
     api = await startApiServer();

@@ -33,8 +33,7 @@ const eventOf = (name: string, type: string, reason: string, minutes: number): o
   lastTimestamp: new Date(Date.UTC(2026, 0, 1, 0, minutes)).toISOString().replace('.000', ''),
 });
 
-describe('looking at a cluster', function () {
-  this.timeout(30_000);
+describe('looking at a cluster', () => {
   let api: ApiServer;
   before(async () => {
     api = await startApiServer({

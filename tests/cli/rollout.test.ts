@@ -12,8 +12,7 @@ const templateOf = (image: string) => ({
   spec: { containers: [{ name: 'main', image }] },
 });
 
-describe('a rollout', function () {
-  this.timeout(30_000);
+describe('a rollout', () => {
   let api: ApiServer;
   before(async () => (api = await startApiServer()));
   after(() => api.close());

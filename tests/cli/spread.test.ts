@@ -35,8 +35,7 @@ const zones: ExtraResource = {
   },
 };
 
-describe('spreading from the command line', function () {
-  this.timeout(30_000);
+describe('spreading from the command line', () => {
   let api: ApiServer;
   const store = createMemoryStore();
   const put = (key: string, value: string): void =>

@@ -31,8 +31,7 @@ import { podProcesses } from './pod-processes.ts';
 const text = (...objects: readonly unknown[]): string =>
   objects.map((object) => JSON.stringify(object)).join('\n---\n');
 
-describe("kubectl's verbs", function () {
-  this.timeout(30_000);
+describe("kubectl's verbs", () => {
   let api: ApiServer;
   const inside = mkdtempSync(join(tmpdir(), 'skein-pod-'));
 

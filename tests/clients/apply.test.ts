@@ -27,8 +27,7 @@ const WORDS = {
   lines: '\tone\n two \n',
 };
 
-describe('kubectl 1.36 and skein', function () {
-  this.timeout(300_000);
+describe('kubectl 1.36 and skein', () => {
   let api: ApiServer;
   let kubectl: (...line: readonly string[]) => Promise<{ stdout: string; stderr: string }>;
   before(async function () {

@@ -110,8 +110,7 @@ const READS: readonly string[] = [
   'get pods --sort-by=.metadata.name --no-headers -o custom-columns=N:.metadata.name',
 ];
 
-describe('skein beside kubectl', function () {
-  this.timeout(60_000);
+describe('skein beside kubectl', () => {
   let api: ApiServer;
   let program: string;
   before(async function () {

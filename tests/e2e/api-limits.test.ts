@@ -18,8 +18,7 @@ const VALUES = 200_000;
 const KEYS = 20_000;
 const MANY_VALUES = /more than 200000 values/;
 
-describe('the API of a peer with a heap of 256 MB', function () {
-  this.timeout(120_000);
+describe('the API of a peer with a heap of 256 MB', () => {
   let peer: SmallHeapPeer;
   before(async () => {
     peer = await startSmallHeapPeer();

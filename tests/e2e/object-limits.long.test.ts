@@ -27,8 +27,7 @@ const SERVICES = inDefault('/api/v1', 'services');
 const ADMISSION = '/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies';
 const container = { name: 'a', image: 'a', command: ['true'] };
 
-describe('a peer with a heap of 256 MB', function () {
-  this.timeout(300_000);
+describe('a peer with a heap of 256 MB', () => {
   let peer: SmallHeapPeer;
   before(async () => {
     peer = await startSmallHeapPeer();

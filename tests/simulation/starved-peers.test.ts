@@ -64,9 +64,7 @@ async function failoverMs(cluster: Cluster): Promise<number> {
   return simulation.nowMs() - startMs;
 }
 
-describe('starved peers', function () {
-  this.timeout(120_000);
-
+describe('starved peers', () => {
   it('keep their leader and their duties, and return to short timeouts afterwards', async () => {
     const { cluster } = await settledCluster(1);
     const members = cluster.members();

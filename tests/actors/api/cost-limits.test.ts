@@ -51,8 +51,7 @@ describe('the cost of requests', () => {
     assert.deepEqual(order, ['b', 'a', 'a']);
   });
 
-  it('keeps an object writable that was stored before the limits', async function () {
-    this.timeout(60_000);
+  it('keeps an object writable that was stored before the limits', async () => {
     const { store, ask, json } = await createFixture();
     const data = Object.fromEntries(times(25_000, (i) => [`k${i}`, '']));
     const metadata = { name: 'old', namespace: 'default' };
@@ -102,8 +101,7 @@ describe('the cost of requests', () => {
     assert.equal(read.ok || read.error.code, 'too-large');
   });
 
-  it('writes large YAML in short pieces that mean the same', function () {
-    this.timeout(60_000);
+  it('writes large YAML in short pieces that mean the same', () => {
     const lines = ' a\n\nb\u2028\n'.repeat(10_000);
     const deep = times(12, (i) => i).reduce<unknown>((inner) => ({ in: [inner] }), lines);
     const many = times(12, () => writtenValues).flat();

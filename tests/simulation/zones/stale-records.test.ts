@@ -8,8 +8,7 @@ import { rangeOf } from '../../../actors/zone/federation/mirroring/published-key
 import { APPS, job, JOBS, openShop, PLACEMENTS, workload } from './shop.ts';
 import type { Shop } from './shop.ts';
 
-describe('the records of a shared namespace', function () {
-  this.timeout(120_000);
+describe('the records of a shared namespace', () => {
   let shop: Shop;
   const db = workload('db', undefined, { serviceName: 'db' });
   beforeEach(async () => (shop = await openShop(2)));

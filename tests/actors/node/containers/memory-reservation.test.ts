@@ -31,8 +31,7 @@ describe("the peer's memory reservation", () => {
     assert.deepEqual(extraMib, [0, 0, 128, 128, 128, 0, 768, 768, 768, 0, 4_096]);
   });
 
-  it('lowers the allocatable memory once, and keeps that value and the pods through a restart', async function () {
-    this.timeout(60_000);
+  it('lowers the allocatable memory once, and keeps that value and the pods through a restart', async () => {
     const { cluster, until, view, uids, areAllReady } = await settledCluster(1);
     const [member] = cluster.members();
     const before = uids();

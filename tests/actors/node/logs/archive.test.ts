@@ -116,7 +116,7 @@ describe('the archive of logs', () => {
     assert.deepEqual(everything(), written(LINES));
     assert.ok(pack().packed > 0);
     assert.deepEqual(everything(), written(LINES));
-  }).timeout(300_000);
+  });
 
   it('finds all of many lines that were written at once, page by page', () => {
     const path = join(directory, 'main_0.log');
