@@ -108,6 +108,8 @@ export const PARTS: readonly Part[] = [
       'actors/node/routing/dns/names-without-peer',
       'actors/node/routing/dns/node-dns-sockets',
       'actors/node/ingress/haproxy',
+      'actors/node/ingress/haproxy-annotations',
+      'actors/node/ingress/haproxy-auth',
       'actors/node/ingress/haproxy-gateways',
       'actors/node/ingress/haproxy-limits',
       'actors/node/routing/ip-service-range',

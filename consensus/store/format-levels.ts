@@ -47,6 +47,9 @@ export const LEVELS = [
       'unfenced-local-writers': 'Single writers with a local volume run without a lease.',
       'volume-schedules': 'Scheduled backups may include the data of volumes.',
       'port-order': 'The zone records the order in which ports of machines were claimed.',
+      'ingress-settings':
+        'The zone has settings for its ingress proxies, such as trusted load balancers.',
+      'shared-addresses': 'Several Services may hold one address of the load balancer pool.',
       'host-claims': 'The zone records who first claimed each Ingress host and path.',
       'duty-lease-change': 'The holder of a duty may move its lock to a longer or shorter lease.',
     },

@@ -122,6 +122,57 @@ describe('network policies between containers', function () {
     assert.match(out, /Address.*10\./);
   });
 
+  it('admit the ingress proxy of another machine by its selector, but no other host process', async () => {
+    await apply(`
+apiVersion: v1
+kind: Service
+metadata: { name: site }
+spec: { selector: { at: web-0 }, ports: [{ port: 80, targetPort: 8080 }] }
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata: { name: site }
+spec: { defaultBackend: { service: { name: site, port: { number: 80 } } } }`);
+    await zone.skein('peer-1', ['label', 'pod', 'web-0', 'at=web-0']);
+    const said = async (...words: string[]): Promise<string> =>
+      (await zone.skein('peer-1', words)).out;
+    await eventually(
+      () => said('describe', 'ingress', 'site'),
+      (text) => text.includes('BlockedByPolicy'),
+    );
+    await apply(`
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: { name: from-ingress }
+spec:
+  podSelector: { matchLabels: { app: web } }
+  ingress: [{ from: [{ namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: ingress-nginx } } }] }]`);
+    const fromHost = (target: string): Promise<string> => {
+      const [program, ...words] = [
+        ...zone.machineOf('peer-2').inside,
+        'busybox',
+        'wget',
+        '-Y',
+        'off',
+        '-qO-',
+        target,
+      ];
+      return promisify(execFile)(program, words).then(({ stdout }) => stdout, String);
+    };
+    const own = await said(
+      'get',
+      'node',
+      'peer-2',
+      '-o',
+      'jsonpath={.status.addresses[0].address}',
+    );
+    await eventually(
+      () => fromHost(`http://${own}/`),
+      (text) => text === '1\n',
+    );
+    assert.match(await fromHost(`http://${addresses.get('web-0')}:8080/`), /No route to host/);
+  });
+
   it('hold from the first moment of a pod', async () => {
     const url = `http://${addresses.get('other-1')}:8080/`;
     const image = zone.machineOf('peer-1').image('web:1');

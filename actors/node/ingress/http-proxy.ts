@@ -1,6 +1,7 @@
 // The port for the ingress proxy, which serves external HTTP requests on this machine.
 
 import type { Result } from '../../../runtime/index.ts';
+import type { HostResolver } from './external-hosts.ts';
 import type { ProxySite } from './proxy-site.ts';
 
 export interface HttpProxy {
@@ -11,6 +12,10 @@ export interface HttpProxy {
    * the error's `refused` detail lists the ids (marks) of those parts, one per line.
    */
   readonly serve: (site: ProxySite) => Promise<Result<void>>;
+  /** Without it, external backends get no requests. */
+  readonly resolver?: HostResolver;
+  /** The uid of the proxy's worker processes, if they have a user of their own. */
+  readonly workerUid?: () => number | undefined;
   /** Calls back when the proxy exits unexpectedly. Returns a function that unsubscribes. */
   readonly onEnd: (ended: () => void) => () => void;
   /** Stops the proxy if it is running. Requests in flight are completed. */

@@ -5,22 +5,23 @@
 //   slice, member, path to a pod ----> servers --+--> site --> proxy --done--> status; rejected parts are left out
 
 import type { Mesh } from '../../../mesh/index.ts';
-import { unreachable } from '../../../runtime/index.ts';
-import type { Actor, Context, Result, SkeinError } from '../../../runtime/index.ts';
+import { ok, unreachable } from '../../../runtime/index.ts';
+import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import { CHALLENGES_SECRET, challengeResponses } from '../../objects/ingress/acme-challenges.ts';
 import { readClaimRecords } from '../../objects/ingress/claims.ts';
-import { formatRejections } from '../../objects/ingress/rejections.ts';
+import { readIngressConfig } from '../../objects/ingress/nginx/zone-config.ts';
 import type { Rejection } from '../../objects/ingress/rejections.ts';
 import { watchRouteInputs } from '../../objects/ingress/route-watch.ts';
 import type { ClaimStore } from '../../objects/ingress/route-watch.ts';
 import { httpRoutes } from '../../objects/ingress/route-table.ts';
-import type { HttpBackend, HttpRoutes } from '../../objects/ingress/http-routes.ts';
-import { readinessWithout } from '../../objects/ingress/ingress-readiness.ts';
+import type { RouteTable } from '../../objects/ingress/route-table.ts';
+import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
 import type { IngressReadiness } from '../../objects/ingress/ingress-readiness.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { addressesOfNode } from '../../objects/routing/machine-ports.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { servicesOfChange } from '../../objects/routing/service-slices.ts';
+import { networkOf } from '../../objects/routing/zone-network.ts';
 import {
   changesNodeHealth,
   createEndpointHealthTracker,
@@ -28,11 +29,15 @@ import {
 } from '../routing/endpoint-health.ts';
 import type { EndpointHealthTracker } from '../routing/endpoint-health.ts';
 import type { PodPaths } from '../routing/pod-network/pod-paths.ts';
+import { CLUSTER_POLICY } from '../routing/policies/policies-in-view.ts';
+import { externalUses, resolveHosts, unreachableUses } from './external-hosts.ts';
+import type { ExternalUse, HostAddresses } from './external-hosts.ts';
 import type { HttpProxy } from './http-proxy.ts';
 import { serversOf } from './proxy-servers.ts';
 import type { ServerReachability } from './proxy-servers.ts';
 import { portMark, portOfMark, siteOf } from './proxy-site.ts';
 import type { ProxyServer } from './proxy-site.ts';
+import { currentStatus, statusAfterError, statusWithOldConfiguration } from './proxy-status.ts';
 
 /** Changes within this time are handled together. */
 const SETTLE_MS = 50;
@@ -43,6 +48,7 @@ const QUICK_RETRIES_LIMIT = 5;
 const QUICK_RETRY_MS = 1_000;
 /** This machine's addresses may change without notification, so they are polled. */
 const ADDRESS_POLL_INTERVAL_MS = 60_000;
+const RESOLVE_INTERVAL_MS = 30_000;
 
 export interface IngressOptions extends Pick<ServerReachability, 'listenerOf'> {
   readonly nodeName: string;
@@ -60,13 +66,18 @@ export type IngressMessage =
   | { readonly type: 'settled' }
   | { readonly type: 'look' }
   | { readonly type: 'ended' }
+  | { readonly type: 'resolve' }
+  | { readonly type: 'resolved'; readonly outcome: Result<HostAddresses> }
   | { readonly type: 'served'; readonly outcome: Result<void> };
 
 interface IngressState extends IngressOptions {
   readonly endpointHealth: EndpointHealthTracker;
   readonly changes: PendingChanges;
-  /** The backend servers, by NAMESPACE/NAME of their Service, then by Service port. */
-  readonly servers: Map<string, Map<number, readonly ProxyServer[]>>;
+  /** The backend servers, by NAMESPACE/NAME of their Service, then by backend. */
+  readonly servers: Map<string, Map<string, readonly ProxyServer[]>>;
+  externals: readonly ExternalUse[];
+  hostAddresses: HostAddresses;
+  isResolving: boolean;
   /**
    * The ids (marks) of the configuration parts that the proxy rejected, kept for as long as an object still requests
    * them.
@@ -78,7 +89,7 @@ interface IngressState extends IngressOptions {
   /** Why the proxy last rejected something. A port is retried repeatedly, but logged once. */
   logged: string;
   readonly stops: readonly (() => void)[];
-  routes: HttpRoutes | undefined;
+  routes: RouteTable | undefined;
   isSettling: boolean;
   isServing: boolean;
   /** Whether something changed while the previous update was being applied. */
@@ -120,12 +131,15 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
         () => options.view.get('Node', '', options.nodeName)?.metadata?.labels?.[ZONE_LABEL],
       ),
       servers: new Map(),
+      externals: [],
+      hostAddresses: new Map(),
+      isResolving: false,
       refused: new Set(),
       taken: new Map(),
       rejections: [],
       logged: '',
       stops: [
-        ...watchChanges(options, pending, noted),
+        ...watchChanges(options, pending, noted, () => state.routes),
         options.proxy.onEnd(() => ctx.self.tell({ type: 'ended' })),
       ],
       routes: undefined,
@@ -160,6 +174,17 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       case 'ended':
         handleProxyExit(state, ctx);
         break;
+      case 'resolve':
+        resolve(state, ctx);
+        break;
+      case 'resolved':
+        state.isResolving = false;
+        if (message.outcome.ok) state.hostAddresses = message.outcome.value;
+        state.servers.delete(EXTERNAL);
+        if (state.externals.length > 0)
+          ctx.after('resolve', RESOLVE_INTERVAL_MS, { type: 'resolve' });
+        reconcile(state, ctx);
+        break;
       case 'served':
         state.isServing = false;
         handleServed(state, message.outcome, ctx);
@@ -178,6 +203,7 @@ function watchChanges(
   { nodeName, view, store, mesh, podPaths }: IngressOptions,
   pending: PendingChanges,
   noted: () => void,
+  current: () => RouteTable | undefined,
 ): readonly (() => void)[] {
   const ofRoutes = (): void => {
     pending.ofRoutes = true;
@@ -195,7 +221,8 @@ function watchChanges(
       );
       if (next !== old) ofRoutes();
     }),
-    watchRouteInputs(store, view, ofRoutes),
+    watchRouteInputs(store, view, ofRoutes, current),
+    view.watch(['NetworkPolicy', CLUSTER_POLICY], ofMembers),
     view.watch(['Service', 'EndpointSlice'], (change) => {
       servicesOfChange(change).forEach((service) => pending.services.add(service));
       noted();
@@ -231,8 +258,16 @@ function reconcile(state: IngressState, ctx: Ctx): void {
 function serve(state: IngressState, ctx: Ctx): void {
   const { view, changes, endpointHealth, servers, proxy, refused } = state;
   if (changes.ofRoutes || state.routes === undefined) {
-    state.routes = httpRoutes(view, state.nodeName, readClaimRecords(state.store.view));
+    const records = state.store.view;
+    state.routes = httpRoutes(
+      view,
+      state.nodeName,
+      readClaimRecords(records),
+      readIngressConfig(records),
+    );
+    state.externals = externalUses(state.routes);
   }
+  if (state.externals.some(({ host }) => !state.hostAddresses.has(host))) resolve(state, ctx);
   if (changes.ofMembers) endpointHealth.renew();
   if (changes.ofMembers || changes.ofRoutes) servers.clear();
   for (const service of changes.services) servers.delete(service);
@@ -248,7 +283,10 @@ function serve(state: IngressState, ctx: Ctx): void {
     state.refused.add(mark);
     rejections.push(rejection);
   });
-  state.rejections = rejections;
+  state.rejections = [
+    ...rejections,
+    ...unreachableUses(state.externals, state.hostAddresses, serversFor),
+  ];
   state.isServing = true;
   state.mayRun = true;
   ctx.run(
@@ -257,15 +295,35 @@ function serve(state: IngressState, ctx: Ctx): void {
   );
 }
 
+function resolve(state: IngressState, ctx: Ctx): void {
+  if (state.isResolving) return;
+  state.isResolving = true;
+  const hosts = [...new Set(state.externals.map(({ host }) => host))];
+  ctx.run(
+    async () => ok(await resolveHosts(state.proxy.resolver, hosts, state.hostAddresses)),
+    (outcome) => ({ type: 'resolved', outcome }),
+  );
+}
+
+/** The key of all external backends among the cached servers. */
+const EXTERNAL = '';
+
 function known(state: IngressState, backend: HttpBackend): readonly ProxyServer[] {
-  const { servers, podPaths } = state;
-  const key = `${backend.namespace}/${backend.service}`;
-  const ofService = servers.get(key) ?? new Map<number, readonly ProxyServer[]>();
+  const { servers, podPaths, store, proxy } = state;
+  const isExternal = backend.externalHost !== undefined;
+  const key = isExternal ? EXTERNAL : `${backend.namespace}/${backend.service}`;
+  const ofService = servers.get(key) ?? new Map<string, readonly ProxyServer[]>();
   servers.set(key, ofService);
-  const isDirect = (node: string, address: string): boolean =>
-    podPaths?.isDirect(node, address) === true;
-  const found = ofService.get(backend.port) ?? serversOf(backend, { ...state, isDirect });
-  ofService.set(backend.port, found);
+  const id = JSON.stringify(backend);
+  const found =
+    ofService.get(id) ??
+    serversOf(backend, {
+      ...state,
+      isDirect: (node, address) => podPaths?.isDirect(node, address) === true,
+      network: networkOf(store.view),
+      ownAddresses: isExternal ? (proxy.resolver?.ownAddresses() ?? []) : [],
+    });
+  ofService.set(id, found);
   return found;
 }
 
@@ -335,34 +393,3 @@ function reportStatus(state: IngressState, readiness: IngressReadiness | undefin
   state.report(readiness);
   return true;
 }
-
-const ANSWERS: IngressReadiness = {
-  isReady: true,
-  reason: 'Answers',
-  message: 'this machine serves Ingresses',
-};
-
-function currentStatus({ taken, rejections, view, nodeName }: IngressState): IngressReadiness {
-  const readiness = taken.size === 0 ? ANSWERS : readinessWithout(taken);
-  if (rejections.length === 0) return readiness;
-  const message = `${readiness.message}; ${formatRejections(rejections, view, nodeName)}`;
-  return { ...readiness, message };
-}
-
-const statusWithOldConfiguration = ({ message }: SkeinError): IngressReadiness => ({
-  isReady: true,
-  reason: 'AnswersInPart',
-  message: `this machine serves Ingresses with an outdated configuration: ${message}`,
-});
-
-const REASONS: Readonly<Partial<Record<SkeinError['code'], IngressReadiness['reason']>>> = {
-  'not-found': 'ProxyMissing',
-  conflict: 'PortTaken',
-  forbidden: 'PortForbidden',
-};
-
-const statusAfterError = ({ code, message }: SkeinError): IngressReadiness => ({
-  isReady: false,
-  reason: REASONS[code] ?? 'ProxyFails',
-  message,
-});

@@ -1,8 +1,13 @@
 // Generates HAProxy's files: its configuration, and the maps and certificates that it refers to. Pure.
 
 import type { ListenPort } from '../../objects/ingress/http-routes.ts';
-import { mapFile, quoted } from './proxy-lines.ts';
+import { TLS_PORT, wildcardOf } from '../../objects/ingress/http-routes.ts';
+import { clientLines, connectionLines } from './client-lines.ts';
+import { HASHING } from './proxy-lines.ts';
+import { AUTH_SOCKET, SCRIPT, SCRIPT_FILE, scriptLines, SELF_SOCKET } from './proxy-script.ts';
+import { digest, mapFile, pemFile, quoted } from './proxy-text.ts';
 import { certificateFile, parseSiteName } from './proxy-site.ts';
+import type { ProxyServer } from './proxy-site.ts';
 import { isStreamListener, STREAM_DEFAULTS, streamParts, webSocket } from './proxy-streams.ts';
 import { hasExact, MAPS, slotName } from './proxy-update.ts';
 import type { LoadedSection, LoadedSite } from './proxy-update.ts';
@@ -33,6 +38,12 @@ export const DEFAULT_CERTIFICATE = 'own.pem';
 const HARD_STOP_AFTER = '1h';
 const IDLE_TIMEOUT_LIMIT_SECONDS = 60;
 
+/** The part of each buffer that is kept free for the headers that the proxy adds. */
+const REWRITE_BYTES = 8_192;
+const HEADER_COUNT_LIMIT = 500;
+/** Tells the socket for the proxy's own subrequests from the others named 443. */
+const SELF_SOCKET_ID = 1_000_443;
+
 /** A line of a certificate list has room for 64 kB and 2,048 words. */
 const HOSTS_PER_LINE = 200;
 
@@ -41,25 +52,37 @@ export function filesOf(
   site: LoadedSite,
   environment: ProxyEnvironment,
 ): ReadonlyMap<string, string> {
-  const { maps, certificates, doors } = site;
+  const { maps, certificates, doors, clientAuthorities, sections } = site;
   // The first certificate is the default for hosts that no other matches.
   const listAt = (port: number): string => {
     const shown = certificates.filter((one) => one.port === port);
     const usual = shown.find(({ hosts }) => hosts.includes(''));
+    const verified = new Map(port === TLS_PORT ? Object.entries(clientAuthorities) : []);
     const lines = shown.flatMap(({ secret, hosts }) => {
-      const named = hosts.filter((host) => host !== '');
+      const named = hosts.filter((host) => host !== '' && !verified.has(host));
       return Array.from({ length: Math.ceil(named.length / HOSTS_PER_LINE) }, (_, i) => {
         const some = named.slice(i * HOSTS_PER_LINE, (i + 1) * HOSTS_PER_LINE);
         return `${certificateFile(secret)} ${some.join(' ')}`;
       });
     });
     const first = usual === undefined ? DEFAULT_CERTIFICATE : certificateFile(usual.secret);
-    return [`${first} !*`, ...lines, ''].join('\n');
+    const verifying = [...verified].map(([host, authority]) => {
+      const own = [host, wildcardOf(host)]
+        .map((name) => shown.find(({ hosts }) => hosts.includes(name)))
+        .find(Boolean);
+      const file = own === undefined ? first : certificateFile(own.secret);
+      return `${file} [ca-file ${pemFile(authority)} verify optional] ${host}`;
+    });
+    return [`${first} !*`, ...verifying, ...lines, ''].join('\n');
   };
   // Several Ingresses may use the same Secret.
   const pems = certificates.map(({ secret, pem }) => [certificateFile(secret), pem] as const);
   return new Map([
     ...pems,
+    ...[...Object.values(clientAuthorities), ...sections.flatMap((one) => one.pems ?? [])].map(
+      (pem) => [pemFile(pem), pem] as const,
+    ),
+    [SCRIPT_FILE, SCRIPT],
     ...doors
       .filter(({ type }) => type === 'https' || type === 'tls')
       .map(({ port }) => [certificateList(port), listAt(port)] as const),
@@ -78,6 +101,9 @@ export function filesOf(
 
 function configuration(site: LoadedSite, environment: ProxyEnvironment): readonly string[] {
   const { user } = environment;
+  const { options } = site;
+  const rules = site.sections.flatMap(({ lines }) => lines);
+  const userlists = new Map(site.sections.map(({ userlist = [] }) => [userlist[0], userlist]));
   const longest = site.sections.reduce(
     (most, section) => Math.max(most, idleTimeoutOf(section)),
     IDLE_TIMEOUT_LIMIT_SECONDS,
@@ -92,8 +118,18 @@ function configuration(site: LoadedSite, environment: ProxyEnvironment): readonl
     // HAProxy's HTTP client is unused, and this saves loading the machine's CA certificates.
     '  httpclient.ssl.verify none',
     `  hard-stop-after ${HARD_STOP_AFTER}`,
-    '  ssl-default-bind-options ssl-min-ver TLSv1.2 no-tls-tickets',
+    `  ssl-default-bind-options ssl-min-ver ${options.tlsVersions[0]} ssl-max-ver ${options.tlsVersions.at(-1)} no-tls-tickets`,
+    ...(options.ciphers === undefined
+      ? []
+      : [`  ssl-default-bind-ciphers ${quoted(options.ciphers)}`]),
+    // A session that one host's CA has verified could otherwise be resumed at another host.
+    ...(Object.keys(site.clientAuthorities).length > 0 ? ['  tune.ssl.cachesize 0'] : []),
+    `  tune.bufsize ${options.headerBytes + REWRITE_BYTES}`,
+    `  tune.maxrewrite ${REWRITE_BYTES}`,
+    `  tune.http.maxhdr ${HEADER_COUNT_LIMIT}`,
+    ...scriptLines(rules),
     '  tune.ssl.default-dh-param 2048',
+    ...[...userlists.values()].flat(),
     'defaults',
     '  mode http',
     // Retry on another server, immediately.
@@ -101,14 +137,23 @@ function configuration(site: LoadedSite, environment: ProxyEnvironment): readonl
     // A pod may exit while a request to it is in flight.
     '  retry-on conn-failure empty-response',
     '  timeout connect 5s',
-    '  timeout http-request 30s',
-    '  timeout http-keep-alive 30s',
+    `  timeout http-request ${options.headerSeconds}s`,
+    `  timeout http-keep-alive ${options.keepAliveSeconds}s`,
     `  timeout client ${Math.ceil(longest)}s`,
     `  timeout server ${IDLE_TIMEOUT_LIMIT_SECONDS}s`,
     '  timeout tunnel 1h',
     ...(site.doors.some(isWeb) ? frontend(site, environment) : []).map((line, i) =>
       i === 0 ? line : `  ${line}`,
     ),
+    ...(usesSocket(site, AUTH_SOCKET)
+      ? [
+          'frontend auth',
+          `  bind ${AUTH_SOCKET} ${ownSocket(environment)}`,
+          '  http-request set-var(txn.section) req.hdr(x-skein-section)',
+          '  http-request del-header x-skein-section',
+          '  use_backend %[var(txn.section)]',
+        ]
+      : []),
     'backend nothing',
     '  http-request return status 404 content-type text/plain string "Nothing is served at this address.\\n"',
     ...site.sections.filter(({ isStream }) => isStream !== true).flatMap(sectionText),
@@ -118,6 +163,10 @@ function configuration(site: LoadedSite, environment: ProxyEnvironment): readonl
       hosts: Object.keys(site.maps.hosts).map(parseSiteName),
       listen: (port) =>
         environment.addresses.map((address) => bound(address, port, environment.ports)),
+      rules: [
+        ...connectionLines(options),
+        ...(options.blockedSources.length === 0 ? [] : ['tcp-request session reject if blocked']),
+      ],
       own: ownSocket(environment),
       certificates: certificateList,
     }),
@@ -130,6 +179,11 @@ const idleTimeoutOf = ({ lines }: LoadedSection): number =>
   Math.max(
     0,
     ...lines.map((line) => Number(/^timeout server (\d+)ms$/.exec(line)?.[1] ?? 0) / 1_000),
+  );
+
+const usesSocket = ({ sections }: LoadedSite, socket: string): boolean =>
+  sections.some(({ lines }) =>
+    lines.some((line) => line.startsWith(`http-request lua.skein_auth ${socket}`)),
   );
 
 const isWeb = (listener: ListenPort): boolean => !isStreamListener(listener);
@@ -149,7 +203,8 @@ function httpListener(
   site: LoadedSite,
   environment: ProxyEnvironment,
 ): readonly string[] {
-  const tls = type === 'https' ? ` ssl crt-list ${certificateList(port)} alpn h2,http/1.1` : '';
+  const protocols = site.options.usesHttp2 ? 'h2,http/1.1' : 'http/1.1';
+  const tls = type === 'https' ? ` ssl crt-list ${certificateList(port)} alpn ${protocols}` : '';
   const isShared = site.doors.some(
     (listener) => listener.port === port && isStreamListener(listener),
   );
@@ -207,6 +262,8 @@ function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string
     'http-request set-var(txn.path) path',
     // Most backends treat two slashes as one, so routes do too.
     'http-request set-var(txn.path) path,regsub(//+,/,g) if { path -m sub // }',
+    // Decodes only the bytes beyond ASCII, by escaping every other percent sign first.
+    `http-request set-var(txn.path) 'var(txn.path),regsub("%(?![89a-f][0-9a-f])",%25,gi),url_dec' if { path -m sub % }`,
     'http-request set-var-fmt(txn.parts) "%[so_name]:%[var(txn.host)]%[var(txn.path)]/"',
     ...lookUp,
     'http-request set-var-fmt(txn.name) "%[so_name]:%[var(txn.host)]" if !is-led',
@@ -237,10 +294,14 @@ function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string
 
 function frontend(site: LoadedSite, environment: ProxyEnvironment): readonly string[] {
   const doors = site.doors.filter(isWeb);
+  const hasSelf = usesSocket(site, SELF_SOCKET);
+  const self = `bind ${SELF_SOCKET} accept-proxy ${ownSocket(environment)} name ${TLS_PORT} id ${SELF_SOCKET_ID}`;
   const challenge = `path,map_str(${mapFile('challenges')})`;
   return [
     'frontend web',
     ...doors.flatMap((listener) => httpListener(listener, site, environment)),
+    ...(hasSelf ? [self] : []),
+    ...connectionLines(site.options),
     // Paths with dot segments resolve to a different path than the one that selects the route.
     String.raw`http-request deny deny_status 400 if { path -m sub /. %2e %2E } { path,url_dec -m reg (^|/)\.\.?(/|$) }`,
     // Letters and digits never need percent-encoding, so this may be an attempt to bypass a protected route.
@@ -251,19 +312,27 @@ function frontend(site: LoadedSite, environment: ProxyEnvironment): readonly str
     // A path inside the Host header would select the route, while pods would get a different path.
     'http-request set-var(txn.host) req.hdr(host),host_only,lower,rtrim(.),field(1,/)',
     ...portVariables(site, environment),
-    'http-request set-header X-Forwarded-For %[src]',
-    'http-request set-header X-Real-IP %[src]',
-    'http-request set-header X-Forwarded-Host %[req.hdr(host)]',
-    'http-request set-header X-Forwarded-Port %[dst_port]',
-    ...doors
-      .filter(({ port, shown }) => port !== shown)
-      .map(
-        ({ port, shown }) =>
-          `http-request set-header X-Forwarded-Port ${shown} if { so_name ${port} }`,
-      ),
-    'http-request set-header X-Forwarded-Proto %[ssl_fc,iif(https,http)]',
+    ...clientLines(site.options, doors, hasSelf ? `{ so_id ${SELF_SOCKET_ID} }` : undefined),
     ...sectionChoice(site),
   ];
+}
+
+/** A server has 16 points on the hash ring for each unit of weight. */
+const HASH_WEIGHT = 16;
+/** HAProxy multiplies an id by 4,096 in 32 bits. */
+const ID_LIMIT = 2 ** 20 - 1;
+
+/** A server's position on the hash ring follows from its id, which must therefore be the same on every machine. */
+function hashIds(slots: LoadedSection['slots']): ReadonlyMap<ProxyServer | undefined, number> {
+  const servers = new Map<number, ProxyServer>();
+  const keyOf = ({ address, port }: ProxyServer): string => digest(`${address} ${port}`);
+  const filled = slots.filter((slot) => slot !== undefined);
+  for (const server of filled.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))) {
+    let id = (parseInt(keyOf(server), 16) % ID_LIMIT) + 1;
+    while (servers.has(id)) id = (id % ID_LIMIT) + 1;
+    servers.set(id, server);
+  }
+  return new Map([...servers].map(([id, server]) => [server, id]));
 }
 
 export function sectionText({
@@ -272,11 +341,13 @@ export function sectionText({
   serverOptions,
   slots,
 }: LoadedSection): readonly string[] {
+  const ids = lines.includes(HASHING) ? hashIds(slots) : undefined;
   const server = (slot: LoadedSection['slots'][number], i: number): string => {
     const { address = '127.0.0.1', port = 1, weight = 1 } = slot ?? {};
     const at = address.includes(':') ? `[${address}]` : address;
     const state = slot === undefined ? ' disabled' : '';
-    return `server ${slotName(i)} ${at}:${port} weight ${weight}${serverOptions}${state}`;
+    const share = ids?.has(slot) ? `${HASH_WEIGHT} id ${ids.get(slot)}` : weight;
+    return `server ${slotName(i)} ${at}:${port} weight ${share}${serverOptions}${state}`;
   };
   return [`backend ${name}`, ...[...lines, ...slots.map(server)].map((line) => `  ${line}`)];
 }

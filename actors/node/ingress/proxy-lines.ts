@@ -1,30 +1,27 @@
 // Renders a route as HAProxy configuration lines. All user input is quoted, so that it stays a single token. Pure.
 
-import { createHash } from 'node:crypto';
 import type { HttpRoute, RequestCondition } from '../../objects/ingress/http-routes.ts';
+import { escapePattern } from '../../objects/ingress/nginx/header-annotations.ts';
+import { variablesIn } from '../../objects/ingress/nginx/variables.ts';
 import type {
+  AffinityCookie,
   ClientLimits,
   CrossOrigin,
-  HeaderChange,
-  PathChange,
-  Redirect,
   RouteSettings,
 } from '../../objects/ingress/route-settings.ts';
-
-/** Quotes any text as one token on one line. */
-export const quoted = (text: string): string =>
-  `'${text
-    .replaceAll("'", String.raw`'\''`)
-    .replaceAll('\n', String.raw`'\n'`)
-    .replaceAll('\r', String.raw`'\r'`)
-    .replaceAll('\0', '\uFFFD')}'`;
-
-/** A match that takes more steps fails. Without a limit, a few expressions could stall HAProxy until its watchdog ends it. */
-const MATCH_STEPS_LIMIT = 100_000;
-
-/** A user's regular expression. The empty group stops it from setting its own match limit. */
-export const patternWord = (pattern: string): string =>
-  quoted(`(*LIMIT_MATCH=${MATCH_STEPS_LIMIT})(?:)${pattern}`);
+import { authLines, certificateLines, sourceCheckLines } from './access-lines.ts';
+import {
+  digest,
+  formatterOf,
+  IS_HTTPS,
+  literal,
+  mapFile,
+  patternWord,
+  pemFile,
+  quoted,
+  sourceLines,
+} from './proxy-text.ts';
+import { captureLines, redirectLines, responseHeaderLines, rewriteLines } from './rewrite-lines.ts';
 
 /** The regular expressions by which a route is chosen. */
 export const patternsOf = ({ path, conditions = [] }: HttpRoute): readonly string[] => [
@@ -34,11 +31,6 @@ export const patternsOf = ({ path, conditions = [] }: HttpRoute): readonly strin
 
 /** The argument of a sample fetch, which HAProxy unquotes a second time. */
 const argument = (text: string): string => `"${text.replace(/["\\]/g, String.raw`\$&`)}"`;
-
-/** Like `quoted`, for arguments in which HAProxy would read `%` as the start of an expression. */
-const literal = (text: string): string => quoted(text.replaceAll('%', '%%'));
-
-const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`);
 
 /** An HAProxy configuration line has at most 64 words, and a condition has up to seven. */
 const CONDITIONS_PER_LINE = 6;
@@ -52,7 +44,7 @@ export function choiceLines(
   site: string,
   section: string,
 ): readonly string[] {
-  const tests = conditions.map((condition) => `{ ${otherCondition(condition)} }`);
+  const tests = conditions.map((condition) => `{ ${otherCondition(condition, section)} }`);
   const isHost = `{ var(txn.site) -m str ${quoted(site)} }`;
   const lines: string[] = [];
   const variables: string[] = [];
@@ -68,12 +60,6 @@ export function choiceLines(
   return [...lines, `use_backend ${section} if ${all.join(' ')}`];
 }
 
-export const mapFile = (name: string): string => `${name}.map`;
-
-/** A short hash of a text, for use in names. */
-export const digest = (text: string): string =>
-  createHash('sha256').update(text).digest('hex').slice(0, 12);
-
 function pathCondition({ type, path }: HttpRoute['path']): string {
   switch (type) {
     case 'exact':
@@ -85,7 +71,11 @@ function pathCondition({ type, path }: HttpRoute['path']): string {
   }
 }
 
-function otherCondition({ type, name, value, isPattern }: RequestCondition): string {
+function otherCondition(
+  { type, name, value, isPattern }: RequestCondition,
+  section: string,
+): string {
+  if (type === 'ready') return `nbsrv(${section}) gt 0`;
   if (type === 'share') {
     const [part, whole] = value.split('/');
     return `rand(${whole}) lt ${part}`;
@@ -93,6 +83,7 @@ function otherCondition({ type, name, value, isPattern }: RequestCondition): str
   const what = {
     method: 'method',
     header: quoted(`req.fhdr(${argument(name)})`),
+    cookie: quoted(`req.cook(${argument(name)})`),
     query: quoted(`url_param(${argument(name)}),url_dec`),
   };
   if (isPattern) return `${what[type]} -m reg ${patternWord(value)}`;
@@ -103,42 +94,107 @@ function otherCondition({ type, name, value, isPattern }: RequestCondition): str
   return `${what[type]} -m str ${start}${quoted(value)}`;
 }
 
-/** The configuration lines for a route's settings, in the order in which they take effect. */
-export function sectionLines(settings: RouteSettings): readonly string[] {
-  const { sources = [], refusedSources = [], bodyLimitBytes, connectSeconds } = settings;
-  const { answerSeconds, redirect, home, rewrite, host, crossOrigin, cookie } = settings;
-  const { requestHeaders = [], responseHeaders = [], answer } = settings;
+/**
+ * The configuration lines for a route's settings, in the order in which they take effect. `authSection` is the HAProxy
+ * backend of its authentication server.
+ */
+export function sectionLines(settings: RouteSettings, authSection = ''): readonly string[] {
+  const { answer, crossOrigin, clientLimits, clientCertificates, hashKey } = settings;
+  if (answer !== undefined) return [`http-request return status ${answer}`];
+  const format = formatterOf(settings.constants);
+  const variables = variablesIn(settings);
+  const needsUser = settings.basicAuth !== undefined || variables.includes('remote_user');
   return [
-    ...(cookie === undefined
-      ? []
-      : [`cookie ${cookie} insert indirect nocache httponly dynamic`, 'dynamic-cookie-key skein']),
-    ...(connectSeconds === undefined ? [] : [`timeout connect ${connectSeconds}s`]),
-    ...(answerSeconds === undefined ? [] : timeoutLines(Math.ceil(answerSeconds * 1_000))),
-    ...(answer === undefined ? [] : [`http-request return status ${answer}`]),
-    ...sourceLines('allowed', sources),
-    ...(sources.length === 0 ? [] : ['http-request deny if !allowed']),
-    ...sourceLines('refused', refusedSources),
-    ...(refusedSources.length === 0 ? [] : ['http-request deny if refused']),
+    ...balancingLines(settings),
+    ...(needsUser ? ['http-request set-var(txn.user) http_auth_user'] : []),
+    ...captureLines(settings.capturePattern, variables),
+    ...responseHeaderLines(settings.responseHeaders ?? [], format),
+    ...sourceCheckLines(settings),
     ...tlsLines(settings),
-    ...(settings.clientLimits === undefined ? [] : limitLines(settings.clientLimits)),
-    ...(bodyLimitBytes === undefined
-      ? []
-      : [`http-request deny deny_status 413 if { req.body_size gt ${bodyLimitBytes} }`]),
-    ...(home === undefined
-      ? []
-      : [`http-request redirect location ${literal(home)} code 302 if { path / }`]),
-    ...(redirect === undefined ? [] : redirectLines(redirect)),
+    ...(clientCertificates === undefined ? [] : certificateLines(clientCertificates, format)),
+    ...(clientLimits === undefined ? [] : limitLines(clientLimits)),
+    ...transferLines(settings),
+    ...redirectLines(settings, format),
     ...(crossOrigin === undefined ? [] : crossOriginLines(crossOrigin)),
-    ...requestHeaders.map((change) => `http-request ${headerWords(change)}`),
-    ...responseHeaders.map((change) => `http-response ${headerWords(change)}`),
-    ...(rewrite === undefined ? [] : [pathLine(rewrite)]),
-    ...(host === undefined ? [] : [`http-request set-header Host ${literal(host)}`]),
+    ...authLines(settings, authSection, format),
+    ...(hashKey === undefined ? [] : [`http-request set-var-fmt(txn.key) ${format(hashKey)}`]),
+    ...rewriteLines(settings, format),
   ];
 }
 
-function tlsLines({ isTlsOnly, isTlsByHost }: RouteSettings): readonly string[] {
-  const redirect =
-    'http-request redirect location https://%[var(txn.host)]%[var(txn.tls)]%[pathq] code 308 if !{ ssl_fc }';
+/** A section with this line gives each server an id that depends only on its address. */
+export const HASHING = 'hash-type consistent';
+
+function balancingLines(settings: RouteSettings): readonly string[] {
+  const { cookie, hashKey, prefersIdlePods, retries, retryConditions } = settings;
+  const { connectSeconds, answerSeconds } = settings;
+  return [
+    ...(hashKey === undefined ? [] : ['balance hash var(txn.key)', HASHING]),
+    ...(hashKey === undefined && prefersIdlePods === true ? ['balance leastconn'] : []),
+    ...(cookie === undefined ? [] : cookieLines(cookie)),
+    ...(retries === undefined ? [] : [`retries ${retries}`]),
+    ...(retryConditions === undefined ? [] : [`retry-on ${retryConditions}`]),
+    ...(connectSeconds === undefined ? [] : [`timeout connect ${timeoutMs(connectSeconds)}ms`]),
+    ...(answerSeconds === undefined
+      ? []
+      : ['server', 'tunnel'].map((what) => `timeout ${what} ${timeoutMs(answerSeconds)}ms`)),
+  ];
+}
+
+function cookieLines(cookie: AffinityCookie): readonly string[] {
+  const { name, path = '/', domain, sameSite, maxAgeSeconds, isSecure, canaryChoice } = cookie;
+  const attributes = [
+    `; Path=${path.replace(/[^!-~]|[;\\]/gu, (one) => Buffer.from(one).toString('hex').toUpperCase().replace(/../g, '%$&'))}`,
+    domain === undefined ? '' : `; Domain=${domain}`,
+    maxAgeSeconds === undefined ? '' : `; Max-Age=${maxAgeSeconds}`,
+    sameSite === undefined ? '' : `; SameSite=${sameSite}`,
+    '; HttpOnly',
+  ].join('');
+  const own = quoted(`^(${escapePattern(name)}(?:-canary)?=[^;]*).*`);
+  const complete = (more: string): string =>
+    `http-after-response replace-header Set-Cookie ${own} ${literal(`\\1${attributes}${more}`)}`;
+  return [
+    `cookie ${name} insert indirect nocache dynamic`,
+    'dynamic-cookie-key skein',
+    ...(canaryChoice === undefined
+      ? []
+      : [
+          `http-after-response add-header Set-Cookie ${name}-canary=${canaryChoice} if { res.cook(${name}) -m found }`,
+        ]),
+    ...(isSecure === true
+      ? [complete('; Secure')]
+      : [`${complete('; Secure')} if ${IS_HTTPS}`, `${complete('')} if !${IS_HTTPS}`]),
+  ];
+}
+
+/** Limits on the size of a request's body and on the time of a transfer. They do not apply to WebSockets. */
+function transferLines({ bodyLimitBytes, totalSeconds }: RouteSettings): readonly string[] {
+  if (bodyLimitBytes === undefined && totalSeconds === undefined) return [];
+  const has = (header: string): string => `{ req.hdr(${header}) -m found }`;
+  return [
+    'filter lua.skein_limits',
+    String.raw`http-error status 400 content-type text/plain string "The request is invalid, too large or too slow.\n"`,
+    ...[413, 504].map(
+      (status) =>
+        `http-after-response set-status ${status} if { var(txn.aborted) -m int ${status} }`,
+    ),
+    ...(totalSeconds === undefined
+      ? []
+      : [
+          `http-request set-var(txn.time_limit) int(${timeoutMs(totalSeconds)}) if !${has('upgrade')}`,
+        ]),
+    ...(bodyLimitBytes === undefined
+      ? []
+      : [
+          `http-request deny deny_status 413 if { req.body_size gt ${bodyLimitBytes} }`,
+          `http-request set-var(txn.body_limit) int(${bodyLimitBytes}) if ${has('transfer-encoding')} || !${has('content-length')} !${has('upgrade')}`,
+        ]),
+  ];
+}
+
+function tlsLines(settings: RouteSettings): readonly string[] {
+  const { isTlsOnly, isTlsByHost, tlsRedirectStatus = 308 } = settings;
+  const redirect = `http-request redirect location https://%[var(txn.host)]%[var(txn.tls)]%[pathq] code ${tlsRedirectStatus} if !${IS_HTTPS}`;
   if (isTlsOnly === true) return [redirect];
   if (isTlsByHost !== true) return [];
   const isListed = `map_str(${mapFile('secured')}) -m found`;
@@ -152,13 +208,13 @@ function tlsLines({ isTlsOnly, isTlsByHost }: RouteSettings): readonly string[] 
 /** Counts only the requests that pass, over `burst` seconds (gpc0) and `burst` minutes (gpc1). */
 function limitLines(limits: ClientLimits): readonly string[] {
   const { perSecond, perMinute, connections, burst, exemptSources } = limits;
-  const refuse = (counter: string, most: number): readonly string[] =>
-    most === 0 ? [] : [`http-request deny deny_status 503 if { ${counter} ${most} }`];
+  const refuse = (counter: string, most: number, status = limits.rateStatus): readonly string[] =>
+    most === 0 ? [] : [`http-request return status ${status ?? 503} if { ${counter} ${most} }`];
   return [
     `stick-table type ipv6 size 100k expire ${2 * burst}m store conn_cur,gpc0_rate(${burst}s),gpc1_rate(${burst}m)`,
     ...sourceLines('exempt', exemptSources),
     `http-request track-sc0 src${exemptSources.length === 0 ? '' : ' if !exempt'}`,
-    ...refuse('sc0_conn_cur gt', connections),
+    ...refuse('sc0_conn_cur gt', connections, limits.connectionStatus ?? 503),
     ...refuse('sc0_gpc0_rate ge', perSecond * burst),
     ...refuse('sc0_gpc1_rate ge', perMinute * burst),
     'http-request sc-inc-gpc0(0)',
@@ -169,77 +225,30 @@ function limitLines(limits: ClientLimits): readonly string[] {
 /** HAProxy rejects a configuration with a timeout of more than 24.8 days. */
 const TIMEOUT_LIMIT_MS = 24 * 86_400_000;
 
-const timeoutLines = (ms: number): readonly string[] =>
-  ['server', 'tunnel'].map((what) => `timeout ${what} ${Math.min(ms, TIMEOUT_LIMIT_MS)}ms`);
+const timeoutMs = (seconds: number): number =>
+  Math.min(Math.ceil(seconds * 1_000), TIMEOUT_LIMIT_MS);
 
 /**
- * An HAProxy configuration line has at most 64 words. ACL lines with the same name are ORed, so long lists are split.
+ * The options after a server's address. As with other Ingress controllers, its certificate is verified only on request.
  */
-const RANGES_LIMIT = 50;
-
-const sourceLines = (name: string, ranges: readonly string[]): readonly string[] =>
-  Array.from({ length: Math.ceil(ranges.length / RANGES_LIMIT) }, (_, i) => {
-    const some = ranges.slice(i * RANGES_LIMIT, (i + 1) * RANGES_LIMIT);
-    return `acl ${name} src ${some.join(' ')}`;
-  });
-
-/** The options after a server's address. Its certificate is not verified, as with other Ingress controllers. */
-export function serverWords({ protocol = 'http' }: RouteSettings): string {
-  const args = {
-    http: '',
-    https: ' ssl verify none',
-    h2c: ' proto h2',
-    h2: ' ssl verify none alpn h2',
-  };
-  return args[protocol];
-}
-
-function headerWords({ type, name, value = '' }: HeaderChange): string {
-  return type === 'remove'
-    ? `del-header ${quoted(name)}`
-    : `${type}-header ${quoted(name)} ${literal(value)}`;
-}
-
-function pathLine(change: PathChange): string {
-  switch (change.type) {
-    case 'whole':
-      return `http-request set-path ${literal(change.to)}`;
-    case 'prefix': {
-      const [from = '', to = ''] = [change.from, change.to].map((path) => path.replace(/\/+$/, ''));
-      return to === ''
-        ? `http-request replace-path ${quoted(`^${escaped(from)}/*(.*)`)} ${replacement('/$1')}`
-        : `http-request replace-path ${quoted(`^${escaped(from)}(/.*)?$`)} ${replacement(`${to}$1`)}`;
-    }
-    case 'pattern':
-      return `http-request replace-path ${patternWord(`(?i)^${change.pattern}.*`)} ${replacement(change.to)}`;
-  }
-}
-
-/** `$1` is written `\1`, and a backslash twice. */
-const replacement = (text: string): string =>
-  literal(text.replaceAll('\\', '\\\\').replace(/\$(\d)/g, String.raw`\$1`));
-
-/** Parts of the URL that the redirect does not specify are taken from the request. */
-function redirectLines({ url, status, scheme, host, port, path }: Redirect): readonly string[] {
-  if (url !== undefined) return [`http-request redirect location ${literal(url)} code ${status}`];
-  const where = [
-    scheme ?? '%[ssl_fc,iif(https,http)]',
-    '://',
-    host?.replaceAll('%', '%%') ?? '%[var(txn.host)]',
-    portText(scheme, port),
-    '%[pathq]',
-  ].join('');
+export function serverWords(settings: RouteSettings, externalHost?: string): string {
+  const { protocol = 'http', backendTls = {} } = settings;
+  if (protocol === 'http' || protocol === 'h2c') return protocol === 'http' ? '' : ' proto h2';
+  const {
+    authority,
+    pem,
+    name = externalHost,
+    sendsName = externalHost !== undefined,
+  } = backendTls;
   return [
-    ...(path === undefined ? [] : [pathLine(path)]),
-    `http-request redirect location ${quoted(where)} code ${status}`,
-  ];
-}
-
-/** A scheme's default port is omitted. */
-function portText(scheme: string | undefined, port: number | undefined): string {
-  if (port === undefined) return scheme === undefined ? '%[var(txn.port)]' : '';
-  const isUsual = (scheme === 'http' && port === 80) || (scheme === 'https' && port === 443);
-  return isUsual ? '' : `:${port}`;
+    authority === undefined
+      ? ' ssl verify none'
+      : ` ssl verify required ca-file ${pemFile(authority)}`,
+    authority === undefined || name === undefined ? '' : ` verifyhost ${quoted(name)}`,
+    pem === undefined ? '' : ` crt ${pemFile(pem)}`,
+    sendsName && name !== undefined ? ` sni ${quoted(`str(${name})`)}` : '',
+    protocol === 'h2' ? ' alpn h2' : '',
+  ].join('');
 }
 
 function crossOriginLines(wanted: CrossOrigin): readonly string[] {
@@ -248,7 +257,7 @@ function crossOriginLines(wanted: CrossOrigin): readonly string[] {
   const star = String.raw`\*`;
   const pattern = origins
     .map((one) => {
-      const text = escaped(one);
+      const text = escapePattern(one);
       return text === star + star
         ? '.+'
         : text.replaceAll(star + star, '[^/]+').replaceAll(star, '[^./]+');
@@ -276,9 +285,7 @@ function crossOriginLines(wanted: CrossOrigin): readonly string[] {
       : [['Access-Control-Allow-Headers', granted('Headers', headers)] as const]),
     ['Access-Control-Max-Age', String(maxAgeSeconds)],
   ];
-  const args = [...responseHeaders, ...before]
-    .map(([name, value]) => `hdr ${name} ${value}`)
-    .join(' ');
+  const args = before.map(([name, value]) => `hdr ${name} ${value}`).join(' ');
   return [
     'http-request set-var(txn.origin) req.hdr(Origin)',
     `acl may-read var(txn.origin) -m ${isOpen ? 'found' : `reg -i ${patternWord(`^(${pattern})$`)}`}`,
@@ -287,8 +294,8 @@ function crossOriginLines(wanted: CrossOrigin): readonly string[] {
     'http-request return status 204 if METH_OPTIONS { req.hdr(Access-Control-Request-Method) -m found }',
     ...responseHeaders.map(([name, value]) =>
       name === 'Vary'
-        ? `http-response add-header ${name} ${value}`
-        : `http-response set-header ${name} ${value} if may-read`,
+        ? `http-after-response add-header ${name} ${value}`
+        : `http-after-response set-header ${name} ${value} if may-read`,
     ),
   ];
 }

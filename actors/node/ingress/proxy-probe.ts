@@ -1,7 +1,8 @@
 // A configuration that only tests parts of a site, each in a section of its own, so that one run of HAProxy finds many faults. Pure.
 
 import { sectionText } from './proxy-files.ts';
-import { patternWord } from './proxy-lines.ts';
+import { scriptLines } from './proxy-script.ts';
+import { patternWord } from './proxy-text.ts';
 import { certificateFile, certificateMark, patternMark } from './proxy-site.ts';
 import type { LoadedSite } from './proxy-update.ts';
 
@@ -34,7 +35,10 @@ const partsOf = ({ patterns = [], certificates, sections }: LoadedSite): readonl
       lines: [`frontend tls-${i}`, `  bind unix@probe-${i} ssl crt ${certificateFile(secret)}`],
     })),
   ],
-  sections.map((section) => ({ mark: section.name, lines: sectionText(section) })),
+  sections.map((section) => ({
+    mark: section.name,
+    lines: [...(section.userlist ?? []), ...sectionText(section)],
+  })),
 ];
 
 const HEAD: readonly string[] = [
@@ -50,12 +54,14 @@ const HEAD: readonly string[] = [
   '  bind unix@probe',
 ];
 
-export const probeText = (parts: readonly SitePart[]): string =>
-  [...HEAD, ...parts.flatMap(({ lines }) => lines), ''].join('\n');
+export const probeText = (parts: readonly SitePart[]): string => {
+  const lines = parts.flatMap((part) => part.lines);
+  return [HEAD[0], scriptLines(lines)[0] ?? '', ...HEAD.slice(1), ...lines, ''].join('\n');
+};
 
 /** The configuration parts to which these line numbers of `probeText` belong. */
 export function partsAt(parts: readonly SitePart[], numbers: readonly number[]): SitePart[] {
-  let end = HEAD.length;
+  let end = HEAD.length + 1;
   return parts.filter(({ lines }) => {
     const start = end;
     end += lines.length;

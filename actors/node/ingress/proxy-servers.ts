@@ -4,13 +4,19 @@
 import { canonicalAddress } from '../../values/cidr.ts';
 import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
 import type { ObjectView } from '../../objects/objects.ts';
+import { isWithin } from '../../objects/routing/foreign-addresses.ts';
 import { slicesOfService } from '../../objects/routing/service-slices.ts';
+import { addressesOfPod } from '../routing/policies/policies-in-view.ts';
 import { routesOf } from '../routing/route-table.ts';
 import type { Endpoint, EndpointHealth } from '../routing/route-table.ts';
+import { crossNamespaceRefusal, mayConnect } from './backend-access.ts';
+import type { AddressRules } from './backend-access.ts';
+import type { HostAddresses } from './external-hosts.ts';
 import type { ProxyServer } from './proxy-site.ts';
 
-export interface ServerReachability {
-  readonly view: Pick<ObjectView, 'get' | 'getByUid' | 'listSelected'>;
+export interface ServerReachability extends AddressRules {
+  readonly view: ObjectView;
+  readonly hostAddresses: HostAddresses;
   readonly endpointHealth: EndpointHealth;
   /** Whether this machine can reach a pod on another node directly by the pod's address. */
   readonly isDirect: (node: string, address: string) => boolean;
@@ -28,7 +34,12 @@ export function serversOf(
   reachability: ServerReachability,
 ): readonly ProxyServer[] {
   const { namespace, service: name, port } = backend;
-  const { view, endpointHealth } = reachability;
+  const { view, endpointHealth, hostAddresses } = reachability;
+  if (backend.externalHost !== undefined) {
+    return (hostAddresses.get(backend.externalHost) ?? [])
+      .filter((address) => mayConnect(reachability, backend, address, port))
+      .map((address) => ({ address, port, weight: 1 }));
+  }
   const service = view.get('Service', namespace, name);
   if (service === undefined) return [];
   const clusterIP = service.spec?.clusterIP ?? 'None';
@@ -37,16 +48,37 @@ export function serversOf(
   const route = routesOf(addressed, slicesOfService(view, namespace, name), endpointHealth).find(
     (one) => one.port === port && one.protocol === 'TCP',
   );
-  const endpoints = route?.endpoints ?? [];
+  const all = route?.endpoints ?? [];
+  const endpoints = all.filter((endpoint) => isAllowed(endpoint, backend, reachability));
   const direct = endpoints.flatMap((endpoint) => serverAddressOf(endpoint, reachability));
   const servers = direct.map((address) => ({ ...address, weight: 1 }));
-  const left = endpoints.length - direct.length;
+  // The Service's address would also lead to the endpoints that are not allowed.
+  const left = endpoints.length < all.length ? 0 : endpoints.length - direct.length;
   const listener =
     left === 0 || clusterIP === 'None' ? undefined : reachability.listenerOf(backend, clusterIP);
   // The Service's address stands in for all pods that are reachable only through it, and is weighted accordingly.
   return listener === undefined
     ? servers
     : [...servers, { ...listener, weight: Math.min(left, 256) }];
+}
+
+/** A hand-written EndpointSlice may name the pods of other namespaces, too. */
+function isAllowed(endpoint: Endpoint, backend: HttpBackend, rules: ServerReachability): boolean {
+  const { view, network } = rules;
+  const { namespace, client = namespace } = backend;
+  const podAt = (address: string) => {
+    if (!isWithin(network.pods, address)) return undefined;
+    const node = view.list('Node').find(({ spec }) => isWithin(spec?.podCIDRs ?? [], address));
+    return view
+      .podsOnNode(node?.metadata?.name ?? '')
+      .find((one) => addressesOfPod(one).includes(canonicalAddress(address)!));
+  };
+  const pod =
+    'address' in endpoint ? podAt(endpoint.address) : view.getByUid('Pod', endpoint.podUid);
+  if (pod !== undefined)
+    return crossNamespaceRefusal(view, backend, pod, endpoint.port) === undefined;
+  if (client === namespace || !('address' in endpoint)) return true;
+  return mayConnect(rules, backend, endpoint.address, endpoint.port);
 }
 
 function serverAddressOf(

@@ -13,11 +13,14 @@ import type {
   HttpBackend,
   HttpRoute,
   HttpRoutes,
+  ProxyOptions,
   RouteOwner,
   StreamRoute,
 } from '../../objects/ingress/http-routes.ts';
 import type { Rejection } from '../../objects/ingress/rejections.ts';
-import { choiceLines, digest, patternsOf, sectionLines, serverWords } from './proxy-lines.ts';
+import { LOOP_LINES, userlistLines } from './access-lines.ts';
+import { choiceLines, patternsOf, sectionLines, serverWords } from './proxy-lines.ts';
+import { digest } from './proxy-text.ts';
 import type { ProxyStream } from './proxy-streams.ts';
 
 /** A backend server. */
@@ -37,11 +40,18 @@ export interface ProxySection {
   /** The options after each server's address. */
   readonly serverOptions: string;
   readonly servers: readonly ProxyServer[];
+  /** The `userlist` section that the lines refer to. */
+  readonly userlist?: readonly string[];
+  /** The certificates and keys that the server options refer to. */
+  readonly pems?: readonly string[];
 }
 
 type Entries = Readonly<Record<string, string>>;
 
 export interface ProxySite {
+  readonly options: ProxyOptions;
+  /** The CA certificates of the hosts that ask clients for a certificate. */
+  readonly clientAuthorities: Entries;
   readonly sections: readonly ProxySection[];
   /** Configuration lines that choose the HAProxy backend for requests that the maps cannot route. */
   readonly choices: readonly (readonly string[])[];
@@ -91,7 +101,7 @@ interface WantedSection extends Omit<ProxySection, 'servers'> {
  * servers, as they may be the cause.
  */
 export function siteOf(
-  { doors, hosts, fallback, streams, certificates, tlsHosts }: HttpRoutes,
+  { options, doors, hosts, fallback, streams, certificates, tlsHosts }: HttpRoutes,
   serversOf: (backend: HttpBackend) => readonly ProxyServer[],
   challenges: Entries = {},
   refused: ReadonlySet<string> = new Set(),
@@ -103,18 +113,17 @@ export function siteOf(
   };
   const sections = new Map<string, WantedSection>();
   let secured: readonly string[] = [];
-  const sectionOf = ({ owner, backends, settings }: HttpRoute): string => {
+  const clientAuthorities: Record<string, string> = {};
+  const sectionOf = (route: SectionUse): string => {
+    const { owner, backends, settings } = route;
     const name = sectionName({ backends, settings });
     const isClosed = isRefused(name, owner, 'settings');
     if (!isClosed && settings.isTlsByHost === true) secured = tlsHosts;
+    const auth = isClosed ? undefined : authServerOf(route);
+    const authSection = auth && sectionOf(auth);
     if (!sections.has(name)) {
-      sections.set(name, {
-        name,
-        lines: isClosed ? ['http-request return status 503'] : sectionLines(settings),
-        serverOptions: serverWords(settings),
-        namespace: owner.namespace,
-        backends: isClosed ? [] : backends,
-      });
+      const served = isClosed ? { owner, backends: [], settings: { answer: 503 } } : route;
+      sections.set(name, wantedSection(name, served, authSection));
     }
     return name;
   };
@@ -132,6 +141,8 @@ export function siteOf(
     for (const route of host.routes) {
       const { owner, path } = route;
       const own = patternsOf(route);
+      const authority = route.settings.clientCertificates?.authority;
+      if (authority !== undefined) clientAuthorities[host.host] ??= authority;
       if (own.some((pattern) => isRefused(patternMark(pattern), owner, 'pattern'))) continue;
       for (const pattern of own) patterns.add(pattern);
       if (!isPlain) choices.push(choiceLines(route, site, sectionOf(route)));
@@ -148,6 +159,8 @@ export function siteOf(
   };
   return {
     ...rest,
+    options,
+    clientAuthorities,
     choices,
     patterns: [...patterns],
     maps: {
@@ -164,6 +177,35 @@ export function siteOf(
     ),
     doors: doors.filter(({ port }) => !refused.has(portMark(port))),
     sections: withServers([...sections.values()], serversOf),
+  };
+}
+
+type SectionUse = Pick<HttpRoute, 'owner' | 'backends' | 'settings'>;
+
+function authServerOf({ owner, settings }: SectionUse): SectionUse | undefined {
+  const server = settings.externalAuth?.server;
+  const tls = {
+    protocol: 'https',
+    backendTls: { name: server?.host ?? '', sendsName: true },
+  } as const;
+  return server && { owner, backends: [server.backend], settings: server.isTls ? tls : {} };
+}
+
+function wantedSection(name: string, use: SectionUse, authSection?: string): WantedSection {
+  const { owner, backends, settings } = use;
+  const { basicAuth, backendTls } = settings;
+  const externalHost = backends[0]?.externalHost;
+  return {
+    name,
+    lines: [
+      ...sectionLines(settings, authSection),
+      ...(externalHost === undefined ? [] : LOOP_LINES),
+    ],
+    serverOptions: serverWords(settings, externalHost),
+    ...(basicAuth && { userlist: userlistLines(basicAuth) }),
+    ...(backendTls && { pems: [backendTls.authority ?? [], backendTls.pem ?? []].flat() }),
+    namespace: owner.namespace,
+    backends,
   };
 }
 
@@ -214,7 +256,8 @@ const hasConditions = ({ routes }: HostRoutes): boolean =>
 function sectionName({ backends, settings }: Pick<HttpRoute, 'backends' | 'settings'>): string {
   const [first] = backends;
   const name = first === undefined ? 'none' : `${first.namespace}_${first.service}_${first.port}`;
-  if (backends.length <= 1 && Object.keys(settings).length === 0) return name;
+  const isPlain = backends.length <= 1 && first?.client === undefined && !first?.isAuthServer;
+  if (isPlain && Object.keys(settings).length === 0) return name;
   const text = JSON.stringify([backends, settings]);
   return `${name}_${digest(text)}`;
 }

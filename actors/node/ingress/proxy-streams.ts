@@ -5,7 +5,7 @@
 //     '---all others--> internal socket of the HTTP frontend      if the port also serves HTTPS
 
 import type { ListenPort, HostPort, StreamRoute } from '../../objects/ingress/http-routes.ts';
-import { quoted } from './proxy-lines.ts';
+import { quoted } from './proxy-text.ts';
 
 /** Which section a stream goes to. */
 export interface ProxyStream extends HostPort {
@@ -21,6 +21,8 @@ export interface StreamInputs {
   readonly hosts: readonly HostPort[];
   /** The `bind` lines for an external port. */
   readonly listen: (port: number) => readonly string[];
+  /** The rules for external TLS connections. */
+  readonly rules: readonly string[];
   /** The options of an internal socket, which restrict it to the proxy's own processes. */
   readonly own: string;
   /** The file that names the certificates of a port. */
@@ -89,6 +91,7 @@ function tlsPart({ port }: ListenPort, inputs: StreamInputs): readonly string[] 
     `frontend streams-${port}`,
     ...[
       ...listen(port),
+      ...inputs.rules,
       `tcp-request inspect-delay ${CLIENT_HELLO_TIMEOUT}`,
       'tcp-request content accept if { req.ssl_hello_type 1 }',
       ...choices('req.ssl_sni', [...targets, ...(isNeeded ? web : [])]),

@@ -2,7 +2,8 @@
 //
 //   running site + desired site --updateOf--> commands, or none if a reload is needed; and the new running site
 
-import { mapFile } from './proxy-lines.ts';
+import { HASHING } from './proxy-lines.ts';
+import { mapFile } from './proxy-text.ts';
 import { certificateFile } from './proxy-site.ts';
 import type { ProxySection, ProxyServer, ProxySite } from './proxy-site.ts';
 
@@ -55,6 +56,9 @@ export function updateOf(running: LoadedSite | undefined, site: ProxySite): Prox
     // An unused section stays, without servers, until the next reload.
     const slots = assignSlots(section.slots, wanted.get(section.name)?.servers ?? []);
     if (slots === undefined) return fresh;
+    // Commands cannot change the ids of servers.
+    const isHashed = wanted.has(section.name) && section.lines.includes(HASHING);
+    if (isHashed && !isSame(slots, section.slots)) return fresh;
     sections.push({ ...section, slots });
     for (const one of slotCommands(section, slots)) (isEnd(one) ? ends : commands).push(one);
   }
@@ -73,6 +77,8 @@ export function updateOf(running: LoadedSite | undefined, site: ProxySite): Prox
 
 /** The parts that only a reload can change. A section's name already reflects its lines. */
 const frameOf = ({
+  options,
+  clientAuthorities,
   choices,
   fallback,
   streams,
@@ -80,6 +86,8 @@ const frameOf = ({
   certificates,
   maps,
 }: ProxySite | LoadedSite): unknown => [
+  options,
+  clientAuthorities,
   choices,
   fallback,
   streams,

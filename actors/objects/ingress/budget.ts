@@ -11,6 +11,8 @@ export const NAMESPACE_ENTRIES_LIMIT = 50_000;
  */
 export const SECTION_ENTRIES = 8;
 export const LISTENER_ENTRIES = 20;
+/** Every machine looks up the name of an external host again and again. */
+export const EXTERNAL_HOST_ENTRIES = 100;
 const TEXT_PER_ENTRY = 256;
 
 /** The additional budget entries that a value costs because of its length. */

@@ -41,3 +41,15 @@ function read({ data = {} }: Readonly<Pick<Secret, 'data'>>): Read {
     return { problem: 'has a certificate or a key that is not PEM' };
   }
 }
+
+/** The CA certificates in a Secret's `ca.crt`, as PEM; undefined if there are none, or one is invalid. */
+export function authorityOf({ data = {} }: Readonly<Pick<Secret, 'data'>>): string | undefined {
+  const text = Buffer.from(data['ca.crt'] ?? '', 'base64').toString('latin1');
+  try {
+    return (
+      (text.match(CERTIFICATE) ?? []).map((one) => new X509Certificate(one)).join('') || undefined
+    );
+  } catch {
+    return undefined;
+  }
+}

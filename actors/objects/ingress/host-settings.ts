@@ -4,12 +4,9 @@
 
 import type { Claims } from './claims.ts';
 import type { HostOwners } from './host-owners.ts';
-import { ownerKey, ownerName, wildcardOf } from './http-routes.ts';
+import { ACME_PATH, ownerKey, ownerName, wildcardOf } from './http-routes.ts';
 import type { HttpRoute, RouteOwner, RouteProblem } from './http-routes.ts';
-import type { RouteSettings } from './route-settings.ts';
-
-/** ACME solvers such as cert-manager's serve this path over plain HTTP, from their own Ingress. */
-const ACME_PATH = '/.well-known/acme-challenge/';
+import type { ClientCertificates, RouteSettings } from './route-settings.ts';
 
 /** The settings of one Ingress that apply to whole hosts. */
 export interface HostSettings {
@@ -19,7 +16,8 @@ export interface HostSettings {
   readonly tlsHosts: readonly string[];
   /** The settings of a canary are ignored. */
   readonly isCanary: boolean;
-  readonly home: string | undefined;
+  readonly home: RouteSettings['home'];
+  readonly clientCertificates: ClientCertificates | undefined;
   /** Unsupported annotations that restrict access to the whole host. */
   readonly guards: readonly string[];
 }
@@ -30,7 +28,7 @@ interface Setting {
   readonly ticket: number;
 }
 
-type SettingName = 'tls' | 'home' | 'guard';
+type SettingName = 'tls' | 'home' | 'guard' | 'clients';
 
 export interface AppliedHostSettings {
   /**
@@ -65,6 +63,7 @@ export function applyHostSettings(
   for (const one of all.filter(({ isCanary }) => !isCanary)) {
     for (const host of one.tlsHosts) add(one, 'tls', host);
     for (const host of one.home === undefined ? [] : one.hosts) add(one, 'home', host);
+    for (const host of one.clientCertificates ? one.hosts : []) add(one, 'clients', host);
     for (const host of one.guards.length === 0 ? [] : one.hosts) add(one, 'guard', host);
   }
   const find = (route: HttpRoute, name: SettingName, host: string): HostSettings | undefined => {
@@ -82,16 +81,27 @@ export function applyHostSettings(
       return { isTlsOnly: true };
     return wider.has(host) ? { isTlsByHost: true } : {};
   };
+  /** A host has one TLS handshake for all its paths, so only its owner can ask clients for certificates. */
+  const clientsOf = (route: HttpRoute): RouteSettings => {
+    const { host, owner, path } = route;
+    const from = find(route, 'clients', host);
+    if (from?.clientCertificates === undefined || path.path.startsWith(ACME_PATH)) return {};
+    const { clientCertificates } = from;
+    if (owners.ownerOf(route) === from.owner.namespace) return { clientCertificates };
+    const message = `${host} answers 503: only the namespace that owns the host can use auth-tls-secret`;
+    problems.push({ owner, reason: 'Closed', message });
+    return { answer: 503 };
+  };
   const complete = (route: HttpRoute): HttpRoute => {
     const { host, owner, settings } = route;
     const home = settings.home ?? find(route, 'home', host)?.home;
     const guard = settings.answer === undefined ? find(route, 'guard', host) : undefined;
     if (guard !== undefined) {
-      const message = `${host} answers 503: ${ownerName(guard.owner)} restricts the whole host with ${guard.guards.join(', ')}, which is not supported`;
+      const message = `${host} answers 503: ${ownerName(guard.owner)} restricts the whole host in a way that cannot be enforced: ${guard.guards.join(', ')}`;
       problems.push({ owner, reason: 'Closed', message });
     }
     const added = { ...(home !== undefined && { home }), ...(guard && { answer: 503 }) };
-    return { ...route, settings: { ...settings, ...tlsOf(route), ...added } };
+    return { ...route, settings: { ...settings, ...tlsOf(route), ...clientsOf(route), ...added } };
   };
   return { complete, tlsHosts: [...tlsHosts] };
 }

@@ -15,6 +15,12 @@ export interface HttpBackend {
   readonly service: string;
   readonly port: number;
   readonly weight: number;
+  /** The namespace that named the backend by a DNS name. Network policies must let its pods connect to the backend. */
+  readonly client?: string;
+  /** A host outside the cluster, which takes the place of the Service. */
+  readonly externalHost?: string;
+  /** An authentication server may be one that the cluster itself publishes. */
+  readonly isAuthServer?: boolean;
 }
 
 /** The user's object from which a route is derived. */
@@ -31,9 +37,9 @@ export const ownerName = ({ kind, namespace, name }: RouteOwner): string =>
 
 /** A condition that a request must meet besides its path. */
 export interface RequestCondition {
-  /** `share` matches a random fraction of requests, such as `3/10`. */
-  readonly type: 'method' | 'header' | 'query' | 'share';
-  /** The name of the header or query parameter; otherwise empty. */
+  /** `share` matches a random fraction of requests, such as `3/10`, and `ready` matches while the route has pods. */
+  readonly type: 'method' | 'header' | 'query' | 'cookie' | 'share' | 'ready';
+  /** The name of the header, query parameter or cookie; otherwise empty. */
   readonly name: string;
   readonly value: string;
   readonly isPattern: boolean;
@@ -54,6 +60,8 @@ export interface HttpRoute {
   readonly conditions?: readonly RequestCondition[];
   /** The route's backends. If the list is empty, requests are answered with 503. */
   readonly backends: readonly HttpBackend[];
+  /** Gets the requests while the backends have no ready pod. */
+  readonly standby?: HttpBackend;
   readonly settings: RouteSettings;
 }
 
@@ -107,6 +115,16 @@ export const wildcardOf = (host: string): string => host.replace(/^[^.]+/, '*');
 /** The lookbehind keeps the cost linear in a long run of slashes. */
 export const withoutEndSlashes = (path: string): string => path.replace(/(?<!\/)\/+$/, '');
 
+/** Decodes percent-encoded characters beyond ASCII, as the proxy does with a request's path before it is matched. */
+export const decodeNonAscii = (path: string): string =>
+  path.replace(/(%[89a-f][\da-f])+/gi, (encoded) => {
+    const text = Buffer.from(encoded.replaceAll('%', ''), 'hex').toString();
+    return /[\uFFFD\s\p{Cc}]/u.test(text) ? encoded : text;
+  });
+
+/** ACME solvers such as cert-manager's serve this path over plain HTTP, from their own Ingress. */
+export const ACME_PATH = '/.well-known/acme-challenge/';
+
 /**
  * The maximum path length. HAProxy reads map files in chunks of 16 kB, and would parse the rest of a longer path as
  * another entry.
@@ -130,7 +148,35 @@ export interface RouteProblem {
   readonly isPartial?: boolean;
 }
 
+/** The settings of the whole proxy. */
+export interface ProxyOptions {
+  /** The load balancers whose word about a client is believed. */
+  readonly trustedSources: readonly string[];
+  /** The header in which they name the client's address. */
+  readonly clientHeader?: string;
+  /** Whether they also name the scheme, host and port. */
+  readonly trustsHeaders: boolean;
+  readonly usesProxyProtocol: boolean;
+  readonly appendsForwardedFor: boolean;
+  readonly generatesRequestId: boolean;
+  readonly usesHttp2: boolean;
+  /** The limit on the headers of a request or a response. */
+  readonly headerBytes: number;
+  readonly keepAliveSeconds: number;
+  readonly headerSeconds: number;
+  /** In ascending order. */
+  readonly tlsVersions: readonly string[];
+  readonly ciphers?: string;
+  readonly blockedSources: readonly string[];
+  readonly hiddenHeaders: readonly string[];
+  /** The value of `Strict-Transport-Security`. */
+  readonly hsts?: string;
+  /** The media types to compress, separated by spaces. `*` among them stands for all. */
+  readonly gzipTypes?: string;
+}
+
 export interface HttpRoutes {
+  readonly options: ProxyOptions;
   readonly doors: readonly ListenPort[];
   /**
    * Hosts sorted by port and name. A request goes to its exact host, else to a matching wildcard host, else to the

@@ -28,6 +28,15 @@ export function servedClassOf(
   return found?.spec?.controller === INGRESS_CONTROLLER ? found : undefined;
 }
 
+/** The class that an Ingress names, if there is no such IngressClass. */
+export function missingClassOf(
+  { metadata, spec }: Stored<'Ingress'>,
+  view: Pick<ObjectView, 'get'>,
+): string | undefined {
+  const name = spec?.ingressClassName ?? metadata?.annotations?.[OLD_CLASS];
+  return name !== undefined && view.get('IngressClass', '', name) === undefined ? name : undefined;
+}
+
 /**
  * Sets the default class on a new Ingress that names none, because other controllers serve only Ingresses that name
  * their class.

@@ -3,12 +3,24 @@
 import type { HTTPIngressPath, IngressBackend } from 'kubernetes-types/networking/v1.d.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
-import { certificateEntries, SECTION_ENTRIES, textEntries } from './budget.ts';
+import {
+  certificateEntries,
+  EXTERNAL_HOST_ENTRIES,
+  SECTION_ENTRIES,
+  textEntries,
+} from './budget.ts';
 import type { Expense } from './budget.ts';
 import { pemOf } from './certificates.ts';
 import { refuseReserved } from './host-owners.ts';
 import type { HostSettings } from './host-settings.ts';
-import { PATH_LIMIT, TLS_PORT, DEFAULT_LISTEN_PORTS, withoutEndSlashes } from './http-routes.ts';
+import {
+  ACME_PATH,
+  decodeNonAscii,
+  PATH_LIMIT,
+  TLS_PORT,
+  DEFAULT_LISTEN_PORTS,
+  withoutEndSlashes,
+} from './http-routes.ts';
 import type {
   Certificate,
   HttpBackend,
@@ -17,11 +29,15 @@ import type {
   RouteOwner,
   RouteProblem,
 } from './http-routes.ts';
-import { readAnnotations } from './nginx-annotations.ts';
-import type { AnnotatedSettings } from './nginx-annotations.ts';
+import type { AnnotatedSettings } from './nginx/annotations.ts';
+import { CANARY_ROUTES_LIMIT } from './nginx/canaries.ts';
+import { passwordEntries } from './nginx/passwords.ts';
+import type { SharedHosts } from './nginx/shared-hosts.ts';
+import { HOST_GUARDS } from './nginx/unsupported-restrictions.ts';
+import { ROUTE_VARIABLES } from './nginx/variables.ts';
 import type { Reservations } from './reservations.ts';
-import type { PathChange, RouteSettings } from './route-settings.ts';
-import { HOST_GUARDS } from './unsupported-restrictions.ts';
+import type { RouteSettings } from './route-settings.ts';
+import { serviceBackend } from './service-backends.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
@@ -29,7 +45,8 @@ type View = Pick<ObjectView, 'get' | 'list'>;
  * The routes, certificates and settings that one Ingress requests, before conflicts with other objects are resolved.
  */
 export interface ReadIngress extends Expense, HostSettings {
-  /** The Ingress's routes, listed for port 80 only. */
+  readonly annotated: AnnotatedSettings;
+  /** The Ingress's routes, listed for port 80 only. A canary's routes are not served by themselves. */
   readonly routes: readonly HttpRoute[];
   /** The default backend of an Ingress without rules, which gets the requests that no other Ingress matches. */
   readonly fallback: HttpRoute | undefined;
@@ -37,140 +54,247 @@ export interface ReadIngress extends Expense, HostSettings {
   readonly problems: readonly RouteProblem[];
 }
 
+export interface IngressInputs {
+  readonly view: View;
+  readonly reservations: Reservations;
+  readonly sharedHosts: SharedHosts;
+}
+
+type Report = (reason: string, message: string) => void;
+
+interface Reading extends IngressInputs {
+  readonly ingress: Stored<'Ingress'>;
+  readonly annotated: AnnotatedSettings;
+  readonly owner: RouteOwner;
+  readonly report: Report;
+}
+
+const WHOLE: PathMatch = { type: 'prefix', path: '/' };
+/** Aliases multiply the rules of other Ingresses. Beyond this many paths, an Ingress is served without aliases. */
+const ALIASED_PATHS_LIMIT = 5_000;
+
 /** Hosts that are reserved for other namespaces are left out. */
 export function readIngress(
   ingress: Stored<'Ingress'>,
-  view: View,
-  reservations: Reservations,
+  annotated: AnnotatedSettings,
+  inputs: IngressInputs,
 ): ReadIngress {
-  const { namespace = '', name = '', annotations } = ingress.metadata ?? {};
-  const { rules: allRules = [], tls = [], defaultBackend } = ingress.spec ?? {};
+  const { namespace = '', name = '' } = ingress.metadata ?? {};
+  const { rules: written = [], tls = [], defaultBackend } = ingress.spec ?? {};
   const owner: RouteOwner = { kind: 'Ingress', namespace, name };
   const problems: RouteProblem[] = [];
   const report: Report = (reason, message) => void problems.push({ owner, reason, message });
+  const reading: Reading = { ...inputs, ingress, annotated, owner, report };
   const isAllowed = (host: string): boolean => {
-    const refusal = refuseReserved(reservations, [namespace], host);
+    const refusal = refuseReserved(inputs.reservations, [namespace], host);
     if (refusal !== undefined) report(refusal.reason, refusal.message);
     return refusal === undefined;
   };
-  const annotated = readAnnotations(annotations);
   reportAnnotations(annotated, report);
-  const rules = allRules.filter(({ host = '' }) => isAllowed(host));
-  const hosts = [...new Set(rules.map(({ host = '' }) => host))];
+  const isCanary = annotated.canary !== undefined;
+  const rules = rulesOf(reading).filter(({ host }) => isAllowed(host));
+  const redirects = wwwRedirects(reading).filter(({ host }) => isAllowed(host));
+  const ruleHosts = [...new Set(rules.map(({ host }) => host))];
+  const hosts = [...ruleHosts, ...redirects.map(({ host }) => host)];
+  const withOtherNames = (host: string): readonly string[] => {
+    const { aliases, www } = inputs.sharedHosts(namespace, host);
+    return [host, ...aliases, ...(www === undefined ? [] : [www.host])];
+  };
   // A TLS entry without hosts applies to the hosts of the rules. The empty host stands for all hosts without another
   // certificate.
-  const unnamed = allRules.length === 0 ? [''] : hosts;
+  const unnamed = written.length === 0 ? [''] : hosts;
   const secured = tls.map(({ hosts: named = [], secretName = '' }) => ({
     secretName,
-    hosts: named.length === 0 ? unnamed : named.filter(isAllowed),
+    hosts:
+      named.length === 0 ? unnamed : [...new Set(named.flatMap(withOtherNames))].filter(isAllowed),
   }));
-  const certificates = certificatesOf(owner, secured, view, report);
+  const certificates = certificatesOf(owner, secured, inputs.view, report);
   // Hosts count as TLS hosts even while their Secret is missing, so that they are not served in clear text.
   const tlsHosts = [...new Set(secured.map((one) => one.hosts))].flat().filter(Boolean);
   // A certificate without hosts is the default one, and secures only the routes of its own Ingress.
-  const hasDefaultCertificate = certificates.some((one) => one.hosts.includes(''));
-  const route = (host: string, path: PathMatch, backend: IngressBackend): HttpRoute => {
-    const found = backendOf(backend, namespace, view);
-    if ('problem' in found) report('BackendMissing', found.problem);
-    const settings = settingsOf(annotated, path, hasDefaultCertificate && host === '');
-    return { owner, port: 80, host, path, backends: 'problem' in found ? [] : [found], settings };
-  };
-  const { isCanary } = annotated;
-  const paths = (isCanary ? [] : rules).flatMap(({ host = '', http }) =>
-    (http?.paths ?? []).flatMap((given) => {
-      const path = pathOf(given, annotated.hasPatterns);
+  const route = routeMaker(
+    reading,
+    certificates.some((one) => one.hosts.includes('')),
+  );
+  const paths = rules.flatMap(({ host, hasPatterns, paths: all }) =>
+    all.flatMap((given) => {
+      const path = pathOf(given, hasPatterns, annotated.hasPatterns === true);
       if (isUsable(path)) return [route(host, path, given.backend)];
       const shown = JSON.stringify(given.path?.slice(0, 100));
       report('PathNotUnderstood', `the path ${shown} is not served: ${PATH_RULE}`);
       return [];
     }),
   );
-  const rest = isCanary ? undefined : defaultBackend && route('', WHOLE, defaultBackend);
   // In an Ingress with rules, the default backend gets the requests to their hosts that match no path.
   const whole = new Set(
-    paths.filter(({ path }) => path.type === 'prefix' && path.path === '/').map(({ host }) => host),
+    paths.filter(({ path }) => path.type !== 'exact' && path.path === '/').map(({ host }) => host),
   );
-  const more = hosts.flatMap((host) => (rest && !whole.has(host) ? { ...rest, host } : []));
-  const routes = [...paths, ...more];
-  const fallback = allRules.length === 0 ? rest : undefined;
+  const unmatched = written.length === 0 ? [''] : ruleHosts.filter((host) => !whole.has(host));
+  const rest = defaultBackend ? unmatched.map((host) => route(host, WHOLE, defaultBackend)) : [];
+  const all = [...paths, ...rest, ...redirects];
+  const isFallback = written.length === 0 && !isCanary;
   return {
     owner,
-    routes,
-    fallback,
+    annotated,
+    routes: isFallback ? [] : all,
+    fallback: isFallback ? rest[0] : undefined,
     certificates,
     problems,
     hosts: isCanary ? [] : hosts,
     tlsHosts,
     isCanary,
     home: annotated.settings.home,
-    guards: annotated.missingGuards.filter((guard) => HOST_GUARDS.includes(guard)),
+    clientCertificates: annotated.clientCertificates,
+    guards: annotated.missingGuards.filter((guard) => HOST_GUARDS.test(guard)),
     entries:
-      routeEntries(fallback === undefined ? routes : [fallback], annotated) +
+      routeEntries(all, annotated) +
       hosts.length +
       2 * tlsHosts.length +
       certificates.reduce((sum, { pem }) => sum + certificateEntries(pem), 0),
   };
 }
 
-type Report = (reason: string, message: string) => void;
+interface HostRule {
+  readonly host: string;
+  readonly hasPatterns: boolean;
+  readonly paths: readonly HTTPIngressPath[];
+}
 
-const WHOLE: PathMatch = { type: 'prefix', path: '/' };
+/** The rules of the Ingress, each repeated for the aliases of its host. */
+function rulesOf({ ingress, owner, sharedHosts, report }: Reading): readonly HostRule[] {
+  const rules = (ingress.spec?.rules ?? []).map(({ host = '', http }) => ({
+    ...sharedHosts(owner.namespace, host),
+    host,
+    paths: http?.paths ?? [],
+  }));
+  const added = rules.reduce((sum, one) => sum + one.aliases.length * (one.paths.length || 1), 0);
+  if (added <= ALIASED_PATHS_LIMIT) {
+    return rules.flatMap((rule) => [rule, ...rule.aliases.map((host) => ({ ...rule, host }))]);
+  }
+  report('WithoutEffect', `server-alias would add more than ${ALIASED_PATHS_LIMIT} paths`);
+  return rules;
+}
+
+function wwwRedirects({ ingress, annotated, owner, sharedHosts }: Reading): readonly HttpRoute[] {
+  if (annotated.redirectsWww !== true) return [];
+  return [...new Set(ingress.spec?.rules?.map(({ host = '' }) => host))].flatMap((host) => {
+    const { www } = sharedHosts(owner.namespace, host);
+    if (www?.ingress !== ingress) return [];
+    const redirect = { host, status: annotated.settings.tlsRedirectStatus ?? 308 };
+    const settings = { redirect, isTlsOnly: false };
+    return { owner, port: 80, host: www.host, path: WHOLE, backends: [], settings };
+  });
+}
+
+function routeMaker(
+  { view, owner, annotated, report }: Reading,
+  hasDefaultCertificate: boolean,
+): (host: string, path: PathMatch, backend: IngressBackend) => HttpRoute {
+  const backendOf = ({ service, resource }: IngressBackend): HttpBackend | undefined => {
+    const found =
+      service === undefined
+        ? { problem: `a backend of kind ${resource?.kind} is not supported: name a Service` }
+        : serviceBackend(view, owner.namespace, service.name, service.port ?? {});
+    return 'problem' in found ? void report('BackendMissing', found.problem) : found;
+  };
+  const { standbyService: name, clientCertificates } = annotated;
+  const number = name && view.get('Service', owner.namespace, name)?.spec?.ports?.[0]?.port;
+  const standby = name && backendOf({ service: { name, port: { number: number || 80 } } });
+  return (host, path, given) => {
+    const backend = backendOf(given);
+    const isClosed = host === '' && clientCertificates !== undefined;
+    if (isClosed)
+      report('Closed', 'a rule without a host answers 503: auth-tls-secret needs a host');
+    const settings = {
+      ...(hasDefaultCertificate && host === '' && { isTlsOnly: true }),
+      ...settingsOf(annotated, owner, path, given),
+      ...(isClosed && { answer: 503 }),
+    };
+    const backends = backend === undefined ? [] : [backend];
+    return { owner, port: 80, host, path, backends, settings, ...(standby && { standby }) };
+  };
+}
+
+/** The settings of the Ingress, completed with what depends on the path. */
+function settingsOf(
+  { settings, variables, rewriteTarget }: AnnotatedSettings,
+  owner: RouteOwner,
+  { type, path }: PathMatch,
+  { service }: IngressBackend,
+): RouteSettings {
+  const { target, cookie, externalAuth, ...others } = settings;
+  const values: Record<(typeof ROUTE_VARIABLES)[number], string> = {
+    namespace: owner.namespace,
+    ingress_name: owner.name,
+    service_name: service?.name ?? '',
+    service_port: String(service?.port?.number ?? service?.port?.name ?? ''),
+    location_path: path,
+  };
+  const used = ROUTE_VARIABLES.filter((name) => variables.includes(name));
+  const hasGroups = type === 'regex' && variables.some((name) => /^\d$/.test(name));
+  const isLiteral = type !== 'regex' || /^[\w/~%-]*$/.test(path);
+  return {
+    ...others,
+    // As in ingress-nginx, a target that equals the path rewrites nothing.
+    ...(target && rewriteTarget !== path && { target }),
+    ...(cookie && { cookie: { path: isLiteral ? path : '/', ...cookie } }),
+    ...(externalAuth && !path.startsWith(ACME_PATH) && { externalAuth }),
+    ...(hasGroups && { capturePattern: path }),
+    ...(used.length > 0 && {
+      constants: Object.fromEntries(used.map((name) => [name, values[name]])),
+    }),
+  };
+}
 
 function routeEntries(routes: readonly HttpRoute[], annotated: AnnotatedSettings): number {
+  const { settings, canary, standbyService, clientCertificates } = annotated;
+  const copies = canary ? CANARY_ROUTES_LIMIT : standbyService ? 2 : 1;
   const perRoute =
-    DEFAULT_LISTEN_PORTS.length + textEntries([annotated.settings, annotated.rewriteTarget]);
+    copies * DEFAULT_LISTEN_PORTS.length + textEntries([settings, canary, clientCertificates]);
   const sections = new Set(
-    routes.map(({ backends: [first], path, settings: { rewrite } }) =>
-      [first?.service, first?.port, rewrite?.type === 'pattern' && path.path].join(),
+    routes.map(({ backends, settings: { capturePattern, constants, cookie } }) =>
+      JSON.stringify([backends, capturePattern, constants, cookie?.path]),
     ),
   );
+  const externalHosts = new Set(
+    routes.flatMap(backendsOfRoute).flatMap(({ externalHost }) => externalHost ?? []),
+  );
+  const passwords = settings.basicAuth?.users.map(passwordEntries) ?? [];
   return routes.reduce(
-    (sum, { path }) => sum + perRoute + DEFAULT_LISTEN_PORTS.length * textEntries(path.path),
-    sections.size * SECTION_ENTRIES,
+    (sum, { path }) =>
+      sum + perRoute + copies * DEFAULT_LISTEN_PORTS.length * textEntries(path.path),
+    sections.size * SECTION_ENTRIES * Math.min(copies, 2) +
+      externalHosts.size * EXTERNAL_HOST_ENTRIES +
+      passwords.reduce((sum, entries) => sum + entries, 0),
   );
 }
 
-function reportAnnotations(
-  { idle, missingGuards, isCanary }: AnnotatedSettings,
-  report: Report,
-): void {
-  if (isCanary) {
-    report(
-      'CanaryNotServed',
-      'canaries are not supported, so this Ingress gets no requests: use an HTTPRoute with weights',
-    );
-  }
+/** Every backend that the proxy may connect to for a route. */
+export const backendsOfRoute = ({
+  backends,
+  standby,
+  settings,
+}: HttpRoute): readonly HttpBackend[] =>
+  [...backends, standby, settings.externalAuth?.server?.backend].filter((one) => one !== undefined);
+
+function reportAnnotations({ idle, missingGuards }: AnnotatedSettings, report: Report): void {
   if (idle.length > 0) report('WithoutEffect', `annotations: ${idle.join('; ')}`);
   if (missingGuards.length === 0) return;
   report(
     'Closed',
-    `all requests are denied, because this access restriction cannot be enforced: ${missingGuards.join(', ')}`,
+    `all requests are answered with 503, because these annotations cannot be enforced: ${missingGuards.join('; ')}`,
   );
-}
-
-function settingsOf(
-  { settings, rewriteTarget: to }: AnnotatedSettings,
-  { type, path }: PathMatch,
-  isSecured: boolean,
-): RouteSettings {
-  const rewritten = (target: string): PathChange =>
-    type === 'regex'
-      ? { type: 'pattern', pattern: path, to: target }
-      : { type: 'whole', to: target };
-  return {
-    ...(isSecured && { isTlsOnly: true }),
-    ...settings,
-    ...(to !== undefined && { rewrite: rewritten(to) }),
-  };
 }
 
 /**
  * `ImplementationSpecific` is treated as `Prefix`. A trailing `/*`, which some cloud controllers require, also means a
- * prefix.
+ * prefix. A path that only another Ingress turns into a regular expression stays a prefix if it is not a valid one.
  */
-function pathOf({ path = '', pathType }: HTTPIngressPath, isPattern: boolean): PathMatch {
+function pathOf(given: HTTPIngressPath, isPattern: boolean, isOwnPattern: boolean): PathMatch {
+  const [path, { pathType }] = [decodeNonAscii(given.path ?? ''), given];
   if (pathType === 'Exact') return { type: 'exact', path };
-  if (isPattern) return { type: 'regex', path: path || '/' };
+  const pattern: PathMatch = { type: 'regex', path: path || '/' };
+  if (isOwnPattern || (isPattern && isUsable(pattern))) return pattern;
   const start = pathType === 'Prefix' ? path : path.replace(/\/\*$/, '/');
   return { type: 'prefix', path: withoutEndSlashes(start) || '/' };
 }
@@ -182,32 +306,11 @@ function isUsable({ type, path }: PathMatch): boolean {
   if (path.length > PATH_LIMIT || /[\s\p{Cc}]/u.test(path)) return false;
   if (type !== 'regex') return true;
   try {
-    return new RegExp(path) instanceof RegExp;
+    // JavaScript lacks PCRE's inline flags, such as `(?i)`.
+    return new RegExp(path.replace(/\(\?-?i\)/g, '')) instanceof RegExp;
   } catch {
     return false;
   }
-}
-
-function backendOf(
-  { service, resource }: IngressBackend,
-  namespace: string,
-  view: View,
-): HttpBackend | { readonly problem: string } {
-  if (service === undefined) {
-    return { problem: `a backend of kind ${resource?.kind} is not supported: name a Service` };
-  }
-  const found = view.get('Service', namespace, service.name);
-  if (found === undefined) return { problem: `there is no Service ${service.name}` };
-  if (found.spec?.type === 'ExternalName') {
-    return { problem: `Service ${service.name} is of type ExternalName: a backend needs pods` };
-  }
-  const { name = '', number } = service.port ?? {};
-  const port = found.spec?.ports?.find((one) =>
-    name === '' ? one.port === number : one.name === name,
-  );
-  return port === undefined
-    ? { problem: `Service ${service.name} has no port ${name === '' ? number : name}` }
-    : { namespace, service: service.name, port: port.port, weight: 1 };
 }
 
 function certificatesOf(

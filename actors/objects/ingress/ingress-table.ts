@@ -6,10 +6,14 @@ import type { Claims } from './claims.ts';
 import type { HostOwners } from './host-owners.ts';
 import { applyHostSettings } from './host-settings.ts';
 import { ownerKey, ownerName, TLS_PORT, DEFAULT_LISTEN_PORTS } from './http-routes.ts';
-import type { Certificate, HttpRoute, RouteProblem } from './http-routes.ts';
+import type { Certificate, HttpRoute, RouteProblem, StreamRoute } from './http-routes.ts';
 import type { ReadIngress } from './ingress-routes.ts';
+import type { Canary } from './nginx/canaries.ts';
 
 export interface IngressTable {
+  readonly canaries: readonly Canary[];
+  /** The hosts with TLS passthrough. */
+  readonly streams: readonly StreamRoute[];
   readonly routes: readonly HttpRoute[];
   readonly fallback: HttpRoute | undefined;
   readonly certificates: readonly Certificate[];
@@ -56,8 +60,12 @@ export function ingressTable(
   );
   const fallback = chooseFallback(ingresses, claims, problems);
   return {
-    routes: ingresses.flatMap(({ routes }) =>
-      routes
+    canaries: ingresses.flatMap(({ routes, annotated: { canary: rules } }) =>
+      rules === undefined ? [] : routes.map((route) => ({ route, rules })),
+    ),
+    streams: passthroughStreams(ingresses, complete, owners, problems),
+    routes: ingresses.flatMap(({ routes, isCanary }) =>
+      (isCanary ? [] : routes)
         .map(complete)
         .flatMap((route) => DEFAULT_LISTEN_PORTS.map(({ port }) => ({ ...route, port }))),
     ),
@@ -77,6 +85,41 @@ export function ingressTable(
     certifiableHosts,
   };
 }
+
+/** The proxy cannot read the requests in a TLS stream, so a host with restrictions is not passed through. */
+function passthroughStreams(
+  ingresses: readonly ReadIngress[],
+  complete: (route: HttpRoute) => HttpRoute,
+  owners: HostOwners,
+  problems: RouteProblem[],
+): readonly StreamRoute[] {
+  const streams = new Map<string, StreamRoute>();
+  for (const { routes } of ingresses.filter(({ annotated }) => annotated.isPassthrough)) {
+    for (const route of routes.toSorted((a, b) => a.path.path.length - b.path.path.length)) {
+      const { owner, host, backends, settings } = complete(route);
+      if (streams.has(host) || settings.redirect !== undefined) continue;
+      const why = RESTRICTIONS.some((name) => settings[name] !== undefined)
+        ? 'its access restrictions need that'
+        : host === '' || owners.ownerOf(route) !== owner.namespace
+          ? `namespace ${owner.namespace} does not own it`
+          : undefined;
+      const message = `ssl-passthrough: TLS for ${host || 'any host'} is terminated at the machine, because ${why}`;
+      if (why !== undefined) problems.push({ owner, reason: 'WithoutEffect', message });
+      else streams.set(host, { owner, port: TLS_PORT, host, type: 'passed', backends });
+    }
+  }
+  return [...streams.values()];
+}
+
+const RESTRICTIONS = [
+  'answer',
+  'sources',
+  'refusedSources',
+  'basicAuth',
+  'externalAuth',
+  'clientCertificates',
+  'clientLimits',
+] as const;
 
 function chooseFallback(
   ingresses: readonly ReadIngress[],

@@ -5,6 +5,7 @@ import type { ObjectView } from '../objects.ts';
 import type { NamespaceUsage } from './budget.ts';
 import { readClaimRecords } from './claims.ts';
 import { ownerName } from './http-routes.ts';
+import { readIngressConfig } from './nginx/zone-config.ts';
 import { readRejections } from './rejections.ts';
 import { readReservations } from './reservations.ts';
 import { proxyUsage } from './route-table.ts';
@@ -17,7 +18,7 @@ export interface ProxyReport {
 }
 
 export const proxyReport = (view: ObjectView, records: StoreView): ProxyReport => ({
-  usage: proxyUsage(view, readClaimRecords(records)),
+  usage: proxyUsage(view, readClaimRecords(records), readIngressConfig(records)),
   rejected: [...new Set(readRejections(view).map(({ owner }) => ownerName(owner)))],
   invalidReservations: readReservations(view).invalid,
 });

@@ -12,6 +12,8 @@ const MESSAGES = {
   settings: 'HAProxy rejects the settings of one of its rules, which answers 503',
   certificate:
     'HAProxy rejects one of its certificates, usually for a weak key or signature, so it is not served',
+  address:
+    'the name of an external backend does not resolve, or only to addresses that the proxy refuses: those of the cluster and its machines, loopback and link-local ones, and those that network policies deny to the namespace',
 } as const;
 
 export interface Rejection {

@@ -14,10 +14,12 @@ import type { ReadGateway, ReadGateways } from './gateway/gateway-routes.ts';
 import { claimGatewayHosts, gatewayTable } from './gateway/gateway-table.ts';
 import { createHostOwners } from './host-owners.ts';
 import {
+  decodeNonAscii,
   ownerKey,
   ownerName,
   hostPortKey,
   DEFAULT_LISTEN_PORTS,
+  TLS_PORT,
   wildcardOf,
 } from './http-routes.ts';
 import type {
@@ -26,6 +28,7 @@ import type {
   HostRoutes,
   HttpRoute,
   HttpRoutes,
+  ProxyOptions,
   RouteProblem,
   StreamRoute,
 } from './http-routes.ts';
@@ -34,6 +37,11 @@ import { readIngress } from './ingress-routes.ts';
 import type { ReadIngress } from './ingress-routes.ts';
 import { claimIngressHosts, ingressTable } from './ingress-table.ts';
 import type { IngressTable } from './ingress-table.ts';
+import { readAnnotations } from './nginx/annotations.ts';
+import { withAlternatives } from './nginx/canaries.ts';
+import { sharedHostsOf } from './nginx/shared-hosts.ts';
+import { ANNOTATION_HEADER_LIMIT_BYTES, NO_CONFIG, proxyOptionsOf } from './nginx/zone-config.ts';
+import type { IngressConfig } from './nginx/zone-config.ts';
 import { readReservations, reservedFor } from './reservations.ts';
 import type { Reservations } from './reservations.ts';
 import { arrangeRoutes } from './route-order.ts';
@@ -42,6 +50,8 @@ export interface RouteTable extends HttpRoutes, Pick<IngressTable, 'certifiableH
   /** The Gateways by NAMESPACE/NAME. */
   readonly gateways: ReadonlyMap<string, ReadGateway>;
   readonly usage: readonly NamespaceUsage[];
+  /** The Secrets and ConfigMaps that annotations refer to, as KIND/NAMESPACE/NAME. */
+  readonly references: ReadonlySet<string>;
   /** The claims to record, by namespace. */
   readonly tickets: ReadonlyMap<string, Tickets>;
 }
@@ -53,32 +63,57 @@ interface ReadObjects {
   readonly read: ReadGateways;
   readonly budget: Budget;
   readonly claims: Claims;
+  readonly references: ReadonlySet<string>;
 }
 
 function readObjects(
   view: View,
   reservations: Reservations,
   records: ClaimRecords,
+  config: IngressConfig,
   node?: string,
 ): ReadObjects {
   const ours = view.list('Ingress').filter((one) => servedClassOf(one, view) !== undefined);
-  const allIngresses = sortByAge(ours, (one) => one).map((one) =>
-    readIngress(one, view, reservations),
+  const references = new Set<string>();
+  const get: View['get'] = (kind, namespace, name) => {
+    references.add(`${kind}/${namespace}/${name}`);
+    return view.get(kind, namespace, name);
+  };
+  const annotated = sortByAge(ours, (one) => one).map(
+    (one) => [one, readAnnotations(one, { get }, config)] as const,
   );
+  const inputs = { view, reservations, sharedHosts: sharedHostsOf(annotated) };
+  const allIngresses = annotated.map(([one, settings]) => readIngress(one, settings, inputs));
   const claims = createClaims(records);
   const read = readGateways(view, claims, node);
   const expenses = [...read.gateways.values(), ...allIngresses, ...read.routes];
-  return { allIngresses, read, claims, budget: divideBudget(expenses, records.inheritedUsage) };
+  const budget = divideBudget(expenses, records.inheritedUsage);
+  return { allIngresses, read, claims, budget, references };
 }
 
 /** Each namespace's usage of the proxy's configuration budget, computed without expanding any route. */
-export const proxyUsage = (view: View, records: ClaimRecords): readonly NamespaceUsage[] =>
-  readObjects(view, readReservations(view), records).budget.usage;
+export const proxyUsage = (
+  view: View,
+  records: ClaimRecords,
+  config = NO_CONFIG,
+): readonly NamespaceUsage[] =>
+  readObjects(view, readReservations(view), records, config).budget.usage;
 
 /** With `node`, Gateways that ask for addresses of other machines are left out. */
-export function httpRoutes(view: View, node?: string, records = NO_CLAIMS): RouteTable {
+export function httpRoutes(
+  view: View,
+  node?: string,
+  records = NO_CLAIMS,
+  config = NO_CONFIG,
+): RouteTable {
   const reservations = readReservations(view);
-  const { allIngresses, read, claims, budget } = readObjects(view, reservations, records, node);
+  const { allIngresses, read, claims, budget, references } = readObjects(
+    view,
+    reservations,
+    records,
+    config,
+    node,
+  );
   const owners = createHostOwners(claims, reservations);
   const allGateways = [...read.gateways.values()];
   const fits = (expense: Expense): boolean => !budget.refused.has(expense);
@@ -97,16 +132,25 @@ export function httpRoutes(view: View, node?: string, records = NO_CLAIMS): Rout
 
   const { fallback, tlsHosts, certifiableHosts } = ingresses;
   const hasIngresses = ingresses.routes.length > 0 || fallback !== undefined;
-  const doors = distinctPorts([...(hasIngresses ? DEFAULT_LISTEN_PORTS : []), ...gateways.doors]);
+  const doors = distinctPorts([
+    ...(hasIngresses ? DEFAULT_LISTEN_PORTS : []),
+    ...(ingresses.streams.length > 0
+      ? [{ port: TLS_PORT, shown: TLS_PORT, type: 'tls' } as const]
+      : []),
+    ...gateways.doors,
+  ]);
   const routes = [...ingresses.routes, ...gateways.routes];
   const places = [...gateways.ports, ...reservedHostPorts(reservations, doors, routes)];
-  const hosts = arrangeRoutes(routes, places, claims, owners, problems);
+  const arranged = arrangeRoutes(routes, places, claims, owners, problems);
+  const hosts = withAlternatives(arranged, ingresses.canaries, problems);
   const certificates = [...ingresses.certificates, ...gateways.certificates];
   return {
+    options: withHeaderBytes(proxyOptionsOf(config), served, problems),
+    references,
     doors,
     hosts: hosts.map((host) => withoutForeignFallback(host, fallback, reservations)),
     fallback,
-    streams: streamsBeside(ingresses, gateways.streams, problems),
+    streams: [...ingresses.streams, ...streamsBeside(ingresses, gateways.streams, problems)],
     certificates: chooseCertificates(certificates, hosts, claims, owners, problems),
     tlsHosts,
     problems: boundProblems(problems),
@@ -115,6 +159,24 @@ export function httpRoutes(view: View, node?: string, records = NO_CLAIMS): Rout
     usage: budget.usage,
     tickets: claims.next,
   };
+}
+
+/** HAProxy has one buffer size, so the largest request of any Ingress applies to all. */
+function withHeaderBytes(
+  options: ProxyOptions,
+  ingresses: readonly ReadIngress[],
+  problems: RouteProblem[],
+): ProxyOptions {
+  const limit = Math.max(options.headerBytes, ANNOTATION_HEADER_LIMIT_BYTES);
+  let { headerBytes } = options;
+  for (const { owner, annotated } of ingresses) {
+    const wanted = annotated.headerBytes ?? 0;
+    headerBytes = Math.max(headerBytes, Math.min(wanted, limit));
+    if (wanted <= limit) continue;
+    const message = `proxy-buffer-size is limited to ${limit >> 10}k: raise that with skein ingress set proxy-buffer-size=SIZE`;
+    problems.push({ owner, reason: 'WithoutEffect', message });
+  }
+  return { ...options, headerBytes };
 }
 
 /** A reserved host has an entry even without routes, so that wider routes of other namespaces do not get its requests. */
@@ -148,7 +210,7 @@ function withoutForeignFallback(
   const namespace = reservedFor(reservations, host);
   if (!fallback || namespace === undefined || namespace === fallback.owner.namespace) return site;
   const isWhole = ({ path, conditions = [] }: HttpRoute): boolean =>
-    path.type === 'prefix' && path.path === '/' && conditions.length === 0;
+    path.type !== 'exact' && path.path === '/' && conditions.length === 0;
   if (routes.some(isWhole)) return site;
   const notFound = { ...fallback, port, host, backends: [], settings: { answer: 404 } };
   return { port, host, routes: [...routes, notFound] };
@@ -156,7 +218,7 @@ function withoutForeignFallback(
 
 /** An Ingress that has a certificate for its host takes precedence over TLSRoutes, as it does over HTTPRoutes. */
 function streamsBeside(
-  { routes, certificates }: IngressTable,
+  { routes, certificates, streams: passed }: IngressTable,
   streams: readonly StreamRoute[],
   problems: RouteProblem[],
 ): readonly StreamRoute[] {
@@ -171,6 +233,7 @@ function streamsBeside(
       )
       .map((route) => [hostPortKey(route), route.owner]),
   );
+  for (const stream of passed) holders.set(hostPortKey(stream), stream.owner);
   const free = streams.filter((stream) => !holders.has(hostPortKey(stream)));
   const partlyServed = new Set(free.map(({ owner }) => owner));
   for (const { owner, ...place } of streams) {
@@ -220,7 +283,7 @@ export function routeOf(
   const own = places
     .map((place) => hosts.find((one) => one.port === port && one.host === place))
     .find(Boolean);
-  return own?.routes.find((route) => matches(route, path)) ?? fallback;
+  return own?.routes.find((route) => matches(route, decodeNonAscii(path))) ?? fallback;
 }
 
 function matches({ path: { type, path: wanted } }: HttpRoute, path: string): boolean {

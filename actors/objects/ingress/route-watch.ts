@@ -11,6 +11,7 @@ import { GATEWAY_KINDS } from './gateway/gateway-kinds.ts';
 import { ownerKey } from './http-routes.ts';
 import type { RouteOwner, RouteProblem } from './http-routes.ts';
 import { servingAddressesOf } from './ingress-readiness.ts';
+import { ingressConfigKey, readIngressConfig } from './nginx/zone-config.ts';
 import { readRejections, rejectionText } from './rejections.ts';
 import { httpRoutes } from './route-table.ts';
 import type { RouteTable } from './route-table.ts';
@@ -19,17 +20,25 @@ export type ClaimStore = Pick<Store, 'view' | 'watch'>;
 
 /**
  * Calls back when an object or record that the route table depends on has changed. Returns a function that
- * unsubscribes.
+ * unsubscribes. `current` returns the table in use, if any.
  */
 export function watchRouteInputs(
   store: ClaimStore,
   view: Pick<ObjectView, 'watch'>,
   changed: (records?: readonly WatchEvent[]) => void,
+  current: () => Pick<RouteTable, 'references'> | undefined,
 ): () => void {
   const kinds = ['Ingress', 'IngressClass', 'Service', 'Secret', 'Namespace'] as const;
   const stops = [
     view.watch([...kinds, ...Object.values(GATEWAY_KINDS)], (change) => {
       if (changesRoutes(change)) changed();
+    }),
+    view.watch(['Secret', 'ConfigMap'], ({ kind, key }) => {
+      if (current()?.references.has(`${kind}/${key.namespace}/${key.name}`) === true) changed();
+    }),
+    watchAlways(store, ingressConfigKey, `${ingressConfigKey}\0`, {
+      events: () => changed(),
+      skipped: changed,
     }),
     watchAlways(store, CLAIMS_KEY, CLAIMS_END, { events: changed, skipped: changed }),
   ];
@@ -82,7 +91,12 @@ export function createRouteWatch(store: ClaimStore, view: ObjectView): RouteWatc
     for (const { outdated } of watchers) outdated();
   };
   const read = (): ZoneRoutes => {
-    const table = httpRoutes(view, undefined, readClaimRecords(store.view));
+    const table = httpRoutes(
+      view,
+      undefined,
+      readClaimRecords(store.view),
+      readIngressConfig(store.view),
+    );
     const problems = new Map<string, RouteProblem[]>();
     for (const problem of [...readRejections(view), ...table.problems]) {
       const key = ownerKey(problem.owner);
@@ -105,7 +119,10 @@ export function createRouteWatch(store: ClaimStore, view: ObjectView): RouteWatc
     table: () => (watchers.size === 0 ? read() : (cached ??= read())),
     watch: (watcher) => {
       if (watchers.size === 0) {
-        stops = [watchRouteInputs(store, view, invalidate), view.watch(['Node'], nodeChanged)];
+        stops = [
+          watchRouteInputs(store, view, invalidate, () => cached),
+          view.watch(['Node'], nodeChanged),
+        ];
       }
       watchers.add(watcher);
       return () => {

@@ -21,7 +21,7 @@ import type { ZoneNetwork } from './zone-network.ts';
 const BLOCK_LIMIT = 65_536;
 
 export const LOAD_BALANCER_DUTY = 'load-balancer';
-/** The prefix of the allocation keys. Each value is the Service that holds the address, as NAMESPACE/NAME. */
+/** The prefix of the allocation keys. Each value lists the Services that hold the address, as NAMESPACE/NAME, separated by spaces. */
 export const poolPrefix = '/skein/pool-addresses/';
 
 export const poolKey = (address: string): string => `${poolPrefix}${address}`;
@@ -34,13 +34,19 @@ export const poolRule: RecordRule = {
       : `only the duty ${LOAD_BALANCER_DUTY} assigns pool addresses to Services`,
 };
 
-/** Services by their addresses. */
-export const poolAllocations = (view: Pick<StoreView, 'range'>): ReadonlyMap<string, string> =>
+/** The Services that hold each address, in the order in which they got it. */
+export const poolHolders = (
+  view: Pick<StoreView, 'range'>,
+): ReadonlyMap<string, readonly string[]> =>
   new Map(
     view
       .range(poolPrefix, prefixEnd(poolPrefix))
-      .kvs.map(({ key, value }) => [key.slice(poolPrefix.length), value]),
+      .kvs.map(({ key, value }) => [key.slice(poolPrefix.length), value.split(' ')]),
   );
+
+/** The first Service of each address. Services that share an address can be served by the same machines. */
+export const poolAllocations = (view: Pick<StoreView, 'range'>): ReadonlyMap<string, string> =>
+  new Map([...poolHolders(view)].map(([address, [first]]) => [address, first!]));
 
 /** A contiguous range of addresses. */
 interface Block {

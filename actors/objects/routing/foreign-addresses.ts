@@ -4,7 +4,7 @@ import { cidrContains, parseAddress, parseCidr } from '../../values/cidr.ts';
 import { isInPool } from './address-pool.ts';
 import type { ZoneNetwork } from './zone-network.ts';
 
-function isWithin(ranges: readonly string[], text: string): boolean {
+export function isWithin(ranges: readonly string[], text: string): boolean {
   const address = parseAddress(text);
   const single = address && { address, bits: address.toByteArray().length * 8 };
   return ranges.some((range) => {

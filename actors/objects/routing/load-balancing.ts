@@ -1,6 +1,7 @@
 // Which controller assigns the addresses of a Service of type LoadBalancer, and which addresses it requests. Pure.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
+import { sameJson } from '../../kinds/values/canonical-json.ts';
 import { parseAddress, formatAddress } from '../../values/cidr.ts';
 import type { ZoneNetwork } from './zone-network.ts';
 
@@ -53,4 +54,40 @@ export function wantedAddresses({ metadata, spec }: Readonly<Service>): readonly
     .flatMap((text) => (text ?? '').split(','))
     .flatMap((text) => parseAddress(text.trim()) ?? [])
     .map(formatAddress);
+}
+
+const SHARING_ANNOTATIONS = [
+  'metallb.io/allow-shared-ip',
+  'metallb.universe.tf/allow-shared-ip',
+  'lbipam.cilium.io/sharing-key',
+];
+
+/** Services with the same key agree to share an address. */
+export const sharingKeyOf = ({ metadata }: Readonly<Service>): string | undefined =>
+  SHARING_ANNOTATIONS.map((name) => metadata?.annotations?.[name]).find(Boolean);
+
+/** Why a Service cannot share the address of `holder`; undefined if it can. */
+export function sharingProblem(
+  service: Readonly<Service>,
+  holder: Readonly<Service>,
+): string | undefined {
+  const key = sharingKeyOf(service);
+  const isNeighbour = service.metadata?.namespace === holder.metadata?.namespace;
+  if (key !== sharingKeyOf(holder) || (key === undefined && !isNeighbour)) {
+    return `to share it, give both the same annotation ${SHARING_ANNOTATIONS[0]}`;
+  }
+  const [own = [], other = []] = [service, holder].map(({ spec }) =>
+    spec?.ports?.map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`),
+  );
+  const common = own.find((port) => other.includes(port));
+  if (common !== undefined) return `both have the port ${common}`;
+  // One machine holds the address, and with the policy Local it needs pods of both Services.
+  const [isLocal, isHolderLocal] = [service, holder].map(
+    ({ spec }) => spec?.externalTrafficPolicy === 'Local',
+  );
+  const hasSamePods =
+    isNeighbour && sameJson(service.spec?.selector ?? {}, holder.spec?.selector ?? {});
+  return isLocal === isHolderLocal && (!isLocal || hasSamePods)
+    ? undefined
+    : 'to share it, both need the externalTrafficPolicy Cluster, or Local with the same pods';
 }

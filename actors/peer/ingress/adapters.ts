@@ -1,8 +1,11 @@
 // Configures the ingress proxy of a real machine: its listen addresses and the directory of its files.
 
+import { Resolver } from 'node:dns/promises';
+import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Clock } from '../../../runtime/index.ts';
 import { createHaproxy } from '../../node/ingress/haproxy/haproxy-http-proxy.ts';
+import type { HostResolver } from '../../node/ingress/external-hosts.ts';
 import type { HttpProxy } from '../../node/ingress/http-proxy.ts';
 import { createApiAuthority, validity } from '../../zone/pki/x509-authority.ts';
 import type { dataPaths } from '../host/host-data.ts';
@@ -34,7 +37,7 @@ export interface HostProxyOptions {
 export function createHostProxy(options: HostProxyOptions): HttpProxy {
   const { nodeAddress, isOpen, peer, paths, clock, ownPorts, isLent } = options;
   const isRoot = process.getuid?.() === 0;
-  return createHaproxy({
+  const proxy = createHaproxy({
     // The files include private keys, and this directory is in memory.
     directory:
       isRoot && process.platform === 'linux' ? runtimePath(peer, 'ingress') : paths.ingress,
@@ -48,7 +51,25 @@ export function createHostProxy(options: HostProxyOptions): HttpProxy {
     clock,
     ownPorts,
   });
+  return { ...proxy, resolver };
 }
+
+const DNS_TIMEOUT_MS = 2_000;
+
+/** Sends DNS queries itself, because `getaddrinfo` would let slow names occupy the threads that write the Raft log. */
+const resolver: HostResolver = {
+  resolve: async (host) => {
+    if (isIP(host) !== 0) return [host];
+    const dns = new Resolver({ timeout: DNS_TIMEOUT_MS, tries: 2 });
+    const orNone = ({ code }: NodeJS.ErrnoException): string[] | undefined =>
+      code === 'ENODATA' || code === 'ENOTFOUND' ? [] : undefined;
+    // Many machines have no IPv6 route, so IPv6 is used only for hosts without IPv4.
+    const found = await dns.resolve4(host).catch(orNone);
+    return found?.length === 0 ? dns.resolve6(host).catch(orNone) : found;
+  },
+  ownAddresses: () =>
+    Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
+};
 
 /**
  * All addresses at which external clients may reach this machine. Link-local addresses need an interface name, and are

@@ -2,6 +2,12 @@
 
 import { ingressActor } from '../../node/ingress/ingress-actor.ts';
 import type { IngressOptions } from '../../node/ingress/ingress-actor.ts';
+import { policyProblems } from '../../node/ingress/policy-problems.ts';
+import { PROXY_USERS } from '../../node/routing/pod-network/pod-network-rules.ts';
+import { CLUSTER_POLICY } from '../../node/routing/policies/policies-in-view.ts';
+import { familyOf } from '../../node/routing/services/frontends.ts';
+import { ingressConfigRule, readIngressConfig } from '../../objects/ingress/nginx/zone-config.ts';
+import { networkOf } from '../../objects/routing/zone-network.ts';
 import { bootstrapRule } from '../../zone/duties/bootstrap-controller.ts';
 import { hostClaimsRule } from '../../zone/ingress/claim-recording.ts';
 import { gatewayRule } from '../../zone/ingress/gateway/definitions-bootstrap.ts';
@@ -11,27 +17,45 @@ import { ingressDuties } from '../../zone/ingress/ingress-duties.ts';
 import type { Feature, RunningNode } from '../feature.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import { supervision } from '../supervision.ts';
+import { ingressSettings } from './settings-resource.ts';
 
 export const ingressFeature: Feature = {
-  duties: ({ parts, ports }) => ingressDuties(parts.store, parts.objects, ports.api.acme),
+  duties: ({ parts: { store, objects }, ports }) =>
+    ingressDuties(store, objects, ports.api.acme, {
+      kinds: ['NetworkPolicy', CLUSTER_POLICY],
+      problemsOf: (view, ingress, service) =>
+        policyProblems(view, ingress, readIngressConfig(store.view), service),
+    }),
   recordRules: () => [
     bootstrapRule(ingressClassBootstrap),
     bootstrapRule(gatewayClassBootstrap),
     gatewayRule,
     hostClaimsRule,
+    ingressConfigRule,
   ],
   start: ({ options, parts, node }) => {
     if (node !== undefined) spawnIngress(options.name, parts, node);
-    return { stop: ({ endPods }) => (endPods ? node?.proxy?.end() : undefined) };
+    return {
+      resources: [ingressSettings(parts.store)],
+      stop: ({ endPods }) => (endPods ? node?.proxy?.end() : undefined),
+    };
   },
 };
 
 function spawnIngress(
   nodeName: string,
   { system, mesh, objects, store }: OpenedParts,
-  { proxy, listeners, hasClusterAddresses, podNetwork, status }: RunningNode,
+  { proxy, listeners, hasClusterAddresses, podNetwork, nftables, status }: RunningNode,
 ): void {
   if (proxy === undefined) return;
+  const identifyProxy = (): void => {
+    const uid = proxy.workerUid?.();
+    if (uid === undefined || podNetwork === undefined) return;
+    for (const family of new Set(networkOf(store.view).pods.map(familyOf))) {
+      nftables?.rules.change(family, [{ type: 'element', in: PROXY_USERS, key: String(uid) }]);
+    }
+  };
+  identifyProxy();
   const listenerOf: IngressOptions['listenerOf'] = ({ namespace, service, port }, clusterIP) => {
     if (hasClusterAddresses) return { address: clusterIP, port };
     const listener = listeners.listeners.find(
@@ -40,8 +64,11 @@ function spawnIngress(
     const [, address, at] = /^(.*):(\d+)$/.exec(listener?.address ?? '') ?? [];
     return address === undefined ? undefined : { address, port: Number(at) };
   };
-  const report: IngressOptions['report'] = (readiness) =>
+  const report: IngressOptions['report'] = (readiness) => {
+    // The user appears with HAProxy's package, which may be installed while the peer runs.
+    identifyProxy();
     status.tell({ type: 'ingress', ingress: readiness });
+  };
   const options = {
     nodeName,
     view: objects.view,

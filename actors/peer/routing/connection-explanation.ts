@@ -11,6 +11,8 @@ import {
   plainAddress,
 } from '../../node/routing/policies/policies-in-view.ts';
 import { partyAt, refusalIn } from '../../node/routing/policies/policy-evaluator.ts';
+import { remoteSources } from '../../node/routing/policies/proxy-identity.ts';
+import { addressesOfNode } from '../../objects/routing/machine-ports.ts';
 import type { ConnectionEnd, PolicyDenial } from '../../node/routing/policies/verdict.ts';
 
 const PROTOCOLS = ['TCP', 'UDP', 'SCTP'];
@@ -28,9 +30,11 @@ interface TargetPort {
 interface Caller extends ConnectionEnd {
   /** The name in messages. */
   readonly called: string;
+  /** Set for a host process, a `hostNetwork` pod or a proxy: the name of its Node. */
+  readonly node?: string | undefined;
 }
 
-/** One line for each port. `from` is NAMESPACE/POD, POD or an address; `port` is NUMBER or NUMBER/PROTOCOL. */
+/** One line for each port. `from` is NAMESPACE/POD, POD, an address or `ingress`; `port` is NUMBER or NUMBER/PROTOCOL. */
 export function explainConnection(
   view: ObjectView,
   pod: Stored<'Pod'>,
@@ -50,15 +54,34 @@ export function explainConnection(
   }
   const target = `pod ${namespace}/${name}`;
   const to = partyOfPod(view, pod);
-  const lines = doors.map((portSpec) => {
-    const refusal = refusalIn(view, { from: caller, to, ...portSpec });
-    const at = `${portSpec.port}/${portSpec.protocol}`;
-    if (refusal === undefined) {
-      return `Network policies let ${caller.called} connect to ${target} at ${at}.`;
-    }
-    return `${refusalText(refusal, caller.called, target, at)}.`;
-  });
+  const lines = sourcesOf(view, caller, pod).flatMap((source) =>
+    doors.map((portSpec) => {
+      const isLocal = source.node !== undefined && source.node === pod.spec?.nodeName;
+      const refusal = isLocal ? undefined : refusalIn(view, { from: source, to, ...portSpec });
+      const at = `${portSpec.port}/${portSpec.protocol}`;
+      if (refusal === undefined) {
+        return `Network policies let ${source.called} connect to ${target} at ${at}.`;
+      }
+      return `${refusalText(refusal, source.called, target, at)}.`;
+    }),
+  );
   return { text: lines.join('\n') };
+}
+
+/** Connections from another machine reach a pod with an address of the pod network, not with the machine's own. */
+function sourcesOf(view: ObjectView, caller: Caller, pod: Stored<'Pod'>): readonly Caller[] {
+  const { nodeName } = pod.spec ?? {};
+  const node = view.get('Node', '', caller.node ?? '');
+  const isRemote = caller.isProxy === true || (node !== undefined && caller.node !== nodeName);
+  const remote = isRemote ? remoteSources(view, pod, node) : undefined;
+  if (remote === undefined) return [caller.isProxy ? { ...caller, node: nodeName } : caller];
+  const seen = (end: ConnectionEnd, name: string): Caller => ({
+    ...end,
+    called: `${name} (source address ${end.addresses.map(formatAddress).join(', ')})`,
+  });
+  const proxy = seen(remote.proxy, `the ingress proxy of ${remote.node}`);
+  if (caller.isProxy === true) return [proxy];
+  return [seen(remote.host, caller.called), ...(caller.called.startsWith('pod ') ? [] : [proxy])];
 }
 
 function refusalText(
@@ -82,7 +105,10 @@ function callerNamed(
   const address = plainAddress(from);
   const at = address && podsAt(view, formatAddress(address));
   // If engines have their own CNI networks, pods on different machines may have the same address.
-  if (at !== undefined && at.length !== 1) return { called: from, ...partyAt(view, from) };
+  if (at !== undefined && at.length !== 1) {
+    const node = view.list('Node').find((one) => addressesOfNode(one).includes(from));
+    return { called: from, node: node?.metadata?.name, ...partyAt(view, from) };
+  }
   const called = at?.[0] ?? from.replace(/^pods?\//, '');
   const [name = '', namespace = home] = called.split('/').toReversed();
   const action = { group: '', resource: 'pods', subresource: '', name, verb: 'get', namespace };
@@ -90,7 +116,11 @@ function callerNamed(
     return { code: 'forbidden', why: `you may not see pods in namespace ${namespace}` };
   }
   const pod = view.get('Pod', namespace, name);
-  if (pod !== undefined) return { called: `pod ${namespace}/${name}`, ...partyOfPod(view, pod) };
+  if (pod !== undefined) {
+    const node = pod.spec?.hostNetwork === true ? pod.spec.nodeName : undefined;
+    return { called: `pod ${namespace}/${name}`, node, ...partyOfPod(view, pod) };
+  }
+  if (from === 'ingress') return { called: 'the ingress proxy', addresses: [], isProxy: true };
   const why = `there is no pod "${name}" in namespace ${namespace}: use POD, NAMESPACE/POD or an address`;
   return { code: 'not-found', why };
 }

@@ -8,7 +8,7 @@ import type { Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { isIpAddress } from '../../values/ip-addresses.ts';
 import { addedRanges } from '../../objects/routing/added-ranges.ts';
-import { poolAllocations, isInPool } from '../../objects/routing/address-pool.ts';
+import { poolHolders, poolAllocations, isInPool } from '../../objects/routing/address-pool.ts';
 import { networkChange, NETWORKS, refuseChange } from '../../objects/routing/network-change.ts';
 import { freeNodeRanges, heldRanges } from '../../objects/routing/node-ranges.ts';
 import {
@@ -45,7 +45,9 @@ export function networks({
         notGiven: [...takenByMachines(objects.view).keys()]
           .filter((address) => isInPool(network.pool, address))
           .sort(),
-        balanced: [...poolAllocations(view)].map(([address, service]) => ({ address, service })),
+        balanced: [...poolHolders(view)].flatMap(([address, services]) =>
+          services.map((service) => ({ address, service })),
+        ),
       },
     };
   };

@@ -14,19 +14,21 @@ import { gatewayController } from './gateway/gateway-controller.ts';
 import { gatewayServiceController } from './gateway/gateway-service-controller.ts';
 import { ingressClassBootstrap } from './ingress-class-bootstrap.ts';
 import { ingressNotes } from './ingress-events.ts';
+import type { PolicyCheck } from './ingress-events.ts';
 import { ingressStatusController } from './ingress-status-controller.ts';
 
 export function ingressDuties(
   store: Pick<Store, 'view' | 'watch'>,
   objects: Objects,
   acme: AcmeClient | undefined,
+  policies?: PolicyCheck,
 ): readonly DutyDefinition[] {
   const routes = createRouteWatch(store, objects.view);
   return [
     ...[
       bootstrapController(ingressClassBootstrap, store.view),
       ingressStatusController(createPortWatch(store, objects.view), routes),
-      ingressNotes(routes),
+      ingressNotes(routes, policies),
       gatewayDefinitions(store.view),
       gatewayController(store, createPortWatch(store, objects.view), routes),
       gatewayServiceController(store),

@@ -1,7 +1,12 @@
 // Records Events on an Ingress: what is missing, what has no effect, and why it is not served.
 
 import { authorityProblem } from '../../objects/ingress/acme-authority.ts';
-import { servedClassOf } from '../../objects/ingress/ingress-classes.ts';
+import {
+  INGRESS_CLASS,
+  INGRESS_CONTROLLER,
+  missingClassOf,
+  servedClassOf,
+} from '../../objects/ingress/ingress-classes.ts';
 import type { RouteWatch } from '../../objects/ingress/route-watch.ts';
 import {
   servingAddresses,
@@ -9,7 +14,8 @@ import {
   describeNodes,
 } from '../../objects/ingress/ingress-readiness.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
-import type { Stored } from '../../kinds/kinds.ts';
+import { SERVICE_LABEL } from '../../objects/routing/service-slices.ts';
+import type { KindId, Stored } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../duties/controller.ts';
 import type { Controller, Moment, Note, Plan } from '../duties/controller.ts';
@@ -18,8 +24,43 @@ import { ingressKeys, withRouteTable } from './table-keys.ts';
 /** How long to wait before reporting missing Services and Secrets, which are often created after their Ingress. */
 const GRACE_MS = 5_000;
 
+const OWN_KINDS: readonly KindId[] = ['Ingress', 'IngressClass', 'Node'];
+
 const keyOf = ({ metadata }: Stored<'Ingress'>): string =>
   workKey(metadata?.namespace, metadata?.name);
+
+/** Finds the network policies that keep the proxy from the pods of an Ingress. */
+export interface PolicyCheck {
+  readonly kinds: readonly KindId[];
+  /** With `service`, only the backends of that name are checked. */
+  readonly problemsOf: (
+    view: ObjectView,
+    ingress: Stored<'Ingress'>,
+    service?: string,
+  ) => readonly string[];
+}
+
+/** The Ingresses that are blocked after a change of a policy or of a Service's pods. */
+function blockedKeys(
+  { kind, key, object }: ObjectChange,
+  view: ObjectView,
+  { problemsOf }: PolicyCheck,
+): readonly string[] {
+  const isSlice = kind === 'EndpointSlice';
+  const service = isSlice ? (object?.metadata?.labels?.[SERVICE_LABEL] ?? '') : undefined;
+  // Each Ingress is checked when it changes, so changes in other namespaces need not be followed.
+  const candidates =
+    key.namespace === '' ? view.list('Ingress') : view.list('Ingress', key.namespace);
+  return candidates.filter((one) => problemsOf(view, one, service).length > 0).map(keyOf);
+}
+
+/** Another controller may serve a class without an IngressClass, and then writes the status. */
+function classProblem(ingress: Stored<'Ingress'>, view: ObjectView): string | undefined {
+  const name = missingClassOf(ingress, view);
+  return name === undefined || (ingress.status?.loadBalancer?.ingress ?? []).length > 0
+    ? undefined
+    : `it is not served, because there is no IngressClass ${name}: use the class ${INGRESS_CLASS}, or create ${name} with the controller ${INGRESS_CONTROLLER}`;
+}
 
 function keysOf(
   { kind, key, object, previous }: ObjectChange,
@@ -30,6 +71,7 @@ function keysOf(
     return next === undefined || next === old ? [] : view.list('Ingress').map(keyOf);
   }
   if (kind === 'IngressClass') {
+    if (object === undefined) return view.list('Ingress').map(keyOf);
     const [next, old] = [object, previous].map(
       (one) => one && authorityProblem(one as Stored<'IngressClass'>),
     );
@@ -46,12 +88,13 @@ const closureOf = (node: Stored<'Node'> | undefined): string | undefined =>
 const asked = (ingress: Stored<'Ingress'> | undefined): unknown =>
   ingress && [ingress.spec ?? null, ingress.metadata?.annotations ?? null];
 
-export function ingressNotes(routes: RouteWatch): Controller {
+export function ingressNotes(routes: RouteWatch, policies?: PolicyCheck): Controller {
   const reconcile = (view: ObjectView, key: string, { nowMs }: Moment): Plan => {
     const { namespace, name } = parseWorkKey(key);
     const about = view.get('Ingress', namespace, name);
     const ingressClass = about && servedClassOf(about, view);
-    if (about === undefined || ingressClass === undefined) return NO_PLAN;
+    const unclassed = about && classProblem(about, view);
+    if (about === undefined || (ingressClass ?? unclassed) === undefined) return NO_PLAN;
     const ageMs = nowMs - Date.parse(about.metadata?.creationTimestamp ?? '');
     if (ageMs < GRACE_MS) return { writes: [], requeueAfterMs: GRACE_MS - ageMs };
     const note = (reason: string, message: string): Note => ({
@@ -61,6 +104,8 @@ export function ingressNotes(routes: RouteWatch): Controller {
       reason,
       message,
     });
+    if (ingressClass === undefined)
+      return { writes: [], notes: [note('ClassMissing', unclassed!)] };
     const unasked = about.spec?.tls === undefined ? undefined : authorityProblem(ingressClass);
     const closed = servingAddresses(view).length > 0 ? [] : closedNodes(view.list('Node'));
     return {
@@ -70,6 +115,7 @@ export function ingressNotes(routes: RouteWatch): Controller {
           .table()
           .problemsOf({ kind: 'Ingress', namespace, name })
           .map(({ reason, message }) => note(reason, message)),
+        ...(policies?.problemsOf(view, about) ?? []).map((why) => note('BlockedByPolicy', why)),
         ...(unasked === undefined ? [] : [note('CertificateNotAsked', unasked)]),
         ...(closed.length === 0
           ? []
@@ -81,8 +127,11 @@ export function ingressNotes(routes: RouteWatch): Controller {
     name: 'ingress-notes',
     writes: {},
     awaits: ['Ingress'],
-    kinds: ['Ingress', 'IngressClass', 'Node'],
-    keysOf,
+    kinds: [...OWN_KINDS, ...(policies ? [...policies.kinds, 'EndpointSlice' as const] : [])],
+    keysOf: (change, view) =>
+      policies && !OWN_KINDS.includes(change.kind)
+        ? blockedKeys(change, view, policies)
+        : keysOf(change, view),
     allKeys: (view) => view.list('Ingress').map(keyOf),
     reconcile,
   };

@@ -23,7 +23,15 @@ import type { ProxySite } from '../proxy-site.ts';
 import { updateOf } from '../proxy-update.ts';
 import type { LoadedSite } from '../proxy-update.ts';
 import { checkBindAddresses } from './free-ports.ts';
-import { check, findProgram, isAlive, ownUser, start, stopOrphan } from './haproxy-program.ts';
+import {
+  check,
+  findProgram,
+  isAlive,
+  ownUser,
+  start,
+  stopOrphan,
+  workerUid,
+} from './haproxy-program.ts';
 import { command, masterAt, watchEnd } from './proxy-console.ts';
 import type { ProxyMaster } from './proxy-console.ts';
 
@@ -224,6 +232,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   };
 
   return {
+    workerUid,
     serve: (site) =>
       inTurn(async () => {
         const served = await serve(site);

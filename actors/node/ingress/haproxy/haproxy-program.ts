@@ -25,15 +25,22 @@ export function findProgram(): string | undefined {
 /** The HAProxy package creates the user `haproxy`. */
 const USERS = ['haproxy', 'nobody'];
 
-/** The user that the worker processes run as. Only root can switch to another user. */
-export function ownUser(): ProxyUser | undefined {
+function ownAccount(): (ProxyUser & { readonly uid: number }) | undefined {
   if (process.getuid?.() !== 0) return undefined;
   const known = readFileSync('/etc/passwd', 'latin1');
   return USERS.flatMap((name) => {
-    const group = new RegExp(`^${name}:[^:]*:\\d+:(\\d+):`, 'm').exec(known)?.[1];
-    return group === undefined ? [] : [{ name, group: Number(group) }];
+    const [, uid, group] = new RegExp(`^${name}:[^:]*:(\\d+):(\\d+):`, 'm').exec(known) ?? [];
+    return group === undefined ? [] : [{ name, uid: Number(uid), group: Number(group) }];
   })[0];
 }
+
+/** The user that the worker processes run as. Only root can switch to another user. */
+export function ownUser(): ProxyUser | undefined {
+  const account = ownAccount();
+  return account && { name: account.name, group: account.group };
+}
+
+export const workerUid = (): number | undefined => ownAccount()?.uid;
 
 /** The pid in a pid file; 0 if the file is empty or missing. */
 function pidIn(path: string): number {

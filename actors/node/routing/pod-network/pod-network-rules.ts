@@ -7,6 +7,11 @@ import { CARRIER_ADDRESS } from './route-plan.ts';
 
 const { frames, carrier } = INNER_PORTS;
 
+/** The uid of the ingress proxy's workers. */
+export const PROXY_USERS = 'proxy-users';
+/** The host bits of a node's pod range. */
+const HOST_BITS = { ip: '0.0.0.255', ip6: '::ffff:ffff:ffff:ffff' } as const;
+
 export const podNetworkRuleSection: RuleSection = {
   sets: (family) => {
     const type = family === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
@@ -18,6 +23,7 @@ export const podNetworkRuleSection: RuleSection = {
       'set gone': `type ${type}; flags interval;`,
       // Machines that may send unencrypted frames, and the port for those frames.
       'set members': `type ${type};`,
+      [`set ${PROXY_USERS}`]: 'type uid;',
       'set lan-port': 'type inet_service;',
     };
   },
@@ -39,6 +45,8 @@ export const podNetworkRuleSection: RuleSection = {
       ],
     }),
     leave: [
+      // The ingress proxy gets the last address of this machine's range, by which network policies recognise it.
+      `meta skuid @${PROXY_USERS} ${family} saddr @own-pods ${family} daddr @all-pods ${family} daddr != @own-pods snat to ${family} saddr | ${HOST_BITS[family]}`,
       // Other machines have no return route to an external client, and external hosts have none to a pod.
       `oifname "skein-*" ${family} saddr != @all-pods masquerade`,
       `${family} daddr @all-pods ${family} daddr != @own-pods ${family} saddr != @all-pods masquerade`,

@@ -4,6 +4,7 @@ import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
 import { parseCidr } from '../../../values/cidr.ts';
 import { selectorOf } from '../../../kinds/values/label-selectors.ts';
 import { LAST_PORT } from './network-policy-rules.ts';
+import { admittingProxy } from './proxy-identity.ts';
 import type {
   RulePeer,
   PodSelection,
@@ -73,7 +74,9 @@ export function clusterPolicyOf({
     name: `clusternetworkpolicy ${metadata?.name}`,
     tier: tier === 'Admin' ? 'admin' : 'baseline',
     covers,
-    ...(ingress.length > 0 && { in: ingress.map((rule) => ruleOf(rule, rule.from)) }),
+    ...(ingress.length > 0 && {
+      in: ingress.map((rule) => admittingProxy(ruleOf(rule, rule.from))),
+    }),
     ...(egress.length > 0 && { out: egress.map((rule) => ruleOf(rule, rule.to)) }),
   };
 }

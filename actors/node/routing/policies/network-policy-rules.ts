@@ -4,6 +4,7 @@ import type { NetworkPolicyPeer, NetworkPolicyPort } from 'kubernetes-types/netw
 import type { Stored } from '../../../kinds/kinds.ts';
 import { parseCidr } from '../../../values/cidr.ts';
 import { selectorOf } from '../../../kinds/values/label-selectors.ts';
+import { admittingProxy } from './proxy-identity.ts';
 import type {
   RulePeer,
   PodSelection,
@@ -33,7 +34,9 @@ export function trafficPolicyOf({ metadata, spec }: Stored<'NetworkPolicy'>): Tr
     tier: 'namespace',
     // Fail closed: an invalid selector selects every pod as the subject, and no pod as a peer.
     covers: { namespace, namespaces: [], pods: selectorOf(podSelector) ?? [] },
-    ...(types.includes('Ingress') && { in: ingress.map(({ ports, from }) => rule(ports, from)) }),
+    ...(types.includes('Ingress') && {
+      in: ingress.map(({ ports, from }) => admittingProxy(rule(ports, from))),
+    }),
     ...(types.includes('Egress') && { out: egress.map(({ ports, to }) => rule(ports, to)) }),
   };
 }

@@ -248,4 +248,5 @@ const seenOfPod = (object: Change): unknown => {
 const seenOfNode = (object: Change): unknown => [
   object?.metadata?.labels,
   (object as Stored<'Node'> | undefined)?.status?.addresses,
+  (object as Stored<'Node'> | undefined)?.spec?.podCIDRs,
 ];

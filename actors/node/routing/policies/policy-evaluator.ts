@@ -35,14 +35,14 @@ export interface PolicyEvaluator {
   readonly mayReach: (from: string, to: PodPort | AddressPort, node?: string) => boolean;
 }
 
-type View = Pick<
+export type PolicyView = Pick<
   ObjectView,
   'get' | 'getByUid' | 'list' | 'listLeadingTo' | 'kinds' | 'podsOnNode'
 >;
 
 /** `own` is the name of this peer's Node. `pods` is absent on a witness, which runs no pods. */
 export const createPolicyEvaluator = (
-  view: View,
+  view: PolicyView,
   own: string,
   pods?: RunningPods,
 ): PolicyEvaluator => ({
@@ -68,7 +68,7 @@ export const createPolicyEvaluator = (
 });
 
 /** A host process that connects to a cluster IP has that IP as its source address, too. */
-function isOfMachine(view: View, from: string, node: string): boolean {
+function isOfMachine(view: PolicyView, from: string, node: string): boolean {
   const plain = plainAddress(from);
   // Older peers do not send the client's address.
   if (plain === undefined) return true;
@@ -81,7 +81,7 @@ function isOfMachine(view: View, from: string, node: string): boolean {
 }
 
 /** Evaluates all policies that select either end of the connection. */
-export function refusalIn(view: View, connection: Connection): PolicyDenial | undefined {
+export function refusalIn(view: PolicyView, connection: Connection): PolicyDenial | undefined {
   const namespaces = [connection.from, connection.to].flatMap(({ pod }) => pod?.namespace ?? []);
   if (namespaces.length === 0) return undefined;
   const policies: readonly TrafficPolicy[] = [
@@ -97,7 +97,7 @@ function podHere(pods: RunningPods, from: string): Stored<'Pod'> | undefined {
 }
 
 /** The pod with this address on another machine, according to the store. */
-function podAt(view: View, node: string, from: string): Stored<'Pod'> | undefined {
+function podAt(view: PolicyView, node: string, from: string): Stored<'Pod'> | undefined {
   const address = plainAddress(from);
   if (address === undefined) return undefined;
   const text = formatAddress(address);
@@ -107,7 +107,7 @@ function podAt(view: View, node: string, from: string): Stored<'Pod'> | undefine
 }
 
 /** The Node for the address, if any, is looked up only when a policy needs it. */
-export function partyAt(view: View, text: string): ConnectionEnd {
+export function partyAt(view: PolicyView, text: string): ConnectionEnd {
   const address = plainAddress(text);
   const isAt = ({ status }: Stored<'Node'>): boolean =>
     (status?.addresses ?? []).some((one) => one.address === text);

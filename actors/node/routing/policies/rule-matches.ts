@@ -1,7 +1,7 @@
 // Compiles one rule of a policy into nftables matches. Pure.
 //
 // All pod selectors of a rule share one set, and so do its node selectors, its CIDRs and its named ports. So a rule
-// becomes at most 3 x 4 kernel rules, however many peers and ports it lists.
+// becomes at most 4 x 4 kernel rules, however many peers and ports it lists.
 
 import { createHash } from 'node:crypto';
 import {
@@ -36,7 +36,16 @@ export interface PodSet {
 }
 
 /** Rules with the same selectors share a set. */
-export type AddressSet = PodSet | { readonly name: string; readonly nodes: readonly Selector[] };
+export type AddressSet = PodSet | NodeSet;
+
+interface NodeSet {
+  readonly name: string;
+  readonly nodes: readonly Selector[];
+  /** The set holds the addresses of the nodes' ingress proxies instead of their own. */
+  readonly isOfProxies?: boolean;
+}
+
+const PROXIES: NodeSet = { name: 'ingress-proxies', nodes: [[]], isOfProxies: true };
 
 /** A kernel rule without its verdict. An empty text matches every packet. */
 export interface Match {
@@ -82,6 +91,7 @@ function peerMatches(ends: readonly RulePeer[], family: Family, field: string): 
   const sets: readonly AddressSet[] = [
     ...(choices.length === 0 ? [] : [{ name: contentName('pods', choices), choices }]),
     ...(nodes.length === 0 ? [] : [{ name: contentName('nodes', nodes), nodes }]),
+    ...(ends.some(({ type }) => type === 'proxy') ? [PROXIES] : []),
   ];
   return [
     ...sets.map((set) => ({ text: `${field} @${set.name}`, sets: [set] })),

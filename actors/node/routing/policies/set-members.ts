@@ -3,12 +3,14 @@
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
+import { formatAddress } from '../../../values/cidr.ts';
 import { isIpv4, isIpv6, specialIpProblems } from '../../../values/ip-addresses.ts';
 import { matchesLabels } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Family } from '../nftables/ruleset.ts';
 import type { Element } from './element-owners.ts';
 import { addressesOfPod, traitsOf } from './policies-in-view.ts';
+import { proxyAddresses } from './proxy-identity.ts';
 import { namedPortKey } from './rule-matches.ts';
 import type { AddressSet, PodSet } from './rule-matches.ts';
 import type { RunningPods } from './running-pods.ts';
@@ -129,6 +131,11 @@ export const machinesIn = (set: AddressSet, { family, view }: NodeViewpoint): re
     : view
         .list('Node')
         .filter(({ metadata }) => set.nodes.some((one) => matchesLabels(one, metadata?.labels)))
-        .flatMap(({ status }) => status?.addresses ?? [])
-        .filter(({ type, address }) => type.endsWith('IP') && isOf(family, address))
-        .map(({ address }) => ({ type: 'element', in: set.name, key: address }));
+        .flatMap((node) =>
+          set.isOfProxies ? proxyAddresses(node).map(formatAddress) : ipsOf(node),
+        )
+        .filter((address) => isOf(family, address))
+        .map((address) => ({ type: 'element', in: set.name, key: address }));
+
+const ipsOf = ({ status }: Stored<'Node'>): readonly string[] =>
+  (status?.addresses ?? []).filter(({ type }) => type.endsWith('IP')).map(({ address }) => address);

@@ -21,7 +21,9 @@ export interface PodSelection {
 export type RulePeer =
   | { readonly type: 'pods'; readonly choice: PodSelection }
   | { readonly type: 'range'; readonly range: Cidr; readonly except: readonly Cidr[] }
-  | { readonly type: 'machines'; readonly nodes: Selector };
+  | { readonly type: 'machines'; readonly nodes: Selector }
+  /** The ingress proxy of any machine. */
+  | { readonly type: 'proxy' };
 
 /** Destination ports. A named port may resolve to a different number in each pod. */
 export type PortMatch =

@@ -36,6 +36,7 @@ export interface ConnectionEnd {
   readonly pod?: PodTraits;
   /** The labels of the Node, if this end of the connection is a node. */
   readonly machine?: Labels | undefined;
+  readonly isProxy?: boolean;
 }
 
 export interface Connection {
@@ -113,8 +114,10 @@ function refusalAt(
   return typeof last === 'string' ? undefined : last;
 }
 
-function isAt(end: RulePeer, { pod, addresses, machine }: ConnectionEnd): boolean {
+function isAt(end: RulePeer, { pod, addresses, machine, isProxy }: ConnectionEnd): boolean {
   switch (end.type) {
+    case 'proxy':
+      return isProxy === true;
     case 'pods':
       return pod !== undefined && isChosen(end.choice, pod);
     case 'machines':

@@ -5,7 +5,7 @@
 
 import type { ObjectView } from '../../objects.ts';
 import { SECTION_ENTRIES, textEntries } from '../budget.ts';
-import { PATH_LIMIT, withoutEndSlashes } from '../http-routes.ts';
+import { decodeNonAscii, PATH_LIMIT, withoutEndSlashes } from '../http-routes.ts';
 import type { HttpRoute, PathMatch, RequestCondition } from '../http-routes.ts';
 import type { RouteSettings } from '../route-settings.ts';
 import { backendOf } from './backend-references.ts';
@@ -153,7 +153,8 @@ function settingsOf(
 }
 
 function pathOf({ path }: RouteMatch): PathMatch {
-  const { type = 'PathPrefix', value = '/' } = path ?? {};
+  const { type = 'PathPrefix', value: written = '/' } = path ?? {};
+  const value = decodeNonAscii(written);
   if (type === 'Exact') return { type: 'exact', path: value };
   if (type === 'RegularExpression') return { type: 'regex', path: withoutEndBreak(value) };
   return { type: 'prefix', path: withoutEndSlashes(value) || '/' };
@@ -196,12 +197,15 @@ const conditionsOf = ({
 const UNITS: Readonly<Record<string, number>> = { h: 3_600, m: 60, s: 1, ms: 0.001 };
 
 /** Parses durations such as `1m30s`; zero means no timeout. */
-function timeoutOf(timeouts: RouteRule['timeouts']): Pick<RouteSettings, 'answerSeconds'> {
-  const text = timeouts?.backendRequest ?? timeouts?.request ?? '';
-  const parts = [...text.matchAll(/(\d+)(ms|[hms])/g)];
-  const answerSeconds = parts.reduce(
+const secondsOf = (text = ''): number =>
+  [...text.matchAll(/(\d+)(ms|[hms])/g)].reduce(
     (sum, [, count, unit]) => sum + Number(count) * UNITS[unit!]!,
     0,
   );
-  return answerSeconds > 0 ? { answerSeconds } : {};
+
+/** Both timeouts cover the whole response, so the shorter one decides. */
+function timeoutOf(timeouts: RouteRule['timeouts']): RouteSettings {
+  const set = [timeouts?.backendRequest, timeouts?.request].map(secondsOf).filter(Boolean);
+  const seconds = Math.min(...set);
+  return set.length > 0 ? { answerSeconds: seconds, totalSeconds: seconds } : {};
 }

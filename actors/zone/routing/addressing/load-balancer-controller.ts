@@ -1,13 +1,13 @@
 // Assigns addresses to Services of type LoadBalancer, and writes them to their status.
 //
 //   no pool              the addresses of all ready machines, or of those with its pods for the policy Local
-//   a pool               one pool address for each family, which the Service keeps until it is deleted
+//   a pool               one pool address for each family, which the Service keeps until it is deleted, and may share
 //   another controller   whatever that controller writes into the status stays
 //
 // It also records the order in which ports of machines are claimed, and notifies claimants that have to wait.
 
 import type { LoadBalancerIngress, Node, Service } from 'kubernetes-types/core/v1.d.ts';
-import { levelKey, prefixEnd } from '../../../../consensus/index.ts';
+import { hasLevelFeature, levelKey, prefixEnd } from '../../../../consensus/index.ts';
 import type {
   Compare,
   Operation,
@@ -21,7 +21,7 @@ import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import {
   firstFreePoolAddress,
-  poolAllocations,
+  poolHolders,
   isInPool,
   LOAD_BALANCER_DUTY,
   poolKey,
@@ -35,7 +35,11 @@ import {
 import { isBalancedHere } from '../../../objects/routing/port-claims.ts';
 import type { PortTable } from '../../../objects/routing/port-table.ts';
 import type { PortWatch } from '../../../objects/routing/port-watch.ts';
-import { wantedAddresses } from '../../../objects/routing/load-balancing.ts';
+import {
+  sharingKeyOf,
+  sharingProblem,
+  wantedAddresses,
+} from '../../../objects/routing/load-balancing.ts';
 import { familyOf } from '../../../objects/routing/range-rules.ts';
 import { takenByMachines } from '../../../objects/routing/reserved-addresses.ts';
 import type { IpFamily } from '../../../objects/routing/range-rules.ts';
@@ -101,26 +105,40 @@ interface Share {
 function shareOf(
   service: Stored<'Service'> | undefined,
   key: string,
-  pool: readonly string[],
-  held: ReadonlyMap<string, string>,
-  taken: ReadonlyMap<string, string>,
+  view: ObjectView,
+  records: StoreView,
 ): Share {
-  const own = [...held.keys()].filter((address) => held.get(address) === key);
+  const [{ pool }, held, taken] = [networkOf(records), poolHolders(records), takenByMachines(view)];
+  const own = [...held.keys()].filter((address) => held.get(address)!.includes(key));
   const wanted = service === undefined ? [] : wantedAddresses(service);
   const notes: Note[] = [];
   const isTaken = (address: string): boolean => held.has(address) || taken.has(address);
+  /** Only the Services that had the address earlier can object. */
+  const conflictAt = (address: string): string | undefined => {
+    for (const holder of held.get(address) ?? []) {
+      if (holder === key) break;
+      const { namespace, name } = parseWorkKey(holder);
+      const other = view.get('Service', namespace, name);
+      const why = hasLevelFeature(records, 'shared-addresses')
+        ? other && sharingProblem(service!, other)
+        : 'addresses can be shared after skein upgrade finish';
+      if (why !== undefined) return `belongs to ${holder} (${why})`;
+    }
+    return undefined;
+  };
   const families = (service?.spec?.ipFamilies ?? []) as readonly IpFamily[];
   const addresses = families.flatMap((family) => {
     const asked = wanted.find((address) => familyOf(address) === family);
-    const existing = own.find((address) => familyOf(address) === family);
     if (asked === undefined) {
-      const found = existing ?? firstFreePoolAddress(pool, family, isTaken);
-      return found === undefined ? [] : [found];
+      const candidates = sharingKeyOf(service!) === undefined ? own : [...own, ...held.keys()];
+      const usable = candidates.find(
+        (one) => familyOf(one) === family && conflictAt(one) === undefined,
+      );
+      return usable ?? firstFreePoolAddress(pool, family, isTaken) ?? [];
     }
-    const holder = held.get(asked) ?? key;
-    const refusal = isInPool(pool, asked) ? taken.get(asked) : 'is not in the pool';
-    if (holder === key && refusal === undefined) return [asked];
-    const why = holder === key ? refusal : `belongs to ${holder}`;
+    const why =
+      conflictAt(asked) ?? (isInPool(pool, asked) ? taken.get(asked) : 'is not in the pool');
+    if (why === undefined) return [asked];
     const message = `${asked} ${why}: choose another, or change the pool with skein network set --pool`;
     notes.push(warning(service!, message));
     return [];
@@ -129,19 +147,23 @@ function shareOf(
     const message = `the pool has no free address: add some with skein network set --pool`;
     notes.push(warning(service, message));
   }
-  const freed = own.filter((address) => !addresses.includes(address)).map(poolKey);
-  const added = addresses.filter((address) => !own.includes(address)).map(poolKey);
+  const changes = [...own, ...addresses]
+    .filter((address) => own.includes(address) !== addresses.includes(address))
+    .map((address) => {
+      const old = held.get(address) ?? [];
+      const next = old.includes(key) ? old.filter((one) => one !== key) : [...old, key];
+      return { key: poolKey(address), value: next.join(' ') };
+    });
   return {
     addresses,
     notes,
-    compare: [
-      ...freed.map((one) => ({ target: 'value', key: one, is: '=', to: key }) as const),
-      ...added.map((one) => ({ target: 'create', key: one, is: '=', to: 0 }) as const),
-    ],
-    success: [
-      ...freed.map((one) => ({ type: 'delete', key: one }) as const),
-      ...added.map((one) => ({ type: 'put', key: one, value: key }) as const),
-    ],
+    compare: changes.map(({ key: one }) => {
+      const to = records.get(one)?.modRevision ?? 0;
+      return { target: 'mod', key: one, is: '=', to } as const;
+    }),
+    success: changes.map((one) =>
+      one.value === '' ? { type: 'delete', key: one.key } : { type: 'put', ...one },
+    ),
   };
 }
 
@@ -179,13 +201,7 @@ function reconcile(
   const isOurs = service !== undefined && isBalancedHere(service, records);
   const hasPool = network.pool.length > 0;
   const asking = isOurs && hasPool ? service : undefined;
-  const assignment = shareOf(
-    asking,
-    key,
-    network.pool,
-    poolAllocations(records),
-    takenByMachines(view),
-  );
+  const assignment = shareOf(asking, key, view, records);
   const also = { compare: assignment.compare, success: assignment.success };
   if (service === undefined)
     return assignment.success.length === 0 ? NO_PLAN : { writes: [], also };
@@ -215,6 +231,11 @@ const keyOf = ({ metadata }: Readonly<Service>): string =>
 const balanced = (view: ObjectView): readonly Stored<'Service'>[] =>
   view.list('Service').filter(({ spec }) => spec?.type === 'LoadBalancer');
 
+const waiting = (view: ObjectView): readonly string[] =>
+  balanced(view)
+    .filter(({ status }) => !status?.loadBalancer?.ingress?.length)
+    .map(keyOf);
+
 const isLocal = (view: ObjectView, namespace: string, name: string): boolean => {
   const spec = view.get('Service', namespace, name)?.spec;
   return spec?.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local';
@@ -231,7 +252,18 @@ export const loadBalancerController = (
   keysOf: ({ kind, key, object, previous }, view) => {
     if (kind === 'Service') {
       const types = [object, previous].map((one) => (one as Service | undefined)?.spec?.type);
-      return types.includes('LoadBalancer') ? [workKey(key.namespace, key.name)] : [];
+      if (!types.includes('LoadBalancer')) return [];
+      const own = workKey(key.namespace, key.name);
+      // A change of its ports or its sharing key may admit other Services to its address, or exclude them.
+      const [next, old] = ([object, previous] as (Service | undefined)[]).map((one) => [
+        one?.spec ?? null,
+        (one && sharingKeyOf(one)) ?? null,
+      ]);
+      if (previous === undefined || sameJson(next, old)) return [own];
+      const sharers = [...poolHolders(store.view).values()]
+        .filter((all) => all.includes(own))
+        .flat();
+      return sharers.length === 0 ? [own] : [...sharers, ...waiting(view)];
     }
     if (kind === 'EndpointSlice') {
       const service = (object ?? previous)?.metadata?.labels?.[SERVICE_LABEL] ?? '';
@@ -244,11 +276,11 @@ export const loadBalancerController = (
     const changed = (): void => concerned(balanced(view).map(keyOf));
     /** A released address can go to the Services that wait for one. */
     const freed = (events: readonly WatchEvent[]): void => {
-      if (!events.some(({ type }) => type === 'delete')) return;
-      const waiting = balanced(view).filter(({ status }) => !status?.loadBalancer?.ingress?.length);
-      concerned(waiting.map(keyOf));
+      const isNew = ({ type, kv }: WatchEvent): boolean =>
+        type !== 'delete' && kv.createRevision === kv.modRevision;
+      if (!events.every(isNew)) concerned(waiting(view));
     };
-    const reorder = (): void => concerned([ORDER]);
+    const reorder = (): void => concerned([ORDER, ...waiting(view)]);
     const stops = [
       ports.watch(() => concerned([ORDER, CONFLICTS, ...balanced(view).map(keyOf)])),
       watchAlways(store, levelKey, `${levelKey}\0`, { events: reorder, skipped: reorder }),
@@ -261,7 +293,7 @@ export const loadBalancerController = (
   allKeys: (view) => [
     ORDER,
     CONFLICTS,
-    ...new Set([...balanced(view).map(keyOf), ...poolAllocations(store.view).values()]),
+    ...new Set([...balanced(view).map(keyOf), ...[...poolHolders(store.view).values()].flat()]),
   ],
   reconcile: (view, key, moment) => {
     const peerPorts = [...ownPorts, networkOf(store.view).podPort];

@@ -16,21 +16,9 @@ import { somePorts } from '../../../some-ports.ts';
 import { skipBecause } from '../../../skip-because.ts';
 import { createAuthority } from '../../api/certificates.ts';
 import type { TestAuthority } from '../../api/certificates.ts';
-import { createIngressScene, ingress, leading, tlsSecret } from './ingress-scene.ts';
-import type { Answer, IngressScene } from './ingress-scene.ts';
+import { createIngressScene, echoed, ingress, leading, nginx, tlsSecret } from './ingress-scene.ts';
+import type { IngressScene } from './ingress-scene.ts';
 import { weakCertificate } from './weak-certificate.ts';
-
-const nginx = (settings: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    Object.entries(settings).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]),
-  );
-
-interface Echo {
-  readonly name: string;
-  readonly url: string;
-  readonly headers: Readonly<Record<string, string>>;
-}
-const echoed = ({ body }: Answer): Echo => JSON.parse(body) as Echo;
 
 describe('HAProxy in front of Ingresses', function () {
   let scene: IngressScene;
@@ -316,7 +304,7 @@ describe('HAProxy in front of Ingresses', function () {
         leading({ 'n.org/': 'a' }),
         nginx({ 'whitelist-source-range': '192.0.2.0/24, 127.0.0.1' }),
       ),
-      ingress('guarded', leading({ 'g.org/': 'a' }), nginx({ 'auth-url': 'http://a/' })),
+      ingress('guarded', leading({ 'g.org/': 'a' }), nginx({ 'auth-type': 'digest' })),
     );
     assert.equal(echoed(await scene.ask('http://x.org/shop/cart?a=b')).url, '/cart?a=b');
     assert.equal(echoed(await scene.ask('http://x.org/shop')).url, '/');

@@ -1,5 +1,6 @@
 // A real HAProxy on loopback in front of small servers that stand in for pods, and the Ingresses that route to them.
 
+import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { IncomingHttpHeaders, IncomingMessage, RequestOptions, Server } from 'node:http';
@@ -12,6 +13,7 @@ import { createHaproxy } from '../../../../actors/node/ingress/haproxy/haproxy-h
 import type { HttpProxy } from '../../../../actors/node/ingress/http-proxy.ts';
 import { siteOf } from '../../../../actors/node/ingress/proxy-site.ts';
 import type { ProxyServer } from '../../../../actors/node/ingress/proxy-site.ts';
+import type { IngressConfig } from '../../../../actors/objects/ingress/nginx/zone-config.ts';
 import { httpRoutes } from '../../../../actors/objects/ingress/route-table.ts';
 import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { createSystemClock } from '../../../../runtime/index.ts';
@@ -39,6 +41,8 @@ export interface IngressScene {
   readonly endPod: (pod: Server) => void;
   /** Serves these objects, without what the proxy refuses, as the actor does. */
   readonly serve: (...objects: readonly KindAndObject[]) => Promise<Result<void>>;
+  /** The zone's settings, from the next `serve` on. */
+  readonly configure: (config: IngressConfig) => void;
   /** The names of the objects that were last served in part, each with the part that is missing. */
   readonly rejected: () => readonly string[];
   /** How often the proxy was given a site. */
@@ -59,6 +63,27 @@ export const ingress = (
   kind: 'Ingress',
   object: { metadata: { name, namespace: 'default', annotations }, spec },
 });
+
+/** Adds the prefix of ingress-nginx to the names of annotations. */
+export const nginx = (
+  settings: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    Object.entries(settings).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]),
+  );
+
+/** What a pod was asked. */
+export interface Echo {
+  readonly name: string;
+  readonly url: string;
+  readonly method: string;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+export function echoed({ status, body }: Answer): Echo {
+  assert.equal(status, 200, body);
+  return JSON.parse(body) as Echo;
+}
 
 /** `HOST/PATH` to a Service, by prefix. */
 export const leading = (places: Readonly<Record<string, string>>): IngressSpec => ({
@@ -97,6 +122,7 @@ export async function createIngressScene(own: Issued): Promise<IngressScene> {
   const refused = new Set<string>();
   const rejected = new Set<string>();
   let rounds = 0;
+  let config: IngressConfig = {};
   const serversOf = ({ service }: { readonly service: string }): readonly ProxyServer[] =>
     [...pods]
       .filter(([, name]) => name === service)
@@ -119,7 +145,12 @@ export async function createIngressScene(own: Issued): Promise<IngressScene> {
         kind: 'Service',
         object: { metadata: { name, namespace: 'default' }, spec: { ports: [{ port: 80 }] } },
       }));
-      const routes = httpRoutes(viewOf([ourClass, ...services, ...objects]));
+      const routes = httpRoutes(
+        viewOf([ourClass, ...services, ...objects]),
+        undefined,
+        undefined,
+        config,
+      );
       for (;;) {
         rounds++;
         rejected.clear();
@@ -134,6 +165,7 @@ export async function createIngressScene(own: Issued): Promise<IngressScene> {
         for (const mark of marks) refused.add(mark);
       }
     },
+    configure: (next) => void (config = next),
     rejected: () => [...rejected],
     rounds: () => rounds,
     ask: (url, options = {}) => askAt(url, url.startsWith('https') ? httpsPort : httpPort, options),
@@ -151,7 +183,7 @@ export async function createIngressScene(own: Issued): Promise<IngressScene> {
 }
 
 const echo = (name: string): Server =>
-  createServer(({ url, headers, method }, response) => {
+  createServer({ maxHeaderSize: 1 << 20 }, ({ url, headers, method }, response) => {
     response.setHeader('Content-Type', 'application/json');
     response.end(JSON.stringify({ name, url, method, headers }));
   });
@@ -173,12 +205,14 @@ function askAt(
         rejectUnauthorized: false,
         // Keep-alive connections close when the proxy reloads, and clients reconnect.
         agent: false,
+        maxHeaderSize: 1 << 20,
         headers: { host: hostname, ...(headers as Record<string, string>) },
         ...options,
       } as RequestOptions,
       (answer: IncomingMessage) => {
         const chunks: Buffer[] = [];
         answer.on('data', (chunk: Buffer) => chunks.push(chunk));
+        answer.on('error', reject);
         answer.on('end', () =>
           settle({
             status: answer.statusCode!,

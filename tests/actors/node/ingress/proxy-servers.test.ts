@@ -5,6 +5,8 @@ import { serversOf } from '../../../../actors/node/ingress/proxy-servers.ts';
 import { siteOf } from '../../../../actors/node/ingress/proxy-site.ts';
 import type { HttpRoute } from '../../../../actors/objects/ingress/http-routes.ts';
 import type { KindAndObject } from '../../../../actors/objects/objects.ts';
+import { proxyOptionsOf } from '../../../../actors/objects/ingress/nginx/zone-config.ts';
+import { FIRST_NETWORK } from '../../../../actors/objects/routing/zone-network.ts';
 import { viewOf } from '../../objects/view-of.ts';
 
 const backend = { namespace: 'default', service: 'web', port: 80, weight: 1 };
@@ -43,6 +45,9 @@ describe('the servers of the proxy', () => {
       view,
       endpointHealth: { node: 'a', isReachable: () => true, isDoubted: () => false },
       isDirect: () => false,
+      network: FIRST_NETWORK,
+      ownAddresses: [],
+      hostAddresses: new Map(),
       listenerOf: (_, clusterIP) => ({ address: clusterIP, port: 80 }),
     });
     assert.deepEqual(servers, [
@@ -61,6 +66,7 @@ describe('the servers of the proxy', () => {
       settings: {},
     };
     const table = {
+      options: proxyOptionsOf({}),
       doors: [],
       hosts: [{ port: 80, host: 'x.org', routes: [route] }],
       fallback: undefined,

@@ -1,6 +1,7 @@
 // The updates sent to a running proxy when Ingresses change.
 
 import assert from 'node:assert/strict';
+import { proxyOptionsOf } from '../../../../actors/objects/ingress/nginx/zone-config.ts';
 import type { HttpRoute } from '../../../../actors/objects/ingress/http-routes.ts';
 import { siteOf } from '../../../../actors/node/ingress/proxy-site.ts';
 import type { ProxySite } from '../../../../actors/node/ingress/proxy-site.ts';
@@ -18,7 +19,7 @@ function siteWith(paths: Readonly<Record<string, string>>): ProxySite {
   }));
   const hosts = [{ port: 80, host: 'x.org', routes }];
   const nothing = { doors: [], streams: [], certificates: [], tlsHosts: [], problems: [] };
-  const table = { ...nothing, hosts, fallback: undefined };
+  const table = { ...nothing, options: proxyOptionsOf({}), hosts, fallback: undefined };
   return siteOf(table, () => [{ address: '10.0.0.1', port: 80, weight: 1 }]);
 }
 

@@ -165,7 +165,7 @@ describe('the routes of Ingresses', () => {
 
   it('answer 503 where a Service is missing, and name it', () => {
     const routes = routesOf(
-      service('outside', { type: 'ExternalName', externalName: 'example.org' }),
+      service('outside', { type: 'ExternalName', externalName: 'gone.shop.svc.cluster.local' }),
       ingress('one', {
         rules: [
           ...rules('x.org / Prefix nobody', 'x.org /out Prefix outside').rules!,
@@ -192,7 +192,7 @@ describe('the routes of Ingresses', () => {
       routes.problems.map(({ message }) => message),
       [
         'there is no Service nobody',
-        'Service outside is of type ExternalName: a backend needs pods',
+        'gone.shop.svc.cluster.local: there is no Service gone',
         'Service a has no port 81',
         'a backend of kind Bucket is not supported: name a Service',
       ],
@@ -265,10 +265,10 @@ describe('an annotation that narrows what is served', () => {
     routeOf(routesOf(ingress('one', rules('x.org / Prefix a'), annotations)), 'x.org', '/')!
       .settings;
 
-  it('gives a canary no requests, also as the older Ingress or alone, and says so', () => {
+  it('never lets a canary be the main route, also as the older Ingress or alone', () => {
     for (const value of ['true', 'True', '1', 'yes']) {
       const spec = { ...rules('x.org / Prefix b', 'x.org /new Prefix b'), defaultBackend: to('b') };
-      const canary = ingress('canary', spec, { [`${N}canary`]: value, [`${N}canary-weight`]: '5' });
+      const canary = ingress('canary', spec, { [`${N}canary`]: value, [`${N}canary-weight`]: '0' });
       const routes = routesOf(canary, ingress('main', rules('x.org / Prefix a')));
       assert.deepEqual([answer(routes, 'x.org/'), answer(routes, 'x.org/new')], ['a', 'a']);
       assert.ok(routes.problems.every(({ owner }) => owner.name === 'canary'));
@@ -282,7 +282,12 @@ describe('an annotation that narrows what is served', () => {
       [`${N}configuration-snippet`, 'allow 10.0.0.0/8;\ndeny all;'],
       [`${N}server-snippet`, 'location /metrics { return 403; }'],
       [`${N}modsecurity-snippet`, 'SecRuleEngine On'],
-      [`${N}rewrite-target`, '/public?only=1'],
+      [`${N}rewrite-target`, '/$unknown'],
+      [`${N}upstream-vhost`, '$unknown'],
+      [`${N}auth-url`, 'http://$http_x_server/'],
+      [`${N}auth-type`, 'basic'],
+      [`${N}proxy-ssl-verify`, 'on'],
+      [`${N}backend-protocol`, 'FCGI'],
       [`${N}permanent-redirect`, 'new.org'],
       [`${N}limit-rps`, 'few'],
       ['ingress.kubernetes.io/whitelist-source-range', '10.0.0.0/8'],
@@ -291,7 +296,9 @@ describe('an annotation that narrows what is served', () => {
       assert.equal(settingsWith({ [name]: value }).answer, 503, name);
     }
     const harmless = { [`${N}configuration-snippet`]: 'more_set_headers "X-Frame-Options: deny";' };
-    assert.deepEqual(settingsWith({ ...harmless, 'example.org/plugins': 'a' }), {});
+    assert.deepEqual(settingsWith({ ...harmless, 'example.org/plugins': 'a' }), {
+      responseHeaders: [{ type: 'set', name: 'X-Frame-Options', value: 'deny' }],
+    });
   });
 
   it('never falls back to a wider default', () => {

@@ -106,6 +106,19 @@ describe('an Ingress reports', () => {
     );
   });
 
+  it('that its class does not exist, unless another controller serves it', () => {
+    const reasons = (status: object, ...more: readonly KindAndObject[]): readonly string[] => {
+      const object = { ...shop.object, spec: { ingressClassName: 'nginx' }, status };
+      return notesIn(viewOf([{ kind: 'Ingress', object } as KindAndObject, ...more])).map(
+        ({ reason }) => reason,
+      );
+    };
+    const other = { metadata: { name: 'nginx' }, spec: { controller: 'k8s.io/ingress-nginx' } };
+    assert.deepEqual(reasons({}), ['ClassMissing']);
+    assert.deepEqual(reasons({}, { kind: 'IngressClass', object: other }), []);
+    assert.deepEqual(reasons({ loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } }), []);
+  });
+
   it('why its certificate is not requested', () => {
     const notesWith = (annotations: Readonly<Record<string, string>>): readonly string[] =>
       notesIn(viewOf([classOf(annotations), shop]))

@@ -2,7 +2,11 @@
 
 import assert from 'node:assert/strict';
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
-import { poolAllocations } from '../../../../../actors/objects/routing/address-pool.ts';
+import { levelKey } from '../../../../../consensus/index.ts';
+import {
+  poolAllocations,
+  poolHolders,
+} from '../../../../../actors/objects/routing/address-pool.ts';
 import { networkKey } from '../../../../../actors/objects/routing/zone-network.ts';
 import { addressingDuties } from '../../../../../actors/zone/routing/addressing/addressing-duties.ts';
 import { createCluster, testNode, testService } from '../../replication/cluster.ts';
@@ -105,6 +109,51 @@ describe('a Service of type LoadBalancer', () => {
     void write([{ type: 'delete', kind: 'Service', object: view.get('Service', 'default', 'a')! }]);
     await cluster.until('it is free', () => poolAllocations(cluster.memory.view).size === 1);
     await until('c', freed);
+  });
+
+  it('shares an address with Services that have other ports and agree to it', async () => {
+    pool('198.51.100.7', '198.51.100.8');
+    const key = { 'metallb.io/allow-shared-ip': 'dns' };
+    const asking = (port: number, protocol = 'TCP') => ({
+      loadBalancerIP: '198.51.100.8',
+      ports: [{ port, protocol }],
+    });
+    const said = (text: RegExp) =>
+      cluster.until(`an Event says ${text}`, () =>
+        cluster
+          .eye()
+          .objects.view.list('Event')
+          .some(({ message = '' }) => text.test(message)),
+      );
+    const setLevel = (value: string) =>
+      cluster.memory.apply({ compare: [], success: [{ type: 'put', key: levelKey, value }] });
+    setLevel('2');
+    await cluster.create('Service', balanced('tcp', asking(53), key));
+    await until('tcp', '198.51.100.8');
+    await cluster.create('Service', balanced('udp', asking(53, 'UDP'), key));
+    await said(/can be shared after skein upgrade finish/);
+    setLevel('3');
+    await until('udp', '198.51.100.8');
+    await cluster.create('Service', balanced('any', { ports: [{ port: 853 }] }, key));
+    await until('any', '198.51.100.8');
+    await cluster.create('Service', balanced('keyless', asking(80)));
+    await said(/give both the same annotation/);
+    await cluster.create(
+      'Service',
+      balanced('local', { ...asking(81), externalTrafficPolicy: 'Local' }, key),
+    );
+    await said(/both need the externalTrafficPolicy Cluster/);
+    await cluster.create('Service', balanced('twin', asking(53), key));
+    await said(/both have the port 53\/TCP/);
+    const { view, write } = cluster.eye().objects;
+    void write([
+      { type: 'delete', kind: 'Service', object: view.get('Service', 'default', 'tcp')! },
+    ]);
+    await until('twin', '198.51.100.8');
+    assert.deepEqual(
+      [...poolHolders(cluster.memory.view).values()],
+      [['default/udp', 'default/any', 'default/twin']],
+    );
   });
 
   it('has no address of a router or machine, even if the pool is their whole network', async () => {

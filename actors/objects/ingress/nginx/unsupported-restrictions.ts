@@ -2,7 +2,6 @@
 
 export const NGINX_PREFIX = 'nginx.ingress.kubernetes.io/';
 
-const NGINX_GUARDS = /^auth-(type|url|tls-secret)$/;
 /** Misspellings of the annotations that list source ranges. */
 const UNKNOWN_LISTS =
   /^(?!(whitelist|allowlist|denylist)-source-range$|limit-).*((white|allow|deny|black|block)[-_]?list|source[-_]?range)/i;
@@ -15,7 +14,7 @@ const OTHER_GUARDS =
   /\/(auth-(type|url|tls-secret)|basic-auth-secret|jwt-key|(white|allow|deny|black)-?list.*|inbound-cidrs|router\.middlewares|plugins)$/;
 
 /** Access restrictions that ingress-nginx applies to every Ingress of the host. */
-export const HOST_GUARDS: readonly string[] = ['auth-tls-secret', 'server-snippet'];
+export const HOST_GUARDS = /^(auth-tls-|server-snippet)/;
 
 /** The names of the unsupported annotations that restrict access. Names of ingress-nginx annotations have no prefix. */
 export const unsupportedGuards = (annotations: Readonly<Record<string, string>>): string[] =>
@@ -27,6 +26,6 @@ export const unsupportedGuards = (annotations: Readonly<Record<string, string>>)
       ? SNIPPET_GUARDS.test(value)
       : isForeign
         ? OTHER_GUARDS.test(key) && !['', 'none'].includes(value.trim())
-        : NGINX_GUARDS.test(name) || UNKNOWN_LISTS.test(name);
+        : UNKNOWN_LISTS.test(name);
     return isGuard ? [name] : [];
   });
