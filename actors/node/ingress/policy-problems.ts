@@ -19,6 +19,7 @@ function backendsOf(
   view: ObjectView,
   ingress: Stored<'Ingress'>,
   config: IngressConfig,
+  service: string | undefined,
 ): readonly HttpBackend[] {
   const { rules = [], defaultBackend } = ingress.spec ?? {};
   const named = [
@@ -27,9 +28,11 @@ function backendsOf(
   ];
   const found = named.flatMap((backend) => {
     const { name, port = {} } = backend?.service ?? {};
+    if (service !== undefined && name !== service) return [];
     const one = name && serviceBackend(view, ingress.metadata?.namespace ?? '', name, port);
     return one && !('problem' in one) ? one : [];
   });
+  if (service !== undefined) return found.slice(0, SAMPLE_LIMIT);
   const auth = readAnnotations(ingress, view, config).settings.externalAuth?.server?.backend ?? [];
   return [...new Map(found.concat(auth).map((one) => [JSON.stringify(one), one])).values()];
 }
@@ -69,8 +72,8 @@ export function policyProblems(
   service?: string,
 ): readonly string[] {
   if (view.list('NetworkPolicy').length === 0 && policiesOfCluster(view).length === 0) return [];
-  return backendsOf(view, ingress, config)
-    .filter((one) => one.externalHost === undefined && (service ?? one.service) === one.service)
+  return backendsOf(view, ingress, config, service)
+    .filter((one) => one.externalHost === undefined)
     .flatMap((backend) => problemOf(view, backend) ?? [])
     .slice(0, SAMPLE_LIMIT);
 }

@@ -173,6 +173,8 @@ function transferLines({ bodyLimitBytes, totalSeconds }: RouteSettings): readonl
   const has = (header: string): string => `{ req.hdr(${header}) -m found }`;
   return [
     'filter lua.skein_limits',
+    // With a filter, HAProxy would otherwise let the kernel hold back the small messages of a stream.
+    'option http-no-delay',
     String.raw`http-error status 400 content-type text/plain string "The request is invalid, too large or too slow.\n"`,
     ...[413, 504].map(
       (status) =>

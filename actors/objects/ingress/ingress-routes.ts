@@ -34,6 +34,7 @@ import { CANARY_ROUTES_LIMIT } from './nginx/canaries.ts';
 import { passwordEntries } from './nginx/passwords.ts';
 import type { SharedHosts } from './nginx/shared-hosts.ts';
 import { HOST_GUARDS } from './nginx/unsupported-restrictions.ts';
+import { definedOnly } from './nginx/value-reader.ts';
 import { ROUTE_VARIABLES } from './nginx/variables.ts';
 import type { Reservations } from './reservations.ts';
 import type { RouteSettings } from './route-settings.ts';
@@ -195,7 +196,8 @@ function routeMaker(
       service === undefined
         ? { problem: `a backend of kind ${resource?.kind} is not supported: name a Service` }
         : serviceBackend(view, owner.namespace, service.name, service.port ?? {});
-    return 'problem' in found ? void report('BackendMissing', found.problem) : found;
+    if ('problem' in found) report('BackendMissing', found.problem);
+    return 'problem' in found ? undefined : found;
   };
   const { standbyService: name, clientCertificates } = annotated;
   const number = name && view.get('Service', owner.namespace, name)?.spec?.ports?.[0]?.port;
@@ -222,7 +224,7 @@ function settingsOf(
   { type, path }: PathMatch,
   { service }: IngressBackend,
 ): RouteSettings {
-  const { target, cookie, externalAuth, ...others } = settings;
+  const { target, cookie, basicAuth, externalAuth, ...others } = settings;
   const values: Record<(typeof ROUTE_VARIABLES)[number], string> = {
     namespace: owner.namespace,
     ingress_name: owner.name,
@@ -238,7 +240,7 @@ function settingsOf(
     // As in ingress-nginx, a target that equals the path rewrites nothing.
     ...(target && rewriteTarget !== path && { target }),
     ...(cookie && { cookie: { path: isLiteral ? path : '/', ...cookie } }),
-    ...(externalAuth && !path.startsWith(ACME_PATH) && { externalAuth }),
+    ...(!path.startsWith(ACME_PATH) && definedOnly({ basicAuth, externalAuth })),
     ...(hasGroups && { capturePattern: path }),
     ...(used.length > 0 && {
       constants: Object.fromEntries(used.map((name) => [name, values[name]])),

@@ -13,7 +13,7 @@ const MESSAGES = {
   certificate:
     'HAProxy rejects one of its certificates, usually for a weak key or signature, so it is not served',
   address:
-    'the name of an external backend does not resolve, or only to addresses that the proxy refuses: those of the cluster and its machines, loopback and link-local ones, and those that network policies deny to the namespace',
+    'on at least one machine, the name of an external backend does not resolve, or only to addresses that the proxy refuses: those of the cluster and its machines, loopback and link-local ones, and those that network policies deny to the namespace',
 } as const;
 
 export interface Rejection {

@@ -30,7 +30,11 @@ export function serviceBackend(
   const target = Number(port?.targetPort) || (port?.port ?? number);
   if (target === undefined) return missing;
   if (depth === CHAIN_LIMIT) return { problem: `the ExternalName Service ${service} is in a loop` };
-  return hostBackend(view, namespace, spec.externalName ?? '', target, depth + 1);
+  const host = spec.externalName ?? '';
+  // ingress-nginx finds SERVICE.NAMESPACE through the search domains of its pod.
+  const [, first = '', second = ''] = /^([^.]+)\.([^.]+)$/.exec(host) ?? [];
+  const isShort = view.get('Service', second, first) !== undefined;
+  return hostBackend(view, namespace, isShort ? `${host}.svc` : host, target, depth + 1);
 }
 
 /** The backend for a host name that an object of `client` refers to: a Service's DNS name, or an external host. */

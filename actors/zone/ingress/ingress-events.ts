@@ -7,6 +7,7 @@ import {
   missingClassOf,
   servedClassOf,
 } from '../../objects/ingress/ingress-classes.ts';
+import { NGINX_PREFIX } from '../../objects/ingress/nginx/unsupported-restrictions.ts';
 import type { RouteWatch } from '../../objects/ingress/route-watch.ts';
 import {
   servingAddresses,
@@ -40,6 +41,21 @@ export interface PolicyCheck {
   ) => readonly string[];
 }
 
+/** The Ingresses that may have backends in a namespace, or in any namespace if its name is empty. */
+function mayLeadTo(view: ObjectView, namespace: string): readonly Stored<'Ingress'>[] {
+  const names = (text = ''): boolean => text.includes(`.${namespace}`);
+  const aliases = view.list('Service').filter(({ spec }) => names(spec?.externalName));
+  const users = new Set([namespace, ...aliases.map(({ metadata }) => metadata?.namespace)]);
+  return view
+    .list('Ingress')
+    .filter(
+      ({ metadata }) =>
+        namespace === '' ||
+        users.has(metadata?.namespace) ||
+        names(metadata?.annotations?.[`${NGINX_PREFIX}auth-url`]),
+    );
+}
+
 /** The Ingresses that are blocked after a change of a policy or of a Service's pods. */
 function blockedKeys(
   { kind, key, object }: ObjectChange,
@@ -48,9 +64,8 @@ function blockedKeys(
 ): readonly string[] {
   const isSlice = kind === 'EndpointSlice';
   const service = isSlice ? (object?.metadata?.labels?.[SERVICE_LABEL] ?? '') : undefined;
-  // Each Ingress is checked when it changes, so changes in other namespaces need not be followed.
-  const candidates =
-    key.namespace === '' ? view.list('Ingress') : view.list('Ingress', key.namespace);
+  const { namespace } = key;
+  const candidates = isSlice ? view.list('Ingress', namespace) : mayLeadTo(view, namespace);
   return candidates.filter((one) => problemsOf(view, one, service).length > 0).map(keyOf);
 }
 

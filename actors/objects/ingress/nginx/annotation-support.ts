@@ -82,7 +82,7 @@ export const ANNOTATION_SUPPORT: readonly SupportRow[] = [
   ),
   works(
     'proxy-body-size',
-    'also for chunked and HTTP/2 uploads, which are aborted at the limit. No limit by default; 1 MiB if the value is invalid',
+    'also for chunked and HTTP/2 uploads, which are aborted at the limit, with 413 unless the pod has answered already. No limit by default; 1 MiB if the value is invalid',
   ),
   works('proxy-buffer-size', 'raises the limit on headers in both directions, up to 128 KiB'),
   works(

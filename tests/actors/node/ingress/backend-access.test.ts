@@ -122,6 +122,7 @@ describe('an ExternalName backend', () => {
   it("reaches another namespace's pods only if they admit its own namespace, like a hand-written EndpointSlice", () => {
     for (const front of [
       [alias('web.shop.svc.cluster.local')],
+      [alias('web.shop')],
       service('front/web', { addresses: ['10.244.1.5'] }),
     ]) {
       assert.deepEqual(reached(front), ['10.244.1.5']);

@@ -109,9 +109,7 @@ describe('an Ingress reports', () => {
   it('that its class does not exist, unless another controller serves it', () => {
     const reasons = (status: object, ...more: readonly KindAndObject[]): readonly string[] => {
       const object = { ...shop.object, spec: { ingressClassName: 'nginx' }, status };
-      return notesIn(viewOf([{ kind: 'Ingress', object } as KindAndObject, ...more])).map(
-        ({ reason }) => reason,
-      );
+      return notesIn(viewOf([{ kind: 'Ingress', object }, ...more])).map(({ reason }) => reason);
     };
     const other = { metadata: { name: 'nginx' }, spec: { controller: 'k8s.io/ingress-nginx' } };
     assert.deepEqual(reasons({}), ['ClassMissing']);
