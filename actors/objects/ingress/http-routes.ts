@@ -1,26 +1,14 @@
 // The types of the table of HTTP routes: which host and path route to which Services. Pure.
 
-import type { RouteSettings } from './route-settings.ts';
+import type { HttpBackend, RouteSettings } from './route-settings.ts';
+
+export type { HttpBackend };
 
 /** How a path is matched: exactly, by prefix of whole segments, or by a regular expression anchored at its start. */
 export interface PathMatch {
   readonly type: 'exact' | 'prefix' | 'regex';
   /** A prefix has no slash at its end, unless it is `/`. */
   readonly path: string;
-}
-
-/** A port of a Service, with its share of the requests. */
-export interface HttpBackend {
-  readonly namespace: string;
-  readonly service: string;
-  readonly port: number;
-  readonly weight: number;
-  /** The namespace that named the backend by a DNS name. Network policies must let its pods connect to the backend. */
-  readonly client?: string;
-  /** A host outside the cluster, which takes the place of the Service. */
-  readonly externalHost?: string;
-  /** An authentication server may be one that the cluster itself publishes. */
-  readonly isAuthServer?: boolean;
 }
 
 /** The user's object from which a route is derived. */

@@ -1,7 +1,20 @@
 // Route settings: how a route changes requests and responses, besides routing them to a Service.
 
-import type { HttpBackend } from './http-routes.ts';
 import type { Template } from './nginx/variables.ts';
+
+/** A port of a Service, with its share of the requests. */
+export interface HttpBackend {
+  readonly namespace: string;
+  readonly service: string;
+  readonly port: number;
+  readonly weight: number;
+  /** The namespace that named the backend by a DNS name. Network policies must let its pods connect to the backend. */
+  readonly client?: string;
+  /** A host outside the cluster, which takes the place of the Service. */
+  readonly externalHost?: string;
+  /** An authentication server may be one that the cluster itself publishes. */
+  readonly isAuthServer?: boolean;
+}
 
 /** How the path of a request or of a redirect is rewritten. */
 export type PathChange =

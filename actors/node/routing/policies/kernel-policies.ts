@@ -15,6 +15,7 @@ import { CLOSED, FROM_POD, SAME_POD, TO_POD } from './base-rules.ts';
 import type { AddressSet } from './rule-matches.ts';
 import {
   countMembers,
+  hasMachines,
   holdsOf,
   inSet,
   machinesIn,
@@ -130,7 +131,7 @@ export function createKernelPolicies(options: PodChainOptions): KernelPolicies {
     const added = [...sets.values()].filter(({ name }) => !old.sets.has(name));
     const removed = [...old.sets.keys()].filter((name) => !sets.has(name));
     if (removed.length > 0) ledger.forget(new Set(removed));
-    const hasNewMachines = areNodesNew || added.some((set) => 'nodes' in set);
+    const hasNewMachines = areNodesNew || added.some(hasMachines);
     const machines = (): readonly Element[] =>
       [...sets.values()].flatMap((set) => machinesIn(set, options));
     const changes = [

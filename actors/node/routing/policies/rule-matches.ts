@@ -1,7 +1,7 @@
 // Compiles one rule of a policy into nftables matches. Pure.
 //
 // All pod selectors of a rule share one set, and so do its node selectors, its CIDRs and its named ports. So a rule
-// becomes at most 4 x 4 kernel rules, however many peers and ports it lists.
+// becomes at most 3 x 4 kernel rules, however many peers and ports it lists.
 
 import { createHash } from 'node:crypto';
 import {
@@ -33,19 +33,12 @@ export interface PodSet {
   readonly choices: readonly PodSelection[];
   /** The named ports, as keys made by `namedPortKey`. */
   readonly ports?: ReadonlySet<string>;
+  /** Whether the set also holds the addresses of all ingress proxies. */
+  readonly hasProxies?: boolean;
 }
 
 /** Rules with the same selectors share a set. */
-export type AddressSet = PodSet | NodeSet;
-
-interface NodeSet {
-  readonly name: string;
-  readonly nodes: readonly Selector[];
-  /** The set holds the addresses of the nodes' ingress proxies instead of their own. */
-  readonly isOfProxies?: boolean;
-}
-
-const PROXIES: NodeSet = { name: 'ingress-proxies', nodes: [[]], isOfProxies: true };
+export type AddressSet = PodSet | { readonly name: string; readonly nodes: readonly Selector[] };
 
 /** A kernel rule without its verdict. An empty text matches every packet. */
 export interface Match {
@@ -88,10 +81,11 @@ export function matchesOf(
 function peerMatches(ends: readonly RulePeer[], family: Family, field: string): readonly Match[] {
   const choices = ends.flatMap((end) => (end.type === 'pods' ? [end.choice] : []));
   const nodes = ends.flatMap((end) => (end.type === 'machines' ? [end.nodes] : []));
+  const hasProxies = ends.some(({ type }) => type === 'proxy');
+  const name = contentName(hasProxies ? 'pods-proxies' : 'pods', choices);
   const sets: readonly AddressSet[] = [
-    ...(choices.length === 0 ? [] : [{ name: contentName('pods', choices), choices }]),
+    ...(choices.length === 0 ? [] : [{ name, choices, hasProxies }]),
     ...(nodes.length === 0 ? [] : [{ name: contentName('nodes', nodes), nodes }]),
-    ...(ends.some(({ type }) => type === 'proxy') ? [PROXIES] : []),
   ];
   return [
     ...sets.map((set) => ({ text: `${field} @${set.name}`, sets: [set] })),

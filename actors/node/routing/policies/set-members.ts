@@ -99,7 +99,7 @@ export const podsIn = (view: ObjectView, { choices }: PodSet): ReadonlySet<Store
  */
 export function countMembers(view: ObjectView, set: AddressSet, limit: number): number {
   if ('nodes' in set) return view.list('Node').length;
-  let count = 0;
+  let count = set.hasProxies === true ? view.list('Node').flatMap(proxyAddresses).length : 0;
   for (const choice of set.choices) {
     if (count > limit) break;
     count++;
@@ -125,17 +125,19 @@ function podsChosen(
   return spaces.flatMap((space) => view.listSelected('Pod', space, pods));
 }
 
-export const machinesIn = (set: AddressSet, { family, view }: NodeViewpoint): readonly Element[] =>
-  !('nodes' in set)
-    ? []
-    : view
-        .list('Node')
-        .filter(({ metadata }) => set.nodes.some((one) => matchesLabels(one, metadata?.labels)))
-        .flatMap((node) =>
-          set.isOfProxies ? proxyAddresses(node).map(formatAddress) : ipsOf(node),
-        )
-        .filter((address) => isOf(family, address))
-        .map((address) => ({ type: 'element', in: set.name, key: address }));
+/** Whether the set has members that come from Nodes. */
+export const hasMachines = (set: AddressSet): boolean => 'nodes' in set || set.hasProxies === true;
+
+export function machinesIn(set: AddressSet, { family, view }: NodeViewpoint): readonly Element[] {
+  const addressesOf = (node: Stored<'Node'>): readonly string[] => {
+    if (!('nodes' in set)) return proxyAddresses(node).map(formatAddress);
+    return set.nodes.some((one) => matchesLabels(one, node.metadata?.labels)) ? ipsOf(node) : [];
+  };
+  return (hasMachines(set) ? view.list('Node') : [])
+    .flatMap(addressesOf)
+    .filter((address) => isOf(family, address))
+    .map((address) => ({ type: 'element', in: set.name, key: address }));
+}
 
 const ipsOf = ({ status }: Stored<'Node'>): readonly string[] =>
   (status?.addresses ?? []).filter(({ type }) => type.endsWith('IP')).map(({ address }) => address);
