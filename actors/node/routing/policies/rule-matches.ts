@@ -33,6 +33,8 @@ export interface PodSet {
   readonly choices: readonly PodSelection[];
   /** The named ports, as keys made by `namedPortKey`. */
   readonly ports?: ReadonlySet<string>;
+  /** Whether the set also holds the addresses of all ingress proxies. */
+  readonly hasProxies?: boolean;
 }
 
 /** Rules with the same selectors share a set. */
@@ -79,8 +81,10 @@ export function matchesOf(
 function peerMatches(ends: readonly RulePeer[], family: Family, field: string): readonly Match[] {
   const choices = ends.flatMap((end) => (end.type === 'pods' ? [end.choice] : []));
   const nodes = ends.flatMap((end) => (end.type === 'machines' ? [end.nodes] : []));
+  const hasProxies = ends.some(({ type }) => type === 'proxy');
+  const name = contentName(hasProxies ? 'pods-proxies' : 'pods', choices);
   const sets: readonly AddressSet[] = [
-    ...(choices.length === 0 ? [] : [{ name: contentName('pods', choices), choices }]),
+    ...(choices.length === 0 ? [] : [{ name, choices, hasProxies }]),
     ...(nodes.length === 0 ? [] : [{ name: contentName('nodes', nodes), nodes }]),
   ];
   return [
