@@ -1,7 +1,7 @@
-// The HTTP client for requests that `fetch` cannot make: with their own TLS options or over a given connection.
+// Sends one HTTP request and reads its response. For services outside the cluster, use `external-http.ts`.
 
 import { request as httpRequest } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import type { ClientRequest, IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { RequestOptions } from 'node:https';
 import type { Socket } from 'node:net';
@@ -12,7 +12,9 @@ import type { Result } from './errors.ts';
 const MIB = 1024 ** 2;
 
 export interface HttpRequest extends RequestOptions {
-  readonly body?: string | undefined;
+  readonly body?: string | Uint8Array | undefined;
+  /** The request, or its response, fails if the connection is silent for this long. */
+  readonly idleTimeoutMs?: number;
   readonly onSocket?: (socket: Socket) => void;
 }
 
@@ -25,12 +27,23 @@ export interface HttpResponse {
 /** Resolves when the response headers have arrived. Follows no redirect. Options override the parts of `url`. */
 export function sendHttpRequest(
   url: URL,
-  { body, onSocket, ...options }: HttpRequest,
+  { body, onSocket, idleTimeoutMs, ...options }: HttpRequest,
 ): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, options);
+    if (idleTimeoutMs !== undefined) endWhenIdle(request, idleTimeoutMs);
     if (onSocket !== undefined) request.once('socket', onSocket);
     request.on('error', reject).once('response', resolve).end(body);
+  });
+}
+
+function endWhenIdle(request: ClientRequest, timeoutMs: number): void {
+  let open: ClientRequest | IncomingMessage = request;
+  request.once('response', (response) => (open = response));
+  // The request's own timeout would begin only once it is connected.
+  request.once('socket', (socket) => socket.setTimeout(timeoutMs));
+  request.setTimeout(timeoutMs, () => {
+    open.destroy(new SkeinError('timeout', `no data for ${timeoutMs / 1_000} s`));
   });
 }
 

@@ -10,6 +10,15 @@ export type { Clock, Timer } from './clock.ts';
 export type { Dispatcher } from './dispatcher.ts';
 export { asSkeinError, assert, failed, ok, SkeinError, unreachable, unwrap } from './errors.ts';
 export type { ErrorCode, Result } from './errors.ts';
+export { bypassProxyFor, callExternal, openExternal, withRetries } from './external-http.ts';
+export type { ExternalRequest, ExternalTls } from './external-http.ts';
+export {
+  quoteResponse,
+  refusalDetails,
+  requestedWaitMs,
+  retryAfterMs,
+  statusError,
+} from './http-errors.ts';
 export { readHttpResponse, sendHttpRequest, withHttpTimeout } from './http-client.ts';
 export type { HttpResponse } from './http-client.ts';
 export { createImmediateDispatcher } from './immediate-dispatcher.ts';
@@ -21,6 +30,8 @@ export { untraced } from './processing.ts';
 export type { Processing } from './processing.ts';
 export { receiverChecksOf, isRef, question } from './protocol.ts';
 export type { Carried, Lane, Protocol, Unchecked } from './protocol.ts';
+export { PROXY_VARIABLES } from './proxy-settings.ts';
+export type { Environment } from './proxy-settings.ts';
 export { pick, randomHex, randomUuid, shuffled } from './random.ts';
 export type { Random } from './random.ts';
 export { createRingLogger } from './ring-logger.ts';
@@ -40,6 +51,7 @@ export type { StreamLoggerOptions } from './stream-logger.ts';
 export { createSystemClock } from './system-clock.ts';
 export { createSystemRandom } from './system-random.ts';
 export type { ActorSystem, RemoteResolver } from './system.ts';
+export { systemAuthorities } from './system-trust.ts';
 export { trusting } from './trust.ts';
 export { wait } from './wait.ts';
 export { readJson } from './yaml/json-stream.ts';

@@ -88,7 +88,7 @@ const impure: readonly (readonly [RegExp, string])[] = [
   [/\bconsole\./, 'prints: take a Logger'],
   [/\b(runProgram|captureProgram)\(/, 'runs a program'],
   [/\b(replaceFile|writeFileAtomic(Sync)?)\(/, 'writes a file'],
-  [/\bsendHttpRequest\(/, 'sends an HTTP request'],
+  [/\b(sendHttpRequest|callExternal|openExternal)\(/, 'sends an HTTP request'],
 ];
 
 /** Node's modules that only compute. */

@@ -2,7 +2,13 @@
 
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { abortWithin } from '../../runtime/index.ts';
+import {
+  abortWithin,
+  callExternal,
+  refusalDetails,
+  SkeinError,
+  withRetries,
+} from '../../runtime/index.ts';
 import { refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { readInputBytes } from '../shell/terminal.ts';
@@ -46,22 +52,18 @@ function readFile(path: string): ManifestText {
 }
 
 async function download(address: string, interrupted: AbortSignal): Promise<ManifestText> {
-  const fail = (why: string): Error => refused(`Cannot read ${address}: ${why}.`);
-  const chunks: Uint8Array[] = [];
-  let length = 0;
+  const signal = abortWithin(interrupted, FETCH_MS);
   try {
-    const response = await fetch(address, { signal: abortWithin(interrupted, FETCH_MS) });
-    if (!response.ok) throw new Error(`the server answered ${response.status}`);
-    for await (const chunk of response.body ?? []) {
-      length += chunk.length;
-      if (length > BYTES_LIMIT) throw new Error(`it has more than ${BYTES_LIMIT} bytes`);
-      chunks.push(chunk);
-    }
+    return await withRetries(signal, async () => {
+      const request = { signal, followsRedirects: true };
+      const response = await callExternal(new URL(address), request, BYTES_LIMIT);
+      if (response.status < 300) return { source: address, bytes: response.body };
+      const why = `the server answered ${response.status}`;
+      throw new SkeinError('unavailable', why, refusalDetails(response, Date.now()));
+    });
   } catch (error) {
-    const { cause, message } = error as Error;
-    throw fail(cause instanceof Error && cause.message !== '' ? cause.message : message);
+    throw refused(`Cannot read ${address}: ${(error as Error).message}.`);
   }
-  return { source: address, bytes: Buffer.concat(chunks) };
 }
 
 /** All texts of one -f value, in order. Refuses what cannot be read. */

@@ -20,6 +20,7 @@ import { readRecord, updateRecord } from './installation-record.ts';
 import { setUpNode } from './node-setup.ts';
 import { createJoinToken, fillClaims, probeNode, whyInUse } from './own-peer.ts';
 import { changeService } from './service-change.ts';
+import { ENVIRONMENT_FILE, saveProxyVariables } from './service-environment.ts';
 import { lastingFlags, mergeFlags, STATIC_PODS } from './service-flags.ts';
 import { readUnit } from './systemd.ts';
 import { commandText, unitFlags } from './unit.ts';
@@ -102,6 +103,8 @@ async function prepareMachine(installation: Installation, terminal: Terminal): P
   const { options, isService, stored, replacesData } = installation;
   // Throws if a port is taken, before anything is installed. A running service holds its ports itself.
   if (!isService) await inspectMachine(options);
+  const copied = saveProxyVariables(terminal.environment);
+  if (copied.length > 0) terminal.out(`Copied ${copied.join(', ')} to ${ENVIRONMENT_FILE}\n`);
   if (options.isWitness !== true && stored.membership?.isWitness !== true) {
     await setUpNode(options, replacesData ? NO_PEER : stored, terminal);
     if (options.staticPods === undefined) mkdirSync(STATIC_PODS, { recursive: true });

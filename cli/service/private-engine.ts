@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import { PRIVATE_ENGINE_SOCKET, removeDirectory } from '../../actors/index.ts';
 import { CONFIGURATION_DIRECTORY } from './installation-record.ts';
 import { findProgram } from './machine-programs.ts';
+import { ENVIRONMENT_FILE } from './service-environment.ts';
 import { removeUnit, systemctl, unitFile } from './systemd.ts';
 
 export const PRIVATE_ENGINE_UNIT = 'skein-containerd.service';
@@ -46,6 +47,7 @@ Before=skein.service
 
 [Service]
 Type=notify
+EnvironmentFile=-${ENVIRONMENT_FILE}
 ExecStartPre=-/sbin/modprobe overlay
 ExecStart=${program} --config ${CONFIGURATION}
 Restart=always

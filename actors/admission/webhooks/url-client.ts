@@ -1,12 +1,8 @@
 // An HTTP client for servers outside the cluster: uses HTTPS unless the URL says otherwise. Redirects are not followed.
 
+import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import {
-  readHttpResponse,
-  sendHttpRequest,
-  trusting,
-  withHttpTimeout,
-} from '../../../runtime/index.ts';
+import { callExternal, withHttpTimeout } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import { serverAt, watchCertificate } from '../../objects/routing/services/certificate-validity.ts';
 import type { CertificateObserver } from '../../objects/routing/services/certificate-validity.ts';
@@ -15,7 +11,7 @@ import type { ServiceResponse } from '../../objects/routing/services/service-cli
 export interface UrlRequest {
   readonly url: URL;
   /**
-   * The server's certificate (PEM), or the authorities that may have signed it. Default: Node's built-in authorities.
+   * The server's certificate (PEM), or the authorities that may have signed it. Default: the system's trust store.
    */
   readonly ca: string | undefined;
   readonly headers: Readonly<Record<string, string>>;
@@ -33,15 +29,9 @@ export type CallUrl = (request: UrlRequest) => Promise<Result<ServiceResponse>>;
 export const createUrlClient =
   (clock: Clock, sawCertificate?: CertificateObserver): CallUrl =>
   ({ url, ca, headers, body, method = 'POST', timeoutMs, responseLimitBytes }) =>
-    withHttpTimeout(clock, timeoutMs, async (signal) => {
-      const response = await sendHttpRequest(url, {
-        ...trusting(ca),
-        method,
-        headers: { ...headers, 'content-length': Buffer.byteLength(body) },
-        body,
-        signal,
-        agent: false,
-        onSocket: (socket) => watchCertificate(socket as TLSSocket, serverAt(url), sawCertificate),
-      });
-      return readHttpResponse(response, responseLimitBytes);
+    withHttpTimeout(clock, timeoutMs, (signal) => {
+      const onSocket = (socket: Socket): void =>
+        watchCertificate(socket as TLSSocket, serverAt(url), sawCertificate);
+      const request = { ca, method, headers, body, signal, onSocket, idleTimeoutMs: 2 * timeoutMs };
+      return callExternal(url, request, responseLimitBytes);
     });

@@ -1,6 +1,6 @@
 // Starts a peer on a real machine: finds or makes its membership, opens its ports, composes it over real adapters.
 
-import { SkeinError } from '../../../runtime/index.ts';
+import { bypassProxyFor, SkeinError } from '../../../runtime/index.ts';
 import type { ApiServer } from '../../api/http/https-server.ts';
 import { createIssuer } from '../../zone/pki/certificate-issuer.ts';
 import { parsePeer, peerKey } from '../../zone/pki/records.ts';
@@ -18,6 +18,7 @@ import { watchForClone } from './clone-watch.ts';
 import { serveApi } from './host-api.ts';
 import { podWorkDirectory, removeIfEmpty } from './host-machine.ts';
 import type { HostOptions, HostedPeer } from './host-options.ts';
+import { clusterAddresses } from './cluster-addresses.ts';
 import { prepare } from './host-preparation.ts';
 import type { Prepared } from './host-preparation.ts';
 import { stopLeftovers } from './leftover-cleanup.ts';
@@ -72,6 +73,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
     throw (await end.ended) ?? new SkeinError('stopped', 'the peer was stopped while it started');
   }
   composed.peer = peer;
+  stops.push(bypassProxyFor(() => clusterAddresses(peer.store.view, peer.mesh)));
   let server: ApiServer | undefined;
   try {
     server = await serveApi(prepared, admission, peer);

@@ -2,8 +2,13 @@
 //
 //   waiting --400 events, or a second--> sent --refused or no answer--> sent again, five times at most
 
-import { finished } from 'node:stream/promises';
-import { sendHttpRequest, trusting, wait, withHttpTimeout } from '../../../../runtime/index.ts';
+import {
+  callExternal,
+  requestedWaitMs,
+  statusError,
+  wait,
+  withHttpTimeout,
+} from '../../../../runtime/index.ts';
 import type { Clock, Logger } from '../../../../runtime/index.ts';
 import type { AuditEvent } from '../audit-event.ts';
 import { AUDIT_VERSION } from '../audit-policy.ts';
@@ -16,6 +21,8 @@ const BATCH_INTERVAL_MS = 1_000;
 const WAITING_LIMIT = 10_000;
 const TRIES_LIMIT = 6;
 const RETRY_MS = 100;
+/** The longest Retry-After that is honoured: events queue up meanwhile, and a stopping peer waits for them. */
+const RETRY_LIMIT_MS = 10_000;
 const RESPONSE_TIMEOUT_MS = 30_000;
 
 export function createAuditWebhook(access: WebhookAccess, clock: Clock, log: Logger): AuditSink {
@@ -42,7 +49,8 @@ export function createAuditWebhook(access: WebhookAccess, clock: Clock, log: Log
       );
       if (sent.ok) return;
       if (tried === TRIES_LIMIT) return lose(items.length, sent.error.message);
-      await wait(clock, RETRY_MS * 2 ** tried);
+      const requestedMs = Math.min(requestedWaitMs(sent.error), RETRY_LIMIT_MS);
+      await wait(clock, Math.max(requestedMs, RETRY_MS * 2 ** tried));
     }
   };
 
@@ -78,20 +86,8 @@ async function post(
   body: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const response = await sendHttpRequest(new URL(server), {
-    ...tls,
-    ...trusting(tls.ca),
-    method: 'POST',
-    headers: {
-      ...headers,
-      'content-type': 'application/json',
-      'content-length': Buffer.byteLength(body),
-    },
-    body,
-    signal,
-  });
-  await finished(response.resume());
-  const { statusCode = 0 } = response;
-  if (statusCode < 200 || statusCode >= 300)
-    throw new Error(`the server responded with status ${statusCode}`);
+  const url = new URL(server);
+  const all = { ...headers, 'content-type': 'application/json' };
+  const response = await callExternal(url, { ...tls, method: 'POST', headers: all, body, signal });
+  if (response.status >= 300) throw statusError(url.host, response, Date.now());
 }
