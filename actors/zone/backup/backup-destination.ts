@@ -8,6 +8,10 @@ export interface BucketAccess {
   readonly AWS_REGION?: string;
   /** The endpoint of an S3-compatible service other than Amazon's. */
   readonly AWS_ENDPOINT_URL?: string;
+  /** Without keys, the machine's instance role is requested here. There is no default. */
+  readonly AWS_EC2_METADATA_SERVICE_ENDPOINT?: string;
+  /** Authorities (PEM) to trust beside the system's. */
+  readonly 'ca.crt'?: string;
 }
 
 /** Every method rejects with a message for users. */

@@ -5,4 +5,6 @@ import { bucketDestination } from './s3-bucket.ts';
 import { directoryDestination } from './directory.ts';
 
 export const openBackupDestination: OpenBackupDestination = (to, access, signal) =>
-  to.startsWith('s3://') ? bucketDestination(to, access, signal) : directoryDestination(to, signal);
+  to.startsWith('s3://')
+    ? bucketDestination(to, access, process.env, signal)
+    : directoryDestination(to, signal);

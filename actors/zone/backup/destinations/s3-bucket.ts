@@ -3,32 +3,29 @@
 //
 //   up to one part: PUT          more: begin --> PUT each part --> complete, or abort
 
-import { AwsClient } from 'aws4fetch';
+import type { Environment } from '../../../../runtime/index.ts';
 import { volumeFolder } from '../backup-file.ts';
 import type { BackupDestination, BucketAccess } from '../backup-destination.ts';
+import { createS3Request } from './s3-request.ts';
+import type { S3Request } from './s3-request.ts';
+import { xmlText, xmlTexts } from './xml-text.ts';
 
-/** The part size of a multipart upload. S3 requires a minimum size for every part except the last. */
+/** The exact size of every part but the last. S3 requires a minimum size, and Cloudflare R2 equal sizes. */
 const PART_BYTES = 8 << 20;
-const TRIES_LIMIT = 3;
-const DEFAULT_REGION = 'us-east-1';
 
-type S3Request = (
-  method: string,
-  name: string,
-  query?: Readonly<Record<string, string>>,
-  body?: Uint8Array | string,
-) => Promise<{ readonly text: string; readonly etag: string }>;
-
-/** `to` is `s3://BUCKET/PREFIX`. */
+/** `to` is `s3://BUCKET/PREFIX`. As in other S3 clients, the prefix is literal text, and not part of a URL. */
 export function bucketDestination(
   to: string,
   access: BucketAccess,
+  env: Environment,
   signal: AbortSignal,
 ): BackupDestination {
-  const { host: bucket, pathname } = new URL(to);
-  const folder = pathname.replace(/^\/|\/$/g, '');
-  const prefix = folder === '' ? '' : `${folder}/`;
-  const ask = createS3Request(bucket, access, signal);
+  const [bucket = '', ...folders] = to.slice('s3://'.length).replace(/\/$/, '').split('/');
+  if (folders.some((name) => name === '.' || name === '..')) {
+    throw new Error(`${to} has a folder named . or ..: give the prefix without them`);
+  }
+  const prefix = folders.map((name) => `${name}/`).join('');
+  const ask = createS3Request(bucket, access, env, signal);
   const list: BackupDestination['list'] = async (inside) => {
     const start = inside === undefined ? prefix : `${prefix}${inside}/`;
     const names: string[] = [];
@@ -36,10 +33,8 @@ export function bucketDestination(
     for (let next: string | undefined = ''; next !== undefined;) {
       const page: Record<string, string> = next === '' ? {} : { 'continuation-token': next };
       const { text } = await ask('GET', '', { 'list-type': '2', prefix: start, ...page });
-      for (const [, key] of text.matchAll(/<Key>([^<]*)<\/Key>/g)) {
-        names.push(plain(key!).slice(start.length));
-      }
-      next = /<NextContinuationToken>([^<]+)/.exec(text)?.[1];
+      names.push(...xmlTexts(text, 'Key').map((key) => key.slice(start.length)));
+      next = xmlText(text, 'NextContinuationToken') || undefined;
     }
     return names;
   };
@@ -55,63 +50,13 @@ export function bucketDestination(
       const { text } = await ask('GET', '', { uploads: '', prefix: prefix + name });
       // The list also has the uploads of the backup's volumes, whose keys start with the backup's key.
       for (const upload of text.split('<Upload>')) {
-        const key = plain(/<Key>([^<]*)/.exec(upload)?.[1] ?? prefix + name);
-        const uploadId = /<UploadId>([^<]*)/.exec(upload)?.[1];
-        if (uploadId !== undefined) await ask('DELETE', key, { uploadId: plain(uploadId) });
+        const key = xmlText(upload, 'Key') ?? prefix + name;
+        const uploadId = xmlText(upload, 'UploadId');
+        if (uploadId !== undefined) await ask('DELETE', key, { uploadId });
       }
     },
   };
 }
-
-function createS3Request(bucket: string, access: BucketAccess, signal: AbortSignal): S3Request {
-  const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = access;
-  if (accessKeyId === undefined || secretAccessKey === undefined) {
-    throw new Error('the Secret lacks AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY');
-  }
-  const { AWS_REGION: region = DEFAULT_REGION, AWS_SESSION_TOKEN: sessionToken } = access;
-  const keys = { accessKeyId, secretAccessKey, region, service: 's3' };
-  const client = new AwsClient(sessionToken === undefined ? keys : { ...keys, sessionToken });
-  const endpoint = access.AWS_ENDPOINT_URL?.replace(/\/$/, '');
-  const root =
-    endpoint === undefined
-      ? `https://${bucket}.s3.${region}.amazonaws.com`
-      : `${endpoint}/${bucket}`;
-  return async (method, name, query = {}, body) => {
-    const url = new URL(`${root}/${name.split('/').map(encodeURIComponent).join('/')}`);
-    for (const [key, value] of Object.entries(query)) url.searchParams.set(key, value);
-    const request = await client.sign(url, { method, ...(body === undefined ? {} : { body }) });
-    const response = await send(request, signal);
-    const text = await response.text();
-    // A long request may fail after its response has begun with status 200.
-    if (response.ok && !text.includes('<Error>')) {
-      return { text, etag: response.headers.get('etag') ?? '' };
-    }
-    const detail = /<Message>([^<]*)/.exec(text)?.[1] ?? response.statusText;
-    throw new Error(
-      `${url.host} refused to ${method} in ${bucket}: ${response.status} ${plain(detail)}`,
-    );
-  };
-}
-
-/** A kept-alive connection may have been closed by now, so the request is retried on another. */
-async function send(request: Request, signal: AbortSignal): Promise<Response> {
-  for (let tries = 1; ; tries++) {
-    try {
-      return await fetch(request.clone(), { signal });
-    } catch (error) {
-      if (tries < TRIES_LIMIT && !signal.aborted) continue;
-      const { cause, message } = error as Error;
-      const reason = cause instanceof Error ? cause.message : message;
-      const { host } = new URL(request.url);
-      throw new Error(`${host} cannot be reached: ${reason}`, { cause: error });
-    }
-  }
-}
-
-const ENTITIES = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" } as const;
-
-const plain = (xml: string): string =>
-  xml.replace(/&(amp|lt|gt|quot|apos);/g, (_all, name: keyof typeof ENTITIES) => ENTITIES[name]);
 
 async function upload(
   ask: S3Request,
@@ -125,7 +70,7 @@ async function upload(
       if (isLast && etags.length === 0) return void (await ask('PUT', key, {}, part));
       if (uploadId === '') {
         const { text } = await ask('POST', key, { uploads: '' });
-        uploadId = plain(/<UploadId>([^<]*)/.exec(text)?.[1] ?? '');
+        uploadId = xmlText(text, 'UploadId') ?? '';
       }
       const partNumber = String(etags.length + 1);
       etags.push((await ask('PUT', key, { partNumber, uploadId }, part)).etag);
@@ -148,13 +93,14 @@ async function* partsOf(
   let chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of bytes) {
-    if (length >= PART_BYTES) {
-      yield { part: Buffer.concat(chunks), isLast: false };
-      chunks = [];
-      length = 0;
-    }
     chunks.push(chunk);
     length += chunk.length;
+    while (length > PART_BYTES) {
+      const all = Buffer.concat(chunks);
+      yield { part: all.subarray(0, PART_BYTES), isLast: false };
+      chunks = [Buffer.from(all.subarray(PART_BYTES))];
+      length -= PART_BYTES;
+    }
   }
   yield { part: Buffer.concat(chunks), isLast: true };
 }

@@ -1,4 +1,5 @@
 // A server that speaks as much of S3 as backups need, and checks each signature by the published rules, on loopback.
+// It wants a checksum with each upload, as a bucket with Object Lock does, and parts of equal size, as Cloudflare R2 does.
 
 import { createHash, createHmac } from 'node:crypto';
 import { createServer } from 'node:http';
@@ -11,8 +12,8 @@ export interface BucketServer {
   readonly objects: Map<string, Buffer>;
   /** Uploads in parts that were neither completed nor given up. */
   readonly uploads: Map<string, Buffer[]>;
-  /** The next request of this method is refused. */
-  readonly refuseNext: (method: string) => void;
+  /** The next requests of this method are refused with 503. */
+  readonly refuseNext: (method: string, times: number) => void;
   /** The next request of this method is never answered. Resolves when it has come. */
   readonly ignoreNext: (method: string) => Promise<void>;
   readonly close: () => Promise<void>;
@@ -54,7 +55,7 @@ async function bodyOf(request: IncomingMessage): Promise<Buffer> {
 export async function startBucketServer(secret: string): Promise<BucketServer> {
   const objects = new Map<string, Buffer>();
   const uploads = new Map<string, Buffer[]>();
-  let refused = '';
+  let refused = { method: '', times: 0 };
   let ignored: { readonly method: string; readonly come: () => void } | undefined;
 
   const answer = async (request: IncomingMessage): Promise<[number, string]> => {
@@ -63,8 +64,11 @@ export async function startBucketServer(secret: string): Promise<BucketServer> {
     const body = await bodyOf(request);
     const error = (message: string): string => `<Error><Message>${message}</Message></Error>`;
     if (!isSigned(request, secret)) return [403, error('The signature does not match')];
-    if (request.method === refused) {
-      refused = '';
+    const checksum = createHash('md5').update(body).digest('base64');
+    if (request.method === 'PUT' && request.headers['content-md5'] !== checksum) {
+      return [400, error('Content-MD5 is required')];
+    }
+    if (request.method === refused.method && refused.times-- > 0) {
       return [503, error('Slow &amp; steady')];
     }
     if (ignored !== undefined && request.method === ignored.method) {
@@ -92,6 +96,10 @@ export async function startBucketServer(secret: string): Promise<BucketServer> {
           uploads.set(`upload of ${key}`, []);
           return [200, `<UploadId>upload of ${key}</UploadId>`];
         }
+        const sizes = uploads.get(uploadId)!.map(({ length }) => length);
+        if (sizes.slice(0, -1).some((size) => size !== sizes[0]) || sizes.at(-1)! > sizes[0]!) {
+          return [400, error('All non-trailing parts must have the same length')];
+        }
         objects.set(key, Buffer.concat(uploads.get(uploadId)!));
         uploads.delete(uploadId);
         return [200, ''];
@@ -117,7 +125,7 @@ export async function startBucketServer(secret: string): Promise<BucketServer> {
     endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     objects,
     uploads,
-    refuseNext: (method) => void (refused = method),
+    refuseNext: (method, times) => void (refused = { method, times }),
     ignoreNext: (method) => new Promise((come) => void (ignored = { method, come })),
     close: () => {
       server.closeAllConnections();

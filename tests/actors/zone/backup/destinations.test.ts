@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import type { BackupDestination } from '../../../../actors/zone/backup/backup-destination.ts';
 import { openBackupDestination } from '../../../../actors/zone/backup/destinations/open-destination.ts';
 import { startBucketServer } from './bucket-server.ts';
@@ -43,10 +44,10 @@ describe('a directory for backups', () => {
 
 describe('a bucket for backups', () => {
   let server: BucketServer;
-  const open = (keys: object = {}): BackupDestination => {
+  const open = (keys: object = {}, to = 's3://cellar/skein/'): BackupDestination => {
     const access = { AWS_ACCESS_KEY_ID: 'me', AWS_SECRET_ACCESS_KEY: 'secret' };
     const all = { ...access, AWS_ENDPOINT_URL: server.endpoint, ...keys };
-    return openBackupDestination('s3://cellar/skein/', all, signal);
+    return openBackupDestination(to, all, signal);
   };
   before(async () => void (server = await startBucketServer('secret')));
   after(() => server.close());
@@ -69,8 +70,28 @@ describe('a bucket for backups', () => {
     assert.deepEqual(await place.list(), ['long']);
   });
 
+  it('gets equal parts whatever the chunks are, and a failed part again', async () => {
+    for (const sizes of [
+      [3_000_001, 20_000_003, 7, 2_500_000],
+      [8 * MEBIBYTE, 8 * MEBIBYTE],
+    ]) {
+      const chunks = sizes.map((size, at) => Buffer.alloc(size, at));
+      server.refuseNext('PUT', 1);
+      await open().write('uneven', Readable.from(chunks));
+      assert.ok(server.objects.get('cellar/skein/uneven')!.equals(Buffer.concat(chunks)));
+    }
+  });
+
+  it('takes its prefix literally', async () => {
+    const prefix = 'my cluster/é+50%#1?';
+    const place = open({}, `s3://cellar/${prefix}`);
+    await place.write('one', pieces(1));
+    assert.ok(server.objects.has(`cellar/${prefix}/one`));
+    assert.deepEqual(await place.list(), ['one']);
+  });
+
   it('says why it refuses, or that it cannot be reached', async () => {
-    server.refuseNext('PUT');
+    server.refuseNext('PUT', 5);
     await assert.rejects(
       open().write('a', pieces(1)),
       /refused to PUT in cellar: 503 Slow & steady/,
