@@ -83,6 +83,10 @@ export const machineSchema = z.object({
         .optional(),
     })
     .optional(),
+  /** Why pod logs do not reach Loki; absent when they do. */
+  logExport: z.string().max(512).optional(),
+  /** Why the zone's images or mirrors cannot be used here; absent when they can. */
+  imageSharing: z.string().max(512).optional(),
   /** What is missing in the metrics of this machine and its pods. */
   metrics: z.array(z.string().max(512)).max(16).optional(),
   /** This peer's open files, and their limit. */

@@ -22,7 +22,10 @@ export const logsFeature: Feature = {
     if (node !== undefined) spawnArchive(options.name, parts, node);
     return {
       resources: [logResource({ view: parts.objects.view, logSearch, clock })],
-      survey: () => surveyLogs(node?.logs),
+      survey: async () => {
+        const problem = node?.logs?.target?.problem()?.slice(0, 512);
+        return { ...(await surveyLogs(node?.logs)), ...(problem && { logExport: problem }) };
+      },
       stop: () => {
         logSearch.close();
         node?.logs?.close();

@@ -1,4 +1,4 @@
-// Finds machines that lose pod log lines, and machines whose log archive is too small to hold one day.
+// Finds machines that lose pod log lines or cannot export them, and machines whose log archive is too small to hold one day.
 
 import type { Check, Finding } from '../finding.ts';
 
@@ -27,5 +27,16 @@ export const logCheck: Check = ({ peers }) =>
       sentence: `${name} had to delete logs that were ${hours === 1 ? 'an hour' : `${hours} hours`} old, to free up space${whose}`,
       remedy: 'start it with a larger --log-budget, or let pods write less',
     };
-    return [...(logs > 0 ? [lost] : []), ...(deletedAgeMs < DAY_MS ? [short] : [])];
+    const unsent: Finding = {
+      ...finding,
+      severity: 'fault',
+      sentence: `on ${name}, ${machine?.logExport}`,
+      remedy:
+        'check Loki, its limits, and the file of --log-export; skein logs still has the lines',
+    };
+    return [
+      ...(logs > 0 ? [lost] : []),
+      ...(machine?.logExport === undefined ? [] : [unsent]),
+      ...(deletedAgeMs < DAY_MS ? [short] : []),
+    ];
   });

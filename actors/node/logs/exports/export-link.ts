@@ -3,22 +3,32 @@
 
 import type { ReplicationBatch } from '../replicas/replica-batch.ts';
 import type { ReplicationLink } from '../replicas/replica-session.ts';
+import type { OwnFile, OwnLogs } from '../replicas/own-logs.ts';
 import { fileName } from '../segment-name.ts';
 import type { PodRecord } from '../pod-record.ts';
 import type { Cursor, LogTarget } from './log-target.ts';
 import { lokiStreams, wholeLines } from './loki-lines.ts';
+import { inStreamOrder, streamOf } from './stream-order.ts';
 
-/** The most backlog that is sent after an outage of the sink, measured by its size in the archive. */
-const BACKLOG_LIMIT_BYTES = 1024 ** 3;
-
-export function createExportLink(target: LogTarget, node: string): ReplicationLink {
+export function createExportLink(
+  target: LogTarget,
+  node: string,
+  { podOf }: Pick<OwnLogs, 'podOf'>,
+): ReplicationLink {
   const known = new Map<string, PodRecord>();
   let cursor: Cursor = { upToMs: 0, growing: {}, whole: [] };
+  const streamName = (file: OwnFile): string => {
+    const pod = known.get(file.podUid) ?? podOf(file.podUid);
+    if (pod !== undefined) known.set(pod.uid, pod);
+    return streamOf(file, pod);
+  };
   return {
     begin: async () => {
       cursor = await target.readCursor();
-      return { ...cursor, roomBytes: BACKLOG_LIMIT_BYTES };
+      // The archive's budget already limits the backlog.
+      return { ...cursor, roomBytes: Infinity };
     },
+    sequences: (owed) => inStreamOrder(owed, streamName),
     take: async (batch) => {
       for (const pod of batch.pods) known.set(pod.uid, pod);
       const streams = batch.parts.flatMap((part) => {

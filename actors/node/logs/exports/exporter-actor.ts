@@ -1,5 +1,6 @@
 // The actor that exports this machine's pod logs to an external sink. The archive buffers them while the sink is down.
 
+import { requestedWaitMs } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { LiveLog } from '../archive-paths.ts';
 import { openReplicationSession } from '../replicas/replica-session.ts';
@@ -73,7 +74,7 @@ async function send(
 ): Promise<PollResult> {
   const files = own.files(await liveLogs());
   const session =
-    open ?? (await openReplicationSession(createExportLink(target, node), own, clock, files));
+    open ?? (await openReplicationSession(createExportLink(target, node, own), own, clock, files));
   return { session, hasMore: await session.round(files) };
 }
 
@@ -92,6 +93,6 @@ function handlePolled(
       why: outcome.error.message,
     });
   }
-  ctx.after('look', EXPORT_RETRY_MS, { type: 'look' });
+  ctx.after('look', Math.max(EXPORT_RETRY_MS, requestedWaitMs(outcome.error)), { type: 'look' });
   return { ...state, session: undefined, isStuck: true };
 }

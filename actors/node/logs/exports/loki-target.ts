@@ -2,18 +2,30 @@
 //
 //   https://user:password@loki.example.org
 //   X-Scope-OrgID: team-a                        further lines are headers
+//   -----BEGIN CERTIFICATE-----                  and authorities to trust beside the system's
 
 import { readFile } from 'node:fs/promises';
-import { SkeinError, writeFileAtomic } from '../../../../runtime/index.ts';
-import type { Logger } from '../../../../runtime/index.ts';
+import {
+  asSkeinError,
+  callExternal,
+  SkeinError,
+  statusError,
+  writeFileAtomic,
+} from '../../../../runtime/index.ts';
+import type { ExternalRequest, Logger } from '../../../../runtime/index.ts';
 import { heldFiles } from '../replicas/replica-protocol.ts';
 import type { LogTarget } from './log-target.ts';
 
 const PUSH_PATH = '/loki/api/v1/push';
 const PUSH_TIMEOUT_MS = 15_000;
-/** How much of Loki's error response is reported. */
-const ERROR_TEXT_LIMIT = 300;
 const BAD_REQUEST = 400;
+/**
+ * Loki's words for lines that it will never accept; it has stored the other lines of the push. Any other 400, such as
+ * that of a proxy in front of Loki, says nothing about the lines.
+ */
+const REJECTED_LINES = /\b(entry|entries|timestamp|labels?|stream)\b/i;
+const REPORTED_MS = 3_600_000;
+const LOG_INTERVAL_MS = 60_000;
 
 const cursorFile = heldFiles.omit({ roomBytes: true });
 
@@ -25,25 +37,40 @@ export interface LokiTargetOptions {
 }
 
 export function createLokiTarget({ file, cursor, log }: LokiTargetOptions): LogTarget {
-  let refused = '';
+  let failure: string | undefined;
+  let rejected = { why: '', atMs: -Infinity };
+  let loggedMs = -Infinity;
+  const push: LogTarget['push'] = async (streams) => {
+    const { url, ...settings } = await readTargetFile(file);
+    const body = JSON.stringify({ streams });
+    const request = { ...settings, method: 'POST', body, idleTimeoutMs: PUSH_TIMEOUT_MS };
+    const response = await callExternal(url, request);
+    if (response.status < 300) return;
+    const atMs = Date.now();
+    const error = statusError(url.host, response, atMs);
+    if (response.status !== BAD_REQUEST || !REJECTED_LINES.test(response.body.toString())) {
+      throw error;
+    }
+    rejected = { why: error.message, atMs };
+    if (atMs - loggedMs < LOG_INTERVAL_MS) return;
+    loggedMs = atMs;
+    log.warn('Loki rejected some lines; they are not sent again', { why: error.message });
+  };
   return {
     push: async (streams) => {
-      const { url, headers } = await readTargetFile(file);
-      const response = await fetch(url, {
-        method: 'POST',
-        headers: { ...headers, 'content-type': 'application/json' },
-        body: JSON.stringify({ streams }),
-        redirect: 'error',
-        signal: AbortSignal.timeout(PUSH_TIMEOUT_MS),
-      });
-      const reply = (await response.text()).trim().slice(0, ERROR_TEXT_LIMIT);
-      if (response.ok) return;
-      const why = `${new URL(url).host} responded with status ${response.status}: ${reply}`;
-      if (response.status !== BAD_REQUEST) throw new SkeinError('unavailable', why);
-      // For example, lines that are too old. Loki would never accept them.
-      if (refused !== reply) log.warn('Loki rejected some lines; they are not sent again', { why });
-      refused = reply;
+      try {
+        await push(streams);
+        failure = undefined;
+      } catch (error) {
+        failure = `logs cannot be sent to Loki: ${asSkeinError(error).message}`;
+        throw error;
+      }
     },
+    problem: () =>
+      failure ??
+      (Date.now() - rejected.atMs < REPORTED_MS
+        ? `Loki rejected log lines within the last hour: ${rejected.why}`
+        : undefined),
     readCursor: async () => {
       try {
         return cursorFile.parse(JSON.parse(await readFile(cursor, 'utf8')));
@@ -58,21 +85,23 @@ export function createLokiTarget({ file, cursor, log }: LokiTargetOptions): LogT
 
 async function readTargetFile(
   file: string,
-): Promise<{ readonly url: string; readonly headers: Readonly<Record<string, string>> }> {
-  const [first = '', ...others] = (await readFile(file, 'utf8')).trim().split('\n');
+): Promise<{ readonly url: URL } & Pick<ExternalRequest, 'headers' | 'extraCa'>> {
+  const text = await readFile(file, 'utf8');
+  const [first = '', ...others] = text.trim().split('\n');
   if (!URL.canParse(first) || !/^https?:/.test(first)) {
     // The line may contain a password, so it is not quoted.
     const why = `the first line of ${file} must be a URL such as https://loki.example.org`;
     throw new SkeinError('invalid', why);
   }
   const url = new URL(first);
-  const user = [url.username, url.password].map(decodeURIComponent).join(':');
-  const login =
-    user === ':' ? {} : { authorization: `Basic ${Buffer.from(user).toString('base64')}` };
-  [url.username, url.password] = ['', ''];
   if (url.pathname === '/') url.pathname = PUSH_PATH;
   const headers = others
     .map((line) => /^([\w-]+):\s*(.*?)\s*$/.exec(line))
     .flatMap((found) => (found === null ? [] : [[found[1]!, found[2]!] as const]));
-  return { url: url.href, headers: { ...login, ...Object.fromEntries(headers) } };
+  const extraCa = /-----BEGIN CERTIFICATE-----.*-----END CERTIFICATE-----/s.exec(text)?.[0];
+  return {
+    url,
+    headers: { ...Object.fromEntries(headers), 'content-type': 'application/json' },
+    extraCa,
+  };
 }

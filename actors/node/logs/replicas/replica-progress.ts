@@ -16,6 +16,12 @@ interface Entry {
   readonly isGone: boolean;
 }
 
+/** A file that is still to be sent, from this offset on. */
+export interface OwedFile {
+  readonly file: OwnFile;
+  readonly offset: number;
+}
+
 export interface ReplicationProgress {
   /** Call this with the current log files of this machine's containers. */
   readonly seen: (files: readonly OwnFile[]) => void;
@@ -25,7 +31,7 @@ export interface ReplicationProgress {
    * The files to send next. Logs with little to send come first, so that they do not wait for a noisy log. Archived
    * files come last.
    */
-  readonly next: () => readonly { readonly file: OwnFile; readonly offset: number }[];
+  readonly next: () => readonly OwedFile[];
   /** Records that the replica now has `bytes` of this part's file. */
   readonly taken: (part: ReplicationBatchPart, bytes: number) => void;
   /** Call this for a file that must not be replicated, or is gone. */

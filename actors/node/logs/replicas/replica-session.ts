@@ -5,6 +5,7 @@ import type { PodRecord } from '../pod-record.ts';
 import { BATCH_BYTES, PARTS_LIMIT } from './replica-batch.ts';
 import type { ReplicationBatch, ReplicationBatchPart } from './replica-batch.ts';
 import { createReplicationProgress } from './replica-progress.ts';
+import type { OwedFile } from './replica-progress.ts';
 import type { HeldFiles } from './replica-protocol.ts';
 import type { OwnFile, OwnLogs } from './own-logs.ts';
 
@@ -16,6 +17,8 @@ export interface ReplicationLink {
   readonly begin: () => Promise<HeldFiles>;
   /** Sends a batch, and resolves with how many bytes of each file the replica then has. */
   readonly take: (batch: ReplicationBatch) => Promise<readonly number[]>;
+  /** Groups the files to send into sequences. A file is sent only after those before it in its sequence. */
+  readonly sequences?: (owed: readonly OwedFile[]) => readonly (readonly OwedFile[])[];
 }
 
 export interface ReplicationSession {
@@ -46,7 +49,12 @@ export async function openReplicationSession(
     let left = BATCH_BYTES;
     let isAll = true;
     let isPast = true;
-    for (const { file, offset } of progress.next()) {
+    const owed = progress.next();
+    const sequences = link.sequences?.(owed) ?? owed.map((one) => [one]);
+    const queue = sequences.flatMap((files) => files.map((one) => ({ ...one, files })));
+    let unfinished: readonly OwedFile[] | undefined;
+    for (const { file, offset, files } of queue) {
+      if (files === unfinished) continue;
       if (left <= 0 || parts.length === PARTS_LIMIT) {
         isAll = false;
         break;
@@ -67,6 +75,7 @@ export async function openReplicationSession(
       }
       const { bytes, endedMs } = read;
       isAll &&= read.isAll;
+      if (!read.isAll) unfinished = files;
       if (bytes.length === 0 && endedMs === undefined) continue;
       parts.push({ log, number, offset, bytes, ...(endedMs !== undefined && { endedMs }) });
       left -= bytes.length;

@@ -15,15 +15,24 @@ import { openReplicationSession } from '../../../../../actors/node/logs/replicas
 import type { ReplicationSession } from '../../../../../actors/node/logs/replicas/replica-session.ts';
 import { createDiskOwnLogs } from '../../../../../actors/node/logs/replicas/disk/disk-own-logs.ts';
 import { createExportLink } from '../../../../../actors/node/logs/exports/export-link.ts';
+import type { LogTarget } from '../../../../../actors/node/logs/exports/log-target.ts';
 import type { LokiStream } from '../../../../../actors/node/logs/exports/loki-lines.ts';
 import { createLokiTarget } from '../../../../../actors/node/logs/exports/loki-target.ts';
-import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
+import type { OwnFile } from '../../../../../actors/node/logs/replicas/own-logs.ts';
+import {
+  createRingLogger,
+  createSystemClock,
+  requestedWaitMs,
+} from '../../../../../runtime/index.ts';
+import type { SkeinError } from '../../../../../runtime/index.ts';
 
 describe('logs that are exported to Loki', () => {
   let directory: string;
   let server: Server;
   let status: number;
   let asked: { readonly url: string | undefined; readonly headers: IncomingHttpHeaders }[];
+  let target: LogTarget;
+  let reply: string;
   let taken: LokiStream[];
   const log = createRingLogger(createSystemClock());
   const live = () => [
@@ -37,12 +46,12 @@ describe('logs that are exported to Loki', () => {
     const pod = { uid: 'a', what: 'logs', namespace: 'shop', namespaceUid: 'ns', name: 'web-0' };
     const record = JSON.stringify({ ...pod, labels: { app: 'web' }, owners: [] });
     writeFileSync(join(places.pods, 'a.json'), record);
-    [status, asked, taken] = [204, [], []];
+    [status, reply, asked, taken] = [204, 'entry too far behind', [], []];
     server = createServer((request, answer) => {
       void text(request).then((body) => {
         asked.push({ url: request.url, headers: request.headers });
         if (status === 204) taken.push(...(JSON.parse(body) as { streams: LokiStream[] }).streams);
-        answer.writeHead(status).end(status === 204 ? undefined : 'entry too far behind');
+        answer.writeHead(status, { 'retry-after': '30' }).end(status === 204 ? undefined : reply);
       });
     }).listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -56,11 +65,11 @@ describe('logs that are exported to Loki', () => {
     rmSync(directory, { recursive: true });
   });
 
-  const open = (): Promise<ReplicationSession> => {
+  const open = (files?: readonly OwnFile[]): Promise<ReplicationSession> => {
     const [file, cursor] = [join(directory, 'loki'), join(directory, 'exported.json')];
     const own = createDiskOwnLogs(directory);
-    const link = createExportLink(createLokiTarget({ file, cursor, log }), 'one');
-    return openReplicationSession(link, own, createSystemClock(), own.files(live()));
+    const link = createExportLink((target = createLokiTarget({ file, cursor, log })), 'one', own);
+    return openReplicationSession(link, own, createSystemClock(), files ?? own.files(live()));
   };
   const send = async (session: ReplicationSession): Promise<void> => {
     while (await session.round(createDiskOwnLogs(directory).files(live())));
@@ -105,6 +114,56 @@ describe('logs that are exported to Loki', () => {
     assert.equal(texts().length, 5);
   });
 
+  it('are sent oldest first in each stream, across files, restarts and pods of one name', async () => {
+    const paths = archivePaths(directory);
+    const earlier = {
+      uid: 'z',
+      what: 'logs',
+      namespace: 'shop',
+      namespaceUid: 'ns',
+      name: 'web-0',
+    };
+    writeFileSync(
+      join(paths.pods, 'z.json'),
+      JSON.stringify({ ...earlier, labels: { app: 'web' }, owners: [] }),
+    );
+    const written: string[] = [];
+    // Files are hours apart, and the larger ones do not fit in a batch.
+    const write = (path: string, hour: number, count: number): void => {
+      const lines = Array.from({ length: count }, (_, at) => `${hour} ${at} ${'x'.repeat(200)}`);
+      written.push(...lines);
+      const time = `2026-01-01T0${hour}:00:00.000000000Z`;
+      writeFileSync(path, lines.map((line) => `${time} stdout F ${line}\n`).join(''));
+    };
+    write(join(paths.inbox, 'z_main_2.000001.1000'), 0, 10);
+    write(join(paths.inbox, 'z_main_10.000001.2000'), 2, 3_000);
+    write(join(paths.inbox, 'a_main_0.000001.3000'), 4, 2_000);
+    write(join(paths.inbox, 'a_main_0.000002.4000'), 6, 5);
+    write(join(directory, 'main_1.log'), 8, 1);
+    const own = createDiskOwnLogs(directory);
+    const files = own.files([{ ...live()[0]!, attempt: 1, path: join(directory, 'main_1.log') }]);
+    const session = await open(files);
+    while (await session.round(files));
+    assert.ok(texts().join() === written.join(), 'the lines are out of order');
+  });
+
+  it('are retained after a rate limit, or a 400 that is not about them', async () => {
+    const file = openLogFile(join(directory, 'main_0.log'), { logFileBytes: 1e9, logFiles: 3 });
+    file.write('stdout', Buffer.from('one\n'));
+    file.close();
+    reply = 'The plain HTTP request was sent to HTTPS port';
+    for (status of [400, 429]) {
+      await assert.rejects(
+        send(await open()),
+        (error: SkeinError) => requestedWaitMs(error) === 30_000,
+      );
+      assert.match(target.problem() ?? '', /cannot be sent .*plain HTTP request/);
+    }
+    status = 204;
+    await send(await open());
+    assert.deepEqual([texts(), target.problem()], [['one'], undefined]);
+  });
+
   it('are not blocked by lines that Loki will never accept, and name a file without a URL', async () => {
     const file = openLogFile(join(directory, 'main_0.log'), { logFileBytes: 1e9, logFiles: 3 });
     const session = await open();
@@ -116,6 +175,7 @@ describe('logs that are exported to Loki', () => {
     await send(session);
     assert.deepEqual(texts(), ['new']);
     assert.equal(log.lines().length, 1);
+    assert.match(target.problem() ?? '', /rejected log lines .*entry too far behind/);
     writeFileSync(join(directory, 'loki'), 'loki.example.org');
     file.write('stdout', Buffer.from('newer\n'));
     file.close();
