@@ -76,7 +76,9 @@ export async function deliver(
   const notice = pending && details && notificationOf(pending, source(), details, clock.wallMs());
   const sent = receiver.ok ? await notify(receiver.value, notice, signal) : receiver;
   await recordReachability(notifier, name, sent, clock);
-  if (sent.ok && pending !== undefined) await recordDelivery(notifier, pending, clock, signal);
+  if (sent.ok && pending !== undefined && pending.isRepeat !== true) {
+    await recordDelivery(notifier, pending, clock, signal);
+  }
   return sent;
 }
 

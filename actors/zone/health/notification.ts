@@ -18,6 +18,8 @@ export interface NotifiedAlert {
   readonly alert: Alert;
   readonly text: string;
   readonly isOver: boolean;
+  /** When the alert was resolved, if that was before this notification. */
+  readonly endedMs?: number;
 }
 
 export interface AlertNotification extends NotificationSource {
@@ -84,7 +86,11 @@ export function notificationOf(
     text: topicText(topic, details.get(topic.id)),
     isOver: false,
   }));
-  const ended = over.map((one) => ({ ...one, text: resolvedText(one.alert, atMs), isOver: true }));
+  const ended = over.map((one) => ({
+    ...one,
+    text: resolvedText(one.alert, one.endedMs ?? atMs),
+    isOver: true,
+  }));
   const going = known.map((topic) => ({
     id: topic.id,
     alert: topic.alert,

@@ -4,6 +4,7 @@
 //                                     ^--exponential backoff-- receiver unreachable, as its status says --'
 
 import type { Store } from '../../../consensus/index.ts';
+import { requestedWaitMs } from '../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
@@ -12,6 +13,8 @@ import type { DutyDefinition } from '../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../duties/duty.ts';
 import { hasReceivers } from './alert-controller.ts';
 import { alertsEnd, alertsPrefix, firingIn, deliveriesPrefix } from './alert.ts';
+import { recentlyResolved, repeatedNotification } from './alertmanager-repeats.ts';
+import type { ResolvedAlert } from './alertmanager-repeats.ts';
 import { deliver, listenersOf, remove, NOTIFIER_DUTY, deliveriesIn } from './delivery.ts';
 import type { Notifier, NotifierWork } from './delivery.ts';
 import {
@@ -38,8 +41,10 @@ type NotifierMessage =
   | {
       readonly type: 'told';
       readonly receiver: string;
-      /** The notification's group; empty for a heartbeat. */
+      /** The notification's group; empty for a heartbeat or a repeat. */
       readonly group: string;
+      /** The alerts that the notification resolved. */
+      readonly over: PendingNotification['over'];
       readonly outcome: Result<void>;
     };
 
@@ -51,6 +56,10 @@ interface NotifierState extends Notifier {
    * The backoffs, by receiver and group: a notification that a receiver refuses must not block its other notifications.
    */
   readonly rests: Map<string, ReceiverBackoff>;
+  /** Until when each receiver has asked to be left alone (Retry-After), by the monotonic clock. */
+  readonly holds: Map<string, number>;
+  /** The resolved alerts that are still repeated, for each Alertmanager. */
+  readonly resolved: Map<string, readonly ResolvedAlert[]>;
   readonly stop: () => void;
 }
 
@@ -84,7 +93,10 @@ function sendPending(state: NotifierState, ctx: NotifierContext): void {
     nowMs,
   );
   const restMs = ({ receiver, group }: PendingNotification): number =>
-    (rests.get(backoffKey(receiver, group))?.untilMs ?? monotonicMs) - monotonicMs;
+    Math.max(
+      rests.get(backoffKey(receiver, group))?.untilMs ?? monotonicMs,
+      state.holds.get(receiver) ?? monotonicMs,
+    ) - monotonicMs;
   const wanted = new Set(notifications.map(({ receiver, group }) => backoffKey(receiver, group)));
   for (const key of rests.keys()) if (!key.endsWith(' ') && !wanted.has(key)) rests.delete(key);
   for (const one of notifications) {
@@ -92,7 +104,13 @@ function sendPending(state: NotifierState, ctx: NotifierContext): void {
     busy.add(one.receiver);
     ctx.run(
       (signal) => deliver(state, one.receiver, one, ctx.clock, signal),
-      (outcome) => ({ type: 'told', receiver: one.receiver, group: one.group, outcome }),
+      (outcome) => ({
+        type: 'told',
+        receiver: one.receiver,
+        group: one.group,
+        over: one.over,
+        outcome,
+      }),
     );
   }
   const waits = notifications.map(restMs).filter((ms) => ms > 0);
@@ -124,35 +142,58 @@ function tidy(
   );
 }
 
-/** Sends heartbeats. A receiver that stops getting them knows that the zone is down or cut off. */
+/**
+ * Sends heartbeats: a receiver that stops getting them knows that the zone is down or cut off. Alertmanagers get their
+ * alerts again.
+ */
 function sendHeartbeats(state: NotifierState, ctx: NotifierContext): void {
   ctx.after('beat', HEARTBEAT_INTERVAL_MS, { type: 'beat' });
   for (const object of state.objects.view.list('AlertReceiver')) {
     const { name = '' } = object.metadata ?? {};
-    if (object.spec?.type !== 'heartbeat' || state.busy.has(name)) continue;
+    const isHeld = (state.holds.get(name) ?? -Infinity) > ctx.clock.monotonicMs();
+    if (isHeld || state.busy.has(name)) continue;
+    const type = object.spec?.type;
+    const repeat = type === 'alertmanager' ? repeatFor(state, name, ctx.clock.wallMs()) : undefined;
+    if (type !== 'heartbeat' && repeat === undefined) continue;
     state.busy.add(name);
     ctx.run(
-      (signal) => deliver(state, name, undefined, ctx.clock, signal),
-      (outcome) => ({ type: 'told', receiver: name, group: '', outcome }),
+      (signal) => deliver(state, name, repeat, ctx.clock, signal),
+      (outcome) => ({ type: 'told', receiver: name, group: '', over: [], outcome }),
     );
   }
 }
 
+function repeatFor(
+  state: NotifierState,
+  receiver: string,
+  nowMs: number,
+): PendingNotification | undefined {
+  const snapshot = snapshotOf(state, nowMs);
+  const over = recentlyResolved(state.resolved.get(receiver) ?? [], snapshot, nowMs);
+  state.resolved.set(receiver, over);
+  return repeatedNotification(receiver, snapshot, over);
+}
+
 function handleDelivery(
   state: NotifierState,
-  { receiver, group, outcome }: Extract<NotifierMessage, { type: 'told' }>,
+  { receiver, group, over, outcome }: Extract<NotifierMessage, { type: 'told' }>,
   ctx: NotifierContext,
 ): void {
   const { busy, rests } = state;
   const key = backoffKey(receiver, group);
   busy.delete(receiver);
   if (outcome.ok) {
+    if (state.objects.view.get('AlertReceiver', '', receiver)?.spec?.type === 'alertmanager') {
+      const ended = over.map((one) => ({ ...one, endedMs: ctx.clock.wallMs() }));
+      state.resolved.set(receiver, [...(state.resolved.get(receiver) ?? []), ...ended]);
+    }
     if (rests.delete(key) && !isBackingOff(state, receiver))
       ctx.log.info('an alert receiver is reachable again', { receiver });
   } else {
     const isNew = !isBackingOff(state, receiver);
-    const rest = backoffAfter(rests.get(key), ctx.clock.monotonicMs());
-    rests.set(key, rest);
+    const nowMs = ctx.clock.monotonicMs();
+    rests.set(key, backoffAfter(rests.get(key), nowMs, outcome.error));
+    state.holds.set(receiver, nowMs + requestedWaitMs(outcome.error));
     if (isNew) {
       ctx.log.warn('failed to notify an alert receiver; retrying', {
         receiver,
@@ -182,7 +223,15 @@ const notifierActor: Actor<NotifierMessage, NotifierState, Notifier> = {
     wake();
     ctx.self.tell({ type: 'beat' });
     const stop = (): void => stops.forEach((one) => one());
-    return { ...args, aloneMs: new Map(), busy: new Set(), rests: new Map(), stop };
+    return {
+      ...args,
+      aloneMs: new Map(),
+      busy: new Set(),
+      rests: new Map(),
+      holds: new Map(),
+      resolved: new Map(),
+      stop,
+    };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
@@ -197,6 +246,7 @@ const notifierActor: Actor<NotifierMessage, NotifierState, Notifier> = {
         sendHeartbeats(state, ctx);
         break;
       case 'changed':
+        state.holds.delete(message.receiver);
         for (const key of state.rests.keys()) {
           if (key.startsWith(backoffKey(message.receiver, ''))) state.rests.delete(key);
         }

@@ -54,9 +54,15 @@ export interface PendingNotification {
   readonly receiver: string;
   readonly group: string;
   readonly firing: readonly Topic[];
-  readonly over: readonly { readonly id: string; readonly alert: Alert }[];
+  readonly over: readonly {
+    readonly id: string;
+    readonly alert: Alert;
+    readonly endedMs?: number;
+  }[];
   /** The topics that were sent before and are still firing. */
   readonly known: readonly Topic[];
+  /** A repeat for an Alertmanager, which is not recorded in the store. */
+  readonly isRepeat?: boolean;
 }
 
 export interface AlertSnapshot {

@@ -17,6 +17,7 @@ import type { AlertNotification } from './notification.ts';
 import { receiverOf } from './receivers/receiver.ts';
 import { backoffAfter } from './receivers/retry-backoff.ts';
 import type { ReceiverBackoff } from './receivers/retry-backoff.ts';
+import { ALERTMANAGER_INTERVAL_MS } from './alertmanager-repeats.ts';
 import type { NotifierWork } from './delivery.ts';
 
 /** Receivers are notified when the quorum has been lost for longer than this. */
@@ -135,8 +136,9 @@ function notifyAll(state: WatchState, ctx: Context<WatchMessage>): void {
   for (const object of args.view.list('AlertReceiver')) {
     const { name = '' } = object.metadata ?? {};
     const isResting = (rests.get(name)?.untilMs ?? 0) > nowMs;
-    if (object.spec?.type === 'heartbeat' || told.has(name) || busy.has(name) || isResting)
-      continue;
+    const type = object.spec?.type;
+    const isDone = type === 'heartbeat' || (told.has(name) && type !== 'alertmanager');
+    if (isDone || busy.has(name) || isResting) continue;
     busy.add(name);
     const notice = noticeFor(state, alert!, false, ctx.clock.wallMs());
     ctx.run(
@@ -197,9 +199,11 @@ export const quorumWatchActor: Actor<WatchMessage, WatchState, WatchArguments> =
     if (state.alert === undefined || receiver === '') return state;
     if (outcome.ok) {
       state.told.add(receiver);
+      const untilMs = ctx.clock.monotonicMs() + ALERTMANAGER_INTERVAL_MS;
+      state.rests.set(receiver, { failures: 0, untilMs });
       return state;
     }
-    const rest = backoffAfter(state.rests.get(receiver), ctx.clock.monotonicMs());
+    const rest = backoffAfter(state.rests.get(receiver), ctx.clock.monotonicMs(), outcome.error);
     state.rests.set(receiver, rest);
     return state;
   },

@@ -11,7 +11,7 @@ export interface ReceiverRequest {
   readonly body: string;
 }
 
-/** Longer than the repeat interval of notifications, so that a firing alert does not appear resolved. */
+/** Far longer than the repeat interval, so that alerts do not appear resolved while the zone has no quorum. */
 const LASTING_MS = 5 * 3_600_000;
 /** An ntfy server turns a longer message into an attachment. */
 const NTFY_BYTES = 3_900;
@@ -83,7 +83,7 @@ const alertmanagerBody = (notice: AlertNotification): unknown =>
     labels: labelled(one, notice),
     annotations: annotationsOf(one),
     startsAt: timeText(one.alert.sinceMs),
-    endsAt: timeText(one.isOver ? notice.atMs : notice.atMs + LASTING_MS),
+    endsAt: timeText(one.isOver ? (one.endedMs ?? notice.atMs) : notice.atMs + LASTING_MS),
     generatorURL: notice.dashboard,
   }));
 
@@ -98,7 +98,7 @@ function within(text: string, bytes: number): string {
 
 /** ntfy accepts a message as JSON at its root, with the topic as a field. Headers could not carry every character. */
 function ntfy(url: URL, { title, text, severity, isOver, dashboard }: AlertNotification) {
-  const [, path = '', topic = ''] = /^(.*\/)([^/]*)\/?$/.exec(url.pathname) ?? [];
+  const [, path = '', topic = ''] = /^(.*\/)([^/]+)\/*$/.exec(url.pathname) ?? [];
   const root = new URL(url);
   root.pathname = path;
   const priority = isOver ? 3 : severity === 'critical' ? 5 : 4;

@@ -1,9 +1,17 @@
 // Sends notifications to receivers, by HTTPS or by e-mail: the adapter to the outside world.
 
-import { readFileSync } from 'node:fs';
-import { asSkeinError, failed, ok, SkeinError, trusting } from '../../../../runtime/index.ts';
+import {
+  asSkeinError,
+  callExternal,
+  failed,
+  ok,
+  refusalDetails,
+  SkeinError,
+  systemAuthorities,
+  trusting,
+  withHttpTimeout,
+} from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
-import { createUrlClient } from '../../../admission/webhooks/url-client.ts';
 import type { AlertNotification } from '../notification.ts';
 import type { Receiver, NotifyReceiver } from './receiver.ts';
 import { requestFor } from './requests.ts';
@@ -13,36 +21,13 @@ const RESPONSE_LIMIT_BYTES = 64 << 10;
 const QUOTED_LENGTH_LIMIT = 200;
 const USUAL_PORTS = { 'smtp:': 587, 'smtps:': 465 };
 
-/**
- * The files in which operating systems keep their trusted certificate authorities. On other systems, Node's built-in
- * list is used.
- */
-const AUTHORITIES = [
-  '/etc/ssl/certs/ca-certificates.crt',
-  '/etc/pki/tls/certs/ca-bundle.crt',
-  '/etc/ssl/cert.pem',
-];
-
-function systemAuthorities(): string | undefined {
-  for (const path of AUTHORITIES) {
-    try {
-      return readFileSync(path, 'latin1');
-    } catch {
-      // This operating system keeps its certificate authorities at another path.
-    }
-  }
-  return undefined;
-}
-
 export const createNotificationSender =
   (clock: Clock): NotifyReceiver =>
   (receiver, notice, signal) => {
     if (signal.aborted)
       return Promise.resolve(failed(new SkeinError('stopped', 'this peer is shutting down')));
-    // The file is read for each notification, so a change takes effect at once.
-    const trusted = { ...receiver, ca: receiver.ca ?? systemAuthorities() };
-    if (receiver.type !== 'email') return post(trusted, notice, clock);
-    return notice === undefined ? Promise.resolve(ok(undefined)) : mail(trusted, notice);
+    if (receiver.type !== 'email') return post(receiver, notice, clock);
+    return notice === undefined ? Promise.resolve(ok(undefined)) : mail(receiver, notice);
   };
 
 async function post(
@@ -52,9 +37,10 @@ async function post(
 ): Promise<Result<void>> {
   const { ca } = receiver;
   const method = notice === undefined ? 'GET' : 'POST';
-  const limits = { timeoutMs: RESPONSE_TIMEOUT_MS, responseLimitBytes: RESPONSE_LIMIT_BYTES };
-  const ask = createUrlClient(clock);
-  const response = await ask({ ...requestFor(receiver, notice), ca, method, ...limits });
+  const { url, ...request } = requestFor(receiver, notice);
+  const response = await withHttpTimeout(clock, RESPONSE_TIMEOUT_MS, (signal) =>
+    callExternal(url, { ...request, ca, method, signal }, RESPONSE_LIMIT_BYTES),
+  );
   if (!response.ok) return response;
   const { status, body } = response.value;
   if (status >= 200 && status < 300) return ok(undefined);
@@ -68,6 +54,7 @@ async function post(
     new SkeinError(
       'unavailable',
       `the receiver responded with ${status}${detail === '' ? '' : `: ${detail}`}`,
+      refusalDetails(response.value, clock.wallMs()),
     ),
   );
 }
@@ -87,7 +74,7 @@ async function mail(
     // A password is never sent in the clear.
     requireTLS: username !== undefined,
     ...(username !== undefined && { auth: { user: username, pass: password } }),
-    tls: trusting(ca),
+    tls: trusting(ca ?? systemAuthorities()),
     connectionTimeout: RESPONSE_TIMEOUT_MS,
     greetingTimeout: RESPONSE_TIMEOUT_MS,
     socketTimeout: RESPONSE_TIMEOUT_MS,

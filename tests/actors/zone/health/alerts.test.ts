@@ -5,7 +5,13 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Store, Transaction } from '../../../../consensus/index.ts';
-import { FIRING_LIMIT, firingKey, silencesPrefix } from '../../../../actors/zone/health/alert.ts';
+import {
+  alertsEnd,
+  alertsPrefix,
+  FIRING_LIMIT,
+  firingKey,
+  silencesPrefix,
+} from '../../../../actors/zone/health/alert.ts';
 import { alertDuties } from '../../../../actors/zone/health/alert-duties.ts';
 import type { Findings } from '../../../../actors/zone/health/finding-alerts.ts';
 import type { AlertNotification } from '../../../../actors/zone/health/notification.ts';
@@ -29,7 +35,7 @@ const phone: AlertReceiver = {
 interface Watched {
   readonly cluster: Cluster;
   readonly heard: AlertNotification[];
-  readonly world: { isAway: boolean; found: Findings };
+  readonly world: { isAway: boolean; retryAfterMs?: number; found: Findings };
   /** How many messages say this. */
   readonly timesTold: (words: string) => number;
 }
@@ -48,7 +54,11 @@ async function watched(
       alertDuties(withStore(store), objects, {
         notify: async (_receiver, notice) => {
           if (world.isAway || notice?.title.includes('refused') === true)
-            return failed(new SkeinError('unavailable', 'nobody there'));
+            return failed(
+              new SkeinError('unavailable', 'nobody there', {
+                retryAfterMs: world.retryAfterMs ?? 0,
+              }),
+            );
           if (notice !== undefined) heard.push(notice);
           return ok(undefined);
         },
@@ -86,6 +96,35 @@ describe('alerts', () => {
     await cluster.until('its return is told', () => timesTold('Over: Machine') > 0, 10 * MINUTE);
     assert.equal(timesTold(`Machine ${lost} is lost`) - timesTold(`Over: Machine ${lost}`), 1);
     assert.equal(timesTold('web'), 0, 'its pods run elsewhere');
+  });
+
+  it('are repeated to an Alertmanager each minute without a write, and for five minutes once resolved', async () => {
+    const { cluster, heard, world } = await watched(2, ['one', 'two'], () => true);
+    await cluster.change('AlertReceiver', 'phone', (old) => ({
+      ...old,
+      spec: { ...old.spec, type: 'alertmanager' },
+    }));
+    await cluster.create('Deployment', testDeployment('broken', 1));
+    await cluster.run(14 * MINUTE);
+    const during = async (minutes: number): Promise<readonly AlertNotification[]> => {
+      heard.length = 0;
+      await cluster.run(minutes * MINUTE);
+      return heard;
+    };
+    const records = () => cluster.memory.view.range(alertsPrefix, alertsEnd).kvs;
+    const before = records();
+    assert.equal((await during(10)).length, 10);
+    assert.deepEqual(records(), before);
+    Object.assign(world, { isAway: true, retryAfterMs: 5.5 * MINUTE });
+    await during(1);
+    world.isAway = false;
+    assert.equal((await during(4)).length, 0, 'Retry-After is honoured');
+    await cluster.change('Deployment', 'broken', (old) => ({
+      ...old,
+      spec: { ...old.spec!, replicas: 0 },
+    }));
+    assert.equal((await during(15)).filter(({ isOver }) => isOver).length, 6);
+    assert.equal((await during(10)).length, 0);
   });
 
   it('report a workload that lacks pods, once for all of its pods', async () => {

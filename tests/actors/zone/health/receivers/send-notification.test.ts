@@ -71,7 +71,9 @@ describe('a receiver', () => {
   it('of ntfy, Slack or an Alertmanager gets its own form', async () => {
     const { address, heard } = await open(webEar([{ status: 200 }]));
     for (const type of ['ntfy', 'slack', 'alertmanager'] as const) {
-      assert.ok((await tellAs({ type, url: `http://${address}/at/topic` })).ok);
+      assert.ok(
+        (await tellAs({ type, url: `http://${address}/at/topic${type === 'ntfy' ? '/' : ''}` })).ok,
+      );
     }
     const [ntfy, slack, alertmanager] = heard.map(({ path, body }) => ({
       path,
@@ -85,6 +87,12 @@ describe('a receiver', () => {
     assert.deepEqual([slack!.path, slack!.body['text']], ['/at/topic', title]);
     assert.equal(alertmanager!.path, '/at/topic/api/v2/alerts');
     assert.equal(alertmanager!.body[0]!['endsAt'], '2026-01-01T05:00:00.000Z');
+  });
+
+  it('that is rate-limited says when to retry', async () => {
+    const { address } = await open(webEar([{ status: 429, headers: { 'retry-after': '120' } }]));
+    const sent = await tellAs({ type: 'slack', url: `http://${address}/` });
+    assert.equal(!sent.ok && sent.error.details['retryAfterMs'], 120_000);
   });
 
   it('gets its token only over https, with a certificate that its CA has signed', async () => {
