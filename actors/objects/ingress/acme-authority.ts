@@ -8,6 +8,8 @@ import type { Stored } from '../../kinds/kinds.ts';
 const SERVER = 'acme.skein.dev/server';
 const TERMS = 'acme.skein.dev/terms';
 const EMAIL = 'acme.skein.dev/email';
+/** The annotation that names a Secret with an external account binding, or with the server's `ca.crt`. */
+export const ACME_SECRET = 'acme.skein.dev/secret';
 const AGREED = 'agreed';
 
 /** Short names for common ACME servers. */
@@ -21,6 +23,8 @@ export interface AcmeAuthority {
   /** The URL of the ACME directory. */
   readonly server: string;
   readonly email: string | undefined;
+  /** NAMESPACE/NAME */
+  readonly serverSecret?: string;
 }
 
 const given = ({ metadata }: Stored<'IngressClass'>, name: string): string =>
@@ -31,7 +35,12 @@ export function authorityOf(ingressClass: Stored<'IngressClass'>): AcmeAuthority
   const server = given(ingressClass, SERVER);
   if (server === '' || authorityProblem(ingressClass) !== undefined) return undefined;
   const email = given(ingressClass, EMAIL);
-  return { server: KNOWN_SERVERS[server] ?? server, email: email === '' ? undefined : email };
+  const serverSecret = given(ingressClass, ACME_SECRET);
+  return {
+    server: KNOWN_SERVERS[server] ?? server,
+    email: email === '' ? undefined : email,
+    ...(serverSecret !== '' && { serverSecret }),
+  };
 }
 
 /** Why the authority that the class names is not used, as a message that says what to do. */
@@ -42,6 +51,10 @@ export function authorityProblem(ingressClass: Stored<'IngressClass'>): string |
   if (KNOWN_SERVERS[server] === undefined && !/^https?:$/.test(protocolOf(server))) {
     const known = Object.keys(KNOWN_SERVERS).join(', ');
     return `${name} requests no certificates: its annotation ${SERVER} is ${JSON.stringify(server)}, which is neither the URL of an ACME server nor one of ${known}`;
+  }
+  const secret = given(ingressClass, ACME_SECRET);
+  if (!/^([a-z0-9-]+\/[a-z0-9.-]+)?$/.test(secret)) {
+    return `${name} requests no certificates: its annotation ${ACME_SECRET} is ${JSON.stringify(secret)}: name a Secret as NAMESPACE/NAME`;
   }
   return terms === AGREED
     ? undefined

@@ -15,18 +15,41 @@ export interface AcmeCertificate {
   readonly key: string;
 }
 
+/** An authority, with the content of its Secret. */
+export interface AcmeAccess extends AcmeAuthority {
+  /** Authorities (PEM) to trust for the server, beside the system's. */
+  readonly ca?: string | undefined;
+  /** The external account binding (RFC 8555, section 7.3.4). The key is in base64url. */
+  readonly binding?: { readonly keyId: string; readonly hmacKey: string } | undefined;
+}
+
+/** When the authority wants a certificate renewed (RFC 9773), in milliseconds since the Unix epoch. */
+export interface RenewalWindow {
+  readonly startMs: number;
+  readonly endMs: number;
+  /** When to ask again; 0 if the authority does not say. */
+  readonly retryAfterMs: number;
+}
+
 export interface AcmeClient {
+  /** Undefined if the authority has no renewal information. The certificate is PEM. */
+  readonly renewalWindow: (
+    authority: AcmeAccess,
+    certificate: string,
+    signal: AbortSignal,
+  ) => Promise<Result<RenewalWindow | undefined>>;
   /** A new key for an account (PEM). */
   readonly createKey: () => string;
   /**
    * Orders a certificate. `answer` is called with all challenges, and resolves when every peer serves their responses.
-   * Errors: forbidden (the authority refuses), unavailable.
+   * `replaces` is the certificate that is renewed. Errors: forbidden (the authority refuses), unavailable.
    */
   readonly order: (
-    authority: AcmeAuthority,
+    authority: AcmeAccess,
     accountKey: string,
     hosts: readonly string[],
     publishChallenges: (challenges: readonly AcmeChallenge[]) => Promise<Result<void>>,
     signal: AbortSignal,
+    replaces?: string,
   ) => Promise<Result<AcmeCertificate>>;
 }

@@ -4,8 +4,15 @@
 //     ^--exponential backoff-- failed, with an Event on the Ingress --'
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
-import { ok, randomUuid, wait } from '../../../../runtime/index.ts';
-import type { Actor, Clock, Context, Random, Result } from '../../../../runtime/index.ts';
+import { ok, randomUuid, requestedWaitMs, wait } from '../../../../runtime/index.ts';
+import type {
+  Actor,
+  Clock,
+  Context,
+  Random,
+  Result,
+  SkeinError,
+} from '../../../../runtime/index.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { authorityOf } from '../../../objects/ingress/acme-authority.ts';
 import { ACME_NAMESPACE, CHALLENGES_SECRET } from '../../../objects/ingress/acme-challenges.ts';
@@ -14,9 +21,11 @@ import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
-import type { AcmeCertificate, AcmeChallenge, AcmeClient } from './acme-client.ts';
-import { ACME_MARK, acmeRequests } from './certificate-requests.ts';
+import type { AcmeCertificate, AcmeChallenge, AcmeClient, RenewalWindow } from './acme-client.ts';
+import { accessTo, ACME_MARK, ACME_RETRY, acmeRequests } from './certificate-requests.ts';
 import type { AcmeRequest } from './certificate-requests.ts';
+import { afterCheck, afterOrder, nextStep, recordFor } from './issuance-schedule.ts';
+import type { IssuanceRecord } from './issuance-schedule.ts';
 
 const NAME = 'acme';
 const ACCOUNT_SECRET = 'skein-acme-account';
@@ -24,9 +33,6 @@ const ACCOUNT_SECRET = 'skein-acme-account';
 const SETTLE_MS = 2_000;
 /** The interval of periodic checks, needed because no event reports that a certificate is due for renewal. */
 const CHECK_INTERVAL_MS = 3_600_000;
-/** The backoff after a failure. Authorities rate-limit clients that ask too often. */
-const RETRY_MS = 60_000;
-const RETRY_LIMIT_MS = 6 * 3_600_000;
 /** How long to wait so that every live peer and its proxy have the challenge responses. */
 const SPREAD_MS = 2_000;
 
@@ -40,16 +46,19 @@ interface AcmeArguments {
 type AcmeMessage =
   | { readonly type: 'changed' }
   | { readonly type: 'look' }
+  | { readonly type: 'noted' }
+  | {
+      readonly type: 'checked';
+      readonly request: AcmeRequest;
+      readonly outcome: Result<RenewalWindow | undefined>;
+    }
   | { readonly type: 'done'; readonly request: AcmeRequest; readonly outcome: Result<void> };
 
-interface Backoff {
-  readonly failures: number;
-  readonly untilMs: number;
-}
-
 interface AcmeState extends AcmeArguments {
-  /** The backoffs, by NAMESPACE/NAME of the Secret and its hosts, so that a changed request is tried at once. */
-  readonly rests: Map<string, Backoff>;
+  /** By NAMESPACE/NAME of the Secret and its hosts, so that a changed request is tried at once. */
+  readonly records: Map<string, IssuanceRecord>;
+  /** The wildcards that have been reported in an Event. */
+  reported: ReadonlySet<string>;
   readonly stop: () => void;
   /** Namespaces take turns, in the order of their names. */
   lastNamespace: string;
@@ -71,12 +80,20 @@ const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
     ];
     const stop = (): void => stops.forEach((one) => one());
     ctx.self.tell({ type: 'look' });
-    return { ...args, rests: new Map(), stop, lastNamespace: '', isBusy: false };
+    return {
+      ...args,
+      records: new Map(),
+      reported: new Set(),
+      stop,
+      lastNamespace: '',
+      isBusy: false,
+    };
   },
   receive: (state, message, ctx) => {
     if (message.type === 'changed') ctx.after('look', SETTLE_MS, { type: 'look' });
     else if (message.type === 'look') checkCertificates(state, ctx);
-    else done(state, message, ctx);
+    else if (message.type === 'checked') checked(state, message, ctx);
+    else if (message.type === 'done') done(state, message, ctx);
     return state;
   },
   stopped: ({ stop }) => stop(),
@@ -84,26 +101,91 @@ const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
 
 function checkCertificates(state: AcmeState, ctx: Ctx): void {
   if (state.isBusy) return;
-  const nowMs = ctx.clock.monotonicMs();
-  const requests = acmeRequests(state.objects.view, ctx.clock.wallMs(), state.routes.table());
-  const untilMs = (request: AcmeRequest): number => state.rests.get(keyOf(request))?.untilMs ?? 0;
-  const due = requests.filter((request) => untilMs(request) <= nowMs);
-  const next = due.find(({ namespace }) => `${namespace}/` > `${state.lastNamespace}/`) ?? due[0];
+  const { clock, random } = ctx;
+  const { objects, records, client } = state;
+  const nowMs = clock.monotonicMs();
+  const requests = acmeRequests(objects.view, clock.wallMs(), state.routes.table());
+  reportWildcards(state, requests, ctx);
+  const keys = new Set(requests.map(keyOf));
+  for (const [key, { heldUntilMs }] of records) {
+    if (!keys.has(key) && heldUntilMs <= nowMs) records.delete(key);
+  }
+  const steps = requests
+    .filter(({ hosts }) => hosts.length > 0)
+    .map((request) => ({ request, ...nextStep(request, recordOf(state, request), nowMs) }));
+  const due = steps.filter(({ atMs }) => atMs <= nowMs);
+  const orders = due.filter(({ action }) => action === 'order');
+  const next =
+    orders.find(({ request }) => `${request.namespace}/` > `${state.lastNamespace}/`) ??
+    orders[0] ??
+    due[0];
   if (next === undefined) {
-    const soonestMs = requests.reduce(
-      (ms, request) => Math.min(ms, untilMs(request) - nowMs),
-      CHECK_INTERVAL_MS,
-    );
+    const soonestMs = steps.reduce((ms, { atMs }) => Math.min(ms, atMs - nowMs), CHECK_INTERVAL_MS);
     ctx.after('look', soonestMs, { type: 'look' });
     return;
   }
+  const { request, action } = next;
   state.isBusy = true;
-  state.lastNamespace = next.namespace;
-  const { clock, random } = ctx;
+  if (action === 'check') {
+    const access = accessTo(request, objects.view);
+    ctx.run(
+      async (signal) =>
+        access.ok ? client.renewalWindow(access.value, request.certificate!, signal) : access,
+      (outcome) => ({ type: 'checked', request, outcome }),
+    );
+    return;
+  }
+  state.lastNamespace = request.namespace;
   ctx.run(
-    (signal) => obtain(state, next, { clock, random, signal }),
-    (outcome) => ({ type: 'done', request: next, outcome }),
+    (signal) => obtain(state, request, { clock, random, signal }),
+    (outcome) => ({ type: 'done', request, outcome }),
   );
+}
+
+const recordOf = ({ records }: AcmeState, request: AcmeRequest): IssuanceRecord =>
+  recordFor(request, records.get(keyOf(request)));
+
+function reportWildcards(state: AcmeState, requests: readonly AcmeRequest[], ctx: Ctx): void {
+  // An Ingress has one Event for each reason, so all its wildcards share a message.
+  const affected = new Map<string | undefined, readonly AcmeRequest[]>();
+  for (const request of requests.filter(({ wildcards }) => wildcards.length > 0)) {
+    const { uid } = request.ingress.metadata ?? {};
+    affected.set(uid, [...(affected.get(uid) ?? []), request]);
+  }
+  const notes = [...affected].map(([uid, its]) => {
+    const hosts = its.flatMap(({ wildcards }) => wildcards).join(', ');
+    return { id: `${uid} ${hosts}`, request: its[0]!, hosts };
+  });
+  const fresh = notes.filter(({ id }) => !state.reported.has(id));
+  state.reported = new Set(notes.map(({ id }) => id));
+  if (fresh.length === 0) return;
+  ctx.run(
+    async () => {
+      for (const { request, hosts } of fresh) {
+        const message = `no certificate is requested for ${hosts}, because the HTTP-01 challenge cannot validate a wildcard: list the hosts by name, or put your own certificate into the Secret`;
+        await note(state, request, 'CertificateNotAsked', message, ctx);
+      }
+      return ok(undefined);
+    },
+    () => ({ type: 'noted' }),
+  );
+}
+
+function checked(
+  state: AcmeState,
+  { request, outcome }: Extract<AcmeMessage, { type: 'checked' }>,
+  ctx: Ctx,
+): void {
+  state.isBusy = false;
+  if (!outcome.ok) {
+    const fields = { hosts: request.hosts.join(', '), why: outcome.error.message };
+    ctx.log.warn('cannot read the renewal information of a certificate', fields);
+  }
+  const now = { wallMs: ctx.clock.wallMs(), monotonicMs: ctx.clock.monotonicMs() };
+  const window = outcome.ok ? outcome.value : undefined;
+  const record = afterCheck(recordOf(state, request), request, window, now, ctx.random.float());
+  state.records.set(keyOf(request), record);
+  ctx.self.tell({ type: 'look' });
 }
 
 function done(
@@ -112,21 +194,16 @@ function done(
   ctx: Ctx,
 ): void {
   state.isBusy = false;
-  const [key, hosts] = [keyOf(request), request.hosts.join(', ')];
-  if (outcome.ok) {
-    state.rests.delete(key);
-    ctx.log.info('a certificate has come from the ACME server', {
-      hosts,
-      secret: `${request.namespace}/${request.secret}`,
-    });
+  const error = outcome.ok ? undefined : outcome.error;
+  const record = afterOrder(recordOf(state, request), request, error, ctx.clock.monotonicMs());
+  state.records.set(keyOf(request), record);
+  const hosts = request.hosts.join(', ');
+  if (error === undefined) {
+    const secret = `${request.namespace}/${request.secret}`;
+    ctx.log.info('a certificate has come from the ACME server', { hosts, secret });
   } else {
-    const failures = (state.rests.get(key)?.failures ?? 0) + 1;
-    const restMs = Math.min(RETRY_LIMIT_MS, RETRY_MS * 2 ** (failures - 1));
-    state.rests.set(key, { failures, untilMs: ctx.clock.monotonicMs() + restMs });
-    ctx.log.warn('no certificate has come from the ACME server; retrying', {
-      hosts,
-      why: outcome.error.message,
-    });
+    const why = error.message;
+    ctx.log.warn('no certificate has come from the ACME server; retrying', { hosts, why });
   }
   ctx.self.tell({ type: 'look' });
 }
@@ -145,6 +222,7 @@ async function obtain(
   const { client } = args;
   const key = await accountKey(args, request, means);
   if (!key.ok) return key;
+  const access = accessTo(request, args.objects.view);
   const publishChallenges = async (challenges: readonly AcmeChallenge[]): Promise<Result<void>> => {
     if (challenges.length === 0) return ok(undefined);
     const data = Object.fromEntries(challenges.map(({ token, answer: text }) => [token, text]));
@@ -152,19 +230,30 @@ async function obtain(
     if (put.ok) await wait(means.clock, SPREAD_MS);
     return put;
   };
-  const ordered = await client.order(
-    request,
-    key.value,
-    request.hosts,
-    publishChallenges,
-    means.signal,
-  );
+  const { hosts, certificate } = request;
+  const ordered = access.ok
+    ? await client.order(
+        access.value,
+        key.value,
+        hosts,
+        publishChallenges,
+        means.signal,
+        certificate,
+      )
+    : access;
   const stored = ordered.ok ? await storeCertificate(args, request, ordered.value, means) : ordered;
   const message = stored.ok
     ? `Secret ${request.secret} has a certificate for ${request.hosts.join(', ')}`
-    : stored.error.message;
-  await note(args, request, stored.ok, message, means);
+    : `${stored.error.message} (${retryHint(stored.error)})`;
+  await note(args, request, stored.ok ? 'CertificateIssued' : 'CertificateFailed', message, means);
   return stored;
+}
+
+function retryHint(error: SkeinError): string {
+  const minutes = Math.ceil(requestedWaitMs(error) / 60_000);
+  return minutes > 0
+    ? `the authority allows a retry in ${minutes} min`
+    : `to retry at once, give the annotation ${ACME_RETRY} of the Ingress a new value`;
 }
 
 const storeCertificate = (
@@ -221,13 +310,11 @@ async function putSecret(
 async function note(
   args: AcmeArguments,
   { ingress }: AcmeRequest,
-  isWell: boolean,
+  reason: 'CertificateIssued' | 'CertificateFailed' | 'CertificateNotAsked',
   message: string,
-  { clock, random }: IssuanceDependencies,
+  { clock, random }: Omit<IssuanceDependencies, 'signal'>,
 ): Promise<void> {
-  const [type, reason] = isWell
-    ? (['Normal', 'CertificateIssued'] as const)
-    : (['Warning', 'CertificateFailed'] as const);
+  const type = reason === 'CertificateIssued' ? 'Normal' : 'Warning';
   const notes = [{ kind: 'Ingress', about: ingress, type, reason, message }] as const;
   const moment = { nowMs: clock.wallMs(), random };
   await write(args, noteWrites(args.objects.view, notes, NAME, moment));

@@ -1,7 +1,8 @@
 // Decides which certificates to request from an ACME authority, from the annotations of an IngressClass. Pure.
 
 import { X509Certificate } from 'node:crypto';
-import type { Secret } from 'kubernetes-types/core/v1.d.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
 import { authorityOf } from '../../../objects/ingress/acme-authority.ts';
 import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
 import { ownerKey } from '../../../objects/ingress/http-routes.ts';
@@ -9,22 +10,43 @@ import type { RouteTable } from '../../../objects/ingress/route-table.ts';
 import { servedClassOf } from '../../../objects/ingress/ingress-classes.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import type { AcmeAccess } from './acme-client.ts';
 
 /** Marks the Secrets that Skein renews. Users' own Secrets are left alone. */
 export const ACME_MARK = 'skein.dev/acme';
+
+/** Changing this annotation of an Ingress ends the backoff of its certificates. */
+export const ACME_RETRY = 'acme.skein.dev/retry';
 
 export interface AcmeRequest extends AcmeAuthority {
   readonly ingress: Stored<'Ingress'>;
   readonly namespace: string;
   /** The Secret that the certificate goes to. */
   readonly secret: string;
+  /** Empty if the Secret is named only for wildcards. */
   readonly hosts: readonly string[];
+  /** The hosts that are left out, because an authority does not validate wildcards by HTTP-01. */
+  readonly wildcards: readonly string[];
+  /** The Secret's current certificate (PEM). */
+  readonly certificate: string | undefined;
+  /** Whether that certificate is missing, old, or lacks a host. */
+  readonly isDue: boolean;
+  /** Changes when the user asks for a retry, creates an Ingress again, or changes the authority's settings. */
+  readonly trigger: string;
+}
+
+interface SecretUse extends Pick<
+  AcmeRequest,
+  keyof AcmeAuthority | 'ingress' | 'namespace' | 'secret'
+> {
+  readonly names: Set<string>;
+  readonly triggers: unknown[];
 }
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
 /**
- * One request per Secret, for all hosts of all Ingresses that name it. Otherwise each certificate would lack the hosts
+ * One request per Secret that Skein manages, for all hosts of all Ingresses that name it. Otherwise each certificate would lack the hosts
  * of another Ingress, and they would be requested in turn forever. The proxies answer challenges for every host, so
  * hosts of other namespaces must be left out here.
  */
@@ -33,7 +55,7 @@ export function acmeRequests(
   nowMs: number,
   { certifiableHosts }: Pick<RouteTable, 'certifiableHosts'>,
 ): readonly AcmeRequest[] {
-  const requests = new Map<string, Omit<AcmeRequest, 'hosts'> & { readonly hosts: Set<string> }>();
+  const requests = new Map<string, SecretUse>();
   for (const ingress of view.list('Ingress')) {
     const ingressClass = servedClassOf(ingress, view);
     const authority = ingressClass && authorityOf(ingressClass);
@@ -47,24 +69,59 @@ export function acmeRequests(
       const { secretName: secret = '', hosts: named = ruledHosts(ingress) } = entry;
       const key = `${namespace}/${secret}`;
       const hosts = named.filter((host) => allowed.has(host));
-      // An authority does not validate wildcards by HTTP-01.
-      if (secret === '' || hosts.length === 0 || hosts.some((one) => one.includes('*'))) continue;
+      if (secret === '' || hosts.length === 0) continue;
       const request = requests.get(key) ?? {
         ...authority,
         ingress,
         namespace,
         secret,
-        hosts: new Set(),
+        names: new Set(),
+        triggers: [authority, serverSecretOf(authority, view)?.metadata?.resourceVersion],
       };
-      for (const host of hosts) request.hosts.add(host);
+      for (const host of hosts) request.names.add(host);
+      request.triggers.push(ingress.metadata?.uid, ingress.metadata?.annotations?.[ACME_RETRY]);
       requests.set(key, request);
     }
   }
-  return [...requests.values()]
-    .map((request) => ({ ...request, hosts: [...request.hosts] }))
-    .filter(({ namespace, secret, hosts }) =>
-      isDue(view.get('Secret', namespace, secret), hosts, nowMs),
-    );
+  return [...requests.values()].flatMap(({ names, triggers, ...request }) => {
+    const secret = view.get('Secret', request.namespace, request.secret);
+    if (secret !== undefined && secret.metadata?.labels?.[ACME_MARK] === undefined) return [];
+    const certificate = textIn(secret, 'tls.crt');
+    const hosts = [...names].filter((host) => !host.includes('*'));
+    return {
+      ...request,
+      hosts,
+      wildcards: [...names].filter((host) => host.includes('*')),
+      certificate,
+      isDue: isDue(certificate, hosts, nowMs),
+      trigger: JSON.stringify(triggers),
+    };
+  });
+}
+
+function textIn(secret: Stored<'Secret'> | undefined, key: string): string | undefined {
+  const value = secret?.data?.[key];
+  return value === undefined ? undefined : Buffer.from(value, 'base64').toString().trim();
+}
+
+function serverSecretOf({ serverSecret }: AcmeAuthority, view: View): Stored<'Secret'> | undefined {
+  const [namespace = '', name] = serverSecret?.split('/') ?? [];
+  return name === undefined ? undefined : view.get('Secret', namespace, name);
+}
+
+/** The authority with the content of its Secret. Errors: invalid. */
+export function accessTo(authority: AcmeAuthority, view: View): Result<AcmeAccess> {
+  const { server, email, serverSecret } = authority;
+  if (serverSecret === undefined) return ok({ server, email });
+  const secret = serverSecretOf(authority, view);
+  const [ca, keyId, hmacKey] = ['ca.crt', 'eab-key-id', 'eab-hmac-key'].map((key) =>
+    textIn(secret, key),
+  );
+  if (keyId && hmacKey) return ok({ server, email, ca, binding: { keyId, hmacKey } });
+  if (ca && !keyId && !hmacKey) return ok({ server, email, ca });
+  const problem = secret === undefined ? 'does not exist' : 'lacks a key';
+  const why = `the IngressClass names the Secret ${serverSecret}, which ${problem}: it needs eab-key-id and eab-hmac-key, or ca.crt`;
+  return failed(new SkeinError('invalid', why));
 }
 
 const ruledHosts = ({ spec }: Stored<'Ingress'>): readonly string[] => [
@@ -74,16 +131,10 @@ const ruledHosts = ({ spec }: Stored<'Ingress'>): readonly string[] => [
 /** A certificate is renewed after this fraction of its lifetime, which leaves a third for failed attempts. */
 const RENEWED_AT = 2 / 3;
 
-function isDue(
-  secret: Readonly<Secret> | undefined,
-  hosts: readonly string[],
-  nowMs: number,
-): boolean {
-  if (secret === undefined) return true;
-  if (secret.metadata?.labels?.[ACME_MARK] === undefined) return false;
+function isDue(pem: string | undefined, hosts: readonly string[], nowMs: number): boolean {
+  if (pem === undefined) return true;
   try {
-    const text = Buffer.from(secret.data?.['tls.crt'] ?? '', 'base64');
-    const certificate = new X509Certificate(text);
+    const certificate = new X509Certificate(pem);
     const [from, to] = [certificate.validFrom, certificate.validTo].map((time) => Date.parse(time));
     const isOld = nowMs > from! + (to! - from!) * RENEWED_AT;
     return isOld || hosts.some((host) => certificate.checkHost(host) === undefined);

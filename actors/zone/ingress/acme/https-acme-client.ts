@@ -2,41 +2,30 @@
 //
 //   directory -> account -> order -> each host: challenge answered, validated -> order finalized -> certificate
 
+import { createPrivateKey, generateKeyPairSync, webcrypto } from 'node:crypto';
 import {
-  createHash,
-  createPrivateKey,
-  createPublicKey,
-  generateKeyPairSync,
-  sign,
-  webcrypto,
-} from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
-import { asSkeinError, failed, ok, SkeinError, wait } from '../../../../runtime/index.ts';
+  abortWithin,
+  asSkeinError,
+  failed,
+  ok,
+  retryAfterMs,
+  SkeinError,
+  wait,
+} from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import { x509Library } from '../../../objects/pki/x509-library.ts';
-import type { AcmeCertificate, AcmeChallenge, AcmeClient } from './acme-client.ts';
-import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
+import type { AcmeCertificate, AcmeChallenge, AcmeClient, RenewalWindow } from './acme-client.ts';
+import { base64url, openAccount, readDirectory, readResource } from './acme-session.ts';
+import type { Connection, Problem, Session } from './acme-session.ts';
 
 /** How long an authority may take to validate a host, or to sign. */
 const ORDER_TIMEOUT_MS = 180_000;
+const RENEWAL_INFO_TIMEOUT_MS = 30_000;
 const POLL_INTERVAL_MS = 2_000;
-const RESPONSE_TIMEOUT_MS = 30_000;
-/** Retry on `badNonce` (RFC 8555, section 6.5). */
-const TRIES = 5;
+/** The longest Retry-After that is honoured between polls. Some authorities name a day for work of seconds. */
+const POLL_LIMIT_MS = 60_000;
 const PENDING_STATUSES = ['pending', 'ready', 'processing'];
-/**
- * The maximum clock skew against the ACME server. With more skew, new certificates would look old and be ordered again
- * and again.
- */
-const CLOCK_LIMIT_MS = 86_400_000;
-const BAD_NONCE = 'urn:ietf:params:acme:error:badNonce';
-const RESPONSE_LIMIT_BYTES = 1 << 20;
 
-interface Directory {
-  readonly newNonce: string;
-  readonly newAccount: string;
-  readonly newOrder: string;
-}
 interface Order {
   readonly status: string;
   readonly authorizations: readonly string[];
@@ -54,25 +43,6 @@ interface Authorization {
     readonly error?: Problem;
   }[];
 }
-interface Problem {
-  readonly type?: string;
-  readonly detail?: string;
-}
-
-interface AcmeResponse {
-  readonly text: string;
-  /** The Location header: the URL of the created object. */
-  readonly place: string;
-}
-
-const encode = (value: string | Uint8Array): string => Buffer.from(value).toString('base64url');
-
-interface Session {
-  /** Sends a request signed with the account's key. Without content, it is a POST-as-GET. */
-  readonly ask: (url: string, content?: object) => Promise<AcmeResponse>;
-  /** The thumbprint of the account key, with which each challenge response ends. */
-  readonly print: string;
-}
 
 export function createHttpsAcmeClient(clock: Clock): AcmeClient {
   return {
@@ -80,17 +50,26 @@ export function createHttpsAcmeClient(clock: Clock): AcmeClient {
       generateKeyPairSync('ec', { namedCurve: 'P-256' })
         .privateKey.export({ type: 'pkcs8', format: 'pem' })
         .toString(),
-    order: async (authority, accountKey, hosts, response, signal) => {
+    renewalWindow: (access, certificate, signal) =>
+      readRenewalWindow(
+        { access, clock, signal: abortWithin(signal, RENEWAL_INFO_TIMEOUT_MS) },
+        certificate,
+      ).then(ok, (error: unknown) => failed(asSkeinError(error))),
+    order: async (access, accountKey, hosts, publish, signal, old) => {
       try {
-        const limit = AbortSignal.any([signal, AbortSignal.timeout(ORDER_TIMEOUT_MS)]);
-        const directory = await readDirectory(authority.server, clock, limit);
-        const session = await openAccount(
-          authority,
-          directory,
-          createPrivateKey(accountKey),
-          limit,
-        );
-        return await order(session, directory, hosts, response, clock, limit);
+        const connection = { access, clock, signal: abortWithin(signal, ORDER_TIMEOUT_MS) };
+        const directory = await readDirectory(connection);
+        const session = await openAccount(connection, directory, createPrivateKey(accountKey));
+        const identifiers = hosts.map((value) => ({ type: 'dns', value }));
+        const replaces = directory.renewalInfo && old && (await certificateId(old));
+        const create = (more: object) => session.ask(directory.newOrder, { identifiers, ...more });
+        const made = await create(replaces ? { replaces } : {}).catch((error: SkeinError) => {
+          // The old certificate may be of another account, or an order that failed may have replaced it already.
+          if (replaces && error.code === 'forbidden' && error.details['status'] !== 429)
+            return create({});
+          throw error;
+        });
+        return await completeOrder(session, made, hosts, publish, connection);
       } catch (error) {
         return failed(asSkeinError(error));
       }
@@ -98,99 +77,59 @@ export function createHttpsAcmeClient(clock: Clock): AcmeClient {
   };
 }
 
-async function readDirectory(url: string, clock: Clock, signal: AbortSignal): Promise<Directory> {
-  const response = await fetch(url, {
-    signal: AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
-  });
-  if (!response.ok)
-    throw new SkeinError('unavailable', `${url} responded with status ${response.status}`);
-  const offMs = clock.wallMs() - Date.parse(response.headers.get('date') ?? '');
-  if (Math.abs(offMs) > CLOCK_LIMIT_MS) {
-    const days = Math.round(Math.abs(offMs) / 86_400_000);
-    const direction = offMs > 0 ? 'ahead' : 'behind';
-    const why = `the clock of this machine is ${days} days ${direction} of the certificate authority's: no certificate is requested until you correct it`;
-    throw new SkeinError('unavailable', why);
-  }
-  return (await response.json()) as Directory;
-}
-
-async function openAccount(
-  { email }: AcmeAuthority,
-  { newNonce, newAccount }: Directory,
-  key: KeyObject,
-  signal: AbortSignal,
-): Promise<Session> {
-  const { crv, kty, x, y } = createPublicKey(key).export({ format: 'jwk' });
-  // The key's thumbprint is the hash of its members in this order (RFC 7638).
-  const jwk = { crv, kty, x, y };
-  const known: { account?: string } = {};
-  let number: string | undefined;
-  const send = async (url: string, content: object | undefined): Promise<Response> => {
-    number ??=
-      (await fetch(newNonce, { method: 'HEAD', signal })).headers.get('replay-nonce') ?? '';
-    const identity = known.account === undefined ? { jwk } : { kid: known.account };
-    const head = encode(JSON.stringify({ alg: 'ES256', nonce: number, url, ...identity }));
-    const payload = content === undefined ? '' : encode(JSON.stringify(content));
-    const signature = sign('sha256', Buffer.from(`${head}.${payload}`), {
-      key,
-      dsaEncoding: 'ieee-p1363',
-    });
-    const response = await fetch(url, {
-      method: 'POST',
-      headers: { 'content-type': 'application/jose+json' },
-      body: JSON.stringify({ protected: head, payload, signature: encode(signature) }),
-      signal: AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
-    });
-    number = response.headers.get('replay-nonce') ?? undefined;
-    return response;
-  };
-  const ask: Session['ask'] = async (url, content) => {
-    for (let left = TRIES; ; left--) {
-      const response = await send(url, content);
-      const text = (await response.text()).slice(0, RESPONSE_LIMIT_BYTES);
-      if (response.ok) return { text, place: response.headers.get('location') ?? '' };
-      const problem = problemIn(text);
-      if (problem.type !== BAD_NONCE || left === 0) throw refusal(problem, response.status);
-    }
-  };
-  const contact = email === undefined ? {} : { contact: [`mailto:${email}`] };
-  known.account = (await ask(newAccount, { termsOfServiceAgreed: true, ...contact })).place;
-  return { ask, print: encode(createHash('sha256').update(JSON.stringify(jwk)).digest()) };
-}
-
-function problemIn(text: string): Problem {
+/** The issuer's key identifier and the serial number (RFC 9773, section 4.1). Undefined if there is none. */
+async function certificateId(pem: string): Promise<string | undefined> {
+  const x509 = await x509Library();
   try {
-    return JSON.parse(text) as Problem;
+    const certificate = new x509.X509Certificate(pem);
+    const keyId = certificate.getExtension(x509.AuthorityKeyIdentifierExtension)?.keyId;
+    // In DER, a positive number whose first bit is set begins with a zero byte.
+    const serial = certificate.serialNumber.replace(/^(?=[89a-f])/i, '00');
+    return keyId && [keyId, serial].map((hex) => base64url(Buffer.from(hex, 'hex'))).join('.');
   } catch {
-    return {};
+    return undefined;
   }
 }
 
-const refusal = ({ detail }: Problem, status: number): SkeinError =>
-  new SkeinError(
-    status >= 500 ? 'unavailable' : 'forbidden',
-    `the certificate authority refused the request: ${detail ?? `status ${status}`}`,
+async function readRenewalWindow(
+  connection: Connection,
+  certificate: string,
+): Promise<RenewalWindow | undefined> {
+  const { renewalInfo } = await readDirectory(connection);
+  const id = renewalInfo && (await certificateId(certificate));
+  if (!id) return undefined;
+  const { body, headers } = await readResource(
+    connection,
+    `${renewalInfo.replace(/\/$/, '')}/${id}`,
   );
+  const { suggestedWindow } = JSON.parse(body.toString()) as {
+    readonly suggestedWindow: { readonly start: string; readonly end: string };
+  };
+  const [startMs, endMs] = [Date.parse(suggestedWindow.start), Date.parse(suggestedWindow.end)];
+  if (!(startMs < endMs)) throw new SkeinError('invalid', 'the renewal window is not valid');
+  return { startMs, endMs, retryAfterMs: retryAfterMs(headers, connection.clock.wallMs()) };
+}
 
-async function order(
-  { ask, print }: Session,
-  { newOrder }: Directory,
+async function completeOrder(
+  { ask, thumbprint }: Session,
+  made: Awaited<ReturnType<Session['ask']>>,
   hosts: readonly string[],
-  response: (challenges: readonly AcmeChallenge[]) => Promise<Result<void>>,
-  clock: Clock,
-  signal: AbortSignal,
+  publish: (challenges: readonly AcmeChallenge[]) => Promise<Result<void>>,
+  { clock, signal }: Connection,
 ): Promise<Result<AcmeCertificate>> {
   /** Polls the object until it is no longer pending. */
   const settled = async <T extends { readonly status: string }>(url: string): Promise<T> => {
     for (;;) {
-      const seen = JSON.parse((await ask(url)).text) as T;
+      const response = await ask(url);
+      const seen = JSON.parse(response.text) as T;
       if (!PENDING_STATUSES.includes(seen.status)) return seen;
-      signal.throwIfAborted();
-      await wait(clock, POLL_INTERVAL_MS);
+      await wait(clock, Math.min(POLL_LIMIT_MS, response.retryAfterMs || POLL_INTERVAL_MS));
+      if (signal.aborted) {
+        const why = `the certificate authority has not finished within ${ORDER_TIMEOUT_MS / 1_000} s: ${url} is still ${seen.status}`;
+        throw new SkeinError('timeout', why);
+      }
     }
   };
-  const identifiers = hosts.map((value) => ({ type: 'dns', value }));
-  const made = await ask(newOrder, { identifiers });
   const wanted = JSON.parse(made.text) as Order;
   const open: (AcmeChallenge & { readonly url: string; readonly at: string })[] = [];
   for (const at of wanted.authorizations) {
@@ -202,9 +141,9 @@ async function order(
       const why = `the certificate authority offers no HTTP-01 challenge for ${identifier.value}`;
       return failed(new SkeinError('forbidden', why));
     }
-    open.push({ ...challenge, at, answer: `${challenge.token}.${print}` });
+    open.push({ ...challenge, at, answer: `${challenge.token}.${thumbprint}` });
   }
-  const ready = await response(open.map(({ token, answer: text }) => ({ token, answer: text })));
+  const ready = await publish(open.map(({ token, answer: text }) => ({ token, answer: text })));
   if (!ready.ok) return ready;
   for (const { url } of open) await ask(url, {});
   for (const { at } of open) {
@@ -219,9 +158,12 @@ async function order(
     );
   }
   const { request, key } = await requestFor(hosts);
-  await ask(wanted.finalize, { csr: encode(request) });
-  const done = await settled<Order>(made.place);
-  if (done.certificate === undefined) throw refusal(done.error ?? {}, 400);
+  await ask(wanted.finalize, { csr: base64url(request) });
+  const done = await settled<Order>(made.location);
+  if (done.certificate === undefined) {
+    const why = `the certificate authority refused the request: ${done.error?.detail ?? done.status}`;
+    return failed(new SkeinError('forbidden', why));
+  }
   return ok({ chain: (await ask(done.certificate)).text, key });
 }
 

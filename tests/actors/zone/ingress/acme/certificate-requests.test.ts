@@ -30,7 +30,7 @@ describe('the certificates that are requested from an ACME server', () => {
   it('have the hosts of all Ingresses that share a Secret, and are requested only once', async () => {
     const wished = (...more: readonly KindAndObject[]) => {
       const view = viewOf([ours, ingress('a'), ingress('b'), ...more]);
-      return acmeRequests(view, Date.now(), httpRoutes(view));
+      return acmeRequests(view, Date.now(), httpRoutes(view)).filter(({ isDue }) => isDue);
     };
     assert.deepEqual(
       wished().map(({ secret, hosts }) => [secret, hosts]),

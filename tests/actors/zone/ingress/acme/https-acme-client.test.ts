@@ -2,8 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { json } from 'node:stream/consumers';
 import { createHttpsAcmeClient } from '../../../../../actors/zone/ingress/acme/https-acme-client.ts';
-import { createSystemClock, ok } from '../../../../../runtime/index.ts';
+import { createSystemClock, ok, unwrap } from '../../../../../runtime/index.ts';
+import { loopbackServers } from '../../../../loopback-servers.ts';
+import { createAuthority } from '../../../api/certificates.ts';
 import { createTestAcme } from './acme-authority.ts';
 import type { TestAcme } from './acme-authority.ts';
 
@@ -58,5 +61,61 @@ describe('an ACME client', () => {
     assert.ok(!ordered.ok);
     assert.equal(ordered.error.code, 'forbidden');
     assert.match(ordered.error.message, /does not accept d.org: d.org gives another answer/);
+  });
+});
+
+describe('an ACME server with renewal information', () => {
+  const serve = loopbackServers();
+  const client = createHttpsAcmeClient(createSystemClock());
+  const { signal } = new AbortController();
+
+  it('is asked by key identifier and serial number, and is told which certificate an order replaces', async () => {
+    const authority = await createAuthority();
+    let certificate = '';
+    // Its serial number is 0x80, which needs a leading zero byte.
+    for (let serial = 2; serial <= 0x80; serial++)
+      ({ certificate } = await authority.issue('CN=a', 'server', ['a.org']));
+    const asked: unknown[] = [];
+    const { url } = await serve((request, response) => {
+      response.setHeader('replay-nonce', 'n').setHeader('location', 'account');
+      if (request.url === '/order') {
+        void json(request).then((body) => {
+          const { replaces } = JSON.parse(
+            Buffer.from((body as { payload: string }).payload, 'base64url').toString(),
+          );
+          asked.push(replaces);
+          response
+            .writeHead(replaces ? 409 : 429, { 'retry-after': replaces ? '0' : '7200' })
+            .end('{}');
+        });
+      } else if (request.url!.startsWith('/ari/')) {
+        asked.push(request.url!.slice('/ari/'.length));
+        const suggestedWindow = { start: new Date(1_000), end: new Date(2_000) };
+        response.setHeader('retry-after', '600').end(JSON.stringify({ suggestedWindow }));
+      } else {
+        response.end(
+          JSON.stringify({
+            newNonce: url,
+            newAccount: url,
+            newOrder: `${url}/order`,
+            renewalInfo: `${url}/ari`,
+          }),
+        );
+      }
+    });
+    const access = { server: url, email: undefined };
+    const window = unwrap(await client.renewalWindow(access, certificate, signal));
+    assert.deepEqual(window, { startMs: 1_000, endMs: 2_000, retryAfterMs: 600_000 });
+    const ordered = await client.order(
+      access,
+      client.createKey(),
+      ['a.org'],
+      assert.fail as never,
+      signal,
+      certificate,
+    );
+    assert.equal(!ordered.ok && ordered.error.details['retryAfterMs'], 7_200_000);
+    assert.match(String(asked[0]), /^[\w-]{27}\.AIA$/);
+    assert.deepEqual(asked, [asked[0], asked[0], undefined]);
   });
 });
