@@ -2,7 +2,7 @@
 //
 //   podPort, UDP  WireGuard
 //   podPort + 1   unencrypted VXLAN, if the zone trusts its LAN
-//   podPort + 2   path probes, inside the pod network
+//   podPort + 2   path probes, inside the pod network; closed on the underlay, which MTU probes rely on
 
 import type { LinkEntries, LinkEntry } from './network-links.ts';
 import { CARRIER_ADDRESS, linkAddress, ROUTE_PROTOCOL, tunnelAddress } from './route-plan.ts';

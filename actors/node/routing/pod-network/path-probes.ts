@@ -7,6 +7,18 @@ export interface PathProbes {
   readonly ask: (address: string, bytes: number, limitMs: number) => Promise<boolean>;
   /** Whether the machine's kernel responds. On a direct path it does so even while its peer is down. */
   readonly isUp: (address: string, limitMs: number) => Promise<boolean>;
+  /**
+   * Sends a packet of this size with the don't-fragment bit to a closed UDP port of an underlay address. True if the
+   * machine's kernel refuses it in time, which proves that it has arrived.
+   */
+  readonly isDelivered: (
+    address: string,
+    port: number,
+    bytes: number,
+    limitMs: number,
+  ) => Promise<boolean>;
+  /** The first addresses of a host name; none if it cannot be resolved. */
+  readonly lookUp: (name: string) => Promise<readonly string[]>;
   readonly close: () => void;
 }
 

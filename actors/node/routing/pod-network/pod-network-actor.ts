@@ -172,7 +172,7 @@ function refresh(state: PodNetworkState, ctx: Ctx): void {
   const searches = known.searches(nowMs);
   write(state, working, ctx);
   for (const { machine, candidate } of searches) {
-    const { peer, ranges } = machine;
+    const { peer, ranges, key } = machine;
     const { range, ...ends } = endsOf(working.machine, ranges);
     const routeArgs = routeArguments(
       range,
@@ -180,7 +180,13 @@ function refresh(state: PodNetworkState, ctx: Ctx): void {
       candidate.link,
       candidate.host,
     );
-    const searched = { ...candidate, ...ends, words: routeArgs };
+    const searched = {
+      ...candidate,
+      ...ends,
+      words: routeArgs,
+      key,
+      podPort: working.machine.podPort,
+    };
     ctx.run(
       (signal) => discoverPathMtu(state.links, working.probes, searched, signal),
       (outcome) => {

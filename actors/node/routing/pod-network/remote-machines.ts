@@ -24,7 +24,7 @@ export interface KnownMachine {
   readonly key: string | undefined;
   /** The machine's address on its LAN. */
   readonly address: string | undefined;
-  /** Addresses at which the machine may be reachable from anywhere, the most likely first. */
+  /** Addresses and host names at which the machine may be reachable from anywhere, the most likely first. */
   readonly hosts: readonly string[];
 }
 
@@ -113,10 +113,14 @@ export function otherMachines(
   });
 }
 
+const HOST_NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/i;
+
 function hostsOf({ facts, addresses }: Member): readonly string[] {
   // Relay addresses do not have the form HOST:PORT, and are skipped.
   const announced = addresses.flatMap((each) => /^\[?([^\]]+)\]?:\d+$/.exec(each)?.[1] ?? []);
-  return [...new Set([facts.nodeAddress ?? '', ...announced])].filter(isIpAddress);
+  return [...new Set([facts.nodeAddress ?? '', ...announced])].filter(
+    (host) => isIpAddress(host) || HOST_NAME.test(host),
+  );
 }
 
 const LAN_KINDS = new Set(['private', 'uniqueLocal', 'linkLocal']);

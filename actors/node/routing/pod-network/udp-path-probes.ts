@@ -3,14 +3,17 @@
 //   request (1) or reply (2) | number (4) | zeros
 
 import { createSocket } from 'node:dgram';
+import { lookup } from 'node:dns/promises';
 import { connect, isIPv6 } from 'node:net';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { socketErrorCode } from '../tcp-proxy-listener.ts';
-import type { OpenPathProbes } from './path-probes.ts';
+import type { OpenPathProbes, PathProbes } from './path-probes.ts';
 
 const QUESTION = 1;
 const ANSWER = 2;
 const HEAD_BYTES = 5;
+const PACKET_LIMIT_BYTES = 65_535;
+const ADDRESSES_LIMIT = 4;
 /** The size of the IP and UDP headers. */
 const headersOf = (address: string): number => (isIPv6(address) ? 48 : 28);
 
@@ -57,11 +60,35 @@ export const openUdpPathProbes: OpenPathProbes = (address, port, mayAsk) =>
               socket.send(packet, port, to, lost);
             }),
           isUp: (to, limitMs) => isRefused(to, port, limitMs),
+          isDelivered,
+          lookUp,
           close: () => socket.close(),
         }),
       );
     });
   });
+
+/** Linux sets the don't-fragment bit on UDP packets that fit the path MTU that it knows. */
+const isDelivered: PathProbes['isDelivered'] = (address, port, bytes, limitMs) =>
+  new Promise<boolean>((resolve) => {
+    const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
+    let isOpen = true;
+    const settle = (error?: NodeJS.ErrnoException): void => {
+      clearTimeout(timer);
+      if (isOpen) socket.close();
+      isOpen = false;
+      resolve(error?.code === 'ECONNREFUSED');
+    };
+    const timer = setTimeout(() => afterReading(settle), limitMs);
+    const size = Math.min(bytes, PACKET_LIMIT_BYTES) - headersOf(address);
+    socket.on('error', settle).once('connect', () => socket.send(Buffer.alloc(size)));
+    socket.connect(port, address);
+  });
+
+async function lookUp(name: string): Promise<readonly string[]> {
+  const found = await lookup(name, { all: true }).catch(() => []);
+  return found.slice(0, ADDRESSES_LIMIT).map(({ address }) => address);
+}
 
 /** On a busy machine the timeout may fire while the reply is waiting to be read, so pending I/O is handled first. */
 const afterReading = (act: () => void): void => void setImmediate(act);

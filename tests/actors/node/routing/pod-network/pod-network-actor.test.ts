@@ -128,6 +128,8 @@ describe('pods on a machine', () => {
           ok({
             ask: () => Promise.resolve(true),
             isUp: () => Promise.resolve(true),
+            isDelivered: () => Promise.resolve(true),
+            lookUp: () => Promise.resolve([]),
             close: () => undefined,
           }),
         ),
@@ -270,6 +272,8 @@ describe('pods on a machine', () => {
         const probes = {
           ask: () => Promise.resolve(true),
           isUp: () => Promise.resolve(true),
+          isDelivered: () => Promise.resolve(true),
+          lookUp: () => Promise.resolve([]),
           close,
         };
         open.add(number);
