@@ -15,7 +15,11 @@ interface ImageList {
   readonly items: readonly {
     readonly metadata: { readonly name: string };
     readonly spec: { readonly names: readonly string[] };
-    readonly status: { readonly sizeBytes: number; readonly peers: readonly string[] };
+    readonly status: {
+      readonly sizeBytes: number;
+      readonly peers: readonly string[];
+      readonly localOnly?: readonly string[];
+    };
   }[];
   readonly peers: readonly {
     readonly name: string;
@@ -31,6 +35,7 @@ interface Settings {
   readonly spec: {
     readonly mirrors: Readonly<Record<string, readonly string[]>>;
     readonly credentials?: string;
+    readonly mirrorSecret?: string;
     readonly whenAway: 'known' | 'none';
   };
 }
@@ -41,7 +46,7 @@ function imagesText({ items, peers }: ImageList): string {
   const images = items.map(({ metadata, spec, status }) => [
     spec.names.join(', ') || metadata.name,
     bytesText(status.sizeBytes),
-    status.peers.join(', '),
+    [...status.peers, ...(status.localOnly ?? []).map((name) => `${name} (local only)`)].join(', '),
   ]);
   const disks = peers.map(({ name, images: count, usedBytes, why }) =>
     why === undefined ? [name, String(count), bytesText(usedBytes ?? 0)] : [name, '?', why],
@@ -64,6 +69,7 @@ const settingsText = ({ spec }: Settings): string =>
   formatTable([
     ...Object.entries(spec.mirrors).map(([registry, urls]) => [registry, urls.join(', ')]),
     ...(spec.credentials === undefined ? [] : [['Credentials', `Secret ${spec.credentials}`]]),
+    ...(spec.mirrorSecret === undefined ? [] : [['For mirrors', `Secret ${spec.mirrorSecret}`]]),
     [
       'During a registry outage',
       spec.whenAway === 'known'
@@ -109,6 +115,10 @@ export const imagesSetCommand: Command = {
       value: 'REGISTRY=URLS',
       help: 'mirrors to try first, or none: docker.io=https://mirror.example',
     },
+    'mirror-secret': {
+      value: 'SECRET',
+      help: 'credentials and ca.crt for mirrors, as NAMESPACE/NAME, or none',
+    },
     credentials: {
       value: 'SECRET',
       help: 'pull secret of pods without their own, as NAMESPACE/NAME, or none',
@@ -131,9 +141,10 @@ export const imagesSetCommand: Command = {
     if (args.positionals.length > 0) throw wrongUsage('This command takes no arguments.', SET);
     const mirror = args.text('mirror');
     const mirrors = mirror === undefined ? undefined : mirrorsOf(mirror);
-    const lent = args.text('credentials');
-    const credentials = lent === 'none' ? '' : lent;
-    const spec = { mirrors, credentials, whenAway: args.text('when-away') };
+    const [credentials, mirrorSecret] = ['credentials', 'mirror-secret'].map((flag) =>
+      args.text(flag) === 'none' ? '' : args.text(flag),
+    );
+    const spec = { mirrors, credentials, mirrorSecret, whenAway: args.text('when-away') };
     const { client } = await session();
     const isChange = Object.values(spec).some((value) => value !== undefined);
     const body = { apiVersion: 'skein.dev/v1', kind: 'ImageSettings', spec };

@@ -6,6 +6,7 @@ import type { HostOptions, HostTaint, ListenAddress } from '../../actors/index.t
 import type { Logger } from '../../runtime/index.ts';
 import { auditFlags, auditOf } from './audit-flags.ts';
 import type { FlagDefinitions, Arguments } from '../shell/flags.ts';
+import { credentialProviderFlags, credentialProvidersOf } from './credential-provider-flags.ts';
 import { budgetOf } from './disk-budget.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { parseSeconds } from '../shell/durations.ts';
@@ -58,6 +59,7 @@ export const hostFlags: FlagDefinitions = {
     value: 'DIR',
     help: 'directory in which device and CSI drivers register',
   },
+  ...credentialProviderFlags,
   ...auditFlags,
   ...logFlags,
   'metrics-budget': {
@@ -268,6 +270,7 @@ export async function hostOptions(
     taints: args.texts('taint').map(parseTaint),
     ...when('staticPods', pathOf('static-pods', args, terminal)),
     ...when('deviceDrivers', pathOf('device-drivers', args, terminal)),
+    ...when('credentialProviders', credentialProvidersOf(args, terminal.directory)),
     ...when('audit', auditOf(args, terminal, dataDirectory)),
     ...logsOf(args),
     ...when('logExportFile', pathOf('log-export', args, terminal)),

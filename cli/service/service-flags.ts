@@ -30,6 +30,8 @@ const PATHS = [
   'cri-socket',
   'price-file',
   'log-export',
+  'image-credential-provider-config',
+  'image-credential-provider-bin-dir',
   'audit-policy',
   'audit-log',
   'audit-webhook',

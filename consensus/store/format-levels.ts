@@ -45,6 +45,8 @@ export const LEVELS = [
         'Pods of an unreachable node are superseded first, and deleted after a delay.',
       'lease-extensions': "A second lease keeps a node's single writers running through a restart.",
       'unfenced-local-writers': 'Single writers with a local volume run without a lease.',
+      'registry-sources':
+        'Mirrors may have a Secret, and image tags are recorded per engine configuration.',
       'volume-schedules': 'Scheduled backups may include the data of volumes.',
       'port-order': 'The zone records the order in which ports of machines were claimed.',
       'host-claims': 'The zone records who first claimed each Ingress host and path.',

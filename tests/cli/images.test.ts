@@ -8,7 +8,8 @@ import type { ImageStore } from '../../actors/objects/images/image-store.ts';
 import { imageSettingsResource } from '../../actors/peer/images/settings-resource.ts';
 import { imageResource } from '../../actors/peer/images/image-resource.ts';
 import { levelKey } from '../../consensus/index.ts';
-import { ok } from '../../runtime/index.ts';
+import { singleChunk } from '../../actors/objects/images/engine-content.ts';
+import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import type { ApiServer } from './api-server.ts';
 import { startApiServer } from './api-server.ts';
@@ -20,18 +21,33 @@ const store = (...names: readonly string[]): ImageStore => ({
     ok(
       names.map((name) => {
         const sizeBytes = 12_345_678;
-        return { id: `sha256:${name}`, tags: [name], digests: [], sizeBytes, isPinned: false };
+        return {
+          id: `sha256:${name}`,
+          tags: [name],
+          digests: [`app@${name}`],
+          sizeBytes,
+          isPinned: false,
+        };
       }),
     ),
   remove: async () => ok(undefined),
   usage: async () => ok({ path: '/', usedBytes: 2_500_000_000 }),
 });
 
+const LAYER = `sha256:${'d'.repeat(64)}`;
+
+/** The layer of web:1 is missing. */
+const open = async (digest: string) => {
+  if (digest === LAYER) return failed(new SkeinError('not-found', 'it is not here'));
+  const layers = digest === 'web:1' ? [{ digest: LAYER, size: 1 }] : [];
+  return ok({ sizeBytes: 1, bytes: singleChunk(Buffer.from(JSON.stringify({ layers }))) });
+};
+
 /** One image is loaded, and its only blob is here. */
 const listOf = (...names: readonly string[]) => {
   const digest = `sha256:${'c'.repeat(64)}`;
   const loaded = [{ name: 'own:1', digest, blobs: [{ digest, sizeBytes: 1 }] }];
-  return listImages(store(...names), { size: async () => 1 }, loaded);
+  return listImages(store(...names), { size: async () => 1, open }, loaded);
 };
 
 describe('the images of a cluster', () => {
@@ -59,10 +75,32 @@ describe('the images of a cluster', () => {
   it('are listed with the peers that have them, and the peers that do not respond', async () => {
     const { out, err } = await api.skein(['images']);
     assert.match(out, /^app:1 +12\.3 MB +peer-1, peer-2$/m, err);
-    assert.match(out, /^web:1 +12\.3 MB +peer-1$/m);
+    assert.match(out, /^web:1 +12\.3 MB +peer-1 \(local only\)$/m);
     assert.match(out, /^own:1 +peer-1, peer-2$/m);
     assert.match(out, /^peer-1 +2 +2\.5 GB$/m);
     assert.match(out, /^peer-3 +\? +no way to peer-3$/m);
+  });
+
+  it('have a Secret for mirrors only once no peer would drop it', async () => {
+    const own = createMemoryStore();
+    const other = await startApiServer({
+      store: own,
+      extras: [imageSettingsResource({ store: own })],
+    });
+    const set = (level: string, secret: string) => {
+      own.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: level }] });
+      return other.skein(['images', 'set', '--mirror-secret', secret]);
+    };
+    try {
+      assert.match((await set('2', 'kube-system/harbor')).err, /skein upgrade finish/);
+      assert.match(
+        (await set('3', 'kube-system/harbor')).out,
+        /For mirrors +Secret kube-system\/harbor/,
+      );
+      assert.doesNotMatch((await set('3', 'none')).out, /For mirrors/);
+    } finally {
+      await other.close();
+    }
   });
 
   it('have mirrors as soon as all peers know them', async () => {

@@ -13,6 +13,7 @@ import { firewallCheck, forwardingCheck } from './checks/firewall-check.ts';
 import { ingressCheck } from './checks/ingress-check.ts';
 import { kernelCheck } from './checks/kernel-check.ts';
 import { linkCheck } from './checks/link-check.ts';
+import { imageSharingCheck } from './checks/image-sharing-check.ts';
 import { logCheck } from './checks/log-check.ts';
 import { zoneLossCheck, rollbackCheck } from './checks/zone-loss-check.ts';
 import { metricsCheck } from './checks/metrics-check.ts';
@@ -50,6 +51,7 @@ const machineChecks: readonly Check[] = [
   slowWriteCheck,
   capacityCheck,
   openFilesCheck,
+  imageSharingCheck,
   logCheck,
 ];
 

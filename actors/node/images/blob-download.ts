@@ -88,7 +88,8 @@ export function startDownload(
       const before = hereBytes;
       const opened = await source.open(hereBytes);
       if (!opened.ok) {
-        failure = new SkeinError(opened.error.code, `${source.name}: ${opened.error.message}`);
+        const { code, message, details } = opened.error;
+        failure = new SkeinError(code, `${source.name}: ${message}`, details);
         return false;
       }
       try {

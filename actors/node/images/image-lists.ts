@@ -5,9 +5,11 @@ import { z } from 'zod';
 import type { Mesh } from '../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import type { ImageStore } from '../../objects/images/image-store.ts';
+import type { EngineContent } from '../../objects/images/engine-content.ts';
+import type { HeldImage, ImageStore } from '../../objects/images/image-store.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
+import { missingBlobs } from './missing-blobs.ts';
 
 export const LIST_PROTOCOL = '/skein/image-list/1';
 const LIST_LIMIT_BYTES = 4 << 20;
@@ -15,7 +17,13 @@ const LIST_LIMIT_BYTES = 4 << 20;
 const list = z.object({
   usedBytes: z.number().nonnegative(),
   images: z.array(
-    z.object({ id: z.string(), names: z.array(z.string()), sizeBytes: z.number().nonnegative() }),
+    z.object({
+      id: z.string(),
+      names: z.array(z.string()),
+      sizeBytes: z.number().nonnegative(),
+      /** Set if other peers cannot get the image from this one. */
+      isLocalOnly: z.boolean().optional(),
+    }),
   ),
   /** The names of the loaded images that this peer stores completely. */
   loaded: z.array(z.string()).default([]),
@@ -24,7 +32,7 @@ export type ImageList = Readonly<z.infer<typeof list>>;
 
 export async function listImages(
   images: ImageStore,
-  loadedBlobs: Pick<LoadedBlobs, 'size'>,
+  loadedBlobs: Pick<LoadedBlobs, 'size' | 'open'>,
   all: readonly LoadedImage[],
 ): Promise<Result<ImageList>> {
   const [held, used] = await Promise.all([images.list(), images.usage()]);
@@ -34,15 +42,31 @@ export async function listImages(
     const sizes = await Promise.all(blobs.map(({ digest }) => loadedBlobs.size(digest)));
     if (!sizes.includes(undefined)) loaded.push(name);
   }
+  const open: EngineContent['open'] = async (digest, offset) => {
+    const here = await images.content?.open(digest, offset);
+    return here?.ok === true ? here : loadedBlobs.open(digest, offset);
+  };
+  const served = new Set<string>();
+  for (const image of held.value) if (await canServe(image, open)) served.add(image.id);
   return ok({
     usedBytes: used.ok ? used.value.usedBytes : 0,
     images: held.value.map(({ id, tags, digests, sizeBytes }) => ({
       id,
       names: tags.length > 0 ? [...tags] : [...digests],
       sizeBytes,
+      ...(!served.has(id) && { isLocalOnly: true }),
     })),
     loaded,
   });
+}
+
+/** Other peers ask for an image by a digest, and need all of its blobs. */
+async function canServe({ digests }: HeldImage, open: EngineContent['open']): Promise<boolean> {
+  for (const digest of new Set(digests.map((name) => name.slice(name.indexOf('@') + 1)))) {
+    const missing = await missingBlobs({ open }, digest);
+    if (!missing.ok || missing.value.length > 0) return false;
+  }
+  return digests.length > 0;
 }
 
 export function serveImageList(stream: Duplex, list: Result<ImageList>): void {

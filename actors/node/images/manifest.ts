@@ -83,6 +83,9 @@ const manifest = z.object({
   layers: descriptors,
 });
 
+/** Whether the text is a manifest or an index, and not some other JSON. */
+export const isManifest = (text: string): boolean => (partsOf(text)?.length ?? 0) > 0;
+
 /**
  * A manifest's descriptors: platform manifests, or configuration and layers. Undefined if the text is not a manifest.
  */

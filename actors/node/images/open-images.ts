@@ -18,20 +18,26 @@ import type { ObjectView } from '../../objects/objects.ts';
 import type { BlobFiles } from './blob-files.ts';
 import { createBlobDownloads } from './blob-downloads.ts';
 import { requestBlob } from './blob-protocol.ts';
+import { withCredentialProviders } from './credential-providers.ts';
+import type { CredentialPlugins } from './credential-providers.ts';
 import { LIST_PROTOCOL, listImages, serveImageList } from './image-lists.ts';
 import type { ImageList } from './image-lists.ts';
 import { blobOrder, loadedImageHolders } from './blob-sources.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
 import type { OpenImageServer } from './image-server.ts';
 import { openPullServer } from './pull-server.ts';
+import { createRegistryLocator } from './registry-location.ts';
 import type { Registries } from './registry.ts';
 import { createSharedImages } from './shared-images.ts';
+
+const NO_DIGEST = `sha256:${'0'.repeat(64)}`;
 
 export interface ImagePorts {
   readonly files: BlobFiles;
   readonly loadedBlobs: LoadedBlobs;
   readonly openServer: OpenImageServer;
   readonly registries: Registries;
+  readonly credentialPlugins?: CredentialPlugins | undefined;
 }
 
 export interface SharedImagesDependencies extends ImagePorts {
@@ -52,6 +58,8 @@ export interface SharedImages {
   readonly images: ImageStore;
   /** Lists the images that this peer has. */
   readonly list: () => Promise<Result<ImageList>>;
+  /** For the doctor: why the engine cannot use what the zone provides. Undefined if it can. */
+  readonly problem: () => Promise<string | undefined>;
   /** The blobs of loaded images. */
   readonly loadedBlobs: LoadedBlobs;
   /** Asks other peers for a blob of a loaded image. */
@@ -85,13 +93,19 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
       return peer ?? [];
     }),
   ];
+  const secretNamed = (path: string | undefined) => {
+    const [namespace = '', name] = path?.split('/') ?? [];
+    return name === undefined ? undefined : view.get('Secret', namespace, name);
+  };
+  const locate = createRegistryLocator(engine, settings, secretNamed);
+  let problem: string | undefined;
   const pullServer = await openPullServer({
     ...deps,
     content: engine.content!,
     arrivals: createBlobDownloads(deps.files, clock),
     peers,
     holders,
-    mirrors: (registry) => settings().mirrors[registry] ?? [],
+    locate,
     isUsedBy: (peer, registry, repository) => {
       const node = mesh.member(peer)?.facts.name ?? '';
       return view.podsOnNode(node).some((pod) =>
@@ -105,18 +119,19 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
   const images = createSharedImages({
     ...deps,
     server: pullServer,
+    locate,
+    report: (why) => (problem = why),
     settings,
     hasOthers: () => peers().length > 1,
     lent: (image) => {
-      const [namespace = '', name = ''] = settings().credentials?.split('/') ?? [];
-      const secret = name === '' ? undefined : view.get('Secret', namespace, name);
+      const secret = secretNamed(settings().credentials);
       return secret && credentialsIn([secret], image)[0];
     },
     loaded: (image) => loadedImage(store.view, image),
-    known: (image) => knownImage(store.view, image),
-    remember: (image, digest, sources) => {
-      if (!hasLevelFeature(store.view, 'images')) return;
-      const transaction = rememberImage(store.view, image, digest, sources);
+    known: (image, via) => knownImage(store.view, image, via),
+    remember: (image, digest, sources, via) => {
+      if (!hasLevelFeature(store.view, via === undefined ? 'images' : 'registry-sources')) return;
+      const transaction = rememberImage(store.view, image, digest, sources, via);
       if (transaction === undefined) return;
       void store.transact(transaction).then((written) => {
         if (!written.ok)
@@ -129,8 +144,15 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
   const stopServing = mesh.handleStream(LIST_PROTOCOL, (_peer, _header, stream) => {
     void list().then((listed) => serveImageList(stream, listed));
   });
+  const { credentialPlugins: plugins } = deps;
   return {
-    images,
+    images: plugins === undefined ? images : withCredentialProviders(images, plugins, clock, log),
+    problem: async () => {
+      const isUsed = Object.keys(settings().mirrors).length + loadedImages(store.view).length > 0;
+      const probe = isUsed ? await engine.content!.open(NO_DIGEST, 0) : undefined;
+      const isUnsupported = probe?.ok === false && probe.error.code === 'unsupported';
+      return isUnsupported ? 'its container engine is not containerd' : problem;
+    },
     list,
     loadedBlobs: deps.loadedBlobs,
     ask: async (digest, offset) => {

@@ -3,6 +3,7 @@
 import {
   asSkeinError,
   failed,
+  ok,
   randomHex,
   shuffled,
   SkeinError,
@@ -24,6 +25,8 @@ import type { RequestedBlob, ImageServerRequest } from './registry-request.ts';
 import type { ImageServerResponse, OpenImageServer } from './image-server.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
 import { MANIFEST_LIMIT_BYTES, manifestType, readManifest } from './manifest.ts';
+import { missingBlobs } from './missing-blobs.ts';
+import type { LocateRegistry } from './registry-location.ts';
 import type { Registries, RegistryLocation } from './registry.ts';
 
 const PASSWORD_BYTES = 16;
@@ -43,10 +46,17 @@ interface OpenPull {
   readonly credentials: RegistryCredentials;
   /** Returns the digests of the blobs of which the engine received corrupt bytes. */
   readonly close: () => readonly string[];
+  /** Whether the engine has sent any request for this pull. */
+  readonly wasAsked: () => boolean;
+  /** Why the last blob that no source had could not be served. */
+  readonly failure: () => SkeinError | undefined;
 }
 
 export interface PullServer {
+  readonly address: string;
   readonly open: (request: PullRequest) => OpenPull;
+  /** Gives the engine the blobs of a pulled image that it has skipped, so that other peers can get the whole image. */
+  readonly complete: (request: PullRequest) => Promise<Result<void>>;
   readonly close: () => void;
 }
 
@@ -60,7 +70,7 @@ export interface PullServerOptions {
   readonly peers: () => readonly string[];
   /** The peers that report having this image. */
   readonly holders: (digest: string) => readonly string[];
-  readonly mirrors: (registry: string) => readonly string[];
+  readonly locate: LocateRegistry;
   /**
    * Whether a pod of that peer uses an image from this repository. A peer cannot make others fetch arbitrary content.
    */
@@ -75,6 +85,8 @@ interface Pull extends PullRequest {
   readonly damaged: Set<string>;
   /** The peer that served the last blob probably has the next one. */
   giver?: string;
+  wasAsked?: boolean;
+  failure?: SkeinError;
 }
 
 export async function openPullServer(options: PullServerOptions): Promise<PullServer> {
@@ -84,8 +96,8 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
   const sourceOf = (pull: Pull, { kind, digest }: RequestedBlob, step: BlobStep): BlobSource => {
     const { location } = pull;
     if (step.type === 'registry') return registrySource(registries, location, kind, digest);
-    const { registry, repository, credentials } = location;
-    const from = { registry, repository, kind, credentials };
+    const { registry, repository } = location;
+    const from = { registry, repository, kind, credentials: sharedCredentials(location) };
     return {
       name: `peer ${step.peer}`,
       isFetcher: step.mayFetch,
@@ -118,12 +130,16 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
     if (pull === undefined) {
       return { status: 401, headers: { 'www-authenticate': 'Basic realm="skein"' } };
     }
+    pull.wasAsked = true;
     const asked = parseBlobRequest(request);
     if (asked === undefined) return { status: request.url === '/v2/' ? 200 : 404, headers: {} };
     if (pull.damaged.has(asked.digest)) return { status: 503, headers: {} };
     const here = await openHere(asked.digest, asked.offset);
     const found = here.ok ? here : await find(pull, asked);
-    if (!found.ok) return { status: 404, headers: {} };
+    if (!found.ok) {
+      pull.failure = found.error;
+      return errorResponse(found.error);
+    }
     return asked.kind === 'manifests'
       ? manifestResponse(asked, found.value)
       : blobResponse(asked, found.value, () => pull.damaged.add(asked.digest));
@@ -142,7 +158,8 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
       const why = `no pod on the requesting node uses ${from.registry}/${from.repository}`;
       return failed(new SkeinError('forbidden', why));
     }
-    const location = { ...from, mirrors: options.mirrors(from.registry) };
+    const located = await options.locate(from);
+    const location = { ...located, credentials: sharedCredentials(located) };
     const source = registrySource(registries, location, from.kind, digest);
     return arrivals.follow(digest, [source], offset);
   };
@@ -161,17 +178,34 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
   const stopGiving = mesh.handleStream(BLOB_PROTOCOL, (peer, header, stream) => {
     void serveBlob(stream, header, (asked) => give(peer, asked), clock);
   });
+  // If all peers used the same order, the first holder would have to serve the whole zone.
+  const begin = (request: PullRequest): Pull => ({
+    ...request,
+    holders: shuffled(random, options.holders(request.digest)),
+    damaged: new Set(),
+  });
   return {
+    address: server.address,
+    complete: async (request) => {
+      const missing = await missingBlobs({ open: openHere }, request.digest);
+      if (!missing.ok) return missing;
+      for (const { digest, manifest } of missing.value) {
+        const open = () => find(begin(request), { kind: 'blobs', digest, offset: 0 });
+        const added = await content.add(digest, manifest, open);
+        if (!added.ok) return added;
+      }
+      return ok(undefined);
+    },
     open: (pullRequest) => {
       const password = randomHex(random, PASSWORD_BYTES);
-      // If all peers used the same order, the first holder would have to serve the whole zone.
-      const holders = shuffled(random, options.holders(pullRequest.digest));
-      const pull: Pull = { ...pullRequest, holders, damaged: new Set() };
+      const pull = begin(pullRequest);
       pulls.set(password, pull);
       const { registry, repository } = pullRequest.location;
       return {
         name: `${server.address}/${localImageName(registry, repository)}@${pullRequest.digest}`,
         credentials: { username: 'skein', password, server: `http://${server.address}` },
+        wasAsked: () => pull.wasAsked === true,
+        failure: () => pull.failure,
         close: () => {
           pulls.delete(password);
           return [...pull.damaged];
@@ -184,6 +218,27 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
       arrivals.close();
     },
   };
+}
+
+/** Between peers, a pod's credentials are used only for the registry itself, and not for an engine's own servers. */
+const sharedCredentials = ({
+  via,
+  credentials,
+}: RegistryLocation): RegistryLocation['credentials'] =>
+  via === undefined ? credentials : undefined;
+
+/** 401 is never sent, because the engine would only repeat its password. */
+function errorResponse({ code, message, details }: SkeinError): ImageServerResponse {
+  const [status, name] =
+    code === 'not-found'
+      ? [404, 'BLOB_UNKNOWN']
+      : code === 'unauthorized' || code === 'forbidden'
+        ? [403, 'DENIED']
+        : details['status'] === 429
+          ? [429, 'TOOMANYREQUESTS']
+          : [502, 'UNAVAILABLE'];
+  const body = Buffer.from(JSON.stringify({ errors: [{ code: name, message }] }));
+  return { status, headers: { 'content-type': 'application/json' }, bytes: singleChunk(body) };
 }
 
 const registrySource = (

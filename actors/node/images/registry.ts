@@ -1,8 +1,10 @@
 // The port for external image registries.
 
+import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
 import type { RegistryCredentials } from '../../objects/images/image-store.ts';
+import type { RegistryHost } from '../../objects/images/registry-host.ts';
 
 export interface RegistryLocation {
   readonly registry: string;
@@ -10,6 +12,14 @@ export interface RegistryLocation {
   /** URLs of servers to ask first. */
   readonly mirrors: readonly string[];
   readonly credentials?: Pick<RegistryCredentials, 'username' | 'password'> | undefined;
+  /** The zone's Secret for its mirrors. */
+  readonly secret?: Readonly<Secret> | undefined;
+  /** The servers that the container engine is configured with. Default: the registry, over HTTPS. */
+  readonly engineHosts?: readonly RegistryHost[] | undefined;
+  /** Identifies these servers, if they are others than the registry. A tag may then mean another image. */
+  readonly via?: string | undefined;
+  /** Whether only the container engine can tell what a tag means on this machine. */
+  readonly isEngineOnly?: boolean;
 }
 
 /**

@@ -4,14 +4,13 @@
 //              \--> the engine pulls that digest from this peer --> other peers, or the peer assigned to fetch it
 //        --> a user loaded the image: other peers store it, and no registry is contacted
 //        --> the registry is unreachable: the digest that the zone recorded, if this pod had access before
-//        --> this machine configures its own server or credentials for the registry: the engine pulls directly
+//        --> the engine has a registry configuration that the peer cannot follow: the engine pulls directly
 //
 // If this fails, the engine pulls directly, as it would without other peers.
 
 import { createSingleFlight, failed, ok, SkeinError, wait } from '../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../runtime/index.ts';
 import { fullImageName, parseImageReference } from '../../kinds/values/image-reference.ts';
-import type { ImageReference } from '../../kinds/values/image-reference.ts';
 import type { ImageSettings } from '../../objects/images/image-settings.ts';
 import { isDigest } from '../../objects/images/engine-content.ts';
 import { isOpenTo } from '../../objects/images/known-images.ts';
@@ -24,6 +23,7 @@ import type {
 } from '../../objects/images/image-store.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import type { PullServer } from './pull-server.ts';
+import type { LocateRegistry } from './registry-location.ts';
 import type { Registries, RegistryLocation } from './registry.ts';
 
 /** The engine may reach a registry that this peer cannot, through its own proxy or mirrors. */
@@ -40,6 +40,9 @@ export interface SharedImagesOptions {
   readonly engine: ImageStore;
   readonly server: PullServer;
   readonly registries: Registries;
+  readonly locate: LocateRegistry;
+  /** Called with the reason when the engine cannot pull from this peer, and with undefined when it can. */
+  readonly report: (problem: string | undefined) => void;
   readonly settings: () => ImageSettings;
   /** Whether there are other peers to share images with. */
   readonly hasOthers: () => boolean;
@@ -47,23 +50,20 @@ export interface SharedImagesOptions {
   readonly lent: (image: string) => RegistryCredentials | undefined;
   /** Undefined unless a user loaded this image from a file. */
   readonly loaded: (image: string) => Pick<LoadedImage, 'digest'> | undefined;
-  readonly known: (image: string) => KnownImage | undefined;
+  readonly known: (image: string, via: string | undefined) => KnownImage | undefined;
   /** Records the result in the store; a failure does not affect this pull. */
   readonly remember: (
     image: string,
     digest: string,
     sources: readonly (string | undefined)[],
+    via: string | undefined,
   ) => void;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-/** Registries local to this machine: on other peers the same name means another registry. */
-const isLocal = (registry: string): boolean =>
-  /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/i.test(registry);
-
 export function createSharedImages(options: SharedImagesOptions): ImageStore {
-  const { engine, server, registries, settings, known, clock, log } = options;
+  const { engine, server, registries, locate, settings, known, clock, log } = options;
   const content = engine.content!;
   /** Registries that did not answer, by the time at which they are asked again. */
   const away = new Map<string, { readonly untilMs: number; readonly error: SkeinError }>();
@@ -91,28 +91,22 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     return asked;
   };
   /**
-   * If the engine overrides a registry, a tag may mean a different image on this machine than on others, so the zone's
-   * tag resolutions are neither read nor written.
-   */
-  const isEngineOnly = async (registry: string): Promise<boolean> =>
-    isLocal(registry) || (await engine.overridesRegistry?.(registry)) === true;
-  /**
    * Records an image that was pulled before the zone recorded any, since other peers may need it when its registry is
    * down.
    */
   const notice = async (image: string, held: HeldImage): Promise<void> => {
     // An image without a digest was built or imported here, and its name does not refer to a registry.
-    if (held.digests.length === 0 || noticed.has(image) || known(image) !== undefined) return;
+    if (held.digests.length === 0 || noticed.has(image)) return;
     noticed.add(image);
     if (options.loaded(image) !== undefined) return;
     const reference = parseImageReference(image);
-    if (reference === undefined || (await isEngineOnly(reference.registry))) return;
+    if (reference === undefined) return;
+    const location = await locate(reference);
+    if (location.isEngineOnly === true || known(image, location.via) !== undefined) return;
     const { digest, tag = 'latest' } = reference;
-    const asked = await resolve(
-      registryLocationOf(reference, settings(), undefined),
-      digest ?? tag,
-    );
-    if (asked.ok && isSame(held, asked.value)) options.remember(image, asked.value, [undefined]);
+    const asked = await resolve(location, digest ?? tag);
+    if (!asked.ok || !isSame(held, asked.value)) return;
+    options.remember(image, asked.value, [undefined], location.via);
   };
   let lastLogged = '';
   /** An engine that does not support peer-to-peer pulls fails at every pull, but one log line is enough. */
@@ -132,8 +126,10 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     if (!seen.ok && seen.error.code === 'unsupported') return seen;
     for (let tried = 1; ; tried++) {
       const pull = server.open({ digest, location, isRegistryAway });
-      const pulled = await engine.pull(pull.name, pull.credentials);
+      const start = (): Promise<Result<PulledImage>> => engine.pull(pull.name, pull.credentials);
+      const pulled = await (engine.withoutMirror?.(server.address, start) ?? start());
       const damaged = new Set([...pull.close(), ...wrongBlobs(pulled)]);
+      if (pulled.ok || pull.wasAsked()) options.report(undefined);
       if (pulled.ok) {
         const { registry, repository } = location;
         const names = [`${registry}/${repository}@${digest}`, fullImageName(image)];
@@ -150,8 +146,13 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
           new SkeinError('unavailable', `image ${image} disappeared right after it was pulled`),
         );
       }
+      if (!pull.wasAsked() && damaged.size === 0) {
+        const why = `the container engine did not pull from this peer at ${server.address}: exempt that address from the engine's mirrors and proxy (${pulled.error.message})`;
+        options.report(why);
+        return failed(new SkeinError('unavailable', why, { isEngineFault: true }));
+      }
       for (const one of damaged) await content.forget(one);
-      if (damaged.size === 0 || tried === TRIES) return pulled;
+      if (damaged.size === 0 || tried === TRIES) return failed(pull.failure() ?? pulled.error);
     }
   };
   const pulling = createSingleFlight<Result<PulledImage>>();
@@ -164,15 +165,49 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     return pulling(key, () => pullOnce(image, digest, location, isRegistryAway));
   };
 
+  /** Lets the engine pull by itself, after the peer has failed with `cause`. */
+  const pullDirectly = async (
+    image: string,
+    shown: RegistryCredentials | undefined,
+    cause: SkeinError,
+  ): Promise<Result<PulledImage>> => {
+    const pulled = await engine.pull(image, shown);
+    return pulled.ok ? pulled : failed(pullError(image, cause, pulled.error));
+  };
+
+  const completing = createSingleFlight<void>();
+  /** Runs in the background: the pod does not need these blobs. */
+  const complete = (image: string, digest: string, location: RegistryLocation): void =>
+    void completing(digest, async () => {
+      const done = await server.complete({ digest, location, isRegistryAway: false });
+      if (done.ok || done.error.code === 'unsupported') return;
+      log.info('other peers cannot get an image from this one', { image, why: done.error.message });
+    });
+
+  const pullResolved = async (
+    image: string,
+    digest: string,
+    location: RegistryLocation,
+    shown: RegistryCredentials | undefined,
+  ): Promise<Result<PulledImage>> => {
+    const held = await engine.find(image);
+    if (held.ok && isSame(held.value, digest)) return ok(held.value);
+    if (!options.hasOthers() && location.mirrors.length === 0) return engine.pull(image, shown);
+    const pulled = await pullDigest(image, digest, location, false);
+    if (pulled.ok) return pulled;
+    logOnce(image, pulled.error.message);
+    return pullDirectly(image, shown, pulled.error);
+  };
+
   const pullWhileAway = async (
     image: string,
     location: RegistryLocation,
     shown: RegistryCredentials | undefined,
     mustBeNew: boolean,
-    why: string,
+    cause: SkeinError,
   ): Promise<Result<PulledImage>> => {
-    const own = engine.pull(image, shown);
-    const last = known(image);
+    const own = pullDirectly(image, shown, cause);
+    const last = known(image, location.via);
     const isRefused = mustBeNew && settings().whenAway === 'none';
     const isOpen = [shown, options.lent(image)].some(
       (one) => last !== undefined && isOpenTo(last, one?.source),
@@ -186,7 +221,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
       return own;
     }
     if (image.includes('@')) return given;
-    const warning = `${location.registry} is unreachable, so "${image}" may be outdated: using ${last.digest}, its last known digest (${why})`;
+    const warning = `${location.registry} is unreachable, so "${image}" may be outdated: using ${last.digest}, its last known digest (${cause.message})`;
     return ok({ ...given.value, warning });
   };
 
@@ -197,12 +232,12 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     location: RegistryLocation,
     shown: RegistryCredentials | undefined,
   ): Promise<void> => {
-    const last = known(image);
+    const last = known(image, location.via);
     if (last?.digest === digest && isOpenTo(last, shown?.source)) return;
     const isOpen =
       shown === undefined ||
       (await registries.resolve({ ...location, credentials: undefined }, digest)).ok;
-    options.remember(image, digest, isOpen ? [undefined] : [shown.source]);
+    options.remember(image, digest, isOpen ? [undefined] : [shown.source], location.via);
   };
 
   return {
@@ -216,7 +251,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
       const shown = own ?? options.lent(image);
       const reference = parseImageReference(image);
       if (reference === undefined) return engine.pull(image, shown);
-      const location = registryLocationOf(reference, settings(), shown);
+      const location = await locate({ ...reference, credentials: shown });
       const loaded = options.loaded(image);
       if (loaded !== undefined) {
         const before = await engine.find(image);
@@ -226,27 +261,25 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
         // A registry may have an unrelated image with the same name. So the registry is used only if the engine cannot
         // import the loaded image at all.
         if (given.error.code !== 'unsupported') return notHere(image, given.error);
+        const why = 'it was loaded from a file, which only machines with containerd can use';
+        return pullDirectly(image, shown, new SkeinError('unsupported', why));
       }
-      if (await isEngineOnly(reference.registry)) {
+      if (location.isEngineOnly === true) {
         logOnce(image, `the source of ${reference.registry} depends on this machine`);
         return engine.pull(image, shown);
       }
       const { digest, tag = 'latest' } = reference;
       const asked = await resolve(location, digest ?? tag);
       if (!asked.ok) {
-        const { code, message } = asked.error;
-        if (code !== 'unavailable') return engine.pull(image, shown);
-        return pullWhileAway(image, location, shown, mustBeNew, message);
+        return asked.error.code === 'unavailable'
+          ? pullWhileAway(image, location, shown, mustBeNew, asked.error)
+          : pullDirectly(image, shown, asked.error);
       }
       if (!isDigest(asked.value)) return engine.pull(image, shown);
       void rememberFor(image, asked.value, location, shown);
-      const held = await engine.find(image);
-      if (held.ok && isSame(held.value, asked.value)) return ok(held.value);
-      if (!options.hasOthers() && location.mirrors.length === 0) return engine.pull(image, shown);
-      const pulled = await pullDigest(image, asked.value, location, false);
-      if (pulled.ok) return pulled;
-      logOnce(image, pulled.error.message);
-      return engine.pull(image, shown);
+      const pulled = await pullResolved(image, asked.value, location, shown);
+      if (pulled.ok && isSame(pulled.value, asked.value)) complete(image, asked.value, location);
+      return pulled;
     },
   };
 }
@@ -257,18 +290,28 @@ const isSame = (held: HeldImage | undefined, digest: string): held is HeldImage 
 const wrongBlobs = (pulled: Result<unknown>): readonly string[] =>
   pulled.ok ? [] : (WRONG_BLOB.exec(pulled.error.message)?.slice(1) ?? []);
 
-const notHere = (image: string, { code, message }: SkeinError): Result<never> => {
-  const sentence = `image ${image} was loaded from a file, and no machine can serve it now: load it again, or remove it with skein images unload (${message})`;
+const notHere = (image: string, { code, message, details }: SkeinError): Result<never> => {
+  const sentence =
+    details['isEngineFault'] === true
+      ? `image ${image} was loaded from a file, but ${message}`
+      : `image ${image} was loaded from a file, and no machine can serve it now: load it again, or remove it with skein images unload (${message})`;
   return failed(new SkeinError(code, sentence));
 };
 
-const registryLocationOf = (
-  { registry, repository }: ImageReference,
-  { mirrors }: ImageSettings,
-  shown: RegistryCredentials | undefined,
-): RegistryLocation => ({
-  registry,
-  repository,
-  mirrors: mirrors[registry] ?? [],
-  credentials: shown && { username: shown.username, password: shown.password },
-});
+/**
+ * The error of a pull at which both the peer and the engine failed. The engine does not know the zone's mirrors, so its
+ * failure to connect says nothing if the peer has the registry's answer.
+ */
+function pullError(image: string, peer: SkeinError, engine: SkeinError): SkeinError {
+  const isAnswer = ({ code }: SkeinError): boolean =>
+    code === 'not-found' || code === 'unauthorized';
+  if (isAnswer(peer) && !isAnswer(engine)) {
+    const verdict = peer.code === 'not-found' ? 'not found' : 'access denied';
+    return new SkeinError(peer.code, `image ${image}: ${verdict}: ${peer.message}`);
+  }
+  const own = engine.message.replace(`image ${image}: `, '');
+  return new SkeinError(
+    engine.code,
+    `image ${image}: ${peer.message}; the container engine: ${own}`,
+  );
+}

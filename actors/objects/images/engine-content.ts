@@ -18,6 +18,12 @@ export async function* singleChunk(bytes: Uint8Array): AsyncGenerator<Uint8Array
 export interface EngineContent {
   /** Errors: not-found. */
   readonly open: (digest: string, offset: number) => Promise<Result<OpenBlob>>;
+  /** Stores a blob that a stored manifest names. Opens nothing if the engine is configured to discard the blob. */
+  readonly add: (
+    digest: string,
+    manifest: string,
+    open: () => Promise<Result<OpenBlob>>,
+  ) => Promise<Result<void>>;
   /** Renames the image that was pulled as `from`. Resolves once the engine finds it under the new names. */
   readonly rename: (from: string, names: readonly string[]) => Promise<Result<void>>;
   /** Discards a partly downloaded blob. Otherwise the engine resumes the download, even if the data is corrupt. */

@@ -16,6 +16,8 @@ export interface ImageSettings {
   readonly mirrors: Readonly<Record<string, readonly string[]>>;
   /** The default pull secret, as NAMESPACE/NAME, for pods without credentials of their own. */
   readonly credentials?: string | undefined;
+  /** The Secret with credentials for mirrors and with `ca.crt`, as NAMESPACE/NAME. */
+  readonly mirrorSecret?: string | undefined;
   /**
    * The image to use when a pod requires a fresh pull and its registry is unreachable: the last known image, or none.
    */
@@ -37,6 +39,10 @@ const mirror = z
   )
   .max(512);
 
+const secretName = z
+  .string()
+  .regex(/^([a-z0-9-]+\/[a-z0-9.-]+)?$/, 'name a Secret as NAMESPACE/NAME');
+
 const REGISTRY = /^([a-zA-Z0-9.-]+|\[[0-9a-fA-F:]+\])(:\d+)?$/;
 
 /** What users send: only the fields to change. A registry without mirrors is removed. */
@@ -48,11 +54,9 @@ export const imageSettingsChange = z.strictObject({
       'name a registry, such as docker.io',
     )
     .optional(),
-  /** An empty string removes the default pull secret. */
-  credentials: z
-    .string()
-    .regex(/^([a-z0-9-]+\/[a-z0-9.-]+)?$/, 'name a Secret as NAMESPACE/NAME')
-    .optional(),
+  /** An empty string removes a Secret from the settings. */
+  credentials: secretName.optional(),
+  mirrorSecret: secretName.optional(),
   whenAway: z.enum(['known', 'none']).optional(),
 });
 
@@ -67,8 +71,10 @@ export function changedSettings(
     return `mirrors for more than ${REGISTRIES_LIMIT} registries: remove some first`;
   }
   const credentials = change.credentials ?? old.credentials;
+  const mirrorSecret = change.mirrorSecret ?? old.mirrorSecret;
   return {
     mirrors,
+    ...(mirrorSecret !== undefined && mirrorSecret !== '' && { mirrorSecret }),
     ...(credentials !== undefined && credentials !== '' && { credentials }),
     whenAway: change.whenAway ?? old.whenAway,
   };

@@ -2,6 +2,7 @@
 
 import type { Result } from '../../../runtime/index.ts';
 import type { EngineContent } from './engine-content.ts';
+import type { RegistryHost } from './registry-host.ts';
 
 export interface HeldImage {
   /** The hash of the content, which `ContainerConfig.image` contains. */
@@ -55,6 +56,13 @@ export interface ImageStore {
   readonly usage: () => Promise<Result<{ readonly path: string; readonly usedBytes: number }>>;
   /** Whether this machine's configuration selects another server or credentials for a registry, or may do so. */
   readonly overridesRegistry?: (registry: string) => Promise<boolean>;
+  /** The servers that the engine is configured to ask for a registry. Undefined if the peer cannot do the same. */
+  readonly registryHosts?: (registry: string) => Promise<readonly RegistryHost[] | undefined>;
+  /** Runs a pull from a loopback address, and meanwhile exempts that address from the engine's catch-all mirror. */
+  readonly withoutMirror?: <T>(
+    address: string,
+    pull: () => Promise<Result<T>>,
+  ) => Promise<Result<T>>;
   /** The images' blobs; absent if the engine does not expose them. */
   readonly content?: EngineContent;
 }

@@ -38,10 +38,16 @@ function read(value: string): KnownImage | undefined {
   }
 }
 
-const keyOf = (image: string): string => `${PREFIX}${fullImageName(image)}`;
+/** Machines whose engine selects other servers for a registry have their own records, under that `via`. */
+const keyOf = (image: string, via?: string): string =>
+  `${PREFIX}${fullImageName(image)}${via === undefined ? '' : `#${via}`}`;
 
-export function knownImage(records: Pick<StoreView, 'get'>, image: string): KnownImage | undefined {
-  const kv = records.get(keyOf(image));
+export function knownImage(
+  records: Pick<StoreView, 'get'>,
+  image: string,
+  via?: string,
+): KnownImage | undefined {
+  const kv = records.get(keyOf(image, via));
   return kv === undefined ? undefined : read(kv.value);
 }
 
@@ -55,12 +61,13 @@ export function rememberImage(
   image: string,
   digest: string,
   sources: readonly (string | undefined)[],
+  via?: string,
 ): Transaction | undefined {
-  const known = knownImage(records, image);
+  const known = knownImage(records, image, via);
   const before = known?.digest === digest ? known.openTo : [];
   const added = sources.map((one) => one ?? EVERYBODY).filter((one) => !before.includes(one));
   if (known?.digest === digest && added.length === 0) return undefined;
-  const key = keyOf(image);
+  const key = keyOf(image, via);
   const value: KnownImage = { digest, openTo: [...added, ...before].slice(0, SOURCES_LIMIT) };
   const isNew = known === undefined;
   const oldest = isNew && isFull(records) ? oldestOf(records) : undefined;
@@ -94,7 +101,9 @@ export const knownImagesRule = (records: Pick<StoreView, 'range' | 'count'>): Re
     if (read(value) === undefined) return 'the value is not a valid image record';
     const isUsed = view
       .podsOnNode(node)
-      .some((pod) => podImages(pod).some((image) => keyOf(image) === key));
+      .some((pod) =>
+        podImages(pod).some((image) => keyOf(image) === key.replace(/#[0-9a-f]{16}$/, '')),
+      );
     return isUsed ? undefined : `no pod on ${node} uses this image`;
   },
 });

@@ -17,7 +17,7 @@ export function credentialsIn(
 ): readonly RegistryCredentials[] {
   const fitting = secrets
     .flatMap(entriesOf)
-    .filter(({ place }) => isFor(place, image))
+    .filter(({ place }) => matchesImage(place, image))
     .sort((a, b) => b.place.length - a.place.length);
   const seen = new Set<string>();
   return fitting.flatMap(({ credentials }) => {
@@ -75,7 +75,7 @@ const DOCKER_HUB = ['docker.io', 'index.docker.io', 'registry-1.docker.io'];
  * Whether an entry covers an image: each part of the host (`*` for any), the port, and the beginning of the path must
  * match.
  */
-function isFor(pattern: string, image: string): boolean {
+export function matchesImage(pattern: string, image: string): boolean {
   const reference = parseImageReference(image);
   if (reference === undefined) return false;
   const bare = pattern.replace(/^https?:\/\//, '').replace(/\/(v[12]\/?)?$/, '');

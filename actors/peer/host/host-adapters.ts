@@ -76,6 +76,7 @@ export function machinePorts({
   logs,
   address,
   crashRecord,
+  credentialPlugins,
 }: Prepared): MachineSide {
   const { segmentBytes, staticPods, deviceDrivers, dataDirectory, priceFile } = options;
   const deviceLog = options.log.child({ part: 'devices' });
@@ -163,7 +164,8 @@ export function machinePorts({
           files: createDiskBlobFiles(paths.images),
           loadedBlobs: createDiskLoadedBlobs(paths.loadedImages),
           openServer: openLoopbackImageServer,
-          registries: createHttpsRegistries(),
+          registries: createHttpsRegistries(options.log.child({ part: 'images' })),
+          credentialPlugins,
         },
       }),
       ...(staticPods !== undefined && { staticPods: createStaticPodDirectory(staticPods) }),

@@ -2,6 +2,7 @@
 
 import type { Logger } from '../../../runtime/index.ts';
 import type { AuditOptions } from '../../api/audit/sinks/open-audit.ts';
+import type { CredentialProviderPaths } from '../../node/images/credential-plugins.ts';
 import type { RangeRequest } from '../../objects/routing/range-choice.ts';
 import type { Lifetimes } from '../../zone/pki/certificate-issuer.ts';
 
@@ -44,6 +45,8 @@ export interface HostOptions {
   readonly staticPods?: string;
   /** The directory in which device drivers create their sockets, as they do for a kubelet. */
   readonly deviceDrivers?: string;
+  /** The kubelet's image credential providers. Default: none. */
+  readonly credentialProviders?: CredentialProviderPaths;
   /** Which API requests are audited, and where to. Default: changes and refused requests, in the peer log (`log`). */
   readonly audit?: AuditOptions;
   readonly taints: readonly HostTaint[];

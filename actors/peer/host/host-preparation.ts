@@ -9,6 +9,8 @@ import type { StoredCredentials } from '../../zone/pki/file-credentials.ts';
 import { createIssuer } from '../../zone/pki/certificate-issuer.ts';
 import type { AuditRecorder } from '../../api/audit/audit-trail.ts';
 import { openAudit } from '../../api/audit/sinks/open-audit.ts';
+import { openCredentialPlugins } from '../../node/images/credential-plugins.ts';
+import type { CredentialPlugins } from '../../node/images/credential-providers.ts';
 import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
 import { openCrashRecord } from '../safe-mode/crash-record.ts';
 import type { CrashRecord } from '../safe-mode/crash-record.ts';
@@ -47,6 +49,7 @@ export interface Prepared {
   readonly apiPort: number;
   readonly api: string;
   readonly audit: AuditRecorder | undefined;
+  readonly credentialPlugins: CredentialPlugins | undefined;
   readonly crashRecord: CrashRecord;
   readonly unlock: () => Promise<void>;
 }
@@ -72,6 +75,8 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
   try {
     const audit =
       options.audit && openAudit(options.audit, clock, options.log.child({ part: 'audit' }));
+    const credentialPlugins =
+      options.credentialProviders && openCredentialPlugins(options.credentialProviders);
     const meshPort = await usablePort(options.meshListen, '--mesh-listen');
     const apiPort = await usablePort(options.apiListen, '--api-listen');
     const identity = await loadIdentity(paths.identity);
@@ -123,6 +128,7 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
       apiPort,
       api: `https://${apiHost}:${apiPort}`,
       audit,
+      credentialPlugins,
       crashRecord,
       unlock: async () => {
         crashRecord.close();

@@ -29,6 +29,10 @@ export const imagesFeature: Feature = {
     if (node !== undefined) spawnLoadedImages(parts, node);
     return {
       resources: [imageSettingsResource(parts), imageResource(parts), loadedImagesResource(parts)],
+      survey: async () => {
+        const problem = await node?.images?.problem();
+        return problem === undefined ? {} : { imageSharing: problem.slice(0, 512) };
+      },
       stop: () => node?.images?.close(),
     };
   },

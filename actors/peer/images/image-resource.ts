@@ -11,7 +11,8 @@ import { apiVersion, reply } from '../resources/extra-replies.ts';
 interface Shown {
   readonly names: readonly string[];
   readonly sizeBytes: number;
-  readonly peers: string[];
+  readonly peers: readonly string[];
+  readonly localOnly: readonly string[];
 }
 
 export interface ImageResourceDependencies {
@@ -43,20 +44,22 @@ export function imageResource({ mesh, work }: ImageResourceDependencies): ExtraR
       }
       const { images: held, usedBytes, loaded } = told.value;
       peers.push({ name, images: held.length, usedBytes, loaded });
-      for (const { id, names, sizeBytes } of held) {
+      for (const { id, names, sizeBytes, isLocalOnly } of held) {
         const known = found.get(id);
         const all = [...new Set([...(known?.names ?? []), ...names])].sort();
-        found.set(id, { names: all, sizeBytes, peers: [...(known?.peers ?? []), name] });
+        const before = known ?? { peers: [], localOnly: [] };
+        const list = isLocalOnly === true ? 'localOnly' : 'peers';
+        found.set(id, { ...before, names: all, sizeBytes, [list]: [...before[list], name] });
       }
     }
     const items = [...found]
       .sort(([, a], [, b]) => b.sizeBytes - a.sizeBytes)
-      .map(([id, { names, sizeBytes, peers: at }]) => ({
+      .map(([id, { names, sizeBytes, peers: at, localOnly }]) => ({
         kind,
         apiVersion,
         metadata: { name: id.replace(':', '-') },
         spec: { names },
-        status: { sizeBytes, peers: at },
+        status: { sizeBytes, peers: at, ...(localOnly.length > 0 && { localOnly }) },
       }));
     return { kind: `${kind}List`, apiVersion, metadata: {}, items, peers };
   };
@@ -65,7 +68,8 @@ export function imageResource({ mesh, work }: ImageResourceDependencies): ExtraR
     singular: 'image',
     kind,
     description:
-      'The images in the zone, with their names, their size, and the peers that have them.',
+      'The images in the zone, with their names, their size, and the peers that can serve them. ' +
+      '`localOnly` lists the peers that have an image but cannot serve it to others.',
     verbs: ['list'],
     handler: async () => reply(await list()),
   };

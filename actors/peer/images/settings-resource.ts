@@ -2,6 +2,7 @@
 
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { zoneSettings } from '../resources/zone-settings.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import {
@@ -24,20 +25,27 @@ export const imageSettingsResource = ({
     description:
       'How the zone pulls images; one object, named `zone`. `mirrors` maps a registry to mirror ' +
       'URLs, and an empty list removes them. `credentials` is the default pull Secret, as ' +
-      'NAMESPACE/NAME. `whenAway` says whether pods get the last known image during a registry ' +
+      'NAMESPACE/NAME, and `mirrorSecret` the Secret with credentials and `ca.crt` for mirrors. ' +
+      '`whenAway` says whether pods get the last known image during a registry ' +
       'outage.',
     key: imageSettingsKey,
     feature: 'images',
     spec: imageSettingsChange,
     show: () => ({ spec: imageSettings(store.view) }),
     change: (change, { may }) => {
-      const { credentials = '' } = change;
-      const [namespace = '', name = ''] = credentials.split('/');
+      const { credentials = '', mirrorSecret = '' } = change;
       const reading = { group: '', resource: 'secrets', subresource: '', verb: 'get' };
-      // All pods pull with this Secret, so only a user who may read it can choose it.
-      if (credentials !== '' && !may({ ...reading, namespace, name })) {
-        const why = `you may not read the Secret ${credentials}, so you may not share its credentials either`;
+      for (const secret of [credentials, mirrorSecret]) {
+        const [namespace = '', name = ''] = secret.split('/');
+        // All pods pull with this Secret, so only a user who may read it can choose it.
+        if (secret === '' || may({ ...reading, namespace, name })) continue;
+        const why = `you may not read the Secret ${secret}, so you may not share its credentials either`;
         return failed(new SkeinError('forbidden', why));
+      }
+      if (mirrorSecret !== '' && !hasLevelFeature(store.view, 'registry-sources')) {
+        const why =
+          'spec.mirrorSecret: older peers would ignore it: upgrade all peers, then run skein upgrade finish';
+        return failed(new SkeinError('invalid', why));
       }
       const next = changedSettings(imageSettings(store.view), change);
       return typeof next === 'string' ? failed(new SkeinError('invalid', next)) : ok(next);

@@ -12,6 +12,7 @@ import {
 } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { fullImageName } from '../../../kinds/values/image-reference.ts';
+import { singleChunk } from '../../../objects/images/engine-content.ts';
 import type { ContainerdClient } from './containerd-client.ts';
 import { nameImage, untilKnownToCri } from './containerd-content.ts';
 import type { CriClient } from './cri-client.ts';
@@ -95,7 +96,10 @@ export function createBuiltInImporter(
     if (!leased.ok) return leased;
     const { id } = (leased.value as { readonly lease: { readonly id: string } }).lease;
     for (const blob of blobs) {
-      const written = await containerd.write(blob, id);
+      const written = await containerd.write(
+        { ...blob, sizeBytes: blob.size, bytes: singleChunk(blob.data) },
+        id,
+      );
       if (!written.ok && written.error.code !== 'already-exists') return written;
     }
     const named = await nameImage(containerd, name, blobs.at(-1)!);

@@ -1,13 +1,18 @@
 // The client for containerd's native API, on the same socket as CRI: image content, image names and snapshots.
 
+import { Readable } from 'node:stream';
+import type { Writable } from 'node:stream';
 import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
 import type { ServiceError } from '@grpc/grpc-js';
 import protobuf from 'protobufjs/light.js';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
+import type { OpenBlob } from '../../../objects/images/engine-content.ts';
 import { RECONNECT } from './cri-client.ts';
 
 const CALL_TIMEOUT_MS = 10_000;
+/** A layer is written as it is downloaded. */
+const WRITE_TIMEOUT_MS = 3_600_000;
 /** Blobs arrive in chunks of at most a megabyte. */
 const MESSAGE_BYTES = 16 * 1024 * 1024;
 /** The containerd namespace of CRI's images. */
@@ -26,7 +31,7 @@ const root = protobuf.Root.fromJSON({
     ByName: { fields: { name: text(1), sync: { type: 'bool', id: 2 } } },
     Server: { fields: { pid: { type: 'uint64', id: 2 } } },
     Abort: { fields: { ref: text(1) } },
-    Info: { fields: { digest: text(1), size: number(2) } },
+    Info: { fields: { digest: text(1), size: number(2), labels: labels(5) } },
     InfoAnswer: { fields: { info: { type: 'Info', id: 1 } } },
     Read: { fields: { digest: text(1), offset: number(2), size: number(3) } },
     Piece: { fields: { offset: number(1), data: { type: 'bytes', id: 2 } } },
@@ -83,9 +88,8 @@ export interface NamedImage {
   readonly target: { readonly mediaType: string; readonly digest: string; readonly size: number };
 }
 
-interface ContentBlob {
+interface ContentBlob extends OpenBlob {
   readonly digest: string;
-  readonly data: Uint8Array;
   readonly labels: Readonly<Record<string, string>>;
 }
 
@@ -96,8 +100,8 @@ export interface ContainerdClient {
   /** Errors: not-found, already-exists, unsupported (the engine is not containerd), unavailable. */
   readonly call: (name: keyof typeof CALLS, request: object) => Promise<Result<unknown>>;
   readonly read: (digest: string, offset: number) => AsyncIterable<Uint8Array>;
-  /** Stores a blob under a lease. Errors: those of `call`. */
-  readonly write: (blob: ContentBlob, lease: string) => Promise<Result<void>>;
+  /** Stores a blob, under a lease if nothing refers to it yet. Errors: those of `call`. */
+  readonly write: (blob: ContentBlob, lease?: string) => Promise<Result<void>>;
   readonly close: () => void;
 }
 
@@ -149,30 +153,46 @@ export function createContainerdClient(socket: string): ContainerdClient {
         stream.cancel();
       }
     },
-    write: ({ digest: expected, data, labels: blobLabels }, lease) =>
+    write: (blob, lease) =>
       new Promise((resolve) => {
         const metadata = inNamespace();
-        metadata.set('containerd-lease', lease);
+        if (lease !== undefined) metadata.set('containerd-lease', lease);
         const stream = client.makeBidiStreamRequest(
           '/containerd.services.content.v1.Content/Write',
           (value: object) => encode('Write', value),
           (bytes) => bytes,
           metadata,
-          { deadline: Date.now() + CALL_TIMEOUT_MS },
+          { deadline: Date.now() + WRITE_TIMEOUT_MS },
         );
-        stream.on('error', (error: ServiceError) => resolve(failed(refusal(error))));
+        const messages = Readable.from(writeMessages(blob, lease ?? 'skein'), { highWaterMark: 1 });
+        messages.on('error', (error) => {
+          resolve(failed(asSkeinError(error)));
+          stream.cancel();
+        });
+        stream.on('error', (error: ServiceError) => {
+          resolve(failed(refusal(error)));
+          messages.destroy();
+        });
         stream.once('status', ({ code }) => code === status.OK && resolve(ok(undefined)));
         stream.resume();
-        const total = data.length;
-        const request = { ref: `${lease}-${expected}`, total, expected };
-        for (let offset = 0; offset < total; offset += WRITE_CHUNK_BYTES) {
-          const chunk = data.subarray(offset, offset + WRITE_CHUNK_BYTES);
-          stream.write({ ...request, action: WRITE_ACTION.write, offset, data: chunk });
-        }
-        stream.end({ ...request, action: WRITE_ACTION.commit, offset: total, labels: blobLabels });
+        const sink: Writable = stream;
+        messages.pipe(sink);
       }),
     close: () => client.close(),
   };
+}
+
+async function* writeMessages(blob: ContentBlob, owner: string): AsyncGenerator<object> {
+  const request = { ref: `${owner}-${blob.digest}`, total: blob.sizeBytes, expected: blob.digest };
+  let offset = 0;
+  for await (const bytes of blob.bytes) {
+    for (let at = 0; at < bytes.length; at += WRITE_CHUNK_BYTES) {
+      const data = bytes.subarray(at, at + WRITE_CHUNK_BYTES);
+      yield { ...request, action: WRITE_ACTION.write, offset, data };
+      offset += data.length;
+    }
+  }
+  yield { ...request, action: WRITE_ACTION.commit, offset, labels: blob.labels };
 }
 
 function refusal({ code, details }: ServiceError): SkeinError {

@@ -58,6 +58,18 @@ export function createContainerdContent(
         bytes: isLeft ? containerd.read(digest, offset) : nothing(),
       });
     },
+    add: async (digest, manifest, open) => {
+      const response = await containerd.call('info', { digest: manifest });
+      if (!response.ok) return response;
+      const { info } = response.value as { readonly info: { readonly labels: object } };
+      // The garbage collector retains the blobs that a manifest's labels name.
+      if (!Object.values(info.labels).includes(digest)) return ok(undefined);
+      const blob = await open();
+      const written = blob.ok
+        ? await containerd.write({ ...blob.value, digest, labels: {} })
+        : blob;
+      return written.ok || written.error.code === 'already-exists' ? ok(undefined) : written;
+    },
     rename: async (from, names) => {
       const found = await containerd.call('getImage', { name: from });
       if (!found.ok) return found;

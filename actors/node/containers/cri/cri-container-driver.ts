@@ -29,7 +29,7 @@ import { createPodCgroups } from './pod-groups.ts';
 import { createPodSandboxes } from './pod-sandboxes.ts';
 import { readUsage } from './engine-usage.ts';
 import { podLogDirectory } from './sandbox-config.ts';
-import { createRegistryCheck } from './engine-registries.ts';
+import { createEngineRegistries } from './engine-registries.ts';
 import { provideSandboxImage } from './sandbox-image.ts';
 import { directoryUsage } from '../volumes/disk/directory-usage.ts';
 
@@ -90,7 +90,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     capabilities: { addresses: 'own', tty: true, mounts: 'mounted' },
     images: {
       ...createCriImages(client, createContainerdContent(containerd, client), importBuiltIn),
-      overridesRegistry: createRegistryCheck(client, containerd),
+      ...createEngineRegistries(client, containerd),
     },
     open: async () => {
       const seen = await table.refresh();

@@ -123,11 +123,14 @@ const heldImage = ({
   isPinned: pinned,
 });
 
-/** Engines describe most errors only in their text. */
+/** containerd and CRI-O describe most errors only in their text. */
 const REASONS = [
-  [/\b401\b|\b403\b|unauthorized|access denied|authentication required/i, 'unauthorized'],
+  [
+    /\b401\b|\b403\b|unauthorized|access denied|resource is denied|authentication required/i,
+    'unauthorized',
+  ],
   [/invalid reference format|failed to parse image reference/i, 'invalid'],
-  [/not found|manifest unknown/i, 'not-found'],
+  [/not found|(manifest|name) unknown/i, 'not-found'],
 ] as const;
 
 function pullError(image: string, error: SkeinError): SkeinError {

@@ -1,10 +1,21 @@
 // Reads containerd's registry configuration: mirrors and credentials in its config file, and hosts.toml files.
 
-import { readdir, readFile } from 'node:fs/promises';
-import { basename, resolve } from 'node:path';
-import { runProgram, unwrap } from '../../../../runtime/index.ts';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { basename, dirname, resolve } from 'node:path';
+import {
+  asSkeinError,
+  failed,
+  runProgram,
+  SkeinError,
+  unwrap,
+  writeFileAtomicSync,
+} from '../../../../runtime/index.ts';
+import type { ImageStore } from '../../../objects/images/image-store.ts';
+import type { RegistryHost } from '../../../objects/images/registry-host.ts';
 import type { ContainerdClient } from './containerd-client.ts';
 import type { CriClient } from './cri-client.ts';
+import { certificateHosts, endpointHosts, parseHostsFile } from './hosts-file.ts';
 import {
   hostDirectories,
   overridesRegistry,
@@ -14,6 +25,7 @@ import {
 import type { RegistryConfig } from './registry-config.ts';
 
 const DUMP_TIMEOUT_MS = 10_000;
+const OWN_MARK = '# Written by Skein while containerd pulls an image from this address.';
 
 /** Runs `config dump` with the program and the config file of a running containerd. */
 export async function dumpConfig(pid: number): Promise<RegistryConfig> {
@@ -27,24 +39,54 @@ export async function dumpConfig(pid: number): Promise<RegistryConfig> {
   return parseConfigDump(unwrap(dump));
 }
 
-/** containerd reads these files at each pull, so they are not cached. */
-async function hasHostsOverride(config: RegistryConfig, registry: string): Promise<boolean> {
-  for (const directory of hostDirectories(config, registry)) {
-    const names = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT') throw error;
-    });
-    if (names === undefined) continue;
-    if (!names.includes('hosts.toml')) return false;
-    return overridesRegistry(await readFile(`${directory}/hosts.toml`, 'utf8'), registry);
+/** containerd reads these directories at each pull, so they are not cached. */
+const directoryOf = (config: RegistryConfig, registry: string): string | undefined =>
+  hostDirectories(config, registry).find((path) => existsSync(path));
+
+const hostsFileIn = (directory: string | undefined): string | undefined =>
+  directory !== undefined && readdirSync(directory).includes('hosts.toml')
+    ? readFileSync(`${directory}/hosts.toml`, 'utf8')
+    : undefined;
+
+const isNamed = ({ registries }: RegistryConfig, registry: string): boolean =>
+  registries.some((name) => name === '*' || name === registry);
+
+function hostsOf(config: RegistryConfig, registry: string): readonly RegistryHost[] | undefined {
+  if (isNamed(config, registry)) {
+    const endpoints = config.endpoints?.get(registry) ?? config.endpoints?.get('*');
+    return endpoints && endpointHosts(endpoints, registry);
   }
-  return false;
+  const directory = directoryOf(config, registry);
+  if (directory === undefined) return undefined;
+  const read = (path: string): string => readFileSync(resolve(directory, path), 'utf8');
+  const toml = hostsFileIn(directory);
+  return toml === undefined
+    ? certificateHosts(readdirSync(directory), registry, read)
+    : parseHostsFile(toml, registry, read);
 }
 
-/** Implements `ImageStore.overridesRegistry`. */
-export function createRegistryCheck(
+/**
+ * containerd applies `_default` to every address without a directory of its own, even on loopback. Returns the
+ * directory that exempts the address; undefined if none is needed.
+ */
+function exempt(config: RegistryConfig, address: string): string | undefined {
+  const used = directoryOf(config, address);
+  const toml = hostsFileIn(used);
+  if (toml?.startsWith(OWN_MARK) === true) return used;
+  if (toml === undefined || basename(used!) !== '_default') return undefined;
+  const own = `${dirname(used!)}/${address}`;
+  mkdirSync(own);
+  const text = `${OWN_MARK}\nserver = "http://${address}"\n`;
+  writeFileAtomicSync(`${own}/hosts.toml`, text, { mode: 0o644 });
+  return own;
+}
+
+export function createEngineRegistries(
   cri: Pick<CriClient, 'call'>,
   containerd: Pick<ContainerdClient, 'call'>,
-): (registry: string) => Promise<boolean> {
+): Required<Pick<ImageStore, 'overridesRegistry' | 'registryHosts' | 'withoutMirror'>> {
+  let pulls = 0;
+  let exemption: string | undefined;
   let dumped: { readonly pid: number; readonly config: RegistryConfig } | undefined;
   const readConfig = async (): Promise<RegistryConfig> => {
     const status = await cri.call('Status', { verbose: true });
@@ -57,14 +99,37 @@ export function createRegistryCheck(
     if (dumped?.pid !== pid) dumped = { pid, config: await dumpConfig(pid) };
     return dumped.config;
   };
-  return async (registry) => {
-    try {
-      const config = await readConfig();
-      const isNamed = config.registries.some((name) => name === '*' || name === registry);
-      return isNamed || (await hasHostsOverride(config, registry));
-    } catch {
-      // A configuration that cannot be read, such as CRI-O's, may redirect pulls to any mirror.
-      return true;
-    }
+  return {
+    overridesRegistry: (registry) =>
+      readConfig()
+        .then(
+          (config) =>
+            isNamed(config, registry) ||
+            overridesRegistry(hostsFileIn(directoryOf(config, registry)) ?? '', registry),
+        )
+        // A configuration that cannot be read, such as CRI-O's, may redirect pulls to any mirror.
+        .catch(() => true),
+    registryHosts: (registry) =>
+      readConfig()
+        .then((config) => hostsOf(config, registry))
+        .catch(() => undefined),
+    withoutMirror: async (address, pull) => {
+      const config = await readConfig().catch(() => undefined);
+      try {
+        exemption = (config && exempt(config, address)) ?? exemption;
+      } catch (error) {
+        const why = `cannot write a hosts.toml for it: ${asSkeinError(error).message}`;
+        return failed(new SkeinError('unavailable', why));
+      }
+      pulls++;
+      try {
+        return await pull();
+      } finally {
+        if (--pulls === 0 && exemption !== undefined) {
+          rmSync(exemption, { recursive: true, force: true });
+          exemption = undefined;
+        }
+      }
+    },
   };
 }

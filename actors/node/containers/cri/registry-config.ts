@@ -5,11 +5,13 @@ export interface RegistryConfig {
   readonly directories: readonly string[];
   /** The registries with mirrors or credentials in the main configuration; `*` stands for all. */
   readonly registries: readonly string[];
+  /** The URLs of those mirrors. Absent if they are unknown, or may need credentials or certificates. */
+  readonly endpoints?: ReadonlyMap<string, readonly string[]>;
 }
 
 interface StatusRegistry {
   readonly configPath?: string;
-  readonly mirrors?: object | null;
+  readonly mirrors?: Readonly<Record<string, { readonly endpoint?: string[] | null }>> | null;
   readonly auths?: object | null;
   readonly configs?: Readonly<Record<string, { readonly auth?: object | null }>> | null;
 }
@@ -34,7 +36,10 @@ export function parseStatusConfig(json: string): RegistryConfig | undefined {
   if (registry === undefined) return undefined;
   const { configPath = '', mirrors, auths, configs } = registry;
   const withAuth = Object.entries(configs ?? {}).flatMap(([name, { auth }]) => (auth ? name : []));
-  return configOf(configPath, [...Object.keys({ ...mirrors, ...auths }), ...withAuth]);
+  const config = configOf(configPath, [...Object.keys({ ...mirrors, ...auths }), ...withAuth]);
+  if (Object.keys({ ...auths, ...configs }).length > 0) return config;
+  const all = Object.entries(mirrors ?? {});
+  return { ...config, endpoints: new Map(all.map(([name, one]) => [name, one.endpoint ?? []])) };
 }
 
 const REGISTRY_TABLE = /^\s*\[plugins\.["'][^"']*\bcri\b[^"']*["']\.registry\]([^[]*)/m;

@@ -1,11 +1,11 @@
 // The engine's registry configuration decides where images come from, including the sandbox image.
 
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CriClient } from '../../../../actors/node/containers/cri/cri-client.ts';
-import { createRegistryCheck } from '../../../../actors/node/containers/cri/engine-registries.ts';
+import { createEngineRegistries } from '../../../../actors/node/containers/cri/engine-registries.ts';
 import { parseConfigDump } from '../../../../actors/node/containers/cri/registry-config.ts';
 import { provideSandboxImage } from '../../../../actors/node/containers/cri/sandbox-image.ts';
 import {
@@ -28,9 +28,12 @@ describe("containerd's registry configuration", () => {
     mkdirSync(join(root, name));
     writeFileSync(join(root, name, 'hosts.toml'), text);
   };
-  const overridden = async (registry: object | undefined): Promise<readonly string[]> => {
+  const engineOf = (registry: object | undefined) => {
     const Status = () => ok({ info: { config: JSON.stringify({ registry }) } });
-    const check = createRegistryCheck(engineWith({ Status }), { call: async () => refused });
+    return createEngineRegistries(engineWith({ Status }), { call: async () => refused });
+  };
+  const overridden = async (registry: object | undefined): Promise<readonly string[]> => {
+    const check = engineOf(registry).overridesRegistry;
     const names = ['docker.io', 'quay.io', 'lan:5000'];
     const results = await Promise.all(names.map(check));
     return names.filter((_, i) => results[i]);
@@ -57,6 +60,66 @@ describe("containerd's registry configuration", () => {
     const mirrors = { 'quay.io': {} };
     assert.deepEqual(await overridden({ mirrors, configs, auths: null }), ['docker.io', 'quay.io']);
     assert.equal((await overridden({ mirrors: { '*': {} } })).length, 3);
+  });
+
+  it('gives the peer its servers in order, with their paths, headers and certificates', async () => {
+    hosts(
+      'docker.io',
+      `
+      [host."https://harbor.test/v2/hub"]
+        override_path = true
+        capabilities = ["pull"]
+        ca = "own.crt"
+        header = { X-Team = ["a", "b"] }
+      [host."lan:5000/base"]
+        skip_verify = true`,
+    );
+    writeFileSync(join(root, 'docker.io', 'own.crt'), 'PEM');
+    hosts('_default', 'server = "http://company.test"');
+    hosts('broken.test', '[host');
+    const { registryHosts } = engineOf({ configPath: root });
+    const [harbor, lan, hub] = (await registryHosts('docker.io'))!;
+    assert.deepEqual(harbor, {
+      url: 'https://harbor.test/v2/hub',
+      skipsTags: true,
+      skipsBlobs: false,
+      headers: { 'x-team': 'a, b' },
+      tls: { extraCa: 'PEM', rejectUnauthorized: true },
+    });
+    assert.deepEqual([lan!.url, lan!.tls!.rejectUnauthorized], ['https://lan:5000/base/v2', false]);
+    assert.equal(hub!.url, 'https://registry-1.docker.io/v2');
+    assert.deepEqual(
+      (await registryHosts('quay.io'))!.map(({ url }) => url),
+      ['http://company.test/v2'],
+    );
+    assert.equal(await registryHosts('broken.test'), undefined);
+  });
+
+  it('gives the peer the mirrors of the config file, unless that has credentials', async () => {
+    const mirrors = { '*': { endpoint: ['http://a.test', 'https://b.test/v2/hub'] } };
+    const urls = ['http://a.test/v2', 'https://b.test/v2/hub', 'https://quay.io/v2'];
+    assert.deepEqual(
+      await engineOf({ mirrors }).registryHosts('quay.io'),
+      urls.map((url) => ({ url })),
+    );
+    const configs = { 'a.test': { auth: {} } };
+    assert.equal(await engineOf({ mirrors, configs }).registryHosts('quay.io'), undefined);
+  });
+
+  it("exempts the peer's address from _default for as long as pulls last", async () => {
+    const { withoutMirror } = engineOf({ configPath: root });
+    const address = '127.0.0.1:7478';
+    assert.deepEqual(await withoutMirror(address, async () => ok(readdirSync(root))), ok([]));
+    hosts('_default', 'server = "http://company.test"');
+    await withoutMirror(address, async () => {
+      await withoutMirror(address, async () => refused);
+      assert.match(
+        readFileSync(join(root, address, 'hosts.toml'), 'utf8'),
+        /^server = "http:..127/m,
+      );
+      return refused;
+    });
+    assert.deepEqual(readdirSync(root), ['_default']);
   });
 
   it('may override every registry if it cannot be read', async () => {

@@ -1,7 +1,7 @@
 // Real engines get images from each other, and each blob comes from its registry once.
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createCriContainerDriver } from '../../../../actors/node/containers/cri/cri-container-driver.ts';
 import type { ContainerDriver } from '../../../../actors/node/containers/driver/container-driver.ts';
@@ -18,6 +18,7 @@ import {
   createRingLogger,
   createSystemClock,
   createSystemRandom,
+  runProgram,
 } from '../../../../runtime/index.ts';
 import { createRegistry } from '../../../containerd/image-registry.ts';
 import { machinesOrSkip, startMachine } from '../../../containerd/machine.ts';
@@ -25,6 +26,7 @@ import type { Machine } from '../../../containerd/machine.ts';
 import type { Service } from '../../../containerd/service-process.ts';
 import { testImages } from '../../../containerd/test-images.ts';
 import { somePorts } from '../../../some-ports.ts';
+import { until } from '../../../until.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { viewOf } from '../../objects/view-of.ts';
 import { valueOf } from '../containers/driver-compliance.ts';
@@ -65,6 +67,20 @@ describe('the images of two machines', function () {
       const machine = await startMachine();
       machines.push(machine);
       const { directory, socket } = machine;
+      // Both engines send every registry but open.test to one server, as at a site without internet.
+      const certs = join(directory, 'certs');
+      for (const name of ['_default', 'open.test'])
+        mkdirSync(join(certs, name), { recursive: true });
+      writeFileSync(join(certs, '_default', 'hosts.toml'), `server = "http://127.0.0.1:${port}"`);
+      appendFileSync(
+        join(
+          directory,
+          readdirSync(directory).find((name) => name.endsWith('.toml'))!,
+        ),
+        `\n[plugins."io.containerd.grpc.v1.cri".registry]\nconfig_path = "${certs}"\n`,
+      );
+      await machine.engine.kill();
+      await machine.engine.start();
       const own = join(directory, 'driver');
       const driver = createCriContainerDriver({ socket, owner: peer, directory: own, log });
       drivers.push(driver);
@@ -88,7 +104,7 @@ describe('the images of two machines', function () {
     };
     const put = (key: string, value: string): void =>
       void store.apply({ compare: [], success: [{ type: 'put', key, value }] });
-    put(levelKey, '2');
+    put(levelKey, '3');
     put(imageSettingsKey, JSON.stringify({ mirrors }));
   });
   after(async () => {
@@ -99,6 +115,25 @@ describe('the images of two machines', function () {
   });
 
   const pull = (peer: 0 | 1, image: string) => imagesOf(peer).pull(image, undefined);
+
+  it('can be served whole, although the engine had their layer in another compression', async () => {
+    const { directory, socket } = machines[0]!;
+    const archive = join(directory, 'own.tar');
+    const source = `docker://127.0.0.1:${port}/web:2`;
+    valueOf(
+      await runProgram('skopeo', [
+        'copy',
+        '--src-tls-verify=false',
+        source,
+        `docker-archive:${archive}:own:1`,
+      ]),
+    );
+    valueOf(await runProgram('ctr', ['-a', socket, '-n', 'k8s.io', 'images', 'import', archive]));
+    const { id } = valueOf(await pull(0, 'open.test/user:1'));
+    await until('the skipped layer is there', async () =>
+      valueOf(await shared[0]!.list()).images.some((one) => one.id === id && !one.isLocalOnly),
+    );
+  });
 
   it('are downloaded from the registry once, although both pull at the same time', async () => {
     const both = await Promise.all([pull(0, 'open.test/node:1'), pull(1, 'open.test/node:1')]);
@@ -112,7 +147,9 @@ describe('the images of two machines', function () {
 
   it('come from the other machine while the registry is unreachable', async () => {
     valueOf(await pull(0, 'open.test/web:1'));
+    valueOf(await pull(0, 'mirrored.test/busybox:1'));
     await registry.kill();
+    assert.match(valueOf(await pull(1, 'mirrored.test/busybox:1')).warning ?? '', /unreachable/);
     const { warning, tags } = valueOf(await pull(1, 'open.test/web:1'));
     assert.deepEqual(tags, ['open.test/web:1']);
     assert.match(warning ?? '', /open\.test is unreachable/);

@@ -44,7 +44,7 @@ describe('an image for ten machines', () => {
   const blobs = new Map([manifest, ...parts].map((bytes) => [digestOf(bytes), bytes]));
   let sentBytes = 0;
   const registry = createServer((request, response) => {
-    const bytes = blobs.get(request.url?.split('/').at(-1) ?? '');
+    const bytes = blobs.get(/sha256:\w+/.exec(request.url ?? '')?.[0] ?? '');
     sentBytes += bytes?.length ?? 0;
     // Some say how long a manifest is, and some do not.
     const isBlob = request.url?.includes('/blobs/') === true;
@@ -63,14 +63,14 @@ describe('an image for ten machines', () => {
     for (const [peer, mesh] of createMemoryMeshes(PEERS)) {
       const files = createDiskBlobFiles(join(directory, peer));
       const desk = await openPullServer({
-        content: { open: nothing, rename: nothing, forget: async () => undefined },
+        content: { open: nothing, add: nothing, rename: nothing, forget: async () => undefined },
         loadedBlobs: { open: nothing },
         arrivals: createBlobDownloads(files, clock),
         registries: createHttpsRegistries(),
         mesh,
         peers: () => PEERS,
         holders: () => [],
-        mirrors: () => [url],
+        locate: async (image) => ({ ...image, mirrors: [url] }),
         isUsedBy: () => true,
         openServer: openLoopbackImageServer,
         clock,

@@ -22,16 +22,23 @@ const files: BlobFiles = {
 };
 
 describe('a machine that pulls what many others have', () => {
-  it('does not always ask the same one first', async () => {
+  it("does not always ask the same one first, and passes on the registry's refusal", async () => {
     const clock = createTestClock();
     const nothing = async () => failed(new SkeinError('not-found', 'it is not here'));
     let ask: Parameters<OpenImageServer>[0] | undefined;
     let asked: string[] = [];
+    const refusals = [
+      [new SkeinError('not-found', 'no such blob'), 404],
+      [new SkeinError('unauthorized', 'denied'), 403],
+      [new SkeinError('unavailable', 'rate limit', { status: 429 }), 429],
+      [new SkeinError('unavailable', 'no route'), 502],
+    ] as const;
+    let [refusal, status]: readonly [SkeinError, number] = refusals[0];
     const desk = await openPullServer({
-      content: { open: nothing, rename: nothing, forget: async () => undefined },
+      content: { open: nothing, add: nothing, rename: nothing, forget: async () => undefined },
       loadedBlobs: { open: nothing },
       arrivals: createBlobDownloads(files, clock),
-      registries: { resolve: nothing, open: nothing },
+      registries: { resolve: nothing, open: async () => failed(refusal) },
       mesh: {
         self: 'self',
         openStream: async (peer) => {
@@ -42,7 +49,7 @@ describe('a machine that pulls what many others have', () => {
       },
       peers: () => PEERS,
       holders: () => PEERS,
-      mirrors: () => [],
+      locate: async (image) => ({ ...image, mirrors: [] }),
       isUsedBy: () => true,
       openServer: async (answer) => {
         ask = answer;
@@ -54,15 +61,21 @@ describe('a machine that pulls what many others have', () => {
     const first = new Set<string>();
     for (let pulls = 0; pulls < 20; pulls++) {
       asked = [];
+      [refusal, status] = refusals[pulls % refusals.length]!;
       const location = { registry: 'registry.test', repository: 'app', mirrors: [] };
-      const { credentials, close } = desk.open({ digest: DIGEST, location, isRegistryAway: false });
+      const { credentials, close, failure } = desk.open({
+        digest: DIGEST,
+        location,
+        isRegistryAway: false,
+      });
       const shown = Buffer.from(`${credentials.username}:${credentials.password}`);
       const authorization = `Basic ${shown.toString('base64')}`;
       const url = `/v2/app/manifests/${DIGEST}`;
       assert.equal(
         (await ask!({ method: 'GET', url, authorization, range: undefined })).status,
-        404,
+        status,
       );
+      assert.equal(failure()?.message, `registry.test: ${refusal.message}`);
       first.add(asked[0]!);
       close();
     }

@@ -7,6 +7,8 @@ import type {
   ImageStore,
   RegistryCredentials,
 } from '../../../../actors/objects/images/image-store.ts';
+import { createRegistryLocator } from '../../../../actors/node/images/registry-location.ts';
+import type { RegistryHost } from '../../../../actors/objects/images/registry-host.ts';
 import type { KnownImage } from '../../../../actors/objects/images/known-images.ts';
 import { createRingLogger, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ErrorCode, Result } from '../../../../runtime/index.ts';
@@ -28,6 +30,10 @@ interface World {
   readonly here?: HeldImage;
   /** The registry for which the engine has a configuration of its own. */
   readonly overridden?: string;
+  /** The servers of that configuration, if the peer can use them. */
+  readonly hosts?: readonly RegistryHost[];
+  /** Whether the engine sends its pulls from this peer elsewhere. */
+  readonly isPeerIgnored?: boolean;
   /** What the zone shows for pods without a Secret. */
   readonly lent?: RegistryCredentials;
 }
@@ -39,27 +45,41 @@ function worldOf(world: World) {
   const pulls: PullRequest[] = [];
   const remembered: unknown[] = [];
   const forgotten: string[] = [];
+  const problems: unknown[] = [];
+  const settings = () => ({ mirrors: {}, whenAway });
   const pull: ImageStore['pull'] = async (image) =>
     image === 'from peers' ? fromPeers : refusal('unavailable');
   const engine: ImageStore = {
     find: async () => ok(here),
     pull,
     overridesRegistry: async (name) => name === world.overridden,
+    registryHosts: async () => world.hosts,
     list: async () => ok([]),
     remove: async () => ok(undefined),
     usage: async () => ok({ path: '/', usedBytes: 0 }),
     content: {
       open: async () => refusal('not-found'),
+      add: async () => ok(undefined),
       rename: async () => ok(undefined),
       forget: async (digest) => void forgotten.push(digest),
     },
   };
   const images = createSharedImages({
     engine,
+    locate: createRegistryLocator(engine, settings, () => undefined),
+    report: (problem) => void problems.push(problem),
     server: {
+      address: '127.0.0.1:7478',
+      complete: async () => ok(undefined),
       open: (wish) => {
         pulls.push(wish);
-        return { name: 'from peers', credentials: SECRET, close: () => [] };
+        return {
+          name: 'from peers',
+          credentials: SECRET,
+          close: () => [],
+          wasAsked: () => world.isPeerIgnored !== true,
+          failure: () => undefined,
+        };
       },
       close: () => undefined,
     },
@@ -67,16 +87,16 @@ function worldOf(world: World) {
       resolve: async ({ credentials }: RegistryLocation) => registry(credentials !== undefined),
       open: async () => refusal('unavailable'),
     },
-    settings: () => ({ mirrors: {}, whenAway }),
+    settings,
     hasOthers: () => true,
     lent: () => lent,
     loaded: (image) => (image.endsWith('brought:1') ? { digest: DIGEST } : undefined),
     known: () => known,
-    remember: (...words) => void remembered.push(words),
+    remember: (...words) => void remembered.push(words.filter((one) => one !== undefined)),
     clock,
     log: createRingLogger(clock),
   });
-  return { images, pulls, remembered, forgotten };
+  return { images, pulls, remembered, forgotten, problems };
 }
 
 const away = (): Result<string> => refusal('unavailable');
@@ -91,6 +111,31 @@ describe('a machine that configures its own source for a registry', () => {
       assert.deepEqual(await world.images.pull(IMAGE, undefined), refusal('unavailable'));
       assert.deepEqual([world.pulls, world.remembered], [[], []]);
     }
+  });
+
+  it('shares images if the peer can ask that source, and records their tags separately', async () => {
+    const vias = new Set<unknown>();
+    for (const url of ['https://a.test/v2', 'https://a.test/v2', 'https://b.test/v2']) {
+      const world = worldOf({
+        registry: () => ok(DIGEST),
+        overridden: 'registry.test',
+        hosts: [{ url }],
+      });
+      assert.ok((await world.images.pull(IMAGE, undefined)).ok);
+      assert.deepEqual(world.pulls[0]!.location.engineHosts, [{ url }]);
+      vias.add((world.remembered[0] as unknown[])[3]);
+    }
+    assert.ok(vias.size === 2 && !vias.has(undefined));
+  });
+
+  it('is reported if its engine never asks the peer, without the advice to load the image again', async () => {
+    const world = worldOf({ registry: away, fromPeers: refusal('not-found'), isPeerIgnored: true });
+    const pulled = await world.images.pull('brought:1', undefined);
+    assert.match(
+      pulled.ok ? '' : pulled.error.message,
+      /from a file, but the container engine did not/,
+    );
+    assert.match(String(world.problems), /did not pull from this peer at 127.0.0.1:7478/);
   });
 
   it('still shares the images of other registries', async () => {
@@ -188,6 +233,22 @@ describe('an image from other peers', () => {
       assert.ok(!(await world.images.pull(name, undefined)).ok);
     }
     assert.deepEqual(world.pulls, []);
+  });
+});
+
+describe('a pull at which the peer and the engine fail', () => {
+  it("has the registry's answer, or else both causes", async () => {
+    const errorOf = async (code: ErrorCode): Promise<string> => {
+      const registry = () => failed(new SkeinError(code, 'from the registry'));
+      const pulled = await worldOf({ registry }).images.pull(IMAGE, undefined);
+      return pulled.ok ? '' : pulled.error.message.replace(`image ${IMAGE}: `, '');
+    };
+    assert.equal(await errorOf('not-found'), 'not found: from the registry');
+    assert.equal(await errorOf('unauthorized'), 'access denied: from the registry');
+    assert.equal(
+      await errorOf('unavailable'),
+      'from the registry; the container engine: it is unavailable',
+    );
   });
 });
 

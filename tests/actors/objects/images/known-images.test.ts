@@ -26,3 +26,13 @@ describe('what the zone remembers of a private image', () => {
     }
   });
 });
+
+describe("the digests that an engine's own servers have resolved", () => {
+  it('are recorded apart from those of the registry', () => {
+    const store = createMemoryStore();
+    const via = '0123456789abcdef';
+    store.apply(rememberImage(store.view, IMAGE, DIGEST, [undefined], via)!);
+    assert.equal(knownImage(store.view, IMAGE, via)?.digest, DIGEST);
+    assert.equal(knownImage(store.view, IMAGE), undefined);
+  });
+});
