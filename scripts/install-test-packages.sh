@@ -12,6 +12,8 @@ packages=(
   systemd dbus user-mode-linux drbd-utils btrfs-progs
   # programs to compare with, and clients
   etcd-server chromium unzip
+  # services outside the cluster
+  tinyproxy-bin prometheus-alertmanager
   # acceptance tests
   mmdebstrap apt-utils pebble nginx-light postgresql-15 curl openssl
 )

@@ -11,7 +11,9 @@ export const adapters: readonly string[] = [
   'runtime/system-random.ts',
   // Files, HTTP requests and programs, for other adapters.
   'runtime/atomic-file.ts',
+  'runtime/external-http.ts',
   'runtime/http-client.ts',
+  'runtime/system-trust.ts',
   'runtime/run-program.ts',
   // Keys and files of the mesh.
   'mesh/datagram/datagram-cipher.ts',
@@ -35,6 +37,7 @@ export const adapters: readonly string[] = [
   'actors/zone/pki/file-kubeconfig.ts',
   'actors/zone/pki/x509-authority.ts',
   // External certificate authorities (ACME).
+  'actors/zone/ingress/acme/acme-session.ts',
   'actors/zone/ingress/acme/https-acme-client.ts',
   // Probes of the kernels of unreachable peers.
   'actors/zone/replication/node-lifecycle/tcp-kernel-probe.ts',
@@ -65,10 +68,12 @@ export const adapters: readonly string[] = [
   // Pods as containers of an engine, and what fences them.
   'actors/node/containers/cri/',
   // Image transfer: files, registries, and the image server for this machine's engine.
+  'actors/node/images/credential-plugins.ts',
   'actors/node/images/disk-blob-files.ts',
   'actors/node/images/disk-loaded-blobs.ts',
   'actors/node/images/https-registries.ts',
   'actors/node/images/loopback-image-server.ts',
+  'actors/node/images/registry-session.ts',
   // What was prepared on this machine for its pods.
   'actors/node/containers/machine-records-file.ts',
   // Device plugins, reached through their sockets.

@@ -410,6 +410,8 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'runtime/system-random.ts': 'nothing of the outside fails here',
   'runtime/atomic-file.ts': 'runtime/shared-adapters.test.ts',
   'runtime/http-client.ts': 'runtime/shared-adapters.test.ts',
+  'runtime/external-http.ts': 'runtime/external-http.test.ts',
+  'runtime/system-trust.ts': 'runtime/external-http.test.ts',
   'runtime/run-program.ts': 'runtime/shared-adapters.test.ts',
   'mesh/datagram/datagram-cipher.ts': 'mesh/datagram/sealed-datagram.test.ts',
   'mesh/datagram/udp-datagram-socket.ts': 'mesh/datagram/udp.test.ts',
@@ -491,6 +493,8 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/node/routing/pod-network/udp-path-probes.ts': links,
   'actors/node/images/disk-blob-files.ts': 'actors/node/images/image-adapters.test.ts',
   'actors/node/images/disk-loaded-blobs.ts': 'cli/images-load.test.ts',
+  'actors/node/images/credential-plugins.ts': 'actors/node/images/credential-plugins.test.ts',
+  'actors/node/images/registry-session.ts': 'actors/node/images/image-adapters.test.ts',
   'actors/node/images/https-registries.ts': 'actors/node/images/image-adapters.test.ts',
   'actors/node/images/loopback-image-server.ts': 'actors/node/images/image-adapters.test.ts',
   'actors/node/containers/volumes/node-pod-keys.ts': 'nothing of the outside fails here',
@@ -512,6 +516,7 @@ const faults: Readonly<Record<string, Faults | string>> = {
     'actors/zone/replication/kernel-probe.test.ts',
   'actors/zone/health/receivers/send-notification.ts':
     'actors/zone/health/receivers/send-notification.test.ts',
+  'actors/zone/ingress/acme/acme-session.ts': 'actors/zone/ingress/acme/https-acme-client.test.ts',
   'actors/zone/ingress/acme/https-acme-client.ts':
     'actors/zone/ingress/acme/https-acme-client.test.ts',
 };

@@ -116,6 +116,7 @@ export const PARTS: readonly Part[] = [
       'actors/node/routing/nftables/nft-process',
       'actors/node/routing/nftables/two-peers',
       'actors/node/routing/nftables/wrong-rules',
+      'actors/node/routing/pod-network/path-mtu',
       'actors/node/routing/pod-network/pod-network',
       'actors/node/routing/policies/policy-traffic',
       'actors/node/routing/services/service-traffic',
@@ -127,6 +128,7 @@ export const PARTS: readonly Part[] = [
       'conformance/etcd/*',
       'consensus/replica/full-tmpfs',
       'containerd/*',
+      'external/*',
     ],
   },
   {
