@@ -44,6 +44,16 @@ export function parseCriLine(line: Buffer): CriLine | undefined {
   return { time: line.toString('latin1', 0, first), stream, tag, text: line.subarray(third + 1) };
 }
 
+/** The records in these bytes of a log file, without their line feeds. */
+export function* recordsOf(block: Buffer): Generator<Buffer> {
+  for (let start = 0; start < block.length;) {
+    const found = block.indexOf(NEWLINE, start);
+    const end = found === -1 ? block.length : found;
+    yield block.subarray(start, end);
+    start = end + 1;
+  }
+}
+
 /** Splits a stream of bytes into lines for the log, without their line feeds. */
 export interface LineCutter {
   readonly push: (chunk: Buffer, line: (tag: CriTag, text: Buffer) => void) => void;

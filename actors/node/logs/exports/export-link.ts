@@ -33,11 +33,11 @@ export function createExportLink(
       for (const pod of batch.pods) known.set(pod.uid, pod);
       const streams = batch.parts.flatMap((part) => {
         const pod = known.get(part.log.replace(/_[^_]+_\d+$/, ''));
-        const bytes = part.bytes.subarray(0, wholeLines(part));
+        const bytes = part.bytes.subarray(0, wholeLines(part, batch.atMs));
         return pod === undefined ? [] : lokiStreams({ ...part, bytes }, pod, node);
       });
       if (streams.length > 0) await target.push(streams);
-      const sizes = batch.parts.map((part) => part.offset + wholeLines(part));
+      const sizes = batch.parts.map((part) => part.offset + wholeLines(part, batch.atMs));
       cursor = cursorAfter(cursor, batch, sizes);
       await target.writeCursor(cursor);
       return sizes;

@@ -2,28 +2,18 @@
 //
 // A line belongs to the block in which it begins, and has the time and the position of its first fragment.
 
-import { parseCriLine } from '../../../objects/logs/cri-log.ts';
+import { parseCriLine, recordsOf } from '../../../objects/logs/cri-log.ts';
 import type { CriStream } from '../../../objects/logs/cri-log.ts';
 
 /** Text beyond this length of a line is not searched. */
 const LINE_LIMIT_BYTES = 16 * 1024 * 1024;
 /** The next fragment of a line is looked for in this many blocks. One is too few: a file's last block may be tiny. */
 export const FRAGMENT_DISTANCE = 2;
-const NEWLINE = 0x0a;
 const newline = Buffer.from('\n');
 
 /** May be true for a block that only has such text in a line. */
 const hasFragments = (block: Buffer): boolean =>
   block.includes('stdout P') || block.includes('stderr P');
-
-function* recordsOf(block: Buffer): Generator<Buffer> {
-  for (let start = 0; start < block.length;) {
-    const found = block.indexOf(NEWLINE, start);
-    const end = found === -1 ? block.length : found;
-    yield block.subarray(start, end);
-    start = end + 1;
-  }
-}
 
 /** The streams whose last line in these consecutive blocks is not complete. */
 export function openStreams(blocks: readonly Buffer[]): Set<CriStream> {
