@@ -5,6 +5,7 @@ import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { DESCRIPTIONS_PACKAGE, formatDescriptions } from './api-descriptions.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 process.chdir(root);
@@ -230,6 +231,10 @@ for (const name of ['page.html', 'icon.svg']) {
   copyFileSync(join(page, name), join(dashboard, name));
 }
 
-const bundled = findBundledPackages({ ...ofProgram, ...ofLibraries, ...ofPage.inputs });
+const { DEFINITIONS } = await import('../dist/actors/kinds/schema/schema.generated.js');
+writeFileSync(join(outdir, 'descriptions.json'), formatDescriptions(Object.keys(DEFINITIONS)));
+
+const inputs = { ...ofProgram, ...ofLibraries, ...ofPage.inputs, [DESCRIPTIONS_PACKAGE]: {} };
+const bundled = findBundledPackages(inputs);
 writeFileSync(join(outdir, 'licences.txt'), licencesOf(bundled));
 writeFileSync(join(outdir, 'sbom.cdx.json'), formatSbom(bundled));

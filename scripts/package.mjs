@@ -38,6 +38,7 @@ function inside() {
   const pages = readdirSync(join('dist', 'program', 'dashboard'));
   const read = [
     'package.json',
+    'dist/program/descriptions.json',
     'examples/hello.yaml',
     'examples/skein.service',
     ...pages.map((name) => `dist/program/dashboard/${name}`),

@@ -45,7 +45,6 @@ import type { ApiRequest, ApiResponse, User, ProxyTarget } from './request/api-r
 import { refusal } from './request/api-request.ts';
 import { checkTimeout, isPretty } from './request/parameters.ts';
 import type { ResourceRoute, Route } from './request/route.ts';
-import { parseRoute } from './request/route.ts';
 import {
   badRequest,
   fromSkeinError,
@@ -56,6 +55,7 @@ import {
 } from './status.ts';
 import { REVIEWS, reviewOf } from './reviews/review-table.ts';
 import { answerReview } from './reviews/reviews.ts';
+import { answerKubelet, routeOf, withKubeletSubresource } from './streams/kubelet-requests.ts';
 import type { PodConnection } from './streams/pod-connection.ts';
 import { connectPod } from './streams/pod-connection.ts';
 import { answerProxy, proxyTarget } from './streams/proxy-target.ts';
@@ -162,17 +162,20 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     request: ApiRequest,
     entry: AuditEntry,
   ): Promise<{ readonly user: User; readonly route: Route; readonly asked: Attributes }> => {
-    const route = parseRoute(request.method, request.path, request.query);
+    const route = routeOf(request);
     const isPassedOn = route.type === 'resource' && route.proxyPath !== undefined;
     if (!isPassedOn) checkTimeout(request.query);
-    const asked = attributesOf(route, request.method, request.query);
-    entry.asked = asked;
+    const routed = attributesOf(route, request.method, request.query);
+    entry.asked = routed;
     refuseForeignSite(request);
     const proven = await authenticate(request, tokens, options.hasEnded);
     entry.user = proven;
     entry.authenticated?.();
     const user = impersonated(request, proven, authorization.authorize);
     if (user !== proven) Object.assign(entry, { user, impersonator: proven });
+    const isAllowed = (one: Attributes): boolean => authorization.authorize(user, one).allowed;
+    const asked = withKubeletSubresource(routed, request, isAllowed);
+    entry.asked = asked;
     const decision = authorization.authorize(user, asked);
     const { allowed, reason } = decision;
     entry.decision = decision;
@@ -227,8 +230,9 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     turn: Turn,
   ): Promise<ApiResponse> => {
     if (route.type === 'resource' && route.proxyPath !== undefined) {
+      const exchange = await exchangeOf(arrived, route, user, turn);
       // The body is streamed on to the target.
-      return answerProxy(await exchangeOf(arrived, route, user, turn));
+      return exchange.definition.id === 'Node' ? answerKubelet(exchange) : answerProxy(exchange);
     }
     const server = servers.at(route);
     if (server !== undefined) {

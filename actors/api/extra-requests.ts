@@ -2,6 +2,7 @@
 
 import { isObject } from '../../runtime/index.ts';
 import type { UserAction } from '../objects/store/write-origin.ts';
+import { groupVersionName } from './discovery/catalog.ts';
 import type { ApiOptions } from './options.ts';
 import type { ExtraColumn, ExtraResource, ExtraResources, ExtraVerb } from './extra-resources.ts';
 import { extraGroupVersion } from './extra-resources.ts';
@@ -84,7 +85,7 @@ export async function answerExtra(
   if (!isExtraVerb(route.verb, extra.verbs)) throw methodNotAllowed();
   const isShown = extra.columns !== undefined && (route.verb === 'get' || route.verb === 'list');
   const { accept } = request.headers;
-  const answered = { apiVersion: `${route.group}/${route.version}`, kind: extra.kind };
+  const answered = { apiVersion: groupVersionName(route.group, route.version), kind: extra.kind };
   const shape = isShown ? formOf(accept, answered).shape : 'object';
   if (!isShown) requireAccepted(accept, answered);
   const hasBody = request.body.length > 0;

@@ -6,6 +6,7 @@ import type { Clock, Logger, Random } from '../../runtime/index.ts';
 import type { Admission } from '../admission/admission.ts';
 import type { AccountTokens } from '../objects/pki/account-claims.ts';
 import type { Convert } from '../objects/conversion/conversion.ts';
+import type { ReadKubeletPage } from '../objects/metrics/kubelet-api.ts';
 import type { Objects } from '../objects/objects.ts';
 import type { CallService } from '../objects/routing/services/service-client.ts';
 import type { PodStreams } from '../objects/containers/pod-streams.ts';
@@ -53,6 +54,8 @@ export interface ApiOptions {
   readonly extras: ExtraResources;
   /** The series of all peers, for queries below /prometheus. Absent if no series are stored. */
   readonly series?: LeafSource | undefined;
+  /** For `nodes/NAME/proxy` and the kubelet's port. Absent if there are no nodes to ask. */
+  readonly readKubeletPage?: ReadKubeletPage;
   /** Fetches discovery data from extension API servers. Absent if discovery does not need it. */
   readonly ask?: CallService;
   /** The memory of this process for data. Default: unlimited. */

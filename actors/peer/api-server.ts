@@ -38,6 +38,7 @@ export function createPeerApi(
     unready: () => (store.status().leader === undefined ? 'the zone has no leader' : undefined),
     metrics,
     series: measuring.series,
+    readKubeletPage: measuring.readKubeletPage,
     onAnswered: requests.record,
   });
 }

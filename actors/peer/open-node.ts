@@ -102,6 +102,8 @@ async function openNodeParts(
     drivers: [driver.name],
     api: options.api.replace('https://', ''),
     price: options.price,
+    providerId: options.providerId,
+    kubeletPort: await ports.services.openKubeletPort?.(addresses.nodeAddress),
     machine: ports.machine.description,
     localStorageBytes: await storage.disk.claimCapacityBytes(),
     reserved,

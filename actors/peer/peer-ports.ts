@@ -197,6 +197,8 @@ export interface ServicePorts {
   /** The machine's address, if its pods have a network of their own. */
   readonly machineAddress?: string;
   readonly claimAddress: (nodeAddress: string) => Promise<boolean>;
+  /** Opens the node's kubelet port, and returns its number. Absent or undefined if the node has none. */
+  readonly openKubeletPort?: (nodeAddress: string) => Promise<number | undefined>;
   /** Creates the ingress proxy. Absent if the machine has none. */
   readonly createProxy?: (nodeAddress: string) => HttpProxy;
 }

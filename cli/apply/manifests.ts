@@ -1,6 +1,6 @@
 // Reads manifests: splits texts into documents, and lists into objects.
 
-import { isObject, readYaml } from '../../runtime/index.ts';
+import { findPasteFault, isObject, readYaml } from '../../runtime/index.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { textsOf } from './manifest-text.ts';
@@ -27,6 +27,17 @@ function textField(value: unknown, field: string, source: string): string {
   throw refused(`${source}: ${field} ${found}; it must be a non-empty string.`);
 }
 
+/** As in Go, a field that is null or empty counts as missing. */
+const isUnset = (value: unknown): boolean => value === undefined || value === null || value === '';
+
+/** The items of a list such as ConfigMapList may omit their kind and version, as the API's responses do. */
+function itemOf(item: unknown, listKind: string, apiVersion: string): unknown {
+  if (!isObject(item) || !isUnset(item['kind']) || !isUnset(item['apiVersion'])) return item;
+  return listKind === 'List'
+    ? item
+    : { ...item, apiVersion, kind: listKind.slice(0, -'List'.length) };
+}
+
 /** Returns the object, or the objects of a List. Refuses objects without kind, version or name. */
 export function manifestsOf(value: unknown, source: string): readonly Manifest[] {
   if (!isObject(value)) {
@@ -37,19 +48,21 @@ export function manifestsOf(value: unknown, source: string): readonly Manifest[]
   }
   const kind = textField(value['kind'], 'kind', source);
   const apiVersion = textField(value['apiVersion'], 'apiVersion', source);
-  if (kind.endsWith('List') && Array.isArray(value['items'])) {
-    const items = value['items'] as readonly unknown[];
-    return items.flatMap((item, index) => manifestsOf(item, `${source}, item ${index + 1}`));
+  const { items } = value;
+  if (kind.endsWith('List') && Array.isArray(items)) {
+    return items.flatMap((item, index) =>
+      manifestsOf(itemOf(item, kind, apiVersion), `${source}, item ${index + 1}`),
+    );
   }
+  if (kind.endsWith('List') && items === null) return [];
   const metadata = value['metadata'];
   if (!isObject(metadata))
     throw refused(`${source}: ${kind} has no metadata; give it metadata.name.`);
-  const isGenerated = metadata['name'] === undefined && Boolean(metadata['generateName']);
+  const isGenerated = isUnset(metadata['name']) && Boolean(metadata['generateName']);
   const name = isGenerated ? '' : textField(metadata['name'], 'metadata.name', source);
-  const namespace =
-    metadata['namespace'] === undefined
-      ? ''
-      : textField(metadata['namespace'], 'metadata.namespace', source);
+  const namespace = isUnset(metadata['namespace'])
+    ? ''
+    : textField(metadata['namespace'], 'metadata.namespace', source);
   return [{ apiVersion, kind, name, namespace, object: value, source }];
 }
 
@@ -57,11 +70,17 @@ export function manifestsOf(value: unknown, source: string): readonly Manifest[]
 export function parseManifests(text: string | Uint8Array, source: string): readonly Manifest[] {
   const documents = readYaml(text);
   if (!documents.ok) throw refused(`${source} is not valid YAML: ${documents.error.message}.`);
-  return documents.value.flatMap((value, index) => {
-    if (value === null) return [];
-    const here = documents.value.length > 1 ? `${source}, document ${index + 1}` : source;
-    return manifestsOf(value, here);
-  });
+  try {
+    return documents.value.flatMap((value, index) => {
+      if (value === null) return [];
+      const here = documents.value.length > 1 ? `${source}, document ${index + 1}` : source;
+      return manifestsOf(value, here);
+    });
+  } catch (error) {
+    // A pasted text may be valid YAML with other keys than its author sees.
+    const cause = findPasteFault(Buffer.from(text).toString());
+    throw cause === undefined ? error : refused(`${(error as Error).message} Its ${cause}.`);
+  }
 }
 
 /** Reads all manifests that -f names, in order, before anything is applied. */

@@ -2,7 +2,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import { Agent, request as httpsRequest } from 'node:https';
-import { trusting } from '../../runtime/index.ts';
+import { trusting, withInt64Bounds } from '../../runtime/index.ts';
 import { CommandFailure, EXIT, unreachablePeer } from '../shell/failure.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 
@@ -89,7 +89,10 @@ function send(
   hasNext: boolean,
   signal?: AbortSignal,
 ): Promise<IncomingMessage> {
-  const body = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body));
+  const body =
+    request.body === undefined
+      ? undefined
+      : Buffer.from(withInt64Bounds(JSON.stringify(request.body)));
   return new Promise((resolve, reject) => {
     let connected = false;
     const fail = (message: string, cause?: unknown): void => {

@@ -24,6 +24,16 @@ const TOKEN_LIMIT_BYTES = 4_096;
 /** The most addresses that one peer may announce. */
 const ANNOUNCE_LIMIT = 8;
 const DRIVERS = ['cri', 'process'] as const;
+const NODE_FLAGS = [
+  'taint',
+  'driver',
+  'cri-socket',
+  'price',
+  'price-file',
+  'device-drivers',
+  'provider-id',
+  'kubelet-port',
+];
 const NETWORKS = ['lan', 'wan'] as const;
 
 /** The flags that `up` and `join` share. */
@@ -49,6 +59,11 @@ export const hostFlags: FlagDefinitions = {
     value: 'HOST:PORT',
     help: `listen address of the API (default: 0.0.0.0:${DEFAULT_API_PORT})`,
   },
+  'kubelet-port': {
+    value: 'PORT',
+    help: 'port of the kubelet’s endpoints, or none (default: 10250)',
+  },
+  'provider-id': { value: 'ID', help: 'providerID of its node, such as aws:///eu-west-1a/i-0abc' },
   label: { value: 'K=V', repeatable: true, help: 'a label of its node' },
   'static-pods': {
     value: 'DIR',
@@ -193,10 +208,30 @@ function priceOf(args: Arguments): string | undefined {
   throw wrongUsage(`--price ${JSON.stringify(price)} is not an amount such as 0.12.`, 'up');
 }
 
+function providerIdOf(args: Arguments): string | undefined {
+  const id = args.text('provider-id');
+  // A trailing slash is what an empty variable in a start script leaves.
+  if (id === undefined || /^[A-Za-z][\w+.-]*:\/\/\S{0,1000}[^\s/]$/.test(id)) return id;
+  throw wrongUsage(
+    `--provider-id ${JSON.stringify(id)} is not PROVIDER://ID, such as aws:///eu-west-1a/i-0abc or hcloud://123.`,
+    'up',
+  );
+}
+
+function kubeletPortOf(args: Arguments): HostOptions['kubeletPort'] {
+  const text = args.text('kubelet-port');
+  if (text === undefined || text === 'none') return text;
+  if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text);
+  throw wrongUsage(
+    `--kubelet-port ${JSON.stringify(text)} is not a port up to 65535, or none.`,
+    'up',
+  );
+}
+
 /** A witness has no node, so flags about a node are refused. */
 function witnessOf(args: Arguments): true | undefined {
   if (args.isSet('witness') !== true) return undefined;
-  for (const flag of ['taint', 'driver', 'cri-socket', 'price', 'price-file', 'device-drivers']) {
+  for (const flag of NODE_FLAGS) {
     if (args.texts(flag).length > 0) {
       throw wrongUsage(`A witness has no node: omit --${flag} or --witness.`, 'up');
     }
@@ -278,6 +313,8 @@ export async function hostOptions(
     ...when('criSocket', args.text('cri-socket')),
     ...when('network', networkOf(args)),
     ...when('ranges', rangesOf(args)),
+    ...when('providerId', providerIdOf(args)),
+    ...when('kubeletPort', kubeletPortOf(args)),
     ...when('price', priceOf(args)),
     ...when('priceFile', pathOf('price-file', args, terminal)),
     ...when('lifetimes', lifetimesOf(args)),

@@ -1,6 +1,6 @@
 // Prints objects as YAML, JSON or names.
 
-import { writeYaml } from '../../runtime/index.ts';
+import { withInt64Bounds, writeYaml } from '../../runtime/index.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import { fullName } from '../client/resources.ts';
 import type { Resource } from '../client/resources.ts';
@@ -19,7 +19,9 @@ export function outputFormat(given: string | undefined, command: string): Output
 
 /** Formats any value as a document. */
 export const formatValue = (value: unknown, format: 'json' | 'yaml'): string =>
-  format === 'json' ? `${JSON.stringify(value, undefined, 4)}\n` : writeYaml(value);
+  format === 'json'
+    ? `${withInt64Bounds(JSON.stringify(value, undefined, 4))}\n`
+    : writeYaml(value);
 
 /** managedFields are long and only useful for programs. */
 function withoutManagers(object: ApiObject): ApiObject {

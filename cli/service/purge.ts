@@ -25,8 +25,14 @@ import { readUnit, removeUnit, systemctl, UNIT } from './systemd.ts';
 
 /** Directories that hold only the runtime files of running peers and their pods. */
 const RUNTIME_DIRECTORIES = ['/run/skein', '/dev/shm/skein', '/var/tmp/skein'];
-/** Directories in which other peers and other users of CNI may have files. */
-const SHARED_DIRECTORIES = ['/var/lib/skein-volumes', '/var/lib/cni/results', '/var/lib/cni'];
+/** Directories in which other peers, a kubelet and other users of CNI may have files. */
+const SHARED_DIRECTORIES = [
+  '/var/lib/skein-volumes',
+  '/var/lib/cni/results',
+  '/var/lib/cni',
+  '/var/log/pods',
+  '/var/log/containers',
+];
 /** The arguments of a peer, as /proc has them. */
 const PEER_COMMAND = /(^|\/)skein(\.js|-linux-\w+)?\0(up|join)\0/;
 

@@ -21,6 +21,7 @@ import { drainCommand } from '../commands/drain.ts';
 import { editCommand } from '../commands/edit.ts';
 import { evacuateCommand } from '../commands/evacuate.ts';
 import { eventsCommand } from '../commands/events.ts';
+import { dnsCommand } from '../commands/dns.ts';
 import { evictionCommand } from '../commands/eviction.ts';
 import { execCommand } from '../commands/exec.ts';
 import { explainCommand } from '../commands/explain.ts';
@@ -93,6 +94,7 @@ export const commandGroups: CommandGroups = [
       backupScheduleCommand,
       networkCommand,
       networkSetCommand,
+      dnsCommand,
       imagesCommand,
       imagesSetCommand,
       imagesLoadCommand,

@@ -47,6 +47,8 @@ export const LEVELS = [
       'unfenced-local-writers': 'Single writers with a local volume run without a lease.',
       'volume-schedules': 'Scheduled backups may include the data of volumes.',
       'port-order': 'The zone records the order in which ports of machines were claimed.',
+      'cluster-dns': 'The Service kube-dns exists, and the zone may add host names and forwarders.',
+      'token-secrets': 'Secrets of type kubernetes.io/service-account-token get a token.',
       'host-claims': 'The zone records who first claimed each Ingress host and path.',
       'duty-lease-change': 'The holder of a duty may move its lock to a longer or shorter lease.',
     },

@@ -1,6 +1,7 @@
 // Writes YAML that all parsers read in the same way, both for YAML 1.1, as in kubectl, and for YAML 1.2. Pure.
 
 import { Document, visit } from 'yaml';
+import { int64BoundOf } from '../int64.ts';
 import { readScalar } from './scalar.ts';
 
 /** YAML 1.1 reads these as other values: numbers in base 60 such as `12:30`, and the signs `=` and `<<`. */
@@ -27,6 +28,7 @@ export function writeYaml(value: unknown): string {
   visit(document, {
     Scalar: (_, node) => {
       if (typeof node.value === 'string' && needsQuotes(node.value)) node.type = 'QUOTE_DOUBLE';
+      if (typeof node.value === 'number') node.value = int64BoundOf(node.value) ?? node.value;
     },
   });
   // The characters to escape occur only inside quotes in the output, where escapes are allowed.

@@ -4,6 +4,7 @@ import { parseEvents, YAMLException } from 'js-yaml';
 import type { Event } from 'js-yaml';
 import { SkeinError } from '../errors.ts';
 import { indentMargins } from './margins.ts';
+import { findPasteFault } from './paste-faults.ts';
 
 /** The deepest nesting that is allowed. No object of the API is nested so deeply. */
 export const DEPTH_LIMIT = 200;
@@ -75,5 +76,7 @@ export function parseYaml(given: string, valuesLimit: number): ParsedYaml {
   const indented = indentMargins(text);
   const second = indented === text ? first : parse(indented, valuesLimit);
   if ('events' in second) return second;
-  throw invalidYaml(`line ${(first.mark?.line ?? 0) + 1}: ${first.reason}`);
+  const syntax = `line ${(first.mark?.line ?? 0) + 1}: ${first.reason}`;
+  const cause = findPasteFault(text);
+  throw invalidYaml(cause === undefined ? syntax : `${cause} (${syntax})`);
 }

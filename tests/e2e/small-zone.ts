@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { removeVarLogs } from '../../actors/node/containers/cri/var-log.ts';
 import type { Client } from '../../cli/client/client.ts';
 import type { PeerStatus } from '../../cli/commands/status.ts';
 import { STATUS_PATH } from '../../cli/commands/status.ts';
@@ -189,6 +190,7 @@ export function createSmallZone(
     end: async () => {
       for (const { client } of peers.values()) client.close();
       const ended = await Promise.all([...peers.values()].map(({ child }) => child.stop()));
+      for (const name of peers.keys()) removeVarLogs(join(path, name, 'engine', 'logs'));
       assert.ok(ended.every(Boolean), 'a peer had to be killed');
       remove();
     },

@@ -4,6 +4,7 @@ import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { describeRequest } from '../admission-request.ts';
 import type { AdmissionRequest, Refusal } from '../admission-request.ts';
 import { shown } from '../presented-object.ts';
+import { withInt64Bounds } from '../../../runtime/index.ts';
 
 const GROUP = 'admission.k8s.io';
 const KIND = 'AdmissionReview';
@@ -23,16 +24,18 @@ export function reviewOf(
   uid: string,
 ): string {
   const { userInfo, ...fields } = describeRequest(request, form);
-  return JSON.stringify({
-    kind: KIND,
-    apiVersion: `${GROUP}/${version}`,
-    request: {
-      uid,
-      ...withoutEmpty({ ...fields, userInfo: withoutEmpty(userInfo) }),
-      object: shown(request, form, request.object) ?? null,
-      oldObject: shown(request, form, request.old) ?? null,
-    },
-  });
+  return withInt64Bounds(
+    JSON.stringify({
+      kind: KIND,
+      apiVersion: `${GROUP}/${version}`,
+      request: {
+        uid,
+        ...withoutEmpty({ ...fields, userInfo: withoutEmpty(userInfo) }),
+        object: shown(request, form, request.object) ?? null,
+        oldObject: shown(request, form, request.old) ?? null,
+      },
+    }),
+  );
 }
 
 export interface WebhookResponse {

@@ -6,6 +6,7 @@ import {
   PRIVATE_CLAIMS,
 } from '../../objects/pki/account-claims.ts';
 import type { AccountClaims, ClaimedObject } from '../../objects/pki/account-claims.ts';
+import { isReplacedIn } from '../../objects/pki/token-secret.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { ReviewedUser } from '../authentication.ts';
@@ -55,8 +56,9 @@ export function userOfClaims(
   const account = view.get('ServiceAccount', namespace, serviceaccount.name);
   if (!isThere(account, serviceaccount)) return undefined;
   if (pod !== undefined && !isThere(view.get('Pod', namespace, pod.name), pod)) return undefined;
-  if (secret !== undefined && !isThere(view.get('Secret', namespace, secret.name), secret)) {
-    return undefined;
+  if (secret !== undefined) {
+    const found = view.get('Secret', namespace, secret.name);
+    if (!isThere(found, secret) || isReplacedIn(found!, claims)) return undefined;
   }
   if (node !== undefined && pod === undefined) {
     if (!isThere(view.get('Node', '', node.name), node)) return undefined;

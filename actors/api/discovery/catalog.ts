@@ -81,8 +81,6 @@ function subresourceRow(name: SubresourceName, kind: string): SubresourceRow {
     case 'attach':
       return { kind: 'PodAttachOptions', verbs: ['create', 'get'] };
     case 'proxy':
-      // Nodes have no API of their own to proxy to.
-      if (kind === 'Node') return undefined;
       return {
         kind: `${kind}ProxyOptions`,
         verbs: ['create', 'delete', 'get', 'patch', 'update'],

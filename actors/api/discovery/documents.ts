@@ -2,6 +2,7 @@
 
 import type { GroupVersion, ServedResource } from './catalog.ts';
 import { groupVersionName } from './catalog.ts';
+import { gitVersionOf } from '../../values/kubernetes-version.ts';
 
 /** The Kubernetes release whose API is served, for clients that check versions. */
 const KUBERNETES_VERSION = {
@@ -11,14 +12,13 @@ const KUBERNETES_VERSION = {
   emulationMinor: '37',
   minCompatibilityMajor: '1',
   minCompatibilityMinor: '36',
-  gitVersion: 'v1.37.2',
 } as const;
 
 /** The answer to GET /version. */
 export function versionDocument(skeinVersion: string, platform: string): unknown {
   return {
     ...KUBERNETES_VERSION,
-    gitVersion: `${KUBERNETES_VERSION.gitVersion}+skein.${skeinVersion}`,
+    gitVersion: gitVersionOf(skeinVersion),
     gitCommit: '',
     gitTreeState: 'clean',
     buildDate: '1970-01-01T00:00:00Z',

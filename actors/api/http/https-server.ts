@@ -21,7 +21,9 @@ import { createHttpProxy } from './http-proxy.ts';
 import { createStreamUpgrade } from './stream-upgrade.ts';
 import { proxyToZones } from './zone-proxy.ts';
 import type { OtherZones } from './zone-proxy.ts';
+import type { KubeletListener } from './kubelet-listener.ts';
 import { createRequestReader } from './request-reader.ts';
+import type { ReadRequest } from './request-reader.ts';
 import { HTTP2_LIMITS, limitStream, trackSessions } from './http2-sessions.ts';
 import { createSendBudget, isRefusal } from './send-budget.ts';
 import { writeResponse } from './response-writer.ts';
@@ -66,6 +68,8 @@ export interface ApiServerOptions {
   readonly log: Logger;
   /** A warning for clients with a certificate of the authority with this common name. */
   readonly warningFor?: (issuer: string) => string | undefined;
+  /** The kubelet port of this peer's node, whose connections this server also serves. */
+  readonly kubelet?: { readonly node: string; readonly listener: KubeletListener };
   /** Where to proxy connections whose SNI names another zone. Default: there are no other zones. */
   readonly zones?: OtherZones;
   /**
@@ -177,12 +181,22 @@ function readInTurn(socket: Socket): void {
   socket.on('data', listener).off('data', listener);
 }
 
+const markingKubelet =
+  (read: ReadRequest, { kubelet, port }: ApiServerOptions): ReadRequest =>
+  (message) => {
+    const { localPort } = message.socket;
+    const isKubelet = localPort === kubelet?.listener.port && localPort !== port;
+    return kubelet !== undefined && isKubelet
+      ? { ...read(message), kubeletOf: kubelet.node }
+      : read(message);
+  };
+
 /** Opens the socket. Throws `unavailable` when the address cannot be used, and `invalid` for bad certificates. */
 export async function startHttpsServer(options: ApiServerOptions): Promise<ApiServer> {
   const { gateway, log, clock } = options;
   let { tls } = options;
   const certificates = createCertificateReader(() => tls);
-  const readRequest = createRequestReader(clock, certificates.user);
+  const readRequest = markingKubelet(createRequestReader(clock, certificates.user), options);
   const stops = new Set<() => void>();
   const pages = createDashboardPages(packageText);
   const proxy = createHttpProxy(clock);
@@ -199,7 +213,8 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
     const warning = options.warningFor?.(certificates.issuer(request.socket as TLSSocket) ?? '');
     if (warning !== undefined) response.setHeader('warning', warningHeader(warning));
     const asked = readRequest(request);
-    const handled = pages(asked) ?? (await gateway.handle(asked));
+    const handled =
+      (asked.kubeletOf === undefined ? pages(asked) : undefined) ?? (await gateway.handle(asked));
     const isPassedOn = handled.type === 'proxy';
     const result = isPassedOn ? await proxy.forward(message, handled.target) : handled;
     if (isPassedOn) handled.ended?.(result?.status ?? response.statusCode);
@@ -240,6 +255,7 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
   server.on('upgrade', (message, socket, head) => upgrade.accept(message, socket, head));
   await listen(server, options.host, options.port);
   server.on('error', (error) => log.error('the API socket failed', { why: error.message }));
+  options.kubelet?.listener.serve((socket) => server.emit('connection', socket));
   const { address, port } = server.address() as AddressInfo;
 
   return {
@@ -255,6 +271,7 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
     },
     close: async (graceMs) => {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+      options.kubelet?.listener.close();
       for (const stop of stops) stop();
       upgrade.close();
       connections.close();
@@ -265,6 +282,8 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
       });
       await closed;
       timer.cancel();
+      // The server does not wait for connections to the kubelet port.
+      connections.terminate();
     },
   };
 }

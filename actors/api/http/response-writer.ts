@@ -11,6 +11,7 @@ import { sendBody, THRESHOLD_BYTES } from './compression.ts';
 import type { SendBudget } from './send-budget.ts';
 import type { ServerMessage } from './server-message.ts';
 import type { WatchOutbox } from './watch-outbox.ts';
+import { withInt64Bounds } from '../../../runtime/index.ts';
 
 /** How many characters of a list, or bytes of a body, are written together. */
 const CHUNK_LENGTH = 64 * 1024;
@@ -70,7 +71,7 @@ const wholeUntil = (text: string, end: number): number =>
   /[\uD800-\uDBFF]/.test(text[end - 1]!) ? end - 1 : end;
 
 const textOf = ({ body, pretty }: JsonResponse): string =>
-  pretty === true ? JSON.stringify(body, null, 2) : printFrozen(body as object);
+  pretty === true ? withInt64Bounds(JSON.stringify(body, null, 2)) : printFrozen(body as object);
 
 async function* cut(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
   for (let at = 0; at < bytes.length; at += CHUNK_LENGTH) {

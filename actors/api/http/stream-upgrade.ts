@@ -164,7 +164,7 @@ export function createStreamUpgrade({
         return;
       case 'channels':
         handshake(message, socket, head, transport.protocol, (webSocket) =>
-          forwardPortsChannels(webSocket, ports, dial),
+          forwardPortsChannels(webSocket, ports, dial, transport.protocol),
         );
         return;
     }

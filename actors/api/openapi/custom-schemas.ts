@@ -4,13 +4,17 @@ import { isResource } from '../../kinds/custom/structural-schema.ts';
 import type { WrittenSchema } from '../../kinds/custom/structural-schema.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { GroupVersionKind } from './definition-names.ts';
-import { IDENTITY_DESCRIPTIONS } from './metadata-descriptions.ts';
 import type { Dialect } from './schemas.ts';
-import { METADATA, referenceTo } from './schemas.ts';
+import { METADATA, METADATA_FIELD, referenceTo } from './schemas.ts';
 
+/** Clients match on some of the words. */
 const IDENTITY = {
-  apiVersion: { type: 'string', description: IDENTITY_DESCRIPTIONS.apiVersion },
-  kind: { type: 'string', description: IDENTITY_DESCRIPTIONS.kind },
+  apiVersion: {
+    type: 'string',
+    description:
+      'APIVersion defines the API group and version of this representation of the object.',
+  },
+  kind: { type: 'string', description: 'What kind of object this is.' },
 };
 
 function identityFields(dialect: Dialect): Readonly<Record<string, JsonObject>> {
@@ -18,7 +22,7 @@ function identityFields(dialect: Dialect): Readonly<Record<string, JsonObject>> 
   const metadata = dialect === 'v3' ? { allOf: [reference] } : reference;
   return {
     ...IDENTITY,
-    metadata: { ...metadata, description: IDENTITY_DESCRIPTIONS.metadata },
+    metadata: { ...metadata, description: METADATA_FIELD },
   };
 }
 

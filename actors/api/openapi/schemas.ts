@@ -5,12 +5,15 @@ import type { SchemaField } from '../../kinds/schema/schema.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { GroupVersionKind } from './definition-names.ts';
 import { publishedName } from './definition-names.ts';
-import { METADATA_DESCRIPTIONS } from './metadata-descriptions.ts';
+import { descriptionsOf } from './descriptions.ts';
 
 export type Dialect = 'v2' | 'v3';
 
 /** The definition of ObjectMeta, which all objects have. */
 export const METADATA = 'meta.v1.ObjectMeta';
+
+/** The description of the field `metadata`. Clients match on its first words. */
+export const METADATA_FIELD = "Standard object's metadata, such as its name and labels.";
 
 const PREFIX: Readonly<Record<Dialect, string>> = {
   v2: '#/definitions/',
@@ -70,13 +73,14 @@ export function definitionSchema(
   const named = kinds.length === 0 ? {} : { 'x-kubernetes-group-version-kind': kinds };
   if (fields === undefined) return { type: 'object', ...named };
   const required = [...fields].flatMap(([name, field]) => (field.required ? [name] : []));
-  const descriptions = definition === METADATA ? METADATA_DESCRIPTIONS : {};
+  const descriptions = descriptionsOf(definition);
   const properties = [...fields].map(([name, field]) => {
-    const description = descriptions[name];
+    const description = descriptions[name] ?? (name === 'metadata' ? METADATA_FIELD : undefined);
     const schema = propertySchema(dialect, field);
     return [name, description === undefined ? schema : { ...schema, description }] as const;
   });
   return {
+    ...(descriptions[''] !== undefined && { description: descriptions[''] }),
     type: 'object',
     ...(required.length === 0 ? {} : { required }),
     ...(properties.length === 0 ? {} : { properties: Object.fromEntries(properties) }),

@@ -1,6 +1,8 @@
 // Writes protobuf backwards, from its end to its beginning, so that a field's content is written before its length is
 // needed.
 
+import { int64BoundOf } from '../../../runtime/index.ts';
+
 /** Bytes that grow towards their beginning. */
 export interface Backward {
   bytes: Buffer;
@@ -42,8 +44,8 @@ function grow(out: Backward, size: number): void {
 
 /** Writes a whole number, in ten bytes if it is negative. */
 export function putNumber(out: Backward, value: number): void {
-  if (value < 0) {
-    putNegative(out, value);
+  if (value < 0 || value > Number.MAX_SAFE_INTEGER) {
+    putLong(out, int64BoundOf(value) ?? BigInt(value));
     return;
   }
   let size = 1;
@@ -55,10 +57,10 @@ export function putNumber(out: Backward, value: number): void {
   out.bytes[at] = rest;
 }
 
-function putNegative(out: Backward, value: number): void {
-  const size = 10;
+function putLong(out: Backward, value: bigint): void {
+  let rest = BigInt.asUintN(64, value);
+  const size = Math.ceil(rest.toString(2).length / 7);
   grow(out, size);
-  let rest = BigInt.asUintN(64, BigInt(value));
   for (let at = out.start; at < out.start + size; at++, rest >>= 7n) {
     out.bytes[at] = Number(rest & 0x7fn) | 0x80;
   }

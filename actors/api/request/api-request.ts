@@ -3,7 +3,7 @@
 import type { PortDialer } from '../streams/port-forward.ts';
 import type { Readable } from 'node:stream';
 import type { ServiceTls } from '../../objects/routing/services/service-client.ts';
-import { writeYaml, yamlPieces } from '../../../runtime/index.ts';
+import { withInt64Bounds, writeYaml, yamlPieces } from '../../../runtime/index.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
 import { decodeProtobuf } from '../protobuf/decode.ts';
 import type { Status } from '../status.ts';
@@ -48,6 +48,8 @@ export interface ApiRequest {
   readonly certificateExpiredAt?: string | undefined;
   /** The client's address, if known. */
   readonly from?: string | undefined;
+  /** The name of this peer's node, if the request came to its kubelet port. */
+  readonly kubeletOf?: string;
   /** The zone that forwarded the request, if any. */
   readonly remoteOrigin?: RemoteOrigin;
 }
@@ -169,7 +171,7 @@ function* plainPieces({ head, field, texts }: ListResponse): Generator<string> {
   yield `${JSON.stringify(head).slice(0, -1)},"${field}":[`;
   let comma = '';
   for (const text of texts) {
-    yield comma + text;
+    yield comma + withInt64Bounds(text);
     comma = ',';
   }
   yield ']}';
@@ -181,7 +183,8 @@ function* prettyPieces({ head, field, texts }: ListResponse): Generator<string> 
   let comma = '\n    ';
   let end = ']\n}';
   for (const text of texts) {
-    yield comma + JSON.stringify(JSON.parse(text), null, 2).replaceAll('\n', '\n    ');
+    const pretty = withInt64Bounds(JSON.stringify(JSON.parse(text), null, 2));
+    yield comma + pretty.replaceAll('\n', '\n    ');
     comma = ',\n    ';
     end = '\n  ]\n}';
   }

@@ -1,8 +1,14 @@
 // Finds integers in a JSON text that change when JavaScript parses and serialises them.
 
 import { endOfString } from './duplicate-fields.ts';
+import { withInt64Bounds } from '../../../runtime/index.ts';
 
 const WHOLE = /^-?\d{16,300}$/;
+
+function isRounded(digits: string): boolean {
+  const printed = String(Number(digits));
+  return printed !== digits && withInt64Bounds(printed) !== digits;
+}
 
 /** The integers that would be rounded, as written and without duplicates. YAML bodies are not searched. */
 export function roundedNumbers(text: string): readonly string[] {
@@ -17,7 +23,7 @@ export function roundedNumbers(text: string): readonly string[] {
     }
     number.lastIndex = at;
     const [token = ''] = number.exec(text) ?? [];
-    if (WHOLE.test(token) && String(Number(token)) !== token) found.add(token);
+    if (WHOLE.test(token) && isRounded(token)) found.add(token);
     at += token.length || 1;
   }
   return [...found];

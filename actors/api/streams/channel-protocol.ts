@@ -45,7 +45,7 @@ export const packed = (message: Buffer, protocol: ChannelProtocol): Buffer | str
     : message;
 
 /** Decodes a message of this protocol: the inverse of `packed`. */
-function unpacked(data: Buffer, protocol: ChannelProtocol): Buffer {
+export function unpacked(data: Buffer, protocol: ChannelProtocol): Buffer {
   if (!isText(protocol) || data.length === 0) return data;
   return frame(data[0]! - ZERO, Buffer.from(data.subarray(1).toString('latin1'), 'base64'));
 }

@@ -4,11 +4,10 @@
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { bytesOf, CLOSE, sendOutput } from './channel-socket.ts';
-import { frame } from './channel-protocol.ts';
+import { frame, packed, unpacked } from './channel-protocol.ts';
+import type { ChannelProtocol } from './channel-protocol.ts';
 import type { PortDialer } from './port-forward.ts';
 import { forwardingError } from './port-forward.ts';
-
-const PROTOCOL = 'v4.channel.k8s.io';
 
 function portBytes(port: number): Buffer {
   const bytes = Buffer.alloc(2);
@@ -21,7 +20,10 @@ export async function forwardPortsChannels(
   socket: WebSocket,
   ports: readonly number[],
   dial: PortDialer,
+  protocol: ChannelProtocol,
 ): Promise<void> {
+  const send = (channel: number, bytes: Uint8Array | string): void =>
+    socket.send(packed(frame(channel, bytes), protocol));
   const connections = new Map<number, Duplex>();
   /** The socket is paused until the port is connected, so that early data is not lost. */
   socket.pause();
@@ -30,13 +32,12 @@ export async function forwardPortsChannels(
     for (const connection of connections.values()) connection.destroy();
   });
   for (const [index, port] of ports.entries()) {
-    socket.send(frame(index * 2, portBytes(port)));
-    socket.send(frame(index * 2 + 1, portBytes(port)));
+    send(index * 2, portBytes(port));
+    send(index * 2 + 1, portBytes(port));
   }
   const made = ports.map(async (port, index) => {
     const dialled = await dial(port);
-    const reportError = (why: string): void =>
-      socket.send(frame(index * 2 + 1, forwardingError(port, why)));
+    const reportError = (why: string): void => send(index * 2 + 1, forwardingError(port, why));
     if (!dialled.ok) {
       reportError(dialled.error.message);
       return;
@@ -50,7 +51,7 @@ export async function forwardPortsChannels(
   });
   await Promise.all(made);
   socket.on('message', (data) => {
-    const message = bytesOf(data);
+    const message = unpacked(bytesOf(data), protocol);
     const connection = connections.get(message[0] ?? -1);
     if (connection === undefined) {
       socket.close(
@@ -64,7 +65,7 @@ export async function forwardPortsChannels(
   socket.resume();
   await Promise.all(
     [...connections].map(([channel, connection]) =>
-      sendOutput(socket, channel, connection, PROTOCOL),
+      sendOutput(socket, channel, connection, protocol),
     ),
   );
   for (const connection of connections.values()) connection.destroy();

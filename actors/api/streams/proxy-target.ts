@@ -67,7 +67,7 @@ export async function proxyTarget(exchange: Exchange): Promise<ProxyTarget> {
   const { id: kind } = definition;
   if (kind === 'Node') {
     throw methodNotAllowed(
-      "nodes have no API of their own to proxy to: use a pod's log, exec, portforward or proxy subresource",
+      "a connection to a node cannot be upgraded: use a pod's log, exec, portforward or proxy subresource",
     );
   }
   if (kind !== 'Pod' && kind !== 'Service') throw noSuchPath();

@@ -28,8 +28,10 @@ export type CommandTransport =
   | { readonly type: 'channels'; readonly protocol: ChannelProtocol }
   | { readonly type: 'spdy'; readonly protocol: CommandProtocol };
 
+const PORT_CHANNEL_PROTOCOLS = ['v4.channel.k8s.io', 'v4.base64.channel.k8s.io'] as const;
+
 export type PortTransport =
-  | { readonly type: 'channels'; readonly protocol: 'v4.channel.k8s.io' }
+  | { readonly type: 'channels'; readonly protocol: ChannelProtocol }
   | { readonly type: 'tunnel'; readonly protocol: typeof TUNNEL_PROTOCOL }
   | { readonly type: 'spdy'; readonly protocol: typeof PORT_FORWARD_PROTOCOL };
 
@@ -81,9 +83,11 @@ export function portTransport(headers: Headers): PortTransport {
     case 'websocket': {
       const offers = offersOf(headers['sec-websocket-protocol']);
       if (offers.includes(TUNNEL_PROTOCOL)) return { type: 'tunnel', protocol: TUNNEL_PROTOCOL };
-      const protocol = 'v4.channel.k8s.io';
-      if (offers.includes(protocol)) return { type: 'channels', protocol };
-      throw cannotAgree(offers, [TUNNEL_PROTOCOL, protocol]);
+      // A client that names no protocol gets binary channels.
+      const protocol =
+        offers.length === 0 ? '' : PORT_CHANNEL_PROTOCOLS.find((name) => offers.includes(name));
+      if (protocol !== undefined) return { type: 'channels', protocol };
+      throw cannotAgree(offers, [TUNNEL_PROTOCOL, ...PORT_CHANNEL_PROTOCOLS]);
     }
     case 'spdy/3.1': {
       const offers = offersOf(headers['x-stream-protocol-version']);

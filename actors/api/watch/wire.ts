@@ -2,6 +2,7 @@
 
 import { eventFrame, isEncoded } from '../protobuf/frames.ts';
 import type { ApiEvent } from '../request/api-request.ts';
+import { withInt64Bounds } from '../../../runtime/index.ts';
 
 /** All watchers of an object get the same text, so it is formatted once and kept as long as the object. */
 const printed = new WeakMap<object, string>();
@@ -10,7 +11,7 @@ const printed = new WeakMap<object, string>();
 export function printFrozen(object: object): string {
   let text = printed.get(object);
   if (text === undefined) {
-    text = JSON.stringify(object);
+    text = withInt64Bounds(JSON.stringify(object));
     if (Object.isFrozen(object)) printed.set(object, text);
   }
   return text;

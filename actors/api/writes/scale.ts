@@ -95,10 +95,14 @@ export const getScale = async (exchange: Exchange): Promise<ApiResponse> =>
   answer(exchange, scaleOf(exchange.definition, await readNewest(exchange)));
 
 /** Makes a function that changes the present Scale as the request asks. */
-function scaling({ request, route }: Exchange): (scale: JsonObject) => JsonObject {
+function scaling({ request, route, definition }: Exchange): (scale: JsonObject) => JsonObject {
   if (route.verb === 'patch') {
     const apply = parsePatch(request);
-    return (scale) => apply(scale, undefined);
+    return (scale) => {
+      const patched = apply(scale, undefined);
+      // Ansible's k8s_scale names the workload's kind in its patch.
+      return patched['kind'] === definition.names.kind ? { ...patched, kind: 'Scale' } : patched;
+    };
   }
   const body = decodeObject(request.body, request.headers['content-type']);
   return () => body;

@@ -28,16 +28,34 @@ const renamed = (object: object, names: ReadonlyMap<string, string>): Record<str
     Object.entries(object).map(([name, value]) => [names.get(name) ?? name, value as unknown]),
   );
 
+/**
+ * The `eventTime` that is shown for an Event that has only the older timestamps. The schema requires the field, so
+ * generated clients refuse a whole list if one Event lacks it.
+ */
+const impliedTime = ({
+  firstTimestamp,
+  lastTimestamp,
+  metadata,
+}: Readonly<Event>): string | undefined =>
+  (firstTimestamp ?? lastTimestamp ?? metadata.creationTimestamp)?.replace(/Z$/, '.000000Z');
+
+/** An Event with a time of its own must also have an action, and none of the older timestamps. */
+function withoutImpliedTime(event: Event): Event {
+  const { eventTime, ...rest } = event;
+  const isOlderForm = (event.firstTimestamp ?? event.lastTimestamp) !== undefined || !event.action;
+  return isOlderForm && eventTime === impliedTime(event) ? rest : event;
+}
+
 export const eventForm: OtherForm<'Event'> = {
   group: 'events.k8s.io',
   version: 'v1',
   schema: 'events.v1.Event',
-  toStored: (object) => ({
-    involvedObject: {},
-    metadata: {},
-    ...renamed(object, toStoredName),
-  }),
-  fromStored: (event) => renamed(event, fromStoredName),
+  toStored: (object) =>
+    withoutImpliedTime({ involvedObject: {}, metadata: {}, ...renamed(object, toStoredName) }),
+  fromStored: (event) => {
+    const eventTime = event.eventTime ?? impliedTime(event);
+    return renamed({ ...event, ...(eventTime !== undefined && { eventTime }) }, fromStoredName);
+  },
   validateCreate: validateNewEvent,
   selectableFields: {
     'regarding.kind': ({ involvedObject }) => involvedObject.kind ?? '',

@@ -58,7 +58,9 @@ export function validateNodeUpdate(
   const errors: FieldError[] = [];
   for (const field of ['providerID', 'podCIDRs'] as const) {
     const was = old.spec?.[field] ?? [];
-    if (was.length > 0 && !sameValue(next.spec?.[field], was)) {
+    // Release 0.2.0 gave every Node such an id, which no cloud knows.
+    const isPlaceholder = typeof was === 'string' && was.startsWith('skein://');
+    if (was.length > 0 && !isPlaceholder && !sameValue(next.spec?.[field], was)) {
       errors.push(forbidden(`spec.${field}`, 'node updates may not change it once it is set'));
     }
   }

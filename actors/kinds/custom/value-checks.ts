@@ -1,6 +1,6 @@
 // Validates values against an OpenAPI schema, with Kubernetes' error messages.
 
-import { isObject } from '../../../runtime/index.ts';
+import { isObject, toInt64 } from '../../../runtime/index.ts';
 import { sameJson } from '../values/canonical-json.ts';
 import { lengthOf } from '../../cel/characters.ts';
 import { userPattern } from '../../values/user-pattern.ts';
@@ -104,7 +104,6 @@ function textErrors(schema: StructuralSchema, text: string, path: string): reado
 }
 
 const INT32_LIMIT = 2 ** 31;
-const INT64_LIMIT = 2 ** 63;
 /** How far a quotient may differ from an integer, as floats are not exact. */
 const TOLERANCE = 1e-9;
 
@@ -120,8 +119,9 @@ function numberErrors(
 ): readonly FieldError[] {
   const { type, format = '', minimum, maximum, multipleOf } = schema;
   const errors: FieldError[] = [];
-  const limit = format === 'int32' ? INT32_LIMIT : INT64_LIMIT;
-  const isWithin = Number.isInteger(value) && value < limit && value >= -limit;
+  const isWithin =
+    toInt64(value) !== undefined &&
+    (format !== 'int32' || (value < INT32_LIMIT && value >= -INT32_LIMIT));
   if (type === 'integer' && !isWithin) {
     const isKnown = isKnownFormat(type, format);
     const form = isKnown ? `with format ${format}` : '(default format)';

@@ -23,9 +23,12 @@ export function randomNameSuffix(random: Random): string {
 export const generatedName = (generateName: string, suffix: string): string =>
   generateName.slice(0, GENERATE_NAME_LIMIT) + suffix;
 
+/** RFC 3339 has no later time, and a grace period may last forever. */
+const LAST_TIME_MS = Date.UTC(9999, 11, 31);
+
 /** RFC 3339 in whole seconds, as used in metadata.creationTimestamp. */
 export const timestamp = (wallMs: number): string =>
-  new Date(wallMs).toISOString().replace(/\.\d{3}Z$/, 'Z');
+  new Date(Math.min(wallMs, LAST_TIME_MS)).toISOString().replace(/\.\d{3}Z$/, 'Z');
 
 /** Milliseconds since the epoch; undefined when the time is missing or invalid. */
 export function parseTimestamp(text: string | undefined): number | undefined {

@@ -1,6 +1,6 @@
 // Checks a value against the schema: right types, required fields, no unknown fields.
 
-import { isObject, setOwnField } from '../../../runtime/index.ts';
+import { isObject, setOwnField, toInt64 } from '../../../runtime/index.ts';
 import { required, wrongType, invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { canonicalAmount, canonicalQuantity, QUANTITY_PROBLEM } from '../../values/quantity.ts';
@@ -159,6 +159,7 @@ function copyOne(
     report(walk.malformed, () => wrongType(path, value, SCALAR_NAMES[type] ?? type));
     return undefined;
   }
+  if (type === 'int64') return toInt64(value);
   if (type === 'time') return canonicalTime(value as string, 0);
   return type === 'microtime' ? canonicalTime(value as string, MICROSECOND_DIGITS) : value;
 }
@@ -181,7 +182,7 @@ function isScalar(type: string, value: unknown): boolean {
     case 'int32':
       return isInt32(value);
     case 'int64':
-      return Number.isSafeInteger(value);
+      return toInt64(value) !== undefined;
     case 'float':
       return typeof value === 'number';
     case 'int-or-string':

@@ -48,6 +48,8 @@ export interface RoutingOptions extends ListenAddresses, PortOwnership {
   readonly balancer: Balancer;
   readonly remoteZones: Pick<RemoteZoneRouter, 'zones' | 'isShared' | 'onShared'>;
   readonly listeners: ListenerRegistry;
+  /** The cluster IP that the DNS server serves itself, so that its Service gets no routes. */
+  readonly dnsAddress?: string;
   /** Absent if Services go only through the userspace proxy. */
   readonly kernel?: KernelServices;
   /** The pods of other machines that the kernel reaches. Default: none. */
@@ -286,12 +288,13 @@ function reassignPorts(state: RoutingState): void {
 }
 
 function routesNow(
-  { view, endpointHealth, remoteZones }: RoutingState,
+  { view, endpointHealth, remoteZones, dnsAddress }: RoutingState,
   key: string,
 ): readonly Route[] {
   const [namespace, name] = key.split('/') as [string, string];
   const proxied = proxiedService(view, namespace, name);
   if (proxied === undefined) return [];
+  if (dnsAddress !== undefined && proxied.service.spec?.clusterIP === dnsAddress) return [];
   const routes = routesOf(proxied.service, proxied.slices, endpointHealth);
   if (!remoteZones.isShared(namespace)) return routes;
   return routes.map((route) => ({ ...route, isShared: true }));

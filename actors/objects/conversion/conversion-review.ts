@@ -1,6 +1,6 @@
 // ConversionReview: builds the request to a conversion webhook and validates its response. Pure.
 
-import { failed, isObject, ok, SkeinError } from '../../../runtime/index.ts';
+import { failed, isObject, ok, SkeinError, withInt64Bounds } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 
@@ -25,11 +25,13 @@ export function reviewOf(request: ConversionRequest): Result<string> {
     return wrong(`it supports ${reviewVersions.join(', ')}; v1 or v1beta1 is needed`);
   }
   return ok(
-    JSON.stringify({
-      kind: 'ConversionReview',
-      apiVersion: `apiextensions.k8s.io/${version}`,
-      request: { uid, desiredAPIVersion: apiVersion, objects },
-    }),
+    withInt64Bounds(
+      JSON.stringify({
+        kind: 'ConversionReview',
+        apiVersion: `apiextensions.k8s.io/${version}`,
+        request: { uid, desiredAPIVersion: apiVersion, objects },
+      }),
+    ),
   );
 }
 

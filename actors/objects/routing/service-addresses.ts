@@ -1,6 +1,7 @@
 // Allocates cluster IPs and node ports of Services: each is a key, written in the Service's transaction.
 
 import type { ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Compare, Operation, StoreView } from '../../../consensus/index.ts';
 import {
   addressAt,
@@ -13,7 +14,7 @@ import {
 } from '../../values/cidr.ts';
 import type { Address, Cidr } from '../../values/cidr.ts';
 import { isHealthChecked } from '../../kinds/core/service-validation.ts';
-import { API_SERVICE } from './cluster-addresses.ts';
+import { API_SERVICE, DNS_SERVICE } from './cluster-addresses.ts';
 import { addedRanges, addedRangesKey } from './added-ranges.ts';
 import { familyOf } from './range-rules.ts';
 import { apiAddressOf, dnsAddressOf, networkOf } from './zone-network.ts';
@@ -101,9 +102,15 @@ function isInside(range: Cidr, address: Address): boolean {
   );
 }
 
-/** Whether an address is reserved; the API's address is only for its own Service. */
-const isReserved = (address: string, network: ZoneNetwork, seed: string): boolean =>
-  address === dnsAddressOf(network) ||
+/** Whether an address is reserved; the addresses of the API and of DNS are only for their own Services. */
+const isReserved = (
+  address: string,
+  network: ZoneNetwork,
+  { seed, view }: AllocationContext,
+): boolean =>
+  (address === dnsAddressOf(network) &&
+    (seed !== `${DNS_SERVICE.namespace}/${DNS_SERVICE.name}` ||
+      !hasLevelFeature(view, 'cluster-dns'))) ||
   (address === apiAddressOf(network) && seed !== `${API_SERVICE.namespace}/${API_SERVICE.name}`);
 
 /** Allocates `key`; undefined when another Service has it. */
@@ -155,7 +162,7 @@ function allocateAddress(
           `the provided IP is not in the valid range; the range of valid IPs is ${names}`,
       );
     }
-    const allocation = isReserved(formatAddress(address), network, context.seed)
+    const allocation = isReserved(formatAddress(address), network, context)
       ? undefined
       : take(context, keyAsked(asked));
     if (allocation === undefined) {

@@ -19,7 +19,7 @@ import { findPods, removeLeftPods } from '../../node/containers/found-pods.ts';
 import { createProcessContainerDriver } from '../../node/containers/process/process-container-driver.ts';
 import { createRoutingDriver } from '../../node/containers/driver/routing-driver.ts';
 import type { LogInbox } from '../../objects/logs/log-inbox.ts';
-import { podWorkDirectory } from '../host/host-machine.ts';
+import { hasKubelet, podWorkDirectory } from '../host/host-machine.ts';
 import type { DriverName, HostOptions } from '../host/host-options.ts';
 
 export interface Choice {
@@ -153,6 +153,7 @@ export async function makerOf(
       owner: peer,
       directory: paths.engine,
       nodeAddress: address,
+      varLog: { root: '/var/log', hasKubelet },
       logInbox,
       log: own,
     });

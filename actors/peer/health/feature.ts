@@ -9,6 +9,7 @@ import { safeModeReason } from '../safe-mode/crash-history.ts';
 import { supervision } from '../supervision.ts';
 import { alertResources } from './alert-resources.ts';
 import { alertWork, clusterIdentityOf, watchQuorum } from './alerts.ts';
+import { componentStatuses } from './component-statuses.ts';
 import { examinationDependencies } from './doctor-dependencies.ts';
 import { diagnoses } from './doctor-resource.ts';
 import { surveyNode } from './node-survey.ts';
@@ -36,6 +37,7 @@ export const healthFeature: Feature = {
       resources: [
         diagnoses(examinationDependencies(parts, clock)),
         probes({ ...parts, clock }),
+        componentStatuses(parts.store),
         ...(alerts ?? []),
       ],
       survey: () => surveyNode(options.name, parts.objects.view, node),

@@ -31,6 +31,7 @@ import {
   readZoneMemory,
   surveyHost,
 } from './host-machine.ts';
+import { KUBELET_PORT } from '../../objects/metrics/kubelet-api.ts';
 import type { HostDrivers } from '../containers/adapters.ts';
 import type { HostOptions } from './host-options.ts';
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
@@ -80,7 +81,9 @@ export function machinePorts({
   const { segmentBytes, staticPods, deviceDrivers, dataDirectory, priceFile } = options;
   const deviceLog = options.log.child({ part: 'devices' });
   const announcer = createLanAddressAnnouncer(random);
+  const { kubeletPort = KUBELET_PORT } = options;
   const ownPorts = [options.meshListen.port, options.apiListen.port];
+  if (kubeletPort !== 'none') ownPorts.push(kubeletPort);
   const metrics = hostMetrics(paths.metrics, options);
   return {
     clock,

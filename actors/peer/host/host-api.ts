@@ -2,6 +2,7 @@
 
 import { startHttpsServer } from '../../api/http/https-server.ts';
 import type { ApiServer, TlsMaterial } from '../../api/http/https-server.ts';
+import type { KubeletListener } from '../../api/http/kubelet-listener.ts';
 import { frontProxyKeys } from '../../zone/pki/front-proxy/front-proxy-keys.ts';
 import { ageingWarning, trustedApis } from '../../zone/pki/rotation/rotation.ts';
 import { createNotificationSender } from '../../zone/health/receivers/send-notification.ts';
@@ -40,11 +41,13 @@ export const serveApi = (
   prepared: Prepared,
   admission: HostAdmission,
   peer: Peer,
+  listener: KubeletListener | undefined,
 ): Promise<ApiServer> =>
   startHttpsServer({
     host: prepared.options.apiListen.host,
     port: prepared.apiPort,
     tls: tlsOf(prepared, admission, peer),
+    ...(listener && { kubelet: { node: prepared.credentials.current().name, listener } }),
     zones: remoteApis(peer.federation, prepared.clock),
     warningFor: (issuer) => ageingWarning(admission.cluster(), issuer),
     gateway: peer.gateway,

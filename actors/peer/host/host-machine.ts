@@ -174,6 +174,9 @@ function portError(error: NodeJS.ErrnoException, at: string, flag: string): Skei
  */
 const CLAIM_PORT = 7469;
 
+/** Whether a kubelet is set up on this machine. Its socket for device plugins has this path in every distribution. */
+export const hasKubelet = (): boolean => existsSync('/var/lib/kubelet/device-plugins/kubelet.sock');
+
 /** Claims an address of this machine until the returned function is called. Undefined if another peer has it. */
 export async function claimAddress(nodeAddress: string): Promise<(() => void) | undefined> {
   const server = createServer((socket) => socket.destroy());

@@ -103,6 +103,8 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
       log: options.log,
     });
     const apiHost = reachableHost(options.apiListen.host);
+    // Clients of the kubelet port verify the node's address.
+    const nodeHosts = drivers.names.includes('cri') ? [address] : [];
     const crashRecord = openCrashRecord(paths.run, clock);
     return {
       options,
@@ -119,7 +121,7 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
       meshPort,
       meshAddress: addressText(local),
       addresses,
-      hosts: [...new Set([...announced.map(({ host }) => host), apiHost])],
+      hosts: [...new Set([...announced.map(({ host }) => host), apiHost, ...nodeHosts])],
       apiPort,
       api: `https://${apiHost}:${apiPort}`,
       audit,

@@ -8,6 +8,7 @@ import type { Logger, Result } from '../../../runtime/index.ts';
 import { createEngineNetwork } from '../../node/containers/cri/engine-network.ts';
 import { podOwners, removeImages } from '../../node/containers/cri/engine-contents.ts';
 import { DEFAULT_SOCKETS } from '../../node/containers/cri/default-sockets.ts';
+import { removeVarLogs } from '../../node/containers/cri/var-log.ts';
 import { removeLeftPods } from '../../node/containers/found-pods.ts';
 import { killCgroup, deleteCgroup } from '../../node/containers/keeper/cgroup.ts';
 import { HELPERS_CGROUP } from '../../objects/containers/processes/peer-protection.ts';
@@ -97,6 +98,7 @@ export async function removePeerWork(peers: readonly string[], scope: RemovalSco
     await removeDirectory(join(RUNTIME_ROOT, peer));
     await removeDirectory(podWorkDirectory(peer, paths.pods));
   }
+  removeVarLogs(join(paths.engine, 'logs'));
   // Kills the remaining helper processes, such as a proxy that still has open connections.
   killCgroup(HELPERS_CGROUP);
   deleteCgroup(PODS_CGROUP);

@@ -74,7 +74,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
   composed.peer = peer;
   let server: ApiServer | undefined;
   try {
-    server = await serveApi(prepared, admission, peer);
+    server = await serveApi(prepared, admission, peer, ports.kubeletListener());
     // The rest of the start waits for a quorum, and a peer that is stopped during that wait must not count as crashed.
     crashRecord.ready();
     const whenRegistered = async (): Promise<void> => {
@@ -136,6 +136,7 @@ function peerOptions(prepared: Prepared, { admission, twin, end }: Member): Peer
     labels: options.labels,
     taints: options.taints.map((taint) => ({ ...taint })),
     price: options.price,
+    providerId: options.providerId,
     isFounder: credentials.founding !== undefined,
     isWitness: credentials.isWitness === true,
     hasControllers: options.hasControllers !== false,

@@ -1,6 +1,9 @@
 // Completes the ports of a real machine with those that need the peer's membership: transport, tokens and signatures.
 
 import { isFenced } from '../../../consensus/index.ts';
+import { openKubeletListener } from '../../api/http/kubelet-listener.ts';
+import type { KubeletListener } from '../../api/http/kubelet-listener.ts';
+import { KUBELET_PORT } from '../../objects/metrics/kubelet-api.ts';
 import { peerOfUser } from '../../zone/pki/signing-rights.ts';
 import { subjectOf } from '../../zone/pki/x509-authority.ts';
 import { scheduledBackups } from '../backup/scheduled-backups.ts';
@@ -11,7 +14,7 @@ import type { HostAdmission } from '../pki/joining.ts';
 import type { watchForClone } from './clone-watch.ts';
 import { machinePorts } from './host-adapters.ts';
 import { machineApi } from './host-api.ts';
-import { claimAddress } from './host-machine.ts';
+import { claimAddress, hasKubelet } from './host-machine.ts';
 import type { Prepared } from './host-preparation.ts';
 import { backupSource, resourcesOf } from './host-resources.ts';
 import { createMemberTransport } from './host-transport.ts';
@@ -25,12 +28,19 @@ export interface Member {
   readonly peer: () => Peer | undefined;
 }
 
+export interface MemberPorts extends PeerPorts {
+  /** Releases the node's address and its kubelet port. */
+  readonly releaseAddress: () => void;
+  readonly kubeletListener: () => KubeletListener | undefined;
+}
+
 export function memberPorts(
   prepared: Prepared,
   { admission, twin, end, peer }: Member,
-): PeerPorts & { readonly releaseAddress: () => void } {
+): MemberPorts {
   const { options, clock, credentials, crashRecord } = prepared;
   let releaseAddress: (() => void) | undefined;
+  let kubelet: KubeletListener | undefined;
   const machine = machinePorts(prepared);
   const pass = (): Uint8Array | undefined => {
     const authority = admission.authority();
@@ -40,7 +50,11 @@ export function memberPorts(
   };
   const transport = createMemberTransport(prepared, admission, admission.heard, pass, twin.met);
   return {
-    releaseAddress: () => releaseAddress?.(),
+    releaseAddress: () => {
+      releaseAddress?.();
+      kubelet?.close();
+    },
+    kubeletListener: () => kubelet,
     ...machine,
     mesh: {
       ...machine.mesh,
@@ -53,6 +67,11 @@ export function memberPorts(
     zoneLog: { ...machine.zoneLog, beforeSetAside: twin.settled },
     services: {
       ...machine.services,
+      openKubeletPort: async (address) => {
+        const { kubeletPort: port = hasKubelet() ? 0 : KUBELET_PORT } = options;
+        if (port !== 'none') kubelet = await openKubeletListener(address, port, options.log);
+        return kubelet?.port;
+      },
       claimAddress: async (address) => {
         // A peer holds only one node address. If it claims an address again, it has either lost the previous address to
         // another peer of the zone, or is claiming the same address.

@@ -30,11 +30,14 @@ import type { MetricsPorts, PeerPorts } from '../peer-ports.ts';
 import { allocated, allocationKey, readAllocation } from '../../objects/scheduling/allocation.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import { supervision } from '../supervision.ts';
+import type { ReadKubeletPage } from '../../objects/metrics/kubelet-api.ts';
+import { openKubelet } from './kubelet.ts';
 
 export interface Measuring {
   readonly exposition: Exposition;
   /** The series of all peers. */
   readonly series: SeriesSource;
+  readonly readKubeletPage: ReadKubeletPage;
   /** For the doctor: what is missing in the series of this peer. */
   readonly survey: () => Pick<MachineSurvey, 'metrics'>;
   readonly close: () => Promise<void>;
@@ -69,14 +72,17 @@ export function startMeasuring(
     work === undefined ? undefined : heldBy(deps.store.view, options.name);
   const { measureLoad } = ports.machine;
   system.spawn('load', loadActor, { measure: measureLoad, allocated, mesh }, supervision);
+  const kubelet = openKubelet(options.name, ports, deps, work);
   return {
     exposition,
     series,
+    readKubeletPage: kubelet.read,
     survey: () => {
       const problems = metrics?.collector.problems() ?? [];
       return problems.length === 0 ? {} : { metrics: [...problems] };
     },
     close: async () => {
+      kubelet.close();
       series.close();
       await metrics?.close();
     },

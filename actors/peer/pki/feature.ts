@@ -1,19 +1,31 @@
-// The PKI feature: signs certificate requests, and renews the front proxy's keys.
+// The PKI feature: signs certificate requests, fills token Secrets, and renews the front proxy's keys.
 
 import { frontProxyDuty } from '../../zone/pki/front-proxy/front-proxy-actor.ts';
 import { pkiRules } from '../../zone/pki/record-rules.ts';
+import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
+import { publishedApis } from '../../zone/pki/rotation/rotation.ts';
 import { signingDuty } from '../../zone/pki/signing/signing-actor.ts';
+import { tokenSecretDuty } from '../../zone/pki/token-secrets/token-secret-actor.ts';
 import type { Feature } from '../feature.ts';
 
 export const pkiFeature: Feature = {
   duties: ({
-    parts: { objects },
+    parts: { store, objects },
     ports: {
-      api: { certificates, frontProxyKeys },
+      api: { certificates, frontProxyKeys, accountTokens: tokens },
     },
   }) => [
     ...(certificates === undefined ? [] : [signingDuty(objects, certificates)]),
     ...(frontProxyKeys === undefined ? [] : [frontProxyDuty(objects, frontProxyKeys)]),
+    tokenSecretDuty({
+      store,
+      objects,
+      tokens,
+      authority: () => {
+        const cluster = store.view.get(clusterKey);
+        return cluster === undefined ? '' : publishedApis(parseCluster(cluster.value));
+      },
+    }),
   ],
   recordRules: ({ nodeOf, authorization }) => pkiRules(nodeOf, authorization.mayAll),
 };

@@ -3,6 +3,7 @@
 import { podRangeRule } from '../../node/containers/node-status/pod-range.ts';
 import { addedRangesRule } from '../../objects/routing/added-ranges.ts';
 import { poolRule } from '../../objects/routing/address-pool.ts';
+import { dnsSettingsRule } from '../../objects/routing/dns-settings.ts';
 import { networkRule } from '../../objects/routing/network-change.ts';
 import { nodeRangeRule } from '../../objects/routing/node-ranges.ts';
 import { portOrderRule } from '../../objects/routing/port-order.ts';
@@ -13,6 +14,7 @@ import { nameKey } from '../../zone/pki/records.ts';
 import { addressingDuties } from '../../zone/routing/addressing/addressing-duties.ts';
 import { clusterPolicyBootstrap } from '../../zone/routing/policies/cluster-policy-bootstrap.ts';
 import type { Feature } from '../feature.ts';
+import { dnsResource } from './dns-resource.ts';
 import { networks } from './network-resource.ts';
 import { spawnPodNetwork, surveyPodNetwork } from './pod-network.ts';
 import { spawnRouting } from './services.ts';
@@ -29,6 +31,7 @@ export const routingFeature: Feature = {
   recordRules: () => [
     podRangeRule,
     networkRule,
+    dnsSettingsRule,
     nodeRangeRule,
     addedRangesRule,
     poolRule,
@@ -37,7 +40,7 @@ export const routingFeature: Feature = {
     ...addressRules,
   ],
   start: ({ options, ports, parts, node }) => {
-    const resources = [networks(parts)];
+    const resources = [networks(parts), dnsResource(parts.store)];
     if (node === undefined) return { resources };
     const { nftables, podNetwork, serviceRangeProblem, podRangeProblem } = node;
     // Until the zone has answered, this peer's replica may be stale, so the kernel keeps its old rules.

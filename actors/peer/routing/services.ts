@@ -4,6 +4,7 @@ import { dialDatagrams } from '../../node/containers/streams/dial-datagrams.ts';
 import { dial } from '../../node/containers/streams/local-pod-streams.ts';
 import { addedRangesActor } from '../../node/routing/added-ranges-actor.ts';
 import { createBalancer } from '../../node/routing/balancer.ts';
+import { createCustomNames } from '../../node/routing/dns/custom-names.ts';
 import { dnsActor } from '../../node/routing/dns/dns-actor.ts';
 import { dnsFailoverActor } from '../../node/routing/dns/dns-failover-actor.ts';
 import { createRemoteZoneRouter } from '../../node/routing/federation/serving-zones.ts';
@@ -60,6 +61,7 @@ export function spawnRouting(
       ...addresses,
       nodeName: node,
       hasClusterAddresses,
+      dnsAddress: dnsAddressOf(network),
       listeners,
       ...(nftables !== undefined && {
         ports: createPortWatch(store, objects.view, node),
@@ -86,7 +88,8 @@ export function spawnRouting(
   system.spawn('added-ranges', addedRangesActor, added, supervision);
   const pool = { node, store, view: objects.view, mesh, announcer };
   system.spawn('pool', poolActor, pool, supervision);
-  const names = { view: objects.view, network, sockets, resolvers };
+  const customNames = createCustomNames(store.view);
+  const names = { view: objects.view, network, customNames, sockets, resolvers };
   system.spawn('dns', dnsActor, names, supervision);
   if (nftables === undefined || podNetwork === undefined) return;
   // While a peer is down, other peers answer its pods' DNS queries at their addresses in the pod network.

@@ -1,6 +1,6 @@
 // Duties, the singletons of a zone: their type, their lock in the log, and the fence that guards the holder's writes.
 
-import type { Compare, KeyValue, StoreView } from '../../../consensus/index.ts';
+import type { Compare, KeyValue, LevelFeature, StoreView } from '../../../consensus/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { ActorRef, Context, Supervision } from '../../../runtime/index.ts';
 import type { KindName, ObjectKey } from '../../kinds/kinds.ts';
@@ -69,6 +69,8 @@ export interface DutyDefinition {
    * No peer takes the duty before it is needed, so until then it costs nothing. By default, a duty is always needed.
    */
   readonly need?: DutyNeed;
+  /** No peer takes the duty before the zone's format level has this feature. Default: `new-duties`. */
+  readonly levelFeature?: LevelFeature;
   /** A witness may take the duty, because a zone may have only witnesses. */
   readonly isForWitnesses?: true;
   /**

@@ -37,9 +37,9 @@ export function gatedByFormatLevel(
   { view, watch }: Pick<Store, 'view' | 'watch'>,
 ): DutyDefinition {
   if (FIRST_DUTIES.has(definition.name)) return definition;
-  const { need } = definition;
+  const { need, levelFeature = 'new-duties' } = definition;
   const waiting: DutyNeed = {
-    exists: () => hasLevelFeature(view, 'new-duties') && need?.exists() !== false,
+    exists: () => hasLevelFeature(view, levelFeature) && need?.exists() !== false,
     watch: (changed) => {
       const stops = [
         need?.watch(changed),

@@ -6,6 +6,8 @@ import type { PeerId } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
+import { PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';
+import { isForSecret } from '../../objects/pki/token-secret.ts';
 import type { AccountAlgorithm, AccountClaims } from '../../objects/pki/account-claims.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { AuthorityKeys } from './certificate-authority.ts';
@@ -134,7 +136,13 @@ export function createSigner(options: SignerOptions): Signer {
       const isOwn = (): boolean => {
         const member = memberOf(requester);
         const podAt = (namespace: string, name: string) => objects.get('Pod', namespace, name);
-        return member !== undefined && isForOwnPod(member, claims, podAt);
+        const { namespace, secret } = claims[PRIVATE_CLAIMS];
+        // Any member may hold the duty that fills token Secrets, and can read them anyway.
+        const isInSecret = isForSecret(
+          claims,
+          secret && objects.get('Secret', namespace, secret.name),
+        );
+        return member !== undefined && (isInSecret || isForOwnPod(member, claims, podAt));
       };
       const isAllowed =
         (await isTrusted(requester)) ||

@@ -2,7 +2,7 @@
 // authority. Pure.
 //
 //   administrator   anything, since it may act as any user anyway
-//   node            its own certificate, tokens for the accounts of its own pods, and approved requests
+//   node            its own certificate, tokens for the accounts of its own pods and for token Secrets, and approved requests
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { ACCOUNT_PREFIX, PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';

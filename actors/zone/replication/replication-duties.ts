@@ -21,6 +21,7 @@ import { podClaimController } from './device-claims/pod-claim-controller.ts';
 import { disruptionController } from './disruption/disruption-controller.ts';
 import { apiEndpointsController } from './endpoints/api-endpoints-controller.ts';
 import { coreEndpointsController } from './endpoints/core-endpoints-controller.ts';
+import { dnsServiceController } from './endpoints/dns-service-controller.ts';
 import type { IsNameKnown } from './endpoints/endpoints-controller.ts';
 import { endpointsController } from './endpoints/endpoints-controller.ts';
 import { mirroringController } from './endpoints/mirroring-controller.ts';
@@ -88,6 +89,8 @@ export function replicationDuties(
   ];
   return [
     ...controllers.map((controller) => controllerDuty(controller, objects)),
+    // A peer of release 0.2.0 would route the DNS address like any Service, and so refuse all queries.
+    { ...controllerDuty(dnsServiceController(store.view), objects), levelFeature: 'cluster-dns' },
     autoscalerDuty(objects, usage, store.view, metrics),
   ];
 }

@@ -118,7 +118,7 @@ export const READER_TOKEN = 'reader-token';
 const key = generateSigningKey();
 
 /** Tokens of accounts, signed with a key of the test's own. */
-const testTokens = (nowMs: () => number): AccountTokens => ({
+export const testTokens = (nowMs: () => number): AccountTokens => ({
   sign: (claims) =>
     Promise.resolve(ok(issueAccountToken(claims, (bytes) => signEd25519(key.seed, bytes)))),
   read: (token) =>
@@ -220,6 +220,7 @@ export interface FixtureOptions {
   readonly streams?: Partial<PodStreams>;
   readonly extras?: ExtraResources;
   readonly series?: ApiOptions['series'];
+  readonly readKubeletPage?: ApiOptions['readKubeletPage'];
   readonly unready?: () => string | undefined;
   readonly metrics?: ApiOptions['metrics'];
   readonly onAnswered?: ApiOptions['onAnswered'];
@@ -280,6 +281,7 @@ export async function createFixture(given: FixtureOptions = {}): Promise<Fixture
     mayLeaderBeOlder: () => given.mayLeaderBeOlder === true,
     extras: given.extras ?? [],
     series: given.series,
+    ...(given.readKubeletPage && { readKubeletPage: given.readKubeletPage }),
     audit: given.audit,
     clock,
     random: createTestRandom(),

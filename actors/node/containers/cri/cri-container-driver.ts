@@ -32,6 +32,9 @@ import { podLogDirectory } from './sandbox-config.ts';
 import { createRegistryCheck } from './engine-registries.ts';
 import { provideSandboxImage } from './sandbox-image.ts';
 import { directoryUsage } from '../volumes/disk/directory-usage.ts';
+import type { CriDependencies } from './engine-part.ts';
+import { createPodLogDirectories } from './var-log.ts';
+import type { VarLog } from './var-log.ts';
 
 export interface CriDriverOptions {
   /** The engine's unix socket. */
@@ -52,12 +55,24 @@ export interface CriDriverOptions {
   readonly logLookMs?: number;
   /** Where logs go that are no longer needed. By default they are deleted. */
   readonly logInbox?: LogInbox | undefined;
+  /** Where log collectors read. By default logs are only in `directory`. */
+  readonly varLog?: VarLog;
   readonly log: Logger;
 }
 
 const LOG_FILE_BYTES = 10 * 1024 * 1024;
 const LOG_FILES = 5;
 const LOG_CHECK_INTERVAL_MS = 10_000;
+
+/** The peer may have ended before it linked a container's log, and the engine may have forgotten pods. */
+function restoreLogLinks({ table, logDirectories }: CriDependencies): void {
+  const pods = table.sandboxes.pods().map(({ config }) => config);
+  logDirectories.removeOthers(pods);
+  for (const { status } of table.containers()) {
+    const pod = pods.find(({ uid }) => uid === status.podUid);
+    if (pod !== undefined && status.state !== 'created') logDirectories.linkContainer(pod, status);
+  }
+}
 
 export function createCriContainerDriver(options: CriDriverOptions): ContainerDriver {
   const { owner, directory, nodeAddress = '127.0.0.1', log } = options;
@@ -75,7 +90,19 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     owner,
     directory: join(directory, 'views'),
   });
-  const part = { client, table, fences, owner, logs, letGo, groups, views, machine };
+  const logDirectories = createPodLogDirectories(logs, options.varLog, log);
+  const part = {
+    client,
+    table,
+    fences,
+    owner,
+    logs,
+    logDirectories,
+    letGo,
+    groups,
+    views,
+    machine,
+  };
   const importBuiltIn = createBuiltInImporter(containerd, client);
   const sandboxImage = provideSandboxImage(client, importBuiltIn, log);
   const sandboxes = createPodSandboxes(part, sandboxImage.provide);
@@ -100,6 +127,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
       for (const uid of await views.pods()) {
         if (table.sandboxes.of(uid).length === 0) await views.close(uid);
       }
+      if (follower === undefined) restoreLogLinks(part);
       follower ??= followEngine(client, table, log);
       const { logFileBytes = LOG_FILE_BYTES, logFiles = LOG_FILES } = options;
       const limits = {
@@ -152,7 +180,8 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     diskUsage: async (uid) => {
       const [held] = table.sandboxes.of(uid);
       if (held === undefined) return 0;
-      return (await directoryUsage(podLogDirectory(logs, held.sandbox.config))).bytes;
+      // The slash leads through the link to /var/log.
+      return (await directoryUsage(`${podLogDirectory(logs, held.sandbox.config)}/`)).bytes;
     },
     engine: async () => {
       const response = await client.call('Version', {});

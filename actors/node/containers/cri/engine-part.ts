@@ -8,6 +8,7 @@ import type { EngineTable } from './engine-table.ts';
 import type { ImageViews } from './image-views.ts';
 import type { PodFences } from './pod-fences.ts';
 import type { PodCgroups } from './pod-groups.ts';
+import type { PodLogDirectories } from './var-log.ts';
 
 export interface CriDependencies {
   readonly client: CriClient;
@@ -17,6 +18,7 @@ export interface CriDependencies {
   readonly owner: string;
   /** The directory of the logs, which the engine writes. */
   readonly logs: string;
+  readonly logDirectories: PodLogDirectories;
   /** How to dispose of the files of a log that is no longer needed. */
   readonly letGo: (log: LogName) => DisposeFile;
   readonly groups: PodCgroups;

@@ -36,7 +36,8 @@ export interface PodContainers {
 }
 
 export function createPodContainers(part: CriDependencies): PodContainers {
-  const { client, table, fences, owner, logs, letGo, groups, views, machine } = part;
+  const { client, table, fences, owner, logs, logDirectories, letGo, groups, views, machine } =
+    part;
   const starting = createSingleFlight<Result<void>>();
   const find = ({ podUid, name, attempt }: ContainerConfig): HeldContainer | undefined =>
     table
@@ -55,6 +56,9 @@ export function createPodContainers(part: CriDependencies): PodContainers {
     // Although the engine does not answer, it may still start the container.
     if (!seen.ok) return seen;
     fences.started(podUid);
+    // The log file exists only from now on.
+    const pod = table.sandboxes.of(podUid).at(-1)?.sandbox.config;
+    if (pod !== undefined) logDirectories.linkContainer(pod, status);
     // Checked even if the engine refused: a container that failed to start has exited, and a running one was started
     // before.
     if (seen.value !== undefined && seen.value.status.state !== 'created') return ok(undefined);
@@ -74,6 +78,7 @@ export function createPodContainers(part: CriDependencies): PodContainers {
       if (!mounted.ok) return mounted;
       const pod = held.sandbox.config;
       const logPath = join(podLogDirectory(logs, pod), logFile(name, attempt));
+      logDirectories.create(pod);
       mkdirSync(dirname(logPath), { recursive: true, mode: 0o755 });
       const group = await groups.name(pod.cgroupParent);
       if (!group.ok) return group;
@@ -137,6 +142,7 @@ export function createPodContainers(part: CriDependencies): PodContainers {
       }
       const removed = await client.call('RemoveContainer', { containerId: id }, REMOVE_TIMEOUT_MS);
       if (!removed.ok && removed.error.code !== 'not-found') return removed;
+      logDirectories.unlinkContainer(held.status.logPath);
       handOverAll(held.status.logPath, letGo(held.status));
       table.forgetContainer(id);
       return ok(undefined);

@@ -3,7 +3,6 @@
 // A pod whose sandbox was lost gets another one. The old one stays while it has a container whose exit must still be
 // reported.
 
-import { mkdirSync, rmSync } from 'node:fs';
 import { createSingleFlight, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { handOverAll } from '../../../objects/logs/log-inbox.ts';
@@ -13,7 +12,7 @@ import type { CriDependencies } from './engine-part.ts';
 import { killContained } from './fence/pod-processes.ts';
 import { idsOf } from './pod-containers.ts';
 import { handlerName, checkRequiredFeatures } from './required-features.ts';
-import { podLogDirectory, sandboxConfig } from './sandbox-config.ts';
+import { sandboxConfig } from './sandbox-config.ts';
 import type { WithSandboxImage } from './sandbox-image.ts';
 import type { HeldSandbox } from './sandbox-table.ts';
 import { freeUserIds } from './user-ranges.ts';
@@ -32,7 +31,7 @@ export function createPodSandboxes(
   part: CriDependencies,
   withSandboxImage: WithSandboxImage,
 ): PodSandboxes {
-  const { client, table, fences, owner, logs, letGo, groups, views } = part;
+  const { client, table, fences, owner, logs, logDirectories, letGo, groups, views } = part;
   const running = createSingleFlight<Result<PodSandbox>>();
   const ending = createSingleFlight<Result<void>>();
   const newestOf = (uid: string): HeldSandbox | undefined => table.sandboxes.of(uid).at(-1);
@@ -56,7 +55,7 @@ export function createPodSandboxes(
     const ended = await stop(uid);
     if (!ended.ok) return ended;
     await removeEmpty(uid);
-    mkdirSync(podLogDirectory(logs, config), { recursive: true, mode: 0o755 });
+    logDirectories.create(config);
     const group = await groups.name(config.cgroupParent);
     if (!group.ok) return group;
     const request = {
@@ -146,7 +145,7 @@ export function createPodSandboxes(
         const removed = await discard(id);
         if (!removed.ok) return removed;
         await groups.remove(sandbox.config.cgroupParent);
-        rmSync(podLogDirectory(logs, sandbox.config), { recursive: true, force: true });
+        logDirectories.remove(sandbox.config);
       }
       table.forgetPod(uid);
       fences.forget(uid);

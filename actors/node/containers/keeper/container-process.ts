@@ -134,7 +134,8 @@ export function superviseContainerProcess(
     if (isOver || Date.now() + graceMs >= killAtMs) return;
     killAtMs = Date.now() + graceMs;
     clearTimeout(killTimer);
-    killTimer = setTimeout(killNow, graceMs);
+    // setTimeout fires at once when the delay is longer than this.
+    killTimer = setTimeout(killNow, Math.min(graceMs, 2 ** 31 - 1));
   };
   const exec = (command: readonly string[]): Promise<void> =>
     runBeside(keeper, { ...config, command }, containerId(keeper.podUid, instance));

@@ -3,6 +3,7 @@
 import type { Node, Taint } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
+import { gitVersionOf } from '../../../values/kubernetes-version.ts';
 import { bytesQuantity } from '../../../values/quantity.ts';
 import { LOCAL_STORAGE_KEY } from '../../../objects/storage/volume-claims.ts';
 import { RESERVED_KEY } from '../../../objects/routing/reserved-addresses.ts';
@@ -40,6 +41,9 @@ export interface NodeSelf {
   /** The `host:port` of the peer's API server. */
   readonly api: string;
   readonly price?: string | undefined;
+  readonly providerId?: string | undefined;
+  /** Undefined if the node serves the kubelet's endpoints only through the API. */
+  readonly kubeletPort?: number | undefined;
   readonly nodeAddress: string;
   /** Such as `127.70.3.0/24`; undefined when this machine has only one loopback address. */
   readonly loopbackRange?: string | undefined;
@@ -67,6 +71,10 @@ export function nodeObject(
   const { machine, loopbackRange } = self;
   // The pods of an engine get their addresses from its network plugins.
   const podRange = self.drivers.join().includes('cri') ? undefined : loopbackRange;
+  // Without a flag the field stays empty, so that a cloud controller can set it. It must not outlive its machine.
+  const { providerID: known, ...spec } = existing?.spec ?? {};
+  const formerPeer = existing?.metadata?.annotations?.['skein.dev/peer-id'] ?? self.peerId;
+  const providerID = self.providerId ?? (formerPeer === self.peerId ? known : undefined);
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -86,9 +94,9 @@ export function nodeObject(
       },
     },
     spec: {
-      ...existing?.spec,
+      ...spec,
       ...(podRange === undefined ? {} : { podCIDR: podRange, podCIDRs: [podRange] }),
-      providerID: `skein://${self.peerId}`,
+      ...(providerID !== undefined && { providerID }),
       ...taintsOf(self, existing),
     },
     status: {
@@ -101,7 +109,7 @@ export function nodeObject(
       ],
       conditions: conditionsOf(existing, nowMs),
       nodeInfo: nodeInfo(self),
-      daemonEndpoints: { kubeletEndpoint: { Port: 0 } },
+      daemonEndpoints: { kubeletEndpoint: { Port: self.kubeletPort ?? 0 } },
     },
   };
 }
@@ -160,6 +168,6 @@ const nodeInfo = ({ machine, version }: NodeSelf) => ({
   machineID: machine.machineId,
   systemUUID: machine.machineId,
   containerRuntimeVersion: `skein://${version}`,
-  kubeletVersion: `v${version}`,
-  kubeProxyVersion: `v${version}`,
+  kubeletVersion: gitVersionOf(version),
+  kubeProxyVersion: gitVersionOf(version),
 });

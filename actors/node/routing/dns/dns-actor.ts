@@ -5,8 +5,9 @@ import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { dnsAddressOf } from '../../../objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { DnsSockets } from './dns-sockets.ts';
-import { createDnsForwarder } from './dns-forwarder.ts';
+import type { CustomNames } from './custom-names.ts';
+import type { DnsQueryHandler, DnsSockets } from './dns-sockets.ts';
+import { createDnsForwarder, createForwardingSlots } from './dns-forwarder.ts';
 import { createDnsServer } from './dns-server.ts';
 import { upstreamServers } from './upstream-servers.ts';
 import type { MachineResolvers } from './upstream-servers.ts';
@@ -17,6 +18,7 @@ const RETRY_MS = 5_000;
 export interface DnsOptions {
   readonly view: ObjectView;
   readonly network: ZoneNetwork;
+  readonly customNames?: CustomNames;
   readonly sockets: DnsSockets;
   /** Called for each query, since the resolvers change with the machine's network. */
   readonly resolvers: () => MachineResolvers;
@@ -54,20 +56,41 @@ export const dnsActor: Actor<DnsMessage, DnsState, DnsOptions> = {
   stopped: ({ open }) => open?.close(),
 };
 
+/** One forwarder for the machine's resolvers and one for each forwarded domain, since each tracks its servers' health. */
+function createForwarders(
+  { network, sockets: { exchange }, resolvers, customNames }: DnsState,
+  { clock, random }: Context<DnsMessage>,
+): (name: string) => DnsQueryHandler {
+  const slots = createForwardingSlots();
+  const create = (servers: () => readonly string[]): DnsQueryHandler =>
+    createDnsForwarder({ exchange, servers, clock, random }, slots);
+  const own = dnsAddressOf(network);
+  const ofMachine = create(() => upstreamServers(resolvers(), own));
+  const ofDomains = new WeakMap<readonly string[], DnsQueryHandler>();
+  return (name) => {
+    const servers = customNames?.resolversOf(name);
+    if (servers === undefined) return ofMachine;
+    const forward = ofDomains.get(servers) ?? create(() => servers);
+    ofDomains.set(servers, forward);
+    return forward;
+  };
+}
+
 function listen(state: DnsState, ctx: Context<DnsMessage>): void {
-  const { view, network, sockets, resolvers, reliefAddress } = state;
-  const { exchange } = sockets;
+  const { view, network, sockets, customNames, reliefAddress } = state;
   const own = dnsAddressOf(network);
   const address = reliefAddress === undefined ? own : reliefAddress();
   if (address === undefined) {
     ctx.after('open', RETRY_MS, { type: 'open' });
     return;
   }
-  const servers = (): readonly string[] => upstreamServers(resolvers(), own);
-  const { clock, random } = ctx;
-  const forward = createDnsForwarder({ exchange, servers, clock, random });
   const ranges = [...network.services, ...network.pods];
-  const handle = createDnsServer({ view, forward, ranges });
+  const handle = createDnsServer({
+    view,
+    ranges,
+    forwarderFor: createForwarders(state, ctx),
+    ...(customNames && { customRecords: customNames.recordsOf }),
+  });
   ctx.run<Open>(
     async (signal) => {
       const opening = await sockets.listen(address, handle);

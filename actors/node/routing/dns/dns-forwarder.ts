@@ -56,11 +56,17 @@ function chooseReply(tries: readonly Attempt[]): Buffer | undefined {
   return tries.findLast(({ reply }) => reply !== undefined)?.reply;
 }
 
+/** Forwarders that share these slots share the limit on concurrent queries. */
+export const createForwardingSlots = (): ReturnType<typeof createFairSlots> =>
+  createFairSlots(IN_FLIGHT_LIMIT);
+
 /** Undefined when no server answered. */
-export function createDnsForwarder(options: ForwarderOptions): DnsQueryHandler {
+export function createDnsForwarder(
+  options: ForwarderOptions,
+  slots = createForwardingSlots(),
+): DnsQueryHandler {
   const { exchange, servers, clock, random } = options;
   const health = createServerHealth();
-  const slots = createFairSlots(IN_FLIGHT_LIMIT);
 
   /** Calls `onReply` when the server has answered, failed or timed out. */
   const send = (one: Attempt, query: Buffer, isDatagram: boolean, onReply: () => void): void => {

@@ -1,6 +1,7 @@
 // The DNS server: answers queries for cluster names from this peer's replica, and forwards all others.
 //
 //   query --> cluster name: its records --> a CNAME (ExternalName)? --> resolve that name in the same way
+//         --> custom name of the zone: likewise
 //         --> other name: query and answer are forwarded unchanged
 
 import type { Answer } from 'dns-packet';
@@ -18,6 +19,7 @@ import {
   startOfAuthority,
 } from './dns-message.ts';
 import type { DnsQuery, DnsOutcome } from './dns-message.ts';
+import type { CustomNames } from './custom-names.ts';
 import type { DnsQueryHandler } from './dns-sockets.ts';
 import { parseReverseName, isWithin, namesOf } from './reverse-names.ts';
 
@@ -28,7 +30,9 @@ export interface DnsServerDependencies {
   readonly view: NameView;
   /** The ranges of Services and pods: no other server knows names for these addresses. */
   readonly ranges: readonly string[];
-  readonly forward: DnsQueryHandler;
+  readonly customRecords?: CustomNames['recordsOf'];
+  /** The handler that asks the upstream servers for this name. */
+  readonly forwarderFor: (name: string) => DnsQueryHandler;
 }
 
 /** What the cluster knows about a name; undefined for names outside of its domain. */
@@ -38,11 +42,14 @@ interface ClusterLookup {
   readonly records: readonly ClusterRecord[] | undefined;
 }
 
-function find({ view, ranges }: DnsServerDependencies, name: string): ClusterLookup | undefined {
+function find(deps: DnsServerDependencies, name: string): ClusterLookup | undefined {
+  const { view, ranges, customRecords } = deps;
   if (name === CLUSTER_DOMAIN || name.endsWith(`.${CLUSTER_DOMAIN}`)) {
     const labels = name.split('.').slice(0, -CLUSTER_DOMAIN.split('.').length);
     return { zone: CLUSTER_DOMAIN, records: recordsAt(labels, view) };
   }
+  const custom = customRecords?.(name);
+  if (custom !== undefined) return { zone: name, records: custom };
   const asked = parseReverseName(name);
   if (asked === undefined) return undefined;
   const names = namesOf(asked.address, view);
@@ -51,7 +58,7 @@ function find({ view, ranges }: DnsServerDependencies, name: string): ClusterLoo
 }
 
 export function createDnsServer(deps: DnsServerDependencies): DnsQueryHandler {
-  const { forward } = deps;
+  const { forwarderFor } = deps;
   /** Asks another server for the target of an alias. */
   const askAbout = async (
     name: string,
@@ -59,6 +66,7 @@ export function createDnsServer(deps: DnsServerDependencies): DnsQueryHandler {
     client: string,
   ): Promise<DnsOutcome> => {
     const question = printQuestion(name, type);
+    const forward = forwarderFor(name);
     let reply = await forward(question, true, client);
     if (reply !== undefined && isTruncated(reply)) reply = await forward(question, false, client);
     const read = reply === undefined ? undefined : readReply(reply);
@@ -108,6 +116,7 @@ export function createDnsServer(deps: DnsServerDependencies): DnsQueryHandler {
     const outcome = await resolve(asked, client);
     if (outcome !== undefined) return printReply(asked, outcome);
     const failure: DnsOutcome = { rcode: RCODE.failed, answers: [], authorities: [] };
+    const forward = forwarderFor(asked.name);
     return (await forward(question, isDatagram, client)) ?? printReply(asked, failure);
   };
 }

@@ -6,6 +6,7 @@ import { connect, createServer, isIPv6 } from 'node:net';
 import type { Socket } from 'node:net';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
+import { parseResolver } from '../../../objects/routing/dns-settings.ts';
 import { socketErrorCode } from '../tcp-proxy-listener.ts';
 import type { DnsQueryHandler, DnsSockets } from './dns-sockets.ts';
 import { createFairSlots } from './fair-slots.ts';
@@ -35,10 +36,11 @@ export function createNodeDnsSockets(port = PORT, exchangeMs = EXCHANGE_TIMEOUT_
       };
       return ok({ close });
     },
-    exchange: (server, query, isDatagram, isReply) =>
-      isDatagram
-        ? exchangeDatagrams(server, port, query, exchangeMs, isReply)
-        : exchangeStream(server, port, query, exchangeMs, isReply),
+    exchange: (server, query, isDatagram, isReply) => {
+      const { host, port: serverPort = port } = parseResolver(server);
+      const exchange = isDatagram ? exchangeDatagrams : exchangeStream;
+      return exchange(host, serverPort, query, exchangeMs, isReply);
+    },
   };
 }
 

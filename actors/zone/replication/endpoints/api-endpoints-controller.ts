@@ -45,7 +45,7 @@ export const isApiService = (metadata: ObjectMeta | undefined): boolean =>
  * Whether the node has a container engine. Only containers use the Service `kubernetes`; pods that run as processes
  * call their own peer.
  */
-const hasEngine = ({ metadata }: Readonly<Node>): boolean =>
+export const hasEngine = ({ metadata }: Readonly<Node>): boolean =>
   metadata?.annotations?.['skein.dev/drivers']?.includes('cri') === true;
 
 /** The API of the peer on this node; empty while the node is not ready or has no IP address. */

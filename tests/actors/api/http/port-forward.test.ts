@@ -153,6 +153,24 @@ describe('port-forwarding', () => {
       assert.match(channels.get(3)?.toString('latin1') ?? '', /port 9: connection refused$/);
     });
 
+    for (const [protocols, sent, answer] of [
+      [[], '\x00hi', '\x00ho'],
+      [['v4.base64.channel.k8s.io'], '0aGk=', '0aG8='],
+    ] as const) {
+      it(`serves a client with the subprotocols [${protocols.join()}]`, async () => {
+        const socket = https.webSocket(`${PATH}?ports=80`, [...protocols]);
+        const messages: string[] = [];
+        socket.on('message', (data: Buffer) => messages.push(data.toString('latin1')));
+        await once(socket, 'open');
+        socket.send(sent);
+        const { connection } = (await connections(1))[0]!;
+        assert.equal(String(await once(connection, 'data')), 'hi');
+        connection.end('ho');
+        await once(socket, 'close');
+        assert.equal(messages.at(-1), answer);
+      });
+    }
+
     it('leaves no connection behind when the client goes', async () => {
       const socket = https.webSocket(`${PATH}?ports=80`, ['v4.channel.k8s.io']);
       await once(socket, 'open');

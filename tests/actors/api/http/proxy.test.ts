@@ -186,7 +186,7 @@ describe('a proxied request', () => {
     ['a pod that is not there', `${DEFAULT}/pods/q:80/proxy/`, 404, /pods "q" not found/],
     ['a port that is none', `${DEFAULT}/pods/p:x/proxy/`, 400, /invalid port "x"/],
     ['a scheme that is none', `${DEFAULT}/pods/ftp:p:80/proxy/`, 400, /invalid proxy request/],
-    ['a node', '/api/v1/nodes/n1/proxy/pods', 405, /nodes have no API of their own/],
+    ['a node that is not there', '/api/v1/nodes/n9/proxy/pods', 404, /nodes "n9" not found/],
   ];
   for (const [what, path, code, words] of refusals) {
     it(`is refused with a message for ${what}`, async () => {

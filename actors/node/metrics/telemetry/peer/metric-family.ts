@@ -7,6 +7,8 @@ export interface Sample {
   readonly suffix?: string;
   readonly labels?: Labels;
   readonly value: number;
+  /** When the value was measured, in Unix time. Default: when it is scraped. */
+  readonly timestampMs?: number;
 }
 
 /** One metric with a sample for each set of labels. Names end with their unit, and those of counters with `_total`. */
@@ -43,8 +45,9 @@ export function printMetrics(families: readonly MetricFamily[]): string {
   const lines: string[] = [];
   for (const { name, help, type, samples } of families) {
     lines.push(`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`);
-    for (const { suffix = '', labels = {}, value } of samples) {
-      lines.push(`${name}${suffix}${labelsText(labels)} ${valueText(value)}`);
+    for (const { suffix = '', labels = {}, value, timestampMs } of samples) {
+      const time = timestampMs === undefined ? '' : ` ${timestampMs}`;
+      lines.push(`${name}${suffix}${labelsText(labels)} ${valueText(value)}${time}`);
     }
   }
   return `${lines.join('\n')}\n`;

@@ -23,7 +23,7 @@ const serverOf = (seen: ObjectView, ask = forward) =>
   createDnsServer({
     ranges: ['10.96.0.0/12', 'fd00:96::/108'],
     view: seen,
-    forward: ask,
+    forwarderFor: () => ask,
   });
 const answer = serverOf(view);
 

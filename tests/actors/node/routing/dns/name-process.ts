@@ -5,7 +5,11 @@ import { createNodeDnsSockets } from '../../../../../actors/node/routing/dns/nod
 import { view } from './cluster-zone.ts';
 
 const [, , address = ''] = process.argv;
-const answer = createDnsServer({ view, ranges: [], forward: () => Promise.resolve(undefined) });
+const answer = createDnsServer({
+  view,
+  ranges: [],
+  forwarderFor: () => () => Promise.resolve(undefined),
+});
 const opened = await createNodeDnsSockets().listen(address, answer);
 if (!opened.ok) throw opened.error;
 process.send!('ready');

@@ -23,7 +23,7 @@ describe('a name server', () => {
   const answer = createDnsServer({
     ranges: [],
     view,
-    forward: () => Promise.resolve(undefined),
+    forwarderFor: () => () => Promise.resolve(undefined),
   });
   const question = encode({
     type: 'query',

@@ -1,0 +1,187 @@
+// The duty that fills Secrets of type kubernetes.io/service-account-token, and deletes them with their account.
+//
+//   a Secret, its account or the cluster's authority changes --> queued --> signed and written, one Secret at a time
+
+import type { Store } from '../../../../consensus/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { sameJson } from '../../../kinds/values/canonical-json.ts';
+import type { ObjectChange, Objects, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
+import type { AccountTokens } from '../../../objects/pki/account-claims.ts';
+import { ACCOUNT_NAME_KEY, isTokenSecret } from '../../../objects/pki/token-secret.ts';
+import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
+import { deletionOf, isEnding } from '../../../objects/finalizers.ts';
+import { parseWorkKey, workKey } from '../../duties/controller.ts';
+import type { Moment } from '../../duties/controller.ts';
+import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import type { DutyDefinition, DutyNeed, Fence } from '../../duties/duty.ts';
+import { noteWrites } from '../../duties/event-notes.ts';
+import { clusterKey } from '../records.ts';
+import { filledSecret, stepFor } from './token-secret-step.ts';
+
+const NAME = 'token-secrets';
+const RETRY_MS = 2_000;
+
+export interface TokenSecretDependencies {
+  readonly store: Pick<Store, 'view' | 'watch'>;
+  readonly objects: Objects;
+  readonly tokens: AccountTokens;
+  /** The API's CA certificate in PEM. */
+  readonly authority: () => string;
+}
+
+interface TokenSecretOptions extends TokenSecretDependencies {
+  readonly fence: Fence;
+}
+
+type TokenSecretMessage =
+  | { readonly type: 'queued' }
+  | { readonly type: 'retry' }
+  | { readonly type: 'done'; readonly key: string; readonly outcome: Result<unknown> };
+
+interface TokenSecretState extends TokenSecretOptions {
+  /** Secrets as NAMESPACE/NAME. */
+  readonly queued: Set<string>;
+  readonly failed: Set<string>;
+  readonly stops: readonly (() => void)[];
+  isBusy: boolean;
+}
+
+const keyOf = ({ metadata }: Stored<'Secret'>): string =>
+  workKey(metadata?.namespace, metadata?.name);
+
+/** The type of a Secret is unknown until this peer can decrypt it. */
+const mayBeTokenSecret = (secret: Stored<'Secret'> | undefined): boolean =>
+  secret !== undefined && (isTokenSecret(secret) || isClosed(secret));
+
+function changedSecrets(
+  { kind, key }: ObjectChange,
+  view: ObjectView,
+): readonly Stored<'Secret'>[] {
+  if (kind === 'Secret') return [view.get('Secret', key.namespace, key.name) ?? []].flat();
+  return view
+    .list('Secret', key.namespace)
+    .filter(({ metadata }) => metadata?.annotations?.[ACCOUNT_NAME_KEY] === key.name);
+}
+
+/** The writes that the Secret needs. Errors: those of signing. */
+async function writesFor(
+  secret: Stored<'Secret'>,
+  { objects: { view }, tokens, authority }: TokenSecretOptions,
+  moment: Moment,
+): Promise<Result<readonly ObjectWrite[]>> {
+  const step = stepFor(secret, view, tokens, moment);
+  if (step.type === 'wait') {
+    const message = `the Secret gets its token once the ServiceAccount ${JSON.stringify(step.account)} exists`;
+    const note = { kind: 'Secret', about: secret, type: 'Warning', message } as const;
+    return ok(noteWrites(view, [{ ...note, reason: 'ServiceAccountNotFound' }], NAME, moment));
+  }
+  if (step.type === 'delete') return ok([deletionOf('Secret', secret, moment.nowMs)]);
+  const token = step.type === 'keep' ? ok(step.token) : await tokens.sign(step.claims);
+  if (!token.ok) return token;
+  // Writing such a token would only start the next signing.
+  if (tokens.read(token.value) === undefined || tokens.isAgeing?.(token.value) === true) {
+    return failed(new SkeinError('unavailable', 'the token was signed by an outdated authority'));
+  }
+  const { accountUid } = step;
+  const object = filledSecret(secret, { token: token.value, accountUid, authority: authority() });
+  return ok(sameJson(object, secret) ? [] : [{ type: 'update', kind: 'Secret', object }]);
+}
+
+async function reconcile(
+  options: TokenSecretOptions,
+  key: string,
+  moment: Moment,
+): Promise<Result<unknown>> {
+  const { objects, fence } = options;
+  const { namespace, name } = parseWorkKey(key);
+  const secret = objects.view.get('Secret', namespace, name);
+  if (secret === undefined || isEnding(secret)) return ok(undefined);
+  if (isClosed(secret)) return failed(new SkeinError('unavailable', 'cannot decrypt it yet'));
+  if (!isTokenSecret(secret)) return ok(undefined);
+  const writes = await writesFor(secret, options, moment);
+  if (!writes.ok || writes.value.length === 0) return writes;
+  const also = { compare: [fenceCompare(fence)], success: [] };
+  return objects.write(writes.value, also, { type: 'duty', duty: NAME });
+}
+
+function startNext(state: TokenSecretState, ctx: Context<TokenSecretMessage>): void {
+  const [key] = state.queued;
+  if (state.isBusy || key === undefined) return;
+  state.queued.delete(key);
+  state.isBusy = true;
+  ctx.run(
+    () => reconcile(state, key, { nowMs: ctx.clock.wallMs(), random: ctx.random }),
+    (outcome) => ({ type: 'done', key, outcome }),
+  );
+}
+
+const tokenSecretActor: Actor<TokenSecretMessage, TokenSecretState, TokenSecretOptions> = {
+  start: (options, ctx) => {
+    const { store, objects } = options;
+    const queued = new Set<string>();
+    const enqueue = (secrets: readonly Stored<'Secret'>[]): void => {
+      const wasEmpty = queued.size === 0;
+      for (const secret of secrets.filter(mayBeTokenSecret)) queued.add(keyOf(secret));
+      if (wasEmpty && queued.size > 0) ctx.self.tell({ type: 'queued' });
+    };
+    const all = (): void => enqueue(objects.view.list('Secret'));
+    const stops = [
+      objects.view.watch(['Secret', 'ServiceAccount'], (change) =>
+        enqueue(changedSecrets(change, objects.view)),
+      ),
+      store.watch(clusterKey, `${clusterKey}\0`, store.view.revision(), {
+        events: all,
+        ended: all,
+      }),
+    ];
+    all();
+    return { ...options, queued, failed: new Set(), stops, isBusy: false };
+  },
+  receive: (state, message, ctx) => {
+    if (message.type === 'retry') {
+      for (const key of state.failed) state.queued.add(key);
+      state.failed.clear();
+    } else if (message.type === 'done') {
+      const { key, outcome } = message;
+      state.isBusy = false;
+      if (!outcome.ok && state.failed.size === 0) {
+        const why = outcome.error.message;
+        ctx.log.warn('failed to fill a token Secret; retrying', { secret: key, why });
+        ctx.after('retry', RETRY_MS, { type: 'retry' });
+      }
+      if (!outcome.ok) state.failed.add(key);
+    }
+    startNext(state, ctx);
+    return state;
+  },
+  stopped: ({ stops }) => stops.forEach((stop) => stop()),
+};
+
+function needOf(view: ObjectView): DutyNeed {
+  let isNeeded: boolean | undefined;
+  return {
+    exists: () => (isNeeded ??= view.list('Secret').some(mayBeTokenSecret)),
+    watch: (changed) =>
+      view.watch(['Secret'], ({ key }) => {
+        if (isNeeded === true || !mayBeTokenSecret(view.get('Secret', key.namespace, key.name)))
+          return;
+        isNeeded = true;
+        changed();
+      }),
+  };
+}
+
+export const tokenSecretDuty = (deps: TokenSecretDependencies): DutyDefinition => ({
+  name: NAME,
+  writes: { Secret: ['update', 'delete'] },
+  refuse: ({ namespace, name }) =>
+    mayBeTokenSecret(deps.objects.view.get('Secret', namespace, name))
+      ? undefined
+      : `the duty ${NAME} writes only Secrets that hold a ServiceAccount's token`,
+  levelFeature: 'token-secrets',
+  need: needOf(deps.objects.view),
+  spawn: (spawn, fence) =>
+    spawn(workName(NAME, fence), tokenSecretActor, { ...deps, fence }, WORK_SUPERVISION),
+});

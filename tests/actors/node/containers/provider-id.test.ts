@@ -1,0 +1,51 @@
+// The providerID of a Node: where it comes from, and when it may change.
+
+import assert from 'node:assert/strict';
+import { validateNodeUpdate } from '../../../../actors/kinds/core/node-validation.ts';
+import { nodeObject } from '../../../../actors/node/containers/node-status/node-object.ts';
+import type { NodeSelf } from '../../../../actors/node/containers/node-status/node-object.ts';
+
+const self = {
+  name: 'n',
+  peerId: 'p',
+  taints: [],
+  drivers: [],
+  reserved: [],
+  localStorageBytes: 0,
+  machine: {},
+} as unknown as NodeSelf;
+
+const nodeWith = (providerID: string, peer = 'p') => ({
+  metadata: { annotations: { 'skein.dev/peer-id': peer } },
+  spec: { providerID },
+});
+
+describe('the providerID of a Node', () => {
+  for (const [what, flag, existing, expected] of [
+    ['is empty by default, for a cloud controller to set', undefined, undefined, undefined],
+    ['is that of the flag', 'hcloud://1', nodeWith('skein://p'), 'hcloud://1'],
+    ['stays when its peer restarts', undefined, nodeWith('hcloud://2'), 'hcloud://2'],
+    [
+      'is dropped when another peer takes the name',
+      undefined,
+      nodeWith('hcloud://2', 'q'),
+      undefined,
+    ],
+  ] as const) {
+    it(what, () => {
+      assert.equal(
+        nodeObject({ ...self, providerId: flag }, existing, 0).spec?.providerID,
+        expected,
+      );
+    });
+  }
+
+  it('can be replaced through the API only if release 0.2.0 made it up', () => {
+    assert.deepEqual(validateNodeUpdate(nodeWith('hcloud://1'), nodeWith('skein://p')), []);
+    const errors = validateNodeUpdate(nodeWith('hcloud://1'), nodeWith('hcloud://2'));
+    assert.deepEqual(
+      errors.map(({ path }) => path),
+      ['spec.providerID'],
+    );
+  });
+});
