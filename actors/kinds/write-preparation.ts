@@ -222,7 +222,9 @@ function metadataOf(object: KubernetesObject): WritableMeta {
 /** Copies the fields that an update cannot change from the old object. */
 function carryOver(metadata: WritableMeta, old: ObjectMeta): void {
   metadata.name ??= old.name ?? '';
-  if (old.namespace !== undefined) metadata.namespace ??= old.namespace;
+  // Manifests often name a namespace for cluster-scoped objects, too.
+  if (old.namespace === undefined) delete metadata.namespace;
+  else metadata.namespace ??= old.namespace;
   for (const field of ['uid', 'resourceVersion'] as const) {
     if ((metadata[field] ?? '') === '' && old[field] !== undefined) metadata[field] = old[field];
   }

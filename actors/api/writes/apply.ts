@@ -1,9 +1,11 @@
 // Server-side apply: merges the applied configuration, unless another manager owns its fields.
 
+import { mergePatch } from '../../../runtime/index.ts';
 import { apiVersionOf } from '../../kinds/kind-table.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { fieldAt, USUAL_SCALE, withFieldAt } from '../../kinds/scale-paths.ts';
+import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { attributesOf } from '../authorization/attributes.ts';
 import { mayNot } from '../authorization/refusal.ts';
 import type { Exchange } from '../exchange.ts';
@@ -20,7 +22,7 @@ import type { Manager } from '../patch/apply/managers.ts';
 import { apply, trackUpdate } from '../patch/apply/tracking.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { badRequest, conflict, StatusError } from '../status.ts';
+import { conflict, StatusError } from '../status.ts';
 import type { Changed, Decide } from './change.ts';
 import { change } from './change.ts';
 import { ATTEMPTS_LIMIT } from './commit.ts';
@@ -123,7 +125,7 @@ function checkMayCreate({ user, route, request, authorization }: Exchange): void
 
 function checkNew(exchange: Exchange, body: JsonObject): void {
   const metadata = (body['metadata'] ?? {}) as JsonObject;
-  const { uid = '' } = metadata as Record<string, string>;
+  const uid = (metadata['uid'] ?? '') as string;
   const { name } = exchange.route;
   if (uid !== '') {
     const why = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`;
@@ -167,6 +169,13 @@ async function applyOrCreate(
   throw conflict(namesOf(exchange), exchange.route.name);
 }
 
+/** Fields are tracked in the stored form, so a configuration in another version is converted, without its nulls. */
+function inStoredForm({ form, stored: { names } }: ServedKind, body: JsonObject): JsonObject {
+  if (form === undefined) return body;
+  const converted = form.toStored(mergePatch({}, body) as JsonObject) as JsonObject;
+  return { ...converted, apiVersion: apiVersionOf(names) };
+}
+
 /** Answers a server-side apply. */
 export async function applyServerSide(
   exchange: Exchange,
@@ -174,13 +183,6 @@ export async function applyServerSide(
 ): Promise<ApiResponse> {
   const { request, definition, route } = exchange;
   checkWriteOptions(exchange, true);
-  if (definition.form !== undefined) {
-    const { plural } = definition.names;
-    const stored = apiVersionOf(definition.stored.names);
-    throw badRequest(
-      `${plural} must be applied as ${stored}, their storage version: ${apiVersionOf(definition.names)} has no server-side apply`,
-    );
-  }
   const body = readAppliedBody(request, limitsOf(exchange));
   await exchange.pause?.();
   checkDuplicateFields(exchange);
@@ -190,6 +192,8 @@ export async function applyServerSide(
   checkNames(exchange, body);
   const location = route.namespace === '' ? `/${route.name}` : `${route.namespace}/${route.name}`;
   checkAppliedFields(body, applicable, location);
-  const { object, isNew } = await applyOrCreate(exchange, withNames(exchange, body), part);
+  const stored = { ...exchange, definition: definition.stored };
+  const wanted = inStoredForm(definition, withNames(exchange, body));
+  const { object, isNew } = await applyOrCreate(stored, wanted, part);
   return answerObject(exchange, object, isNew ? 201 : 200);
 }

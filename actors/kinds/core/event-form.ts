@@ -6,6 +6,7 @@ import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
 import type { OtherForm } from '../kind-definition.ts';
 import { qualifiedNameProblems } from '../../values/name-rules.ts';
+import { parseTimestamp, timestamp } from '../meta/meta.ts';
 
 type Errors = readonly FieldError[];
 
@@ -32,12 +33,14 @@ const renamed = (object: object, names: ReadonlyMap<string, string>): Record<str
  * The `eventTime` that is shown for an Event that has only the older timestamps. The schema requires the field, so
  * generated clients refuse a whole list if one Event lacks it.
  */
-const impliedTime = ({
+function impliedTime({
   firstTimestamp,
   lastTimestamp,
   metadata,
-}: Readonly<Event>): string | undefined =>
-  (firstTimestamp ?? lastTimestamp ?? metadata.creationTimestamp)?.replace(/Z$/, '.000000Z');
+}: Readonly<Event>): string | undefined {
+  const ms = parseTimestamp(firstTimestamp ?? lastTimestamp ?? metadata?.creationTimestamp);
+  return ms === undefined ? undefined : timestamp(ms).replace('Z', '.000000Z');
+}
 
 /** An Event with a time of its own must also have an action, and none of the older timestamps. */
 function withoutImpliedTime(event: Event): Event {

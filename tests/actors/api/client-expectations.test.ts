@@ -110,6 +110,36 @@ describe('an Event with only the older timestamps', () => {
   });
 });
 
+describe('an autoscaler of autoscaling/v1', () => {
+  it('is applied, changed and stored like one of autoscaling/v2', async () => {
+    const { json } = await createFixture();
+    const pathIn = (version: string): string =>
+      `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers/web`;
+    const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' };
+    for (const share of [50, 70]) {
+      const spec = {
+        scaleTargetRef,
+        minReplicas: 1,
+        maxReplicas: 3,
+        targetCPUUtilizationPercentage: share,
+      };
+      const body = {
+        apiVersion: 'autoscaling/v1',
+        kind: 'HorizontalPodAutoscaler',
+        metadata: { name: 'web' },
+        spec,
+      };
+      const headers = { 'content-type': 'application/apply-patch+yaml' };
+      const applied = await json('PATCH', `${pathIn('v1')}?fieldManager=me`, body, headers);
+      assert.deepEqual([applied['apiVersion'], applied['spec']], ['autoscaling/v1', spec]);
+      assert.match(
+        JSON.stringify(await json('GET', pathIn('v2'))),
+        new RegExp(`"averageUtilization":${share}`),
+      );
+    }
+  });
+});
+
 describe('componentstatuses', () => {
   it('are healthy while the zone has a leader and their duty is held', async () => {
     const records = createMemoryStore();

@@ -179,14 +179,18 @@ describe('a kind that is served in two forms', () => {
     assert.deepEqual([stale['code'], stale['reason']], [409, 'Conflict']);
   });
 
-  it('is applied in the stored form alone, and says so', async () => {
+  it('is applied in either form', async () => {
     const headers = { 'content-type': 'application/apply-patch+yaml' };
-    const refused = await json('PATCH', `${NEW}/b?fieldManager=me`, newEvent('b'), headers);
-    assert.equal(refused['code'], 400);
-    assert.equal(
-      refused['message'],
-      'events must be applied as v1, their storage version: events.k8s.io/v1 has no server-side apply',
-    );
+    for (const note of ['first', 'second']) {
+      const applied = await json(
+        'PATCH',
+        `${NEW}/c?fieldManager=me`,
+        newEvent('c', { note }),
+        headers,
+      );
+      assert.equal(applied['note'], note);
+      assert.equal((await json('GET', `${OLD}/c`))['message'], note);
+    }
   });
 
   it('is validated by the schema and the rules of the requested version', async () => {

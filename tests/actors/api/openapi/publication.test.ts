@@ -107,7 +107,8 @@ describe('OpenAPI', () => {
     const document = await read(fixture, '/openapi/v2');
     const definitions = document['definitions'] as Record<string, { properties: JsonObject }>;
     const { containers, volumes } = definitions['io.k8s.api.core.v1.PodSpec']!.properties;
-    assert.deepEqual(containers, {
+    const { description: _description, ...rules } = containers as JsonObject;
+    assert.deepEqual(rules, {
       type: 'array',
       items: { $ref: '#/definitions/io.k8s.api.core.v1.Container' },
       'x-kubernetes-list-type': 'map',

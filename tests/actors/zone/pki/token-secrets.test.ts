@@ -9,7 +9,7 @@ import {
   isForSecret,
   tokenIn,
 } from '../../../../actors/objects/pki/token-secret.ts';
-import { clusterKey } from '../../../../actors/zone/pki/records.ts';
+import { clusterKey, peerKey } from '../../../../actors/zone/pki/records.ts';
 import { tokenSecretDuty } from '../../../../actors/zone/pki/token-secrets/token-secret-actor.ts';
 import { failed, SkeinError } from '../../../../runtime/index.ts';
 import { testTokens } from '../../api/api-fixture.ts';
@@ -99,7 +99,12 @@ describe('a token Secret', () => {
     await addAccount();
     const old = tokenIn(secret()!);
     Object.assign(authority, { ageingBefore: authority.signatures + 1, text: 'second' });
-    zone.memory.apply({ compare: [], success: [{ type: 'put', key: clusterKey, value: '{}' }] });
+    // In a zone with an authority, only members may write.
+    const member = { type: 'put', key: peerKey('a'), value: '{"peer":"a","name":"a"}' } as const;
+    zone.memory.apply({
+      compare: [],
+      success: [member, { type: 'put', key: clusterKey, value: '{}' }],
+    });
     await zone.until('it is signed again', () => tokenIn(secret()!) !== old);
     assert.equal(secret()?.data?.['ca.crt'], btoa('second'));
     assert.deepEqual([userOf(old), userOf(tokenIn(secret()!))], [USER, USER]);
