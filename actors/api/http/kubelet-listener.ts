@@ -27,8 +27,10 @@ export async function openKubeletListener(
   port: number,
   log: Logger,
 ): Promise<KubeletListener | undefined> {
-  const warn = (message: string, error: unknown): undefined =>
-    void log.warn(message, { host, port, why: String(error) });
+  const warn = (message: string, error: unknown): undefined => {
+    log.warn(message, { host, port, why: String(error) });
+    return undefined;
+  };
   const server = await listen(host, port)
     .catch((error: unknown) => {
       warn('the kubelet port is not available; taking a free port instead', error);

@@ -89,7 +89,7 @@ describe('a token Secret', () => {
       const { view, write, secret, userOf, addAccount } = await startZone();
       await addAccount();
       const token = tokenIn(secret()!);
-      await write({ type: 'delete', kind, object: view.list(kind)[0]! } as ObjectWrite);
+      await write({ type: 'delete', kind, object: view.list(kind)[0]! });
       assert.deepEqual([secret(), userOf(token)], [undefined, undefined]);
     });
   }
