@@ -22,6 +22,7 @@ export {
 export { readHttpResponse, sendHttpRequest, withHttpTimeout } from './http-client.ts';
 export type { HttpResponse } from './http-client.ts';
 export { createImmediateDispatcher } from './immediate-dispatcher.ts';
+export { int64BoundOf, toInt64, withInt64Bounds } from './int64.ts';
 export { isObject, mergePatch, ownField, setOwnField } from './json.ts';
 export { extendMsgpack, packr, pack, unpack } from './msgpack.ts';
 export type { LogFields, Logger, LogLevel } from './log.ts';
@@ -54,6 +55,7 @@ export type { ActorSystem, RemoteResolver } from './system.ts';
 export { systemAuthorities } from './system-trust.ts';
 export { trusting } from './trust.ts';
 export { wait } from './wait.ts';
+export { findPasteFault } from './yaml/paste-faults.ts';
 export { readJson } from './yaml/json-stream.ts';
 export { readYaml, readYamlContent, repeatedKeys } from './yaml/read-yaml.ts';
 export { decodeText } from './yaml/text-bytes.ts';

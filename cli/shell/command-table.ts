@@ -22,6 +22,7 @@ import { editCommand } from '../commands/edit.ts';
 import { evacuateCommand } from '../commands/evacuate.ts';
 import { eventsCommand } from '../commands/events.ts';
 import { ingressCommand } from '../commands/ingress.ts';
+import { dnsCommand } from '../commands/dns.ts';
 import { evictionCommand } from '../commands/eviction.ts';
 import { execCommand } from '../commands/exec.ts';
 import { explainCommand } from '../commands/explain.ts';
@@ -95,6 +96,7 @@ export const commandGroups: CommandGroups = [
       networkCommand,
       networkSetCommand,
       ingressCommand,
+      dnsCommand,
       imagesCommand,
       imagesSetCommand,
       imagesLoadCommand,

@@ -76,7 +76,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
   stops.push(bypassProxyFor(() => clusterAddresses(peer.store.view, peer.mesh)));
   let server: ApiServer | undefined;
   try {
-    server = await serveApi(prepared, admission, peer);
+    server = await serveApi(prepared, admission, peer, ports.kubeletListener());
     // The rest of the start waits for a quorum, and a peer that is stopped during that wait must not count as crashed.
     crashRecord.ready();
     const whenRegistered = async (): Promise<void> => {
@@ -138,6 +138,7 @@ function peerOptions(prepared: Prepared, { admission, twin, end }: Member): Peer
     labels: options.labels,
     taints: options.taints.map((taint) => ({ ...taint })),
     price: options.price,
+    providerId: options.providerId,
     isFounder: credentials.founding !== undefined,
     isWitness: credentials.isWitness === true,
     hasControllers: options.hasControllers !== false,

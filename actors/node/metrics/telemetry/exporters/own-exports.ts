@@ -41,6 +41,16 @@ interface OwnExport {
   readonly text: string;
 }
 
+export const withClaimedSizes = (
+  view: Pick<ObjectView, 'get'>,
+  claims: readonly UsedClaim[],
+): readonly UsedClaim[] =>
+  claims.map((used) => {
+    const claim = view.get('PersistentVolumeClaim', used.namespace, used.claim);
+    const size = claim?.status?.capacity?.['storage'];
+    return { ...used, claimedBytes: size === undefined ? undefined : quantityUnits(size) };
+  });
+
 export function createOwnExports(
   deps: OwnExportsDependencies,
 ): () => Promise<readonly OwnExport[]> {
@@ -60,11 +70,6 @@ export function createOwnExports(
     const uid = namespace === undefined ? '' : uidOfNamespace(view, namespace);
     return uid === '' ? sample : { ...sample, labels: { ...sample.labels, [NAMESPACE_UID]: uid } };
   };
-  const withSize = (used: UsedClaim): UsedClaim => {
-    const claim = view.get('PersistentVolumeClaim', used.namespace, used.claim);
-    const size = claim?.status?.capacity?.['storage'];
-    return { ...used, claimedBytes: size === undefined ? undefined : quantityUnits(size) };
-  };
   const printed = (families: readonly MetricFamily[]): string =>
     printMetrics(families.map((family) => ({ ...family, samples: family.samples.map(withUid) })));
   return async () => {
@@ -72,7 +77,7 @@ export function createOwnExports(
       deps.readMachine(),
       deps.readContainers(),
       deps.measureMachine(),
-      deps.measureClaims(deps.claimsInUse().map(withSize)),
+      deps.measureClaims(withClaimedSizes(view, deps.claimsInUse())),
     ]);
     const memoryBytes = machine.memoryBytes - machine.memoryAvailableBytes;
     deps.reportUsage({
