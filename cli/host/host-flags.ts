@@ -64,7 +64,7 @@ export const hostFlags: FlagDefinitions = {
     value: 'PORT',
     help: 'port of the kubelet’s endpoints, or none (default: 10250)',
   },
-  'provider-id': { value: 'ID', help: 'providerID of its node, such as aws:///eu-west-1a/i-0abc' },
+  'provider-id': { value: 'ID', help: 'providerID of its node, such as hcloud://123, or none' },
   label: { value: 'K=V', repeatable: true, help: 'a label of its node' },
   'static-pods': {
     value: 'DIR',
@@ -213,9 +213,10 @@ function priceOf(args: Arguments): string | undefined {
 function providerIdOf(args: Arguments): string | undefined {
   const id = args.text('provider-id');
   // A trailing slash is what an empty variable in a start script leaves.
-  if (id === undefined || /^[A-Za-z][\w+.-]*:\/\/\S{0,1000}[^\s/]$/.test(id)) return id;
+  if (id === undefined || id === 'none' || /^[A-Za-z][\w+.-]*:\/\/\S{0,1000}[^\s/]$/.test(id))
+    return id;
   throw wrongUsage(
-    `--provider-id ${JSON.stringify(id)} is not PROVIDER://ID, such as aws:///eu-west-1a/i-0abc or hcloud://123.`,
+    `--provider-id ${JSON.stringify(id)} is neither none nor PROVIDER://ID, such as aws:///eu-west-1a/i-0abc or hcloud://123.`,
     'up',
   );
 }

@@ -1,9 +1,9 @@
 // The node authorizer: a node may access its own Node, its own pods, and the objects that these refer to.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { LEASES_NAMESPACE } from '../../kinds/coordination/lease.ts';
 import { claimNamesFor } from '../../kinds/pod/device-claims.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import { LEASES_NAMESPACE } from '../reads/node-leases.ts';
 import type { User } from '../request/api-request.ts';
 import type { Attributes, Decision, ResourceAttributes } from './attributes.ts';
 

@@ -1,11 +1,11 @@
 // The Leases in `kube-node-lease`. Peers detect failures by gossip, so these are computed from the Nodes when they are
 // read: storing their renewals would make an idle cluster write to its log.
 
+import { LEASES_NAMESPACE } from '../../kinds/coordination/lease.ts';
 import { findCondition } from '../../kinds/meta/conditions.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { Exchange } from '../exchange.ts';
 
-export const LEASES_NAMESPACE = 'kube-node-lease';
 /** The kubelet's values. */
 export const LEASE_RENEW_INTERVAL_MS = 10_000;
 const LEASE_SECONDS = 40;

@@ -7,6 +7,9 @@ import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 
+/** Has the Lease of each node. */
+export const LEASES_NAMESPACE = 'kube-node-lease';
+
 export const leaseKind: KindDefinition<'Lease'> = {
   names: {
     kind: 'Lease',

@@ -58,7 +58,7 @@ export function validateNodeUpdate(
   const errors: FieldError[] = [];
   for (const field of ['providerID', 'podCIDRs'] as const) {
     const was = old.spec?.[field] ?? [];
-    // Release 0.2.0 gave every Node such an id, which no cloud knows.
+    // A Node has such an id by default, and no cloud knows it.
     const isPlaceholder = typeof was === 'string' && was.startsWith('skein://');
     if (was.length > 0 && !isPlaceholder && !sameValue(next.spec?.[field], was)) {
       errors.push(forbidden(`spec.${field}`, 'node updates may not change it once it is set'));

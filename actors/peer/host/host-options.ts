@@ -79,7 +79,7 @@ export interface HostOptions {
   readonly logExportFile?: string;
   /** How much of the disk metrics may take. Default: 2 %, from 64 MiB to 1.5 GiB. 0: none are kept. */
   readonly metricsBudgetBytes?: number;
-  /** The cloud's name for this machine, for `spec.providerID` of its Node. Default: the Node keeps its value. */
+  /** The cloud's name for this machine, for `spec.providerID` of its Node, or `none`. Default: the Node keeps its value. */
   readonly providerId?: string;
   /** The port for the kubelet's endpoints; 0 for any free port. Default: 10250, unless the machine has a kubelet. */
   readonly kubeletPort?: number | 'none';

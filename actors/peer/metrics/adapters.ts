@@ -3,6 +3,7 @@
 import { rmSync, statfsSync } from 'node:fs';
 import { nodeDisk } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
+import { directoryUsage } from '../../node/containers/volumes/disk/directory-usage.ts';
 import { scrapeByHttp } from '../../node/metrics/scrape/http-scrape.ts';
 import {
   createClaimMeter,
@@ -32,7 +33,7 @@ export function hostMetrics(
     budgetBytes: metricsBudgetBytes ?? usualBudget(dataDirectory),
     scrape: scrapeByHttp,
     measureMachine,
-    measureClaims: createClaimMeter(clock),
+    measureClaims: createClaimMeter(directoryUsage, clock),
   };
 }
 

@@ -39,7 +39,10 @@ export function openKubelet(
       view: objects.view,
       readMachine: machine.createReader(work.driver),
       readContainers: () => runningContainers(work.driver),
-      measureClaims: async () => (await metrics?.measureClaims(withClaimedSizes(objects.view, work.volumes.claimsInUse()))) ?? [],
+      measureClaims: async () =>
+        (await metrics?.measureClaims(
+          withClaimedSizes(objects.view, work.volumes.claimsInUse()),
+        )) ?? [],
       usage: createUsageCollection({ system, mesh, clock }),
       sinceBootMs: machine.sinceBootMs,
       clock,

@@ -1,6 +1,7 @@
 // Checks what a peer writes for itself: its Node, its pods' status, its lease, its Events.
 
 import type { Event, PersistentVolume, Pod } from 'kubernetes-types/core/v1.d.ts';
+import { LEASES_NAMESPACE } from '../../kinds/coordination/lease.ts';
 import { formatObjectKey } from '../../objects/store/object-keys.ts';
 import { projectedSources } from '../../kinds/certificates/certificate-kinds.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -17,8 +18,6 @@ import {
 } from '../../objects/storage/volume-claims.ts';
 
 type View = Pick<ObjectView, 'get' | 'podsOnNode'>;
-
-const LEASES_NAMESPACE = 'kube-node-lease';
 
 /** Returns why the peer with the Node `node` may not write this for itself. */
 export function refuseOwn(node: string, object: ProposedObject, view: View): string | undefined {

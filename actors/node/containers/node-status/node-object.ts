@@ -41,6 +41,7 @@ export interface NodeSelf {
   /** The `host:port` of the peer's API server. */
   readonly api: string;
   readonly price?: string | undefined;
+  /** `none` leaves the field for a cloud controller to set. */
   readonly providerId?: string | undefined;
   /** Undefined if the node serves the kubelet's endpoints only through the API. */
   readonly kubeletPort?: number | undefined;
@@ -71,10 +72,8 @@ export function nodeObject(
   const { machine, loopbackRange } = self;
   // The pods of an engine get their addresses from its network plugins.
   const podRange = self.drivers.join().includes('cri') ? undefined : loopbackRange;
-  // Without a flag the field stays empty, so that a cloud controller can set it. It must not outlive its machine.
-  const { providerID: known, ...spec } = existing?.spec ?? {};
-  const formerPeer = existing?.metadata?.annotations?.['skein.dev/peer-id'] ?? self.peerId;
-  const providerID = self.providerId ?? (formerPeer === self.peerId ? known : undefined);
+  const { providerID: _known, ...spec } = existing?.spec ?? {};
+  const providerID = providerIdOf(self, existing);
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -157,6 +156,18 @@ function conditionsOf(
       lastTransitionTime: now,
     },
   ];
+}
+
+/** An id that another program has set stays, but does not outlive its machine. */
+function providerIdOf(
+  { providerId, peerId }: NodeSelf,
+  existing: Readonly<Node> | undefined,
+): string | undefined {
+  const formerPeer = existing?.metadata?.annotations?.['skein.dev/peer-id'] ?? peerId;
+  const known = formerPeer === peerId ? existing?.spec?.providerID : undefined;
+  const own = `skein://${peerId}`;
+  if (providerId === 'none') return known === own ? undefined : known;
+  return providerId ?? known ?? own;
 }
 
 const nodeInfo = ({ machine, version }: NodeSelf) => ({

@@ -22,14 +22,16 @@ const nodeWith = (providerID: string, peer = 'p') => ({
 
 describe('the providerID of a Node', () => {
   for (const [what, flag, existing, expected] of [
-    ['is empty by default, for a cloud controller to set', undefined, undefined, undefined],
+    ['names the peer by default', undefined, undefined, 'skein://p'],
+    ['can be left for a cloud controller to set', 'none', nodeWith('skein://p'), undefined],
+    ['stays once that has set it', 'none', nodeWith('hcloud://2'), 'hcloud://2'],
     ['is that of the flag', 'hcloud://1', nodeWith('skein://p'), 'hcloud://1'],
     ['stays when its peer restarts', undefined, nodeWith('hcloud://2'), 'hcloud://2'],
     [
       'is dropped when another peer takes the name',
       undefined,
       nodeWith('hcloud://2', 'q'),
-      undefined,
+      'skein://p',
     ],
   ] as const) {
     it(what, () => {
@@ -40,7 +42,7 @@ describe('the providerID of a Node', () => {
     });
   }
 
-  it('can be replaced through the API only if release 0.2.0 made it up', () => {
+  it('can be replaced through the API only if it is the default', () => {
     assert.deepEqual(validateNodeUpdate(nodeWith('hcloud://1'), nodeWith('skein://p')), []);
     const errors = validateNodeUpdate(nodeWith('hcloud://1'), nodeWith('hcloud://2'));
     assert.deepEqual(

@@ -3,10 +3,10 @@
 import { readFile, statfs } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import type { Clock } from '../../../../../runtime/index.ts';
-import { directoryUsage } from '../../../containers/volumes/disk/directory-usage.ts';
 import type { MetricFamily } from '../peer/metric-family.ts';
 import { single } from '../peer/metric-family.ts';
 import { createDirectoryMeter } from './directory-meter.ts';
+import type { DirectorySize } from './directory-meter.ts';
 import {
   claimSeries,
   diskSeries,
@@ -49,9 +49,10 @@ async function withSpace<T>(
 
 /** Measures the capacity, usage and free space of claims' volumes. */
 export function createClaimMeter(
+  measureDirectory: (path: string) => Promise<DirectorySize>,
   clock: Clock,
 ): (claims: readonly UsedClaim[]) => Promise<readonly MetricFamily[]> {
-  const sizesOf = createDirectoryMeter(directoryUsage, clock);
+  const sizesOf = createDirectoryMeter(measureDirectory, clock);
   return async (claims) => {
     const local = claims.length === 0 ? [] : claimsOnLocalDisks(await read('self/mounts'), claims);
     const sizes = sizesOf(

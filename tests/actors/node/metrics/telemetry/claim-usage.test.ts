@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { directoryUsage } from '../../../../../actors/node/containers/volumes/disk/directory-usage.ts';
 import { createDirectoryMeter } from '../../../../../actors/node/metrics/telemetry/exporters/directory-meter.ts';
 import { claimSeries } from '../../../../../actors/node/metrics/telemetry/exporters/machine-text.ts';
 import { createClaimMeter } from '../../../../../actors/node/metrics/telemetry/exporters/measure-machine.ts';
@@ -24,7 +25,7 @@ describe('the usage of a claim', () => {
   it('is that of its directory', async () => {
     const path = mkdtempSync(join(tmpdir(), 'skein-claim-'));
     writeFileSync(join(path, 'data'), Buffer.alloc(3 * MIB, 'data'));
-    const measure = createClaimMeter(createSystemClock());
+    const measure = createClaimMeter(directoryUsage, createSystemClock());
     const claim = { namespace: 'shop', claim: 'data', path, claimedBytes: 10 * MIB };
     const bytes = await eventually(
       async () => bytesOf(await measure([claim])),
