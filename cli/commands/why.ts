@@ -74,7 +74,7 @@ export const whyCommand: Command = {
     ...namespaceFlag,
     from: {
       value: 'POD',
-      help: 'say whether network policies let this pod connect: POD, NAMESPACE/POD, an address, or `ingress` for the proxy',
+      help: 'check network policies for this client: [NAMESPACE/]POD, an address, or `ingress`',
     },
     port: { value: 'PORT', help: 'with --from, the port of the pod, such as 80 or 53/UDP' },
     output: { short: 'o', value: 'FORMAT', help: 'json or yaml' },

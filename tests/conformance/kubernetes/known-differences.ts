@@ -212,13 +212,6 @@ export const knownDifferences: readonly KnownDifference[] = [
     asked: /\/widgets\/a\/scale/,
   },
   {
-    because: 'a field that has no effect here is not judged',
-    at: /^answer$/,
-    kubernetes:
-      /"causes":\{"[^"]*(hostnameOverride|fileKeyRef|binding(Failure)?Conditions|nodeAllocatableUpdatePeriodSeconds)/,
-    skein: /"code":20/,
-  },
-  {
     because:
       'what does no harm stays accepted: a class without a balancer, tokens in secrets without tokens',
     at: /^answer$/,

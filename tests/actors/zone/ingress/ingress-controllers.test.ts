@@ -25,8 +25,8 @@ const moment = { nowMs: Date.parse('2026-01-01T00:01:00Z'), random: createSeeded
 const routesIn = (view: ObjectView) => createRouteWatch(createMemoryStore(), view);
 const notesIn = (view: ObjectView) =>
   ingressNotes(routesIn(view)).reconcile(view, 'default/shop', moment).notes ?? [];
-const wishesIn = (view: ObjectView, nowMs: number) =>
-  acmeRequests(view, nowMs, routesIn(view).table());
+const dueRequests = (view: ObjectView, nowMs: number) =>
+  acmeRequests(view, nowMs, routesIn(view).table()).filter(({ isDue }) => isDue);
 
 const classOf = (annotations: Readonly<Record<string, string>> = {}): KindAndObject => ({
   kind: 'IngressClass',
@@ -250,7 +250,7 @@ describe('a certificate is wanted', () => {
 
   it('only with a server and consent to its terms', () => {
     const count = (annotations: Readonly<Record<string, string>>): number =>
-      wishesIn(viewOf([classOf(annotations), shop]), nowMs).length;
+      dueRequests(viewOf([classOf(annotations), shop]), nowMs).length;
     assert.deepEqual([count({}), count(server), count(agreed)], [0, 0, 1]);
   });
 
@@ -265,9 +265,9 @@ describe('a certificate is wanted', () => {
       },
     });
     const isDue = (atMs: number, ...more: readonly KindAndObject[]): boolean =>
-      wishesIn(viewOf([classOf(agreed), shop, ...more]), atMs).length > 0;
+      dueRequests(viewOf([classOf(agreed), shop, ...more]), atMs).length > 0;
     const ours = secret({ 'skein.dev/acme': 'true' });
-    // It holds for an hour from now on, and since an hour.
+    // It is valid from an hour ago until an hour from now.
     const issuedMs = Date.now();
     assert.equal(isDue(issuedMs), true);
     assert.equal(isDue(issuedMs, ours), false);
