@@ -16,7 +16,12 @@ interface Placement {
   readonly spec: { readonly prefer?: string; readonly atLeast?: number; readonly zones?: string[] };
   readonly status?: {
     readonly observedGeneration?: number;
-    readonly conditions?: readonly { type: string; status: string; message: string }[];
+    readonly conditions?: readonly {
+      type: string;
+      status: string;
+      reason?: string;
+      message: string;
+    }[];
   };
 }
 
@@ -84,7 +89,8 @@ async function bindAdministrators(
 async function answered(client: Client, path: string, placed: Placement): Promise<Placement> {
   let found = placed;
   const isAnswered = (): boolean =>
-    (found.status?.observedGeneration ?? 0) >= (placed.metadata.generation ?? 0);
+    (found.status?.observedGeneration ?? 0) >= (placed.metadata.generation ?? 0) &&
+    found.status?.conditions?.some(({ reason }) => reason === 'Pending') !== true;
   for (let waited = 0; waited < AGREEMENT_TIMEOUT_MS && !isAnswered(); waited += POLL_INTERVAL_MS) {
     await delay(POLL_INTERVAL_MS);
     found = await client.json<Placement>({ path: `${path}/placement` });

@@ -9,16 +9,15 @@ import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
 import { failoverStatesPrefix } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import type { MirrorConflict, NameList } from './mirror-conflict.ts';
 import { conflictOf, conflictsPrefix, listed, needsKey, needsPrefix } from './mirror-conflict.ts';
+import { spreadOf } from './spreading.ts';
 import { volumeCondition } from './volume-status.ts';
-
-type Records = Pick<StoreView, 'get' | 'range'>;
 
 const VOLUMES = 'Volumes';
 
@@ -60,7 +59,8 @@ function describeConflict(
 }
 
 function verdictOn(
-  records: Records,
+  view: ObjectView,
+  records: StoreView,
   { metadata, spec }: Stored<'Placement'>,
 ): PlacementVerdict | string {
   const { namespace = '' } = metadata ?? {};
@@ -71,9 +71,8 @@ function verdictOn(
     return { reason: 'UnknownZone', message };
   }
   const sharing = sharingOf(records, namespace);
-  if (sharing === undefined) return `written in ${ownZone(records) ?? 'this zone'} alone`;
-  const { home } = sharing;
-  const others = sharing.among.filter((zone) => zone !== home);
+  const { home = ownZone(records) ?? 'this zone', among = [], leaving = [] } = sharing ?? {};
+  const others = among.filter((zone) => zone !== home);
   for (const zone of others) {
     const finding = conflictOf(records, zone, namespace);
     if (finding !== undefined) return describeConflict(zone, home, namespace, finding);
@@ -83,21 +82,23 @@ function verdictOn(
       return { reason: 'Missing', message: `${zone} has no ${missing}: create it there` };
     }
   }
-  const { leaving = [] } = sharing;
   if (leaving.length > 0) {
     const message = `${leaving.join(', ')} leaves the namespace once its replicas run in other zones, and it has no StatefulSet, Job, CronJob or volume data left`;
     return { reason: 'Leaving', message };
+  }
+  if (spreadOf(view, records, namespace).type !== 'done') {
+    return { reason: 'Pending', message: 'the zones have not agreed on it yet' };
   }
   return others.length === 0
     ? `written in ${home} alone`
     : `written in ${home}, followed by ${others.join(', ')}`;
 }
 
-function reconcile(view: ObjectView, records: Records, key: string, nowMs: number): Plan {
+function reconcile(view: ObjectView, records: StoreView, key: string, nowMs: number): Plan {
   const { namespace } = parseWorkKey(key);
   const placement = view.get('Placement', namespace, PLACEMENT_NAME);
   if (placement === undefined || sharingOf(records, namespace)?.isHome === false) return NO_PLAN;
-  const verdict = verdictOn(records, placement);
+  const verdict = verdictOn(view, records, placement);
   const { generation: observedGeneration = 1 } = placement.metadata ?? {};
   const isReady = typeof verdict === 'string';
   const condition = {
@@ -134,6 +135,7 @@ export const placementStatusController = (store: Pick<Store, 'view' | 'watch'>):
     watchRecords: (view, concerned) => {
       const all = (): void => concerned(allKeys(view));
       const watched = [
+        [charterKey, prefixEnd(charterKey)],
         [conflictsPrefix, prefixEnd(conflictsPrefix)],
         [needsPrefix, prefixEnd(needsPrefix)],
         [failoverStatesPrefix, prefixEnd(failoverStatesPrefix)],

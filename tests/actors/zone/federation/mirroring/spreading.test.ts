@@ -43,6 +43,18 @@ describe('a Placement', () => {
     assert.match(ready()?.message ?? '', /rome/);
   });
 
+  it('is not ready before the zones have agreed on it', async () => {
+    await paris().remove('Placement', PLACEMENT_NAME);
+    await zones.until('it is no longer shared', () => shared() === undefined);
+    const messages = new Set<string>();
+    paris().objects.view.watch(['Placement'], () => {
+      if (ready()?.status === 'True') messages.add(ready()?.message ?? '');
+    });
+    await paris().create('Placement', PLACEMENT_NAME);
+    await zones.until('it is ready', () => ready()?.status === 'True');
+    assert.deepEqual([...messages], ['written in paris, followed by office']);
+  });
+
   it('reports the dependencies of mirrored objects that a zone lacks, until they exist', async () => {
     const metadata = { labels: { app: 'web' } };
     const containers = [{ name: 'main', image: 'web:1' }];
