@@ -11,7 +11,7 @@ packages=(
   # systemd, other kernels and volumes
   systemd dbus user-mode-linux drbd-utils btrfs-progs
   # programs to compare with, and clients
-  etcd-server chromium unzip
+  etcd-server chromium unzip netcat-openbsd wget
   # services outside the cluster
   tinyproxy-bin prometheus-alertmanager
   # acceptance tests

@@ -176,12 +176,13 @@ const mayBeOutdated = ({ definition }: Exchange, error: unknown): boolean =>
 
 /**
  * Creates the object that `make` returns. Throws 404 or 403 for its namespace, 409 when it exists, 503, and the errors
- * of `make`.
+ * of `make` and of `afterAdmission`.
  */
 export async function createObject(
   exchange: Exchange,
   make: Make,
   mayRename: boolean,
+  afterAdmission?: () => void,
 ): Promise<KubernetesObject> {
   const { gateway, route, takeTurns } = exchange;
   const { id } = exchange.definition;
@@ -193,6 +194,7 @@ export async function createObject(
       gateway.objects.view.list('ResourceQuota', route.namespace).length > 0);
   // Other creations must not wait for this request's webhooks.
   const ready = await makeAdmitted(exchange, make, mayRename);
+  afterAdmission?.();
   const create = (): Promise<KubernetesObject> => createAtOnce(exchange, ready, mayRename);
   return takesTurns ? takeTurns(route.namespace, create) : create();
 }
@@ -273,11 +275,14 @@ export async function create(exchange: Exchange): Promise<ApiResponse> {
   checkDuplicateFields(exchange);
   await exchange.pause?.();
   const metadata = body['metadata'] as JsonObject;
-  // Clients dry-run copies of objects that they have read, and Kubernetes allows that.
-  if (namesRevision(metadata) && !dryRunOf(exchange)) {
-    throw badRequest('resourceVersion should not be set on objects to be created');
-  }
+  // Kubernetes checks this in its storage, so a refusal by admission comes first, and a dry run passes.
+  const refuseRevision = (): void => {
+    if (namesRevision(metadata) && !dryRunOf(exchange)) {
+      throw badRequest('resourceVersion should not be set on objects to be created');
+    }
+  };
   const isGenerated = (metadata['name'] ?? '') === '';
   const make: Make = (exchange) => tracked(exchange, prepareNew(exchange, body), undefined, '');
-  return answerObject(exchange, await createObject(exchange, make, isGenerated), 201);
+  const created = await createObject(exchange, make, isGenerated, refuseRevision);
+  return answerObject(exchange, created, 201);
 }

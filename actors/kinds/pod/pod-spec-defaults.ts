@@ -23,6 +23,7 @@ export function setPodSpecDefaults(spec: PodSpec): void {
   spec.schedulerName ??= 'default-scheduler';
   spec.securityContext ??= {};
   spec.terminationGracePeriodSeconds ??= 30;
+  if (spec.terminationGracePeriodSeconds < 0) spec.terminationGracePeriodSeconds = 1;
   for (const sysctl of spec.securityContext.sysctls ?? []) sysctl.value ??= '';
   const account = spec.serviceAccountName ?? spec.serviceAccount;
   if (account !== undefined) {

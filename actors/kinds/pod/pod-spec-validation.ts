@@ -11,7 +11,6 @@ import type { FieldError } from '../rules/field-errors.ts';
 import {
   atLeast,
   invalidBecause,
-  notNegative,
   oneOf,
   optionalName,
   requiredName,
@@ -57,7 +56,7 @@ export function validatePodSpec(spec: Readonly<PodSpec> | undefined, path: strin
     ...validateAmounts(`${path}.overhead`, spec.overhead),
     ...oneOf(`${path}.os.name`, spec.os?.name, ['linux', 'windows']),
     ...oneOf(`${path}.preemptionPolicy`, spec.preemptionPolicy, PREEMPTION_POLICIES),
-    ...validateTimes(spec, path),
+    ...within(`${path}.activeDeadlineSeconds`, spec.activeDeadlineSeconds, 1, DEADLINE_LIMIT),
     ...validateNames(spec, path),
     ...validateLabels(`${path}.nodeSelector`, spec.nodeSelector),
     ...(spec.tolerations ?? []).flatMap((one, i) =>
@@ -78,13 +77,6 @@ function validateContainerCount(spec: Readonly<PodSpec>, path: string): Errors {
   const lists = [spec.initContainers, spec.containers, spec.ephemeralContainers];
   const count = lists.reduce((sum, list) => sum + (list?.length ?? 0), 0);
   return count > CONTAINERS_LIMIT ? [tooMany(`${path}.containers`, count, CONTAINERS_LIMIT)] : [];
-}
-
-function validateTimes(spec: Readonly<PodSpec>, path: string): Errors {
-  return [
-    ...notNegative(`${path}.terminationGracePeriodSeconds`, spec.terminationGracePeriodSeconds),
-    ...within(`${path}.activeDeadlineSeconds`, spec.activeDeadlineSeconds, 1, DEADLINE_LIMIT),
-  ];
 }
 
 function validateNames(spec: Readonly<PodSpec>, path: string): Errors {

@@ -48,10 +48,6 @@ function fixedPart(spec: Readonly<PodSpec>, was: Readonly<PodSpec>): PodSpec {
   };
   delete fixed.activeDeadlineSeconds;
   delete fixed.tolerations;
-  const grace = was.terminationGracePeriodSeconds ?? 0;
-  if (grace < 0 && spec.terminationGracePeriodSeconds === 1) {
-    fixed.terminationGracePeriodSeconds = grace;
-  }
   return fixedWithGates(fixed, was);
 }
 

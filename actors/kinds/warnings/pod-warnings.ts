@@ -90,7 +90,7 @@ export function podWarnings(pod: PodTemplateSpec | undefined, prefix = ''): Warn
   if (pod === undefined || spec === undefined) return [];
   const path = `${prefix}spec`;
   const annotations = `${prefix}metadata.annotations`;
-  const { hostAliases = [], imagePullSecrets = [], terminationGracePeriodSeconds = 0 } = spec;
+  const { hostAliases = [], imagePullSecrets = [] } = spec;
   const secrets = imagePullSecrets.map(({ name = '' }) => name);
   return [
     ...placementWarnings(spec, path),
@@ -111,11 +111,6 @@ export function podWarnings(pod: PodTemplateSpec | undefined, prefix = ''): Warn
     ...seccompWarnings(pod, spec, annotations),
     ...appArmorWarnings(pod, annotations),
     ...containerWarnings(spec, path),
-    ...(terminationGracePeriodSeconds < 0
-      ? [
-          `${path}.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`,
-        ]
-      : []),
     ...(spec.dnsConfig?.nameservers ?? []).flatMap((server, i) =>
       addressWarnings(server, `${path}.dnsConfig.nameservers[${i}]`),
     ),

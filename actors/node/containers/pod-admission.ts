@@ -15,6 +15,11 @@ const REASONS: Readonly<Record<string, string>> = {
   [PORTS_TAKEN]: 'NodePorts',
 };
 
+const WRONG_OS: Ending['failure'] = {
+  reason: 'PodOSNotSupported',
+  message: 'spec.os.name is windows, and Skein has no Windows nodes',
+};
+
 export interface AdmissionCandidate {
   readonly pod: Stored<'Pod'>;
   /**
@@ -35,6 +40,10 @@ export function refusalOf({
   node,
   isPromised,
 }: AdmissionCandidate): Ending['failure'] {
+  // A pod that has already started on this node is not checked again, since the peer's memory reservation may have
+  // grown meanwhile.
+  const hasStarted = pod.status?.startTime !== undefined;
+  if (pod.spec?.os?.name === 'windows' && !hasStarted) return WRONG_OS;
   const wanted = hostPortsOf(pod.spec);
   const isTaken = (): boolean =>
     isAnyTaken(
@@ -42,9 +51,6 @@ export function refusalOf({
       others().flatMap(({ spec }) => hostPortsOf(spec)),
     );
   const lacks = (): readonly string[] => {
-    // A pod that has already started on this node is not checked again, since the peer's memory reservation may have
-    // grown meanwhile.
-    const hasStarted = pod.status?.startTime !== undefined;
     if (isPromised || hasStarted || node === undefined) return [];
     const held = others().map((other) => [other.metadata?.uid ?? '', podRequests(other)] as const);
     return insufficientResources(node, Object.fromEntries(held), [podRequests(pod)]);

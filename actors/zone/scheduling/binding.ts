@@ -43,7 +43,9 @@ function withRefusal(
   nominated: string,
   nowMs: number,
 ): Pod {
-  const next = { type: 'PodScheduled', status: 'False', ...why };
+  const { generation } = pod.metadata ?? {};
+  const observed = generation === undefined ? {} : { observedGeneration: generation };
+  const next = { type: 'PodScheduled', status: 'False', ...why, ...observed };
   const conditions = withCondition(pod.status?.conditions, next, timestamp(nowMs));
   const { nominatedNodeName: _before, ...status } = pod.status ?? {};
   return {

@@ -48,6 +48,12 @@ describe('a validating policy', () => {
     const refused = await json('POST', DEPLOYMENTS, deployment('a', 4));
     assert.equal(refused['message'], `${start}at most 3 copies`);
     assert.deepEqual([refused['reason'], refused['code']], ['Forbidden', 403]);
+    const copy = (replicas: number): JsonObject => ({
+      ...deployment('a', replicas),
+      metadata: { name: 'a', resourceVersion: '7' },
+    });
+    assert.equal((await json('POST', DEPLOYMENTS, copy(4)))['code'], 403);
+    assert.equal((await json('POST', DEPLOYMENTS, copy(3)))['code'], 400);
     assert.equal((await json('POST', DEPLOYMENTS, deployment('a', 3)))['kind'], 'Deployment');
   });
 

@@ -187,3 +187,18 @@ describe('the OpenAPI document', () => {
     assert.match(renamedByGenerator!.description, /^Default resource requirement/);
   });
 });
+
+describe('a negative grace period', () => {
+  it('becomes one second, when a pod is created and when it is updated', async () => {
+    const { json } = await createFixture();
+    const spec = { terminationGracePeriodSeconds: -1 };
+    const sent = JSON.stringify(pod('hasty')).replace(
+      '"spec":{',
+      '$&"terminationGracePeriodSeconds":-1,',
+    );
+    const graceOf = (object: JsonObject): unknown =>
+      (object['spec'] as JsonObject)['terminationGracePeriodSeconds'];
+    assert.equal(graceOf(await json('POST', PODS, sent)), 1);
+    assert.equal(graceOf(await json('PATCH', `${PODS}/hasty`, { spec }, MERGE)), 1);
+  });
+});

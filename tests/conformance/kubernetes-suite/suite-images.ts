@@ -78,6 +78,7 @@ const RECIPES: readonly Recipe[] = [
     command: untilTold('httpd -f -h /usr/share/nginx/html'),
   },
   { names: ['nonewprivs:1.4'], layers: ['busybox', 'setuid'], command: ['nnp'] },
+  { names: ['nonroot:1.5'], layers: ['busybox'], command: ['sh'], user: '1234' },
   { names: ['pause:3.10.2'], layers: ['busybox'], command: untilTold('sleep inf'), user: '65535' },
   {
     names: ['sample-apiserver:1.29.2'],

@@ -36,6 +36,12 @@ describe('a node', () => {
     assert.equal(reasonFor(started, [podOf('other', '1500m')]), undefined);
   });
 
+  it('rejects a pod for Windows', () => {
+    const podFor = (name: string): Pod => ({ spec: { containers: [], os: { name } } });
+    assert.equal(reasonFor(podFor('windows'), [], true), 'PodOSNotSupported');
+    assert.equal(reasonFor(podFor('linux'), [], true), undefined);
+  });
+
   it('rejects any pod whose host port is in use, on that address or on all', () => {
     const taken = podOf('other', '0', 8080, '10.0.0.1');
     for (const [hostIP, reason] of [

@@ -35,6 +35,7 @@ describe('scheduling/scheduler-actor', () => {
     await cluster.until('it says why', () => scheduled(cluster)?.message === message);
     assert.equal(scheduled(cluster)?.status, 'False');
     assert.equal(scheduled(cluster)?.reason, 'Unschedulable');
+    assert.deepEqual(scheduled(cluster), { ...scheduled(cluster), observedGeneration: 1 });
     const events = cluster.eye().objects.view.list('Event', 'default');
     const said = events.find(({ reason }) => reason === 'FailedScheduling');
     assert.equal(said?.message, message);
