@@ -59,6 +59,7 @@ export const PARTS: readonly Part[] = [
       'storage-driver/csi-sanity',
     ],
   },
+  { suite: 'long', name: 'kubernetes', jobs: 1, patterns: ['conformance/kubernetes-suite/*'] },
   {
     // Whole peers as programs, with the process driver.
     suite: 'default',

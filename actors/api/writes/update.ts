@@ -90,10 +90,10 @@ export async function update(exchange: Exchange, part: Part): Promise<ApiRespons
   checkNames(exchange, body);
   const named = withNames(exchange, body);
   const isConditional = namesRevision(named['metadata'] as JsonObject);
-  if (!isConditional && part === 'object') checkMayReplaceAny(exchange, named);
   const { object } = await change(
     exchange,
     (old, exchange) => {
+      if (!isConditional && part === 'object') checkMayReplaceAny(exchange, named);
       checkDecidedFrom(exchange, named, old);
       const whole = inOwnTerms(request.remoteOrigin, definition.id, named, old);
       const next = prepareChanged(exchange, whole, old, part);

@@ -149,6 +149,9 @@ export function bound(
 ): { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume } {
   const { metadata, spec } = claim;
   const isOurs = volume.spec?.claimRef?.uid === undefined;
+  // After the first binding, the driver's resizer maintains the current class.
+  const attributesClass =
+    claim.status?.phase === 'Bound' ? undefined : volume.spec?.volumeAttributesClassName;
   return {
     claim: {
       ...claim,
@@ -166,6 +169,7 @@ export function bound(
         phase: 'Bound',
         accessModes: [...(volume.spec?.accessModes ?? [])],
         capacity: { ...volume.spec?.capacity },
+        ...(attributesClass !== undefined && { currentVolumeAttributesClassName: attributesClass }),
       },
     },
     volume: {

@@ -202,3 +202,14 @@ describe('a negative grace period', () => {
     assert.equal(graceOf(await json('PATCH', `${PODS}/hasty`, { spec }, MERGE)), 1);
   });
 });
+
+describe('an update without the resourceVersion that its kind requires', () => {
+  it('is answered with 404 if the object does not exist, and otherwise with 422', async () => {
+    const { ask } = await createFixture();
+    const path = '/apis/node.k8s.io/v1/runtimeclasses';
+    const body = { metadata: { name: 'small' }, handler: 'runc' };
+    assert.equal((await ask('PUT', `${path}/small`, body)).status, 404);
+    assert.equal((await ask('POST', path, body)).status, 201);
+    assert.equal((await ask('PUT', `${path}/small`, body)).status, 422);
+  });
+});

@@ -160,7 +160,17 @@ async function writeBusybox(root: string): Promise<void> {
 }
 
 async function writeTools(root: string, home: string): Promise<void> {
-  for (const name of ['curl', 'dig', 'getent', 'ip', 'nslookup', 'ss', 'timeout', 'wget']) {
+  for (const name of [
+    'curl',
+    'dig',
+    'getent',
+    'ip',
+    'nslookup',
+    'printenv',
+    'ss',
+    'timeout',
+    'wget',
+  ]) {
     await copyLinked(`/usr/bin/${name}`, root, `usr/bin/${name}`);
   }
   await copyLinked('/usr/bin/nc.openbsd', root, 'usr/bin/nc');

@@ -141,7 +141,7 @@ describe('storage', () => {
     for (const [name, volume] of [
       ['slow', preMade('slow', 'one', none)],
       ['many', preMade('many', 'one', { ...none, accessModes: ['ReadWriteMany'] })],
-      ['fast', preMade('fast', 'two', none)],
+      ['fast', preMade('fast', 'two', { ...none, volumeAttributesClassName: 'gold' })],
     ] as const) {
       const metadata = { ...volume.metadata, ...(name === 'fast' ? fast : {}) };
       await cluster.create('PersistentVolume', { ...volume, metadata });
@@ -155,6 +155,7 @@ describe('storage', () => {
       () => isBound(cluster, 'quick') && isBound(cluster, 'shared'),
     );
     assert.equal(cluster.claim('quick')?.spec?.volumeName, 'fast');
+    assert.equal(cluster.claim('quick')?.status?.currentVolumeAttributesClassName, 'gold');
     assert.equal(cluster.claim('shared')?.spec?.volumeName, 'many');
     await cluster.create('PersistentVolumeClaim', testClaim('huge', '1Ti', none));
     const said =

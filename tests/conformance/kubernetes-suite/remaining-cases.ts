@@ -1,0 +1,41 @@
+// The end-to-end cases beyond conformance that do not pass, each with its reason.
+
+export interface RemainingCases {
+  readonly reason: string;
+  /** A part of the name of each case. */
+  readonly names: readonly string[];
+}
+
+export const REMAINING_CASES: readonly RemainingCases[] = [
+  {
+    reason: "They start the DRA test driver, whose image cannot be built from Kubernetes' module.",
+    names: ['[DRA] control plane'],
+  },
+  {
+    reason: "It needs the kernel's dummy network device, which test machines may lack.",
+    names: ['PrivilegedPod should enable privileged commands'],
+  },
+  {
+    reason: 'The root file system of the test machines is not a shared mount.',
+    names: ['Mount propagation should propagate mounts within defined scopes'],
+  },
+  {
+    reason:
+      "It expects the names of kube-apiserver's internal hooks and of etcd, which a peer does not have.",
+    names: ['health handlers should contain necessary checks'],
+  },
+  {
+    reason:
+      'The items of a JSON list have `kind` and `apiVersion`, which Kubernetes omits. ' +
+      'Programs written against 0.1.0 or 0.2.0 may read them.',
+    names: ["should NOT be requested by client-go's List method when WatchListClient is enabled"],
+  },
+  {
+    reason:
+      'A Binding to a node that lacks the capacity is refused, so that two schedulers cannot overcommit a node. ' +
+      'Kubernetes accepts it, and the pod then fails.',
+    names: [
+      "PodRejectionStatus Kubelet should reject pod when the node didn't have enough resource",
+    ],
+  },
+];
