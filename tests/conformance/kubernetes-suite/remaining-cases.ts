@@ -32,6 +32,12 @@ export const REMAINING_CASES: readonly RemainingCases[] = [
   },
   {
     reason:
+      'Nodes have no allow list of sysctls, and pods of 0.1.0 and 0.2.0 may rely on that. ' +
+      'The Pod Security level `baseline` refuses unsafe ones.',
+    names: ['should not launch unsafe, but not explicitly enabled sysctls on the node'],
+  },
+  {
+    reason:
       'A Binding to a node that lacks the capacity is refused, so that two schedulers cannot overcommit a node. ' +
       'Kubernetes accepts it, and the pod then fails.',
     names: [
