@@ -210,13 +210,7 @@ async function makeAdmitted(exchange: Exchange, make: Make, mayRename: boolean):
     untilMs: admissionDeadline(exchange),
   } as const;
   if (!needsAdmission(exchange, { ...asked, object: first })) return whole;
-  const { id } = exchange.definition;
-  const { namespace = '', name = '' } = first.metadata ?? {};
-  const newest = await catchUp(exchange);
-  inNamespace(exchange, newest);
-  if (!mayRename && lookUp(exchange, id, namespace, name, newest) !== undefined) {
-    throw alreadyExists(namesOf(exchange), name);
-  }
+  inNamespace(exchange, await catchUp(exchange));
   const object = admitted(exchange, first);
   const made = (await runAdmission(
     exchange,

@@ -55,6 +55,8 @@ describe('a validating policy', () => {
     assert.equal((await json('POST', DEPLOYMENTS, copy(4)))['code'], 403);
     assert.equal((await json('POST', DEPLOYMENTS, copy(3)))['code'], 400);
     assert.equal((await json('POST', DEPLOYMENTS, deployment('a', 3)))['kind'], 'Deployment');
+    assert.equal((await json('POST', DEPLOYMENTS, deployment('a', 4)))['code'], 403);
+    assert.equal((await json('POST', DEPLOYMENTS, deployment('a', 3)))['code'], 409);
   });
 
   it('only warns and audits if its binding says so', async () => {
