@@ -14,6 +14,10 @@ export interface MachineState {
   readonly memoryBytes: number;
   /** Memory that is available without swapping. */
   readonly memoryAvailableBytes: number;
+  /** Used memory, including the page cache. Linux only. */
+  readonly memoryUsageBytes?: number;
+  /** Anonymous memory of all processes. Linux only. */
+  readonly memoryRssBytes?: number;
   /** The disk with pods, their logs and their volumes. */
   readonly disk: DiskState;
   /** The disk with images; absent when there are none. */

@@ -34,6 +34,7 @@ export function createMachineStateReader(
       cpuMs: cpuTimes().busy,
       memoryBytes: memoryLimit(),
       memoryAvailableBytes: memoryLeft(),
+      ...memoryDetails(),
       disk,
       ...(imageDisk !== undefined && { imageDisk, hasOwnImageDisk }),
       ...processCount(),
@@ -46,6 +47,17 @@ function memoryLeft(): number {
   const limit = memoryLimit();
   const left = Math.max(0, Math.min(availableMemory(), podsMemoryLeft()));
   return limit < totalmem() ? Math.max(0, Math.min(left, limit - ownMemoryInUse())) : left;
+}
+
+function memoryDetails(): Pick<MachineState, 'memoryUsageBytes' | 'memoryRssBytes'> {
+  if (process.platform !== 'linux') return {};
+  const meminfo = readFileSync('/proc/meminfo', 'latin1');
+  const bytesOf = (name: string): number =>
+    Number(new RegExp(`^${name}: +(\\d+) kB`, 'm').exec(meminfo)?.[1] ?? 0) * 1_024;
+  return {
+    memoryUsageBytes: bytesOf('MemTotal') - bytesOf('MemFree'),
+    memoryRssBytes: bytesOf('AnonPages'),
+  };
 }
 
 async function areApart(one: string, other: string): Promise<boolean> {

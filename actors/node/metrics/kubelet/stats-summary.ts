@@ -100,7 +100,9 @@ export function statsSummary(
       memory: {
         time,
         availableBytes: whole(machine.memoryAvailableBytes),
+        usageBytes: whole(machine.memoryUsageBytes),
         workingSetBytes: whole(workingSetOf(machine)),
+        rssBytes: whole(machine.memoryRssBytes),
       },
       fs: diskStats(time, machine.disk),
       ...(machine.imageDisk && { runtime: { imageFs: diskStats(time, machine.imageDisk) } }),

@@ -40,6 +40,8 @@ const print = createKubeletPages({
       cpuMs: 9_000,
       memoryBytes: 1_000,
       memoryAvailableBytes: 400,
+      memoryUsageBytes: 900,
+      memoryRssBytes: 500,
       disk: { capacityBytes: 50, availableBytes: 20, inodes: 9, inodesFree: 4 },
       pidsMost: 99,
       pids: 3,
@@ -101,7 +103,13 @@ describe('the kubelet’s page', () => {
     };
     assert.equal(node['startTime'], '2026-11-22T11:00:00Z');
     assert.deepEqual(node['cpu'], { time, usageNanoCores: 7, usageCoreNanoSeconds: 9e9 });
-    assert.deepEqual(node['memory'], { time, availableBytes: 400, workingSetBytes: 600 });
+    assert.deepEqual(node['memory'], {
+      time,
+      availableBytes: 400,
+      usageBytes: 900,
+      workingSetBytes: 600,
+      rssBytes: 500,
+    });
     assert.deepEqual(pods[0]?.['podRef'], pod.metadata);
     assert.deepEqual(pods[0]['memory'], { time, workingSetBytes: 200 });
     assert.deepEqual(pods[0]['volume'], [
