@@ -25,6 +25,10 @@ export const REMAINING_CASES: readonly RemainingCases[] = [
     names: ['health handlers should contain necessary checks'],
   },
   {
+    reason: "It reads the kubelet's debugging endpoint /runningpods, which nodes do not serve.",
+    names: ['kubelet should be able to delete 10 pods per node'],
+  },
+  {
     reason:
       'The items of a JSON list have `kind` and `apiVersion`, which Kubernetes omits. ' +
       'Programs written against 0.1.0 or 0.2.0 may read them.',
