@@ -81,10 +81,10 @@ const isManifest = (text: string): boolean =>
     return typeof object === 'object' && object !== null && 'kind' in object;
   });
 
-/** Every manifest in a document, and every file of examples/ that is one. */
+/** Every manifest in a document, and every file of examples/ that is one. A chart's templates are not. */
 export function manifests(): readonly Manifest[] {
   const files = readdirSync('examples', { recursive: true, encoding: 'utf8' })
-    .filter((name) => /\.(?:ya?ml|json)$/.test(name))
+    .filter((name) => /\.(?:ya?ml|json)$/.test(name) && !name.includes('/templates/'))
     .map((name) => join('examples', name))
     .map((at) => ({ at, text: readFileSync(at, 'utf8') }));
   const written = userDocuments.flatMap((path) =>

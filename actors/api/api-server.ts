@@ -23,6 +23,7 @@ import { impersonated } from './authorization/impersonation.ts';
 import { mayNot } from './authorization/refusal.ts';
 import { createPresentCatalog } from './discovery/current-catalog.ts';
 import { answerPath } from './discovery/discovery.ts';
+import { createCustomForwarding } from './federation/custom-forwarding.ts';
 import { writeAtHome } from './federation/forwarded-write.ts';
 import { checkRemoteWrite, homeOfWrite } from './federation/shared-write.ts';
 import type { Exchange } from './exchange.ts';
@@ -127,6 +128,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
   const flow = createFlowControl(options.clock, order.levels);
   const enterLarge = createLargeRequests(options.clock, options.memoryBytes);
   const kindAt = createKindFinder(options);
+  const forwarding = createCustomForwarding(options, servers);
   const own = createPresentCatalog(options.objects.view.kinds, REVIEWS, options.extras);
   const offers = createExtensionCatalog(options, servers);
   const catalog = createMergedCatalog(own, offers);
@@ -176,7 +178,8 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     const isAllowed = (one: Attributes): boolean => authorization.authorize(user, one).allowed;
     const asked = withKubeletSubresource(routed, request, isAllowed);
     entry.asked = asked;
-    const decision = authorization.authorize(user, asked);
+    const local = authorization.authorize(user, asked);
+    const decision = local.allowed ? local : (forwarding.delegated(route, user) ?? local);
     const { allowed, reason } = decision;
     entry.decision = decision;
     if (!allowed && isAnonymous(proven)) {
@@ -229,6 +232,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     route: Route,
     turn: Turn,
   ): Promise<ApiResponse> => {
+    forwarding.check(arrived, route);
     if (route.type === 'resource' && route.proxyPath !== undefined) {
       const exchange = await exchangeOf(arrived, route, user, turn);
       // The body is streamed on to the target.
@@ -252,7 +256,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
       }
       return /^\/openapi(\/|$)/.test(route.path)
         ? publication.answer(request, route.path)
-        : answerPath(discovery, request, route.path);
+        : answerPath(await forwarding.discovery(discovery, route.path, user), request, route.path);
     }
     if (request.method === 'GET') return answerResource(request, route, user, turn);
     const entering = enterLarge(tenantOf(user.name), heapOfWrite(options, request, route));
@@ -271,7 +275,8 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     if (isExtraRoute(options.extras, route)) return answerExtra(options, request, route, user);
     const review = reviewOf(route);
     if (review !== undefined) return answerReview(reviewing, review, request, route, user);
-    return answerObjects(request, route, user, turn);
+    const forwarded = forwarding.answer({ request, route, user });
+    return (forwarded && (await forwarded)) ?? answerObjects(request, route, user, turn);
   };
 
   const answerHere = (exchange: Exchange): Promise<ApiResponse> =>

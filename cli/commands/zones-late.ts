@@ -61,7 +61,7 @@ export const zonesLateCommand: Command = {
       const rows = items.map((edit) => {
         const { kind, namespace, name } = edit.spec;
         const object = `${kind.toLowerCase()}/${name}`;
-        const { foundAt, why = 'written here after the home zone had changed' } = edit.status;
+        const { foundAt, why = 'it has not been replayed yet' } = edit.status;
         return [namespace, object, whatOf(edit), ageText(foundAt, Date.now()), why];
       });
       terminal.out(

@@ -52,6 +52,8 @@ export const LEVELS = [
       'ingress-settings':
         'The zone has settings for its ingress proxies, such as trusted load balancers.',
       'shared-addresses': 'Several Services may hold one address of the load balancer pool.',
+      'namespace-reports':
+        'Zones report on spread namespaces, and mirror Gateways, Endpoints and custom kinds.',
       'cluster-dns': 'The Service kube-dns exists, and the zone may add host names and forwarders.',
       'token-secrets': 'Secrets of type kubernetes.io/service-account-token get a token.',
       'host-claims': 'The zone records who first claimed each Ingress host and path.',

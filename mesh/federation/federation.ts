@@ -15,8 +15,19 @@ import type { Result } from '../../runtime/index.ts';
  *   offer    would these replicas fit, and at which price?
  *   connect  a connection to a Service, or to the API, which does its own authorisation
  *   write    a write to a namespace whose home is the other zone, for a user whom this zone knows
+ *   custom   the custom kinds of the other zone, and requests for their objects; both zones need format level 3
+ *   image    a blob of a loaded image that a shared namespace uses; both zones need format level 3
  */
-export const FEDERATION_SERVICES = ['news', 'vote', 'follow', 'offer', 'connect', 'write'] as const;
+export const FEDERATION_SERVICES = [
+  'news',
+  'vote',
+  'follow',
+  'offer',
+  'connect',
+  'write',
+  'custom',
+  'image',
+] as const;
 export type FederationService = (typeof FEDERATION_SERVICES)[number];
 
 /** The status that a zone publishes about itself. */

@@ -16,11 +16,11 @@ import { shell, tryShell } from './shell.ts';
 import type { CommandResult } from './shell.ts';
 
 const LAPTOP = '192.0.2.254';
-const addressOf = (index: number): string => `192.0.2.${11 + index}`;
+export const addressOf = (index: number): string => `192.0.2.${11 + index}`;
 /** Where containerd looks for the images of the tutorials and for its sandbox image. */
 const IMAGE_HOSTS = ['registry-1.docker.io', 'registry.k8s.io'];
 /** The public name of the tutorials' application. It resolves to the first machine. */
-const SITE_NAME = 'shop.example.org';
+export const SITE_NAME = 'shop.example.org';
 export const ACME_DIRECTORY = `https://${LAPTOP}:14000/dir`;
 
 /** Test kernels may withhold CAP_SYS_RESOURCE, without which runc cannot lower the OOM score of a container. */
@@ -48,7 +48,7 @@ const adaptations = (name: string): Readonly<Record<string, string>> => ({
 
 export interface Site {
   readonly machine: (name: string) => Machine;
-  /** Runs a script in the laptop's home directory. Its curl resolves the site's name and trusts the ACME server. */
+  /** Runs a script in the laptop's home directory. It has `bin` in its PATH, and its curl resolves the site's name and trusts the ACME server. */
   readonly onLaptop: (script: string) => Promise<CommandResult>;
   readonly laptopHome: string;
   readonly packageServer: Service;
@@ -62,7 +62,7 @@ export async function startSite(names: readonly string[], files: readonly string
   const laptopHome = join(directory, 'laptop');
   mkdirSync(laptopHome);
   const network = await startNetwork(laptopHome);
-  const onLaptop = { inside: network.inside, cwd: laptopHome, env: { HOME: laptopHome } };
+  const onLaptop = { inside: network.inside, cwd: laptopHome, env: { HOME: laptopHome, PATH: `${laptopHome}/bin:${process.env['PATH']}` } };
   await shell(MAKE_CERTIFICATE, onLaptop);
   const servers = createServers(network.inside, laptopHome, debian.repository, images);
 

@@ -9,6 +9,7 @@ import { authorizeNode, nodeOf } from './node-authorizer.ts';
 import type { RbacIndex } from './rbac-index.ts';
 import { createRbacIndex } from './rbac-index.ts';
 import { ruleAllows } from './rule-matching.ts';
+import { withZoneAdministrators } from './zone-administrator-roles.ts';
 
 const MASTERS = 'system:masters';
 
@@ -68,9 +69,9 @@ const byRoles = (index: RbacIndex, user: User, asked: Attributes): Decision => {
 };
 
 export function createAuthorization(
-  view: Pick<ObjectView, 'get' | 'list' | 'watch' | 'podsOnNode'>,
+  view: Pick<ObjectView, 'get' | 'list' | 'watch' | 'podsOnNode' | 'kinds'>,
 ): Authorization {
-  const index = createRbacIndex(view);
+  const index = withZoneAdministrators(createRbacIndex(view), view);
   const authorize: Authorizer = (user, asked) => {
     const isHealth = asked.type === 'path' && asked.verb === 'get' && HEALTH.test(asked.path);
     if (isHealth || isMaster(user)) return { allowed: true, reason: '' };

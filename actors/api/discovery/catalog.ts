@@ -159,7 +159,7 @@ export function buildCatalog(
 }
 
 /** Custom groups are listed last, sorted by name and version, so the order does not depend on creation order. */
-const customGroups = (resources: readonly ServedResource[]): readonly GroupVersion[] =>
+export const customGroups = (resources: readonly ServedResource[]): readonly GroupVersion[] =>
   grouped(resources).sort((a, b) =>
     a.group === b.group ? compareVersions(a.version, b.version) : a.group < b.group ? -1 : 1,
   );

@@ -17,6 +17,8 @@ export interface RemoteOrigin {
    */
   readonly version?: IdentifierPair | undefined;
   readonly uid?: IdentifierPair | undefined;
+  /** Whether that zone already runs the workload that the request creates. */
+  readonly isStarted?: boolean | undefined;
 }
 
 /** The prefix for a resourceVersion of this zone that the remote user's zone has not mirrored yet. */

@@ -10,3 +10,6 @@ export const remoteUser = (zone: string, { name, groups }: User): User => ({
   name: `zone:${zone}:${name}`,
   groups: groups.map((group) => (group === AUTHENTICATED ? group : `zone:${zone}:${group}`)),
 });
+
+/** Whether a person makes the request, rather than a controller, a node or a pod. */
+export const isPerson = ({ name }: User): boolean => !name.startsWith('system:');

@@ -37,7 +37,7 @@ export const serveRemoteWrites = (
 async function writeFor(
   zone: string,
   gateway: Pick<ApiHandler, 'handle'>,
-  { method, path, query, headers, body, user, version, uid }: ForwardedWriteRequest,
+  { method, path, query, headers, body, user, version, uid, isStarted }: ForwardedWriteRequest,
 ): Promise<ForwardedWriteResponse> {
   const response = await gateway.handle({
     method,
@@ -46,7 +46,7 @@ async function writeFor(
     headers: { ...headers, accept: 'application/json' },
     body,
     certificateUser: remoteUser(zone, user),
-    remoteOrigin: { zone, version, uid },
+    remoteOrigin: { zone, version, uid, isStarted },
   });
   const { warning = [] } = response.headers;
   return {

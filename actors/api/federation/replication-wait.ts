@@ -4,21 +4,14 @@
 //   written here --another zone is reachable--> ask whether it has the write --in time--> the response
 //                '--none is reachable, or none has it in time--> the response, with a warning
 
-import { z } from 'zod';
-import { requestFromZone } from '../../../mesh/index.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { isMirrorable } from '../../objects/federation/mirrored-kinds.ts';
 import { sharingOf } from '../../objects/federation/charter.ts';
 import type { Sharing } from '../../objects/federation/charter.ts';
+import { askWhetherMirrored } from '../../objects/federation/mirror-progress.ts';
+import { mirrorModeIn } from '../../objects/federation/optional-kinds.ts';
 import type { Exchange } from '../exchange.ts';
-
-/** How long a response waits for another zone. */
-const REPLICATION_TIMEOUT_MS = 1_000;
-
-const answer = z.object({ has: z.boolean() });
-
-/** System users do not wait for replication, because controllers repeat lost writes by themselves. */
-const isPerson = ({ user }: Exchange): boolean => !user.name.startsWith('system:');
+import { isPerson } from './remote-user.ts';
 
 /** How this zone shares the written object; undefined when no other zone mirrors it. */
 function sharingOfWritten(
@@ -29,8 +22,9 @@ function sharingOfWritten(
   const { deletionTimestamp: _ending, ...living } = metadata;
   if (route.subresource === 'status' || request.remoteOrigin !== undefined) return undefined;
   if (!isMirrorable(kind, { metadata: living })) return undefined;
-  const namespace = kind === 'Namespace' ? metadata.name : metadata.namespace;
-  const sharing = sharingOf(gateway.store.view, namespace ?? '');
+  const namespace = (kind === 'Namespace' ? metadata.name : metadata.namespace) ?? '';
+  if (mirrorModeIn(gateway.store.view, kind, namespace) === 'own') return undefined;
+  const sharing = sharingOf(gateway.store.view, namespace);
   return sharing?.isHome === true && sharing.among.length > 1 ? sharing : undefined;
 }
 
@@ -43,7 +37,8 @@ export async function awaitReplication(
 ): Promise<void> {
   const { gateway, warnings } = exchange;
   const { federation, clock } = gateway;
-  if (federation === undefined || !isPerson(exchange)) return;
+  // Controllers repeat lost writes by themselves.
+  if (federation === undefined || !isPerson(exchange.user)) return;
   const sharing = sharingOfWritten(exchange, kind, object);
   if (sharing === undefined) return;
   const reachable = federation
@@ -51,15 +46,8 @@ export async function awaitReplication(
     .filter(({ name, isHeard }) => isHeard && sharing.among.includes(name))
     .map(({ name }) => name);
   const asked = reachable.map(async (zone) => {
-    const ask = { type: 'have', revision };
-    const response = await requestFromZone(federation, clock, {
-      zone,
-      service: 'follow',
-      ask,
-      answer,
-      withinMs: REPLICATION_TIMEOUT_MS,
-    });
-    if (!response.ok || !response.value.has) throw new Error(`${zone} has not mirrored the write`);
+    if (!(await askWhetherMirrored(federation, clock, zone, revision)))
+      throw new Error(`${zone} has not mirrored the write`);
   });
   const isReplicated = await Promise.any(asked).then(
     () => true,

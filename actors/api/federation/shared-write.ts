@@ -1,20 +1,23 @@
 // Decides which writes belong to another zone: those of objects in a shared namespace with a remote home zone.
 
 import { isObject } from '../../../runtime/index.ts';
-import type { Compare } from '../../../consensus/index.ts';
+import type { Compare, Operation } from '../../../consensus/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
-import { storeKey } from '../../objects/store/object-keys.ts';
-import { mirrorModeOf } from '../../objects/federation/mirrored-kinds.ts';
+import { objectKey, storeKey } from '../../objects/store/object-keys.ts';
+import { isOptionalKind, RUNS_ONCE } from '../../objects/federation/mirrored-kinds.ts';
 import { charterKey, sharingOf } from '../../objects/federation/charter.ts';
 import type { Sharing } from '../../objects/federation/charter.ts';
 import { handoverKey, holdsHome } from '../../objects/federation/home-zone.ts';
-import { originOf } from '../../objects/federation/mirror-origins.ts';
+import { formatOrigin, originKey, originOf } from '../../objects/federation/mirror-origins.ts';
+import { mirrorModeIn } from '../../objects/federation/optional-kinds.ts';
+import type { ObjectWrite } from '../../objects/objects.ts';
 import type { Exchange } from '../exchange.ts';
 import type { ApiOptions } from '../options.ts';
 import { decodeObject } from '../request/body.ts';
 import type { ResourceRoute, Route, Verb } from '../request/route.ts';
 import { StatusError, unavailable } from '../status.ts';
 import type { RemoteOrigin } from './remote-identifiers.ts';
+import { isPerson } from './remote-user.ts';
 
 const READS: ReadonlySet<Verb> = new Set<Verb>(['get', 'list', 'watch']);
 
@@ -28,10 +31,10 @@ function sharingOfWrite(
 ): Sharing | undefined {
   if (READS.has(verb)) return undefined;
   const kind = objects.view.kinds().at(group, version, plural)?.id;
-  if (kind === undefined || mirrorModeOf(kind) === 'own') return undefined;
+  const shared = kind === 'Namespace' ? name : namespace;
+  if (kind === undefined || mirrorModeIn(store.view, kind, shared) === 'own') return undefined;
   // Each zone has a status of its own, and signs its own tokens.
   if (subresource !== '' && subresource !== 'scale') return undefined;
-  const shared = kind === 'Namespace' ? name : namespace;
   const sharing = sharingOf(store.view, shared);
   if (sharing?.isHome === true && holdsHome(store.view, shared) === 'no') {
     throw unavailable(
@@ -76,15 +79,30 @@ export function heldHome(exchange: Exchange): readonly Compare[] {
   });
 }
 
-/** Whether a controller of this zone created the object, which makes the object local although its kind is mirrored. */
-function isOwn({ gateway, definition, route, request }: Exchange): boolean {
+/** Records that another zone runs the workload whose creation that zone replays. */
+export function remoteStart(
+  { request }: Exchange,
+  [first]: readonly ObjectWrite[],
+): readonly Operation[] {
+  const { zone = '', isStarted } = request.remoteOrigin ?? {};
+  if (isStarted !== true || first?.type !== 'create' || !RUNS_ONCE.has(first.kind)) return [];
+  const key = originKey(storeKey(objectKey(first.kind, first.object)));
+  return [{ type: 'put', key, value: formatOrigin({ revision: 0, home: zone }) }];
+}
+
+/**
+ * Whether the object is local although its kind is mirrored, because a controller of this zone created it. Operators
+ * create objects of optional kinds without naming a controller, too.
+ */
+function isOwn({ gateway, definition, route, request, user }: Exchange): boolean {
   const { id: kind } = definition;
   const { namespace, name, verb } = route;
+  const isOfOperator = isOptionalKind(kind) && !isPerson(user);
   if (verb === 'create') {
     const { metadata } = decodeObject(request.body, request.headers['content-type']);
-    return isObject(metadata) && controllerOf({ metadata }) !== undefined;
+    return isOfOperator || (isObject(metadata) && controllerOf({ metadata }) !== undefined);
   }
   if (name === '') return false;
-  const isHere = gateway.objects.view.get(kind, namespace, name) !== undefined;
-  return isHere && originOf(gateway.store.view, storeKey({ kind, namespace, name })) === undefined;
+  if (gateway.objects.view.get(kind, namespace, name) === undefined) return isOfOperator;
+  return originOf(gateway.store.view, storeKey({ kind, namespace, name })) === undefined;
 }

@@ -19,6 +19,8 @@ export const writeRequest = z.object({
   version: said.optional(),
   /** The uid of the mirrored object and of the original in the home zone, if the two differ. */
   uid: said.optional(),
+  /** For a replayed creation: the requesting zone has started the workload, so the home zone must not. */
+  isStarted: z.boolean().optional(),
 });
 export type ForwardedWriteRequest = z.infer<typeof writeRequest>;
 

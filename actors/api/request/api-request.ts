@@ -52,6 +52,8 @@ export interface ApiRequest {
   readonly kubeletOf?: string;
   /** The zone that forwarded the request, if any. */
   readonly remoteOrigin?: RemoteOrigin;
+  /** The zone that forwarded a request for custom resources that it does not have, if any. */
+  readonly forwardedBy?: string;
 }
 
 export type Headers = Readonly<Record<string, string | readonly string[]>>;

@@ -7,7 +7,7 @@ import { isConfiguring, underAdmission } from '../../objects/store/admission-rec
 import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { attributesOf } from '../authorization/attributes.ts';
-import { heldHome } from '../federation/shared-write.ts';
+import { heldHome, remoteStart } from '../federation/shared-write.ts';
 import { awaitReplication } from '../federation/replication-wait.ts';
 import type { Exchange } from '../exchange.ts';
 import { namesOf } from '../exchange.ts';
@@ -48,7 +48,8 @@ export async function commit(
       ? []
       : underAdmission(gateway.store.view, exchange.admittedAt)),
   ];
-  const written = gateway.objects.write(writes, { ...also, compare }, behalf);
+  const success = [...also.success, ...remoteStart(exchange, writes)];
+  const written = gateway.objects.write(writes, { compare, success }, behalf);
   const outcome = await withDeadline(exchange, written);
   await exchange.pause?.();
   if (outcome.ok) {

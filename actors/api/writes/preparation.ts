@@ -20,6 +20,8 @@ import { withDefaultClass } from '../../objects/ingress/ingress-classes.ts';
 import { checkEscalation } from '../authorization/escalation.ts';
 import { refuseForSigner } from '../authorization/signer-rights.ts';
 import { claimWarnings } from '../../objects/federation/claim-zones.ts';
+import { stayingWarnings } from '../../objects/federation/local-objects.ts';
+import { isPerson } from '../federation/remote-user.ts';
 import type { Exchange } from '../exchange.ts';
 import { addWarnings, namesOf } from '../exchange.ts';
 import type { JsonObject } from '../request/json-object.ts';
@@ -173,15 +175,17 @@ export const updateOf = (part: Part): AdmissionView => ({
 function warn(exchange: Exchange, object: KubernetesObject, old?: KubernetesObject): void {
   const { definition, gateway } = exchange;
   const { id: kind } = definition;
+  // If only labels or the status changed, the user has already been warned about the ineffective fields.
+  const { generation } = object.metadata ?? {};
+  const isSame = generation !== undefined && generation === old?.metadata?.generation;
+  if (old === undefined || (!isSame && isPerson(exchange.user)))
+    addWarnings(exchange, stayingWarnings(gateway.store.view, kind, object));
   if (isCustom(kind)) {
     addWarnings(exchange, finalizerWarnings(object.metadata ?? {}, old?.metadata));
     return;
   }
   const [written, before] = [object, old] as readonly ObjectTypes[KindName][];
   addWarnings(exchange, warningsOf(kind, written!, before));
-  // If only labels or the status changed, the user has already been warned about the ineffective fields.
-  const { generation } = object.metadata ?? {};
-  const isSame = generation !== undefined && generation === old?.metadata?.generation;
   if (!isSame)
     addWarnings(exchange, claimWarnings(gateway.objects.view, gateway.store.view, object));
   // Pod updates get no such warnings, because pods are rarely edited by hand.

@@ -3,8 +3,8 @@
 //
 //   reconcile each minute, or when images are added or removed --> fetch blobs one by one --> reconcile again
 
-import { asSkeinError, unreachable } from '../../../runtime/index.ts';
-import type { Actor, Context, Result, SkeinError } from '../../../runtime/index.ts';
+import { asSkeinError, SkeinError, unreachable } from '../../../runtime/index.ts';
+import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
 import { loadedImageHolders } from './blob-sources.ts';
@@ -34,6 +34,8 @@ interface LoadedImagesState extends LoadedImagesOptions {
   /** Since when each peer has been down. */
   readonly goneMs: Map<string, number>;
   isBusy: boolean;
+  /** Whether images have changed during the current pass. */
+  isStale: boolean;
   /** The last logged reason why an image was missing. */
   lastReported: string | undefined;
   readonly stop: () => void;
@@ -44,7 +46,14 @@ export const loadedImagesActor: Actor<LoadedImagesMessage, LoadedImagesState, Lo
     start: (options, ctx) => {
       ctx.self.tell({ type: 'look' });
       const stop = options.watch(() => ctx.self.tell({ type: 'look' }));
-      return { ...options, goneMs: new Map(), isBusy: false, lastReported: undefined, stop };
+      return {
+        ...options,
+        goneMs: new Map(),
+        isBusy: false,
+        isStale: false,
+        lastReported: undefined,
+        stop,
+      };
     },
     receive: (state, message, ctx) => {
       switch (message.type) {
@@ -54,6 +63,7 @@ export const loadedImagesActor: Actor<LoadedImagesMessage, LoadedImagesState, Lo
         case 'looked':
           state.isBusy = false;
           logOnce(state, message.outcome, ctx);
+          if (state.isStale) reconcile(state, ctx);
           return state;
         default:
           return unreachable(message);
@@ -76,6 +86,7 @@ function logOnce(
 
 function reconcile(state: LoadedImagesState, ctx: Context<LoadedImagesMessage>): void {
   ctx.after('look', RECONCILE_INTERVAL_MS, { type: 'look' });
+  state.isStale = state.isBusy;
   if (state.isBusy) return;
   const { loadedBlobs, self, goneMs } = state;
   const nowMs = ctx.clock.monotonicMs();
@@ -133,5 +144,7 @@ async function complete(
       if (!taken.ok) throw taken.error;
       offset = taken.value;
     }
+    if (offset < sizeBytes)
+      throw new SkeinError('unavailable', `the transfer of ${digest} was interrupted`);
   }
 }

@@ -12,7 +12,8 @@ import type { OpenBlob } from '../../objects/images/engine-content.ts';
 import { imageSettings } from '../../objects/images/image-settings.ts';
 import type { ImageStore } from '../../objects/images/image-store.ts';
 import { knownImage, rememberImage } from '../../objects/images/known-images.ts';
-import { loadedImage, loadedImages } from '../../objects/images/loaded-images.ts';
+import { imageReferenceIn, keptImage, keptImages } from '../../objects/federation/spread-images.ts';
+import { loadedImages } from '../../objects/images/loaded-images.ts';
 import { credentialsIn } from '../../objects/images/registry-secrets.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { BlobFiles } from './blob-files.ts';
@@ -62,27 +63,48 @@ export interface SharedImages {
   readonly problem: () => Promise<string | undefined>;
   /** The blobs of loaded images. */
   readonly loadedBlobs: LoadedBlobs;
-  /** Asks other peers for a blob of a loaded image. */
-  readonly ask: (digest: string, offset: number) => Promise<Result<OpenBlob>>;
   readonly close: () => void;
+}
+
+const peersWithEngine = (mesh: SharedImagesDependencies['mesh']): readonly string[] =>
+  mesh
+    .members()
+    .filter(({ peer, status, facts }) => {
+      const isAlive = peer === mesh.self || status === 'alive';
+      // A peer that has not advertised its drivers yet may have images.
+      const hasEngine = facts.drivers?.includes('cri') ?? facts.isWitness !== true;
+      return isAlive && hasEngine;
+    })
+    .map(({ peer }) => peer);
+
+/** Asks other peers for a blob of a loaded image. */
+export async function requestLoadedBlob(
+  mesh: SharedImagesDependencies['mesh'],
+  clock: Clock,
+  digest: string,
+  offset: number,
+): Promise<Result<OpenBlob>> {
+  const around = {
+    self: mesh.self,
+    peers: peersWithEngine(mesh),
+    holders: [],
+    isRegistryAway: true,
+  };
+  let given: Result<OpenBlob> = failed(new SkeinError('not-found', `no source has ${digest}`));
+  for (const step of blobOrder({ ...around, digest })) {
+    if (given.ok || step.type !== 'peer') break;
+    given = await requestBlob(mesh, step.peer, { digest, offset }, clock);
+  }
+  return given;
 }
 
 export async function openImages(deps: SharedImagesDependencies): Promise<SharedImages> {
   const { engine, mesh, store, view, clock, log } = deps;
   const settings = (): ReturnType<typeof imageSettings> => imageSettings(store.view);
-  const peers = (): readonly string[] =>
-    mesh
-      .members()
-      .filter(({ peer, status, facts }) => {
-        const isAlive = peer === mesh.self || status === 'alive';
-        // A peer that has not advertised its drivers yet may have images.
-        const hasEngine = facts.drivers?.includes('cri') ?? facts.isWitness !== true;
-        return isAlive && hasEngine;
-      })
-      .map(({ peer }) => peer);
+  const peers = (): readonly string[] => peersWithEngine(mesh);
   /** Each Node's status lists its largest images, as in Kubernetes. */
   const holders = (digest: string): readonly string[] => [
-    ...(loadedImages(store.view).some((one) => one.digest === digest)
+    ...(keptImages(view, store.view).some((one) => one.digest === digest)
       ? loadedImageHolders(digest, peers())
       : []),
     ...view.list('Node').flatMap(({ metadata, status }) => {
@@ -116,7 +138,7 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
       );
     },
   });
-  const images = createSharedImages({
+  const shared = createSharedImages({
     ...deps,
     server: pullServer,
     locate,
@@ -127,7 +149,7 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
       const secret = secretNamed(settings().credentials);
       return secret && credentialsIn([secret], image)[0];
     },
-    loaded: (image) => loadedImage(store.view, image),
+    loaded: (image) => keptImage(view, store.view, image),
     known: (image, via) => knownImage(store.view, image, via),
     remember: (image, digest, sources, via) => {
       if (!hasLevelFeature(store.view, via === undefined ? 'images' : 'registry-sources')) return;
@@ -139,6 +161,10 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
       });
     },
   });
+  const images: ImageStore = {
+    ...shared,
+    referenceIn: (namespace, image) => imageReferenceIn(view, store.view, namespace, image),
+  };
   const list: SharedImages['list'] = () =>
     listImages(engine, deps.loadedBlobs, loadedImages(store.view));
   const stopServing = mesh.handleStream(LIST_PROTOCOL, (_peer, _header, stream) => {
@@ -155,15 +181,6 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
     },
     list,
     loadedBlobs: deps.loadedBlobs,
-    ask: async (digest, offset) => {
-      const around = { self: mesh.self, peers: peers(), holders: [], isRegistryAway: true };
-      let given: Result<OpenBlob> = failed(new SkeinError('not-found', `no source has ${digest}`));
-      for (const step of blobOrder({ ...around, digest })) {
-        if (given.ok || step.type !== 'peer') break;
-        given = await requestBlob(mesh, step.peer, { digest, offset }, clock);
-      }
-      return given;
-    },
     close: () => {
       stopServing();
       pullServer.close();

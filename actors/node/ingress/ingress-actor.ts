@@ -275,7 +275,7 @@ function serve(state: IngressState, ctx: Ctx): void {
   changes.services.clear();
   state.isStale = false;
   if (state.routes.doors.length === 0) return stopProxy(state, ctx);
-  const responses = challengeResponses(view);
+  const responses = challengeResponses(view, state.routes);
   const rejections: Rejection[] = [];
   state.refused = new Set([...state.taken.keys()].map(portMark));
   const serversFor = (backend: HttpBackend): readonly ProxyServer[] => known(state, backend);

@@ -292,11 +292,21 @@ function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string
   ];
 }
 
+function challengeLines(): readonly string[] {
+  const isChallenge = '{ path_beg /.well-known/acme-challenge/ }';
+  return [
+    `http-request set-var-fmt(txn.acme) "%[var(txn.host)]%[path]" if ${isChallenge}`,
+    ...['path', 'var(txn.acme)'].map((key) => {
+      const response = `${key},map_str(${mapFile('challenges')})`;
+      return `http-request return status 200 content-type text/plain lf-string "%[${response}]" if ${isChallenge} { ${response} -m found }`;
+    }),
+  ];
+}
+
 function frontend(site: LoadedSite, environment: ProxyEnvironment): readonly string[] {
   const doors = site.doors.filter(isWeb);
   const hasSelf = usesSocket(site, SELF_SOCKET);
   const self = `bind ${SELF_SOCKET} accept-proxy ${ownSocket(environment)} name ${TLS_PORT} id ${SELF_SOCKET_ID}`;
-  const challenge = `path,map_str(${mapFile('challenges')})`;
   return [
     'frontend web',
     ...doors.flatMap((listener) => httpListener(listener, site, environment)),
@@ -306,11 +316,11 @@ function frontend(site: LoadedSite, environment: ProxyEnvironment): readonly str
     String.raw`http-request deny deny_status 400 if { path -m sub /. %2e %2E } { path,url_dec -m reg (^|/)\.\.?(/|$) }`,
     // Letters and digits never need percent-encoding, so this may be an attempt to bypass a protected route.
     'http-request deny deny_status 400 if { path -m sub % } { path -m reg %(3[0-9]|[46][1-9A-Fa-f]|[57][0-9Aa]) }',
-    `http-request return status 200 content-type text/plain lf-string "%[${challenge}]" if { path_beg /.well-known/acme-challenge/ } { ${challenge} -m found }`,
     // Requests with other methods may have had side effects even though no response came.
     'http-request disable-l7-retry unless { method GET HEAD OPTIONS }',
     // A path inside the Host header would select the route, while pods would get a different path.
     'http-request set-var(txn.host) req.hdr(host),host_only,lower,rtrim(.),field(1,/)',
+    ...challengeLines(),
     ...portVariables(site, environment),
     ...clientLines(site.options, doors, hasSelf ? `{ so_id ${SELF_SOCKET_ID} }` : undefined),
     ...sectionChoice(site),

@@ -64,7 +64,7 @@ export interface ProxySite {
     readonly exact: Entries;
     /** Maps a host and path prefix to a section (an HAProxy backend). */
     readonly prefix: Entries;
-    /** The responses to ACME HTTP-01 challenges, by path. */
+    /** The responses to ACME HTTP-01 challenges, by path, or by host and path. */
     readonly challenges: Entries;
     /** Hosts that are redirected to HTTPS; absent if no section looks them up. */
     readonly secured?: Entries;

@@ -1,94 +1,32 @@
-// Which kinds of a shared namespace are written in its home zone and mirrored by the other zones.
+// Which kinds and objects of a shared namespace are written in its home zone and mirrored by the other zones.
 
-import type { PersistentVolumeClaim, Secret } from 'kubernetes-types/core/v1.d.ts';
+import type { Endpoints, PersistentVolumeClaim, Secret } from 'kubernetes-types/core/v1.d.ts';
+import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
 import { isCustom } from '../../kinds/kinds.ts';
-import type { KindId, KindName, KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
+import { ACME_MARK } from '../ingress/acme-challenges.ts';
 import { API_SERVICE } from '../routing/cluster-addresses.ts';
 import { isEnding } from '../finalizers.ts';
+import { kindsHandled, spreadRowOf } from './spread-kinds.ts';
+import type { SpreadHandling } from './spread-kinds.ts';
 
-export type MirrorMode =
-  /** Written in the home zone. Every zone acts on the object and maintains its own status. */
-  | 'everywhere'
-  /** Written in the home zone, which alone acts on the object. Other zones show it with the home zone's status. */
-  | 'home'
-  /** Not mirrored: each zone has its own objects. */
-  | 'own';
+export type MirrorMode = Extract<SpreadHandling, 'everywhere' | 'home'> | 'own';
 
-export const MIRROR_MODES: Readonly<Record<KindName, MirrorMode>> = {
-  Namespace: 'everywhere',
-  LimitRange: 'everywhere',
-  ResourceQuota: 'everywhere',
-  Role: 'everywhere',
-  RoleBinding: 'everywhere',
-  ServiceAccount: 'everywhere',
-  ConfigMap: 'everywhere',
-  Secret: 'everywhere',
-  PersistentVolumeClaim: 'everywhere',
-  ResourceClaimTemplate: 'everywhere',
-  ResourceClaim: 'everywhere',
-  NetworkPolicy: 'everywhere',
-  PodTemplate: 'everywhere',
-  PodDisruptionBudget: 'everywhere',
-  Service: 'everywhere',
-  Ingress: 'everywhere',
-  Deployment: 'everywhere',
-  DaemonSet: 'everywhere',
+/** How all zones treat a kind. Optional kinds count as `own`: `mirrorModeIn` says how a namespace treats them. */
+export function mirrorModeOf(kind: KindId): MirrorMode {
+  const handling = spreadRowOf(kind)?.handling;
+  return handling === 'everywhere' || handling === 'home' ? handling : 'own';
+}
 
-  ReplicaSet: 'home',
-  ReplicationController: 'home',
-  StatefulSet: 'home',
-  Job: 'home',
-  CronJob: 'home',
-  HorizontalPodAutoscaler: 'home',
-  Placement: 'home',
+/** Whether zones mirror the kind if they agree on it. That includes all kinds that users define. */
+export function isOptionalKind(kind: KindId): boolean {
+  const handling = spreadRowOf(kind)?.handling;
+  return handling === undefined ? isCustom(kind) : handling === 'optional';
+}
 
-  // Pods, and the objects that describe their state.
-  Pod: 'own',
-  Endpoints: 'own',
-  EndpointSlice: 'own',
-  Event: 'own',
-  Lease: 'own',
-  ControllerRevision: 'own',
-  // Nodes and other cluster-scoped objects.
-  CustomResourceDefinition: 'own',
-  StorageVersionMigration: 'own',
-  Node: 'own',
-  PersistentVolume: 'own',
-  StorageClass: 'own',
-  CSIDriver: 'own',
-  CSINode: 'own',
-  CSIStorageCapacity: 'own',
-  VolumeAttachment: 'own',
-  VolumeAttributesClass: 'own',
-  DeviceClass: 'own',
-  ResourceSlice: 'own',
-  DeviceTaintRule: 'own',
-  IngressClass: 'own',
-  AlertReceiver: 'own',
-  IPAddress: 'own',
-  ServiceCIDR: 'own',
-  PriorityClass: 'own',
-  RuntimeClass: 'own',
-  CertificateSigningRequest: 'own',
-  ClusterTrustBundle: 'own',
-  PodCertificateRequest: 'own',
-  ClusterRole: 'own',
-  ClusterRoleBinding: 'own',
-  FlowSchema: 'own',
-  PriorityLevelConfiguration: 'own',
-  APIService: 'own',
-  MutatingWebhookConfiguration: 'own',
-  ValidatingWebhookConfiguration: 'own',
-  MutatingAdmissionPolicy: 'own',
-  MutatingAdmissionPolicyBinding: 'own',
-  ValidatingAdmissionPolicy: 'own',
-  ValidatingAdmissionPolicyBinding: 'own',
-};
-
-/** CustomResourceDefinitions are local to each zone, and so are custom resources. */
-export const mirrorModeOf = (kind: KindId): MirrorMode =>
-  isCustom(kind) ? 'own' : MIRROR_MODES[kind];
+export const canBeMirrored = (kind: KindId): boolean =>
+  mirrorModeOf(kind) !== 'own' || isOptionalKind(kind);
 
 /** Run-once kinds: a workload that a home zone has started stays there when another zone becomes the home zone. */
 export const RUNS_ONCE: ReadonlySet<KindId> = new Set([
@@ -99,29 +37,36 @@ export const RUNS_ONCE: ReadonlySet<KindId> = new Set([
   'CronJob',
 ]);
 
-/** The mirrored kinds in the order of `MIRROR_MODES`, so that the dependencies of pods are written first. */
-export const mirroredKinds: readonly KindName[] = (Object.keys(MIRROR_MODES) as KindName[]).filter(
-  (kind) => MIRROR_MODES[kind] !== 'own',
-);
+/** The kinds that all zones mirror, with the dependencies of pods first. */
+export const mirroredKinds: readonly KindId[] = kindsHandled('everywhere', 'home');
 
 /** The object's namespace, or its name if it is a Namespace. */
 export const namespaceOf = ({ kind, namespace, name }: ObjectKey): string =>
   kind === 'Namespace' ? name : namespace;
 
-/** Whether each zone creates this object itself in every namespace. A mirrored object replaces it. */
-export const isMadeEverywhere = ({ kind, name }: ObjectKey): boolean =>
-  kind === 'Namespace' || (kind === 'ServiceAccount' && name === 'default');
+/**
+ * Whether a mirror replaces this local object without asking, because Skein created it: each zone creates some objects in
+ * every namespace, and a zone may have ordered a certificate before the namespace was spread.
+ */
+export const yieldsToMirror = (
+  { kind, name }: ObjectKey,
+  { metadata }: KubernetesObject,
+): boolean =>
+  kind === 'Namespace' ||
+  (kind === 'ServiceAccount' && name === 'default') ||
+  (kind === 'Secret' && metadata?.labels?.[ACME_MARK] !== undefined);
 
-/** Whether other zones mirror this object. An object that is being deleted counts as gone. */
+/** Whether zones that mirror the kind mirror this object. An object that is being deleted counts as gone. */
 export function isMirrorable(kind: KindId, object: KubernetesObject): boolean {
-  if (mirrorModeOf(kind) === 'own' || controllerOf(object) !== undefined || isEnding(object))
-    return false;
+  if (!canBeMirrored(kind) || controllerOf(object) !== undefined || isEnding(object)) return false;
   switch (kind) {
     case 'ConfigMap':
       return object.metadata?.name !== 'kube-root-ca.crt';
     case 'Secret':
-      // A ServiceAccount token is accepted only by the zone that signed it.
-      return (object as Secret).type !== 'kubernetes.io/service-account-token';
+      return !isTokenSecret(object as Secret);
+    case 'Endpoints':
+    case 'EndpointSlice':
+      return isHandMade(object);
     case 'Service':
       return !isOfApi(object);
     case 'PersistentVolumeClaim':
@@ -129,6 +74,34 @@ export function isMirrorable(kind: KindId, object: KubernetesObject): boolean {
     default:
       return true;
   }
+}
+
+/** A ServiceAccount token is accepted only by the zone that signed it. */
+export const isTokenSecret = ({ type }: Secret): boolean =>
+  type === 'kubernetes.io/service-account-token';
+
+/** Whether a client wrote these endpoints for servers outside the cluster. Pods and locks belong to one zone. */
+function isHandMade({
+  metadata,
+  subsets = [],
+  endpoints = [],
+}: Pick<Endpoints, 'subsets'> &
+  Partial<Pick<EndpointSlice, 'endpoints'>> &
+  KubernetesObject): boolean {
+  const { managedFields = [], labels = {}, annotations = {} } = metadata ?? {};
+  const targets = [
+    ...subsets.flatMap((subset) => [
+      ...(subset.addresses ?? []),
+      ...(subset.notReadyAddresses ?? []),
+    ]),
+    ...endpoints,
+  ];
+  return (
+    managedFields.length > 0 &&
+    labels['endpoints.kubernetes.io/managed-by'] !== 'endpoint-controller' &&
+    annotations['control-plane.alpha.kubernetes.io/leader'] === undefined &&
+    targets.every(({ targetRef }) => targetRef === undefined)
+  );
 }
 
 /** Whether this is the Service `kubernetes`. It is not mirrored, because each zone has its own API. */

@@ -15,7 +15,7 @@ export const LOADED_IMAGES_LIMIT = 1_024;
 export const BLOBS_LIMIT = 1_024;
 
 const digest = z.string().refine(isDigest);
-const schema = z.object({
+export const loadedImageSchema = z.object({
   digest,
   blobs: z
     .array(z.object({ digest, sizeBytes: z.number().int().nonnegative() }))
@@ -23,7 +23,7 @@ const schema = z.object({
     .max(BLOBS_LIMIT),
 });
 
-export interface LoadedImage extends Readonly<z.infer<typeof schema>> {
+export interface LoadedImage extends Readonly<z.infer<typeof loadedImageSchema>> {
   /** The fully qualified name, with its registry. */
   readonly name: string;
 }
@@ -44,10 +44,15 @@ export function loadedImage(
   const asked = parseImageReference(image);
   if (asked === undefined) return undefined;
   if (asked.digest === undefined && records.get(loadedKey(image)) === undefined) return undefined;
+  return imageAmong(loadedImages(records), image);
+}
+
+export function imageAmong(images: readonly LoadedImage[], image: string): LoadedImage | undefined {
+  const asked = parseImageReference(image);
   const name = fullImageName(image);
-  return loadedImages(records).find((one) => {
+  return images.find((one) => {
     const { registry, repository } = parseImageReference(one.name)!;
-    const isThere = registry === asked.registry && repository === asked.repository;
+    const isThere = registry === asked?.registry && repository === asked.repository;
     return one.name === name || (isThere && one.digest === asked.digest);
   });
 }
@@ -62,7 +67,7 @@ export const loadedImagesRule: RecordRule = {
       return 'images can be loaded only through their resource';
     }
     if (value === undefined) return undefined;
-    return schema.safeParse(JSON.parse(value)).success
+    return loadedImageSchema.safeParse(JSON.parse(value)).success
       ? undefined
       : 'the value is not a valid image record';
   },

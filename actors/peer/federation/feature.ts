@@ -1,5 +1,6 @@
 // The federation feature: links to other zones, the charter, mirroring of shared namespaces, and replica distribution.
 
+import { serveCustomKinds } from '../../api/federation/custom-server.ts';
 import { serveRemoteWrites } from '../../api/federation/remote-writes.ts';
 import { routeRemoteConnections } from '../../node/routing/federation/remote-connections.ts';
 import { createPolicyEvaluator } from '../../node/routing/policies/policy-evaluator.ts';
@@ -53,7 +54,10 @@ export const federationFeature: Feature = {
     ];
     return {
       onApi: (server) =>
-        void closers.push(serveRemoteWrites(federation, server, log.child({ part: 'gateway' }))),
+        void closers.push(
+          serveRemoteWrites(federation, server, log.child({ part: 'gateway' })),
+          serveCustomKinds(federation, server, objects.view.kinds),
+        ),
       prepareStop: () => closers.forEach((close) => close()),
     };
   },

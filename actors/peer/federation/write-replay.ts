@@ -6,30 +6,36 @@ import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { writeResponse } from '../../api/federation/write-protocol.ts';
 import type { ForwardedWriteRequest } from '../../api/federation/write-protocol.ts';
-import { builtInKinds } from '../../kinds/served-kinds.ts';
+import type { KubernetesObject } from '../../kinds/kinds.ts';
 import type { ReplayedWrite, ReplayWrite } from '../../zone/federation/mirroring/write-replay.ts';
 
 const REPLAY_TIMEOUT_MS = 10_000;
 /** The home zone sees this user with this zone's prefix, and its RBAC rules decide. */
 const USER = { name: 'late-edits', groups: ['system:masters'] };
 
-function askedOf({ key, object, revision, uid }: ReplayedWrite): ForwardedWriteRequest {
-  const { group, version, plural, namespaced } = builtInKinds.stored(key.kind)!.names;
+function requestOf({ key, names, object, precondition }: ReplayedWrite): ForwardedWriteRequest {
+  const { group, version, plural, namespaced } = names;
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
-  const namespacePath = namespaced ? `/namespaces/${key.namespace}` : '';
-  const resourceVersion = String(revision);
-  const { managedFields: _fields, ...metadata } = object?.metadata ?? {};
-  const body =
-    object === undefined
-      ? { kind: 'DeleteOptions', apiVersion: 'v1', preconditions: { resourceVersion, uid } }
-      : { ...object, metadata: { ...metadata, resourceVersion, uid } };
-  return {
-    method: object === undefined ? 'DELETE' : 'PUT',
-    path: `${root}${namespacePath}/${plural}/${key.name}`,
+  const collection = `${root}${namespaced ? `/namespaces/${key.namespace}` : ''}/${plural}`;
+  const request = (method: string, path: string, body: object): ForwardedWriteRequest => ({
+    method,
+    path,
     query: '',
     headers: { 'content-type': 'application/json', 'user-agent': 'skein-late-edits' },
     body: Buffer.from(JSON.stringify(body)),
     user: USER,
+  });
+  const { managedFields: _fields, ...metadata } = object?.metadata ?? {};
+  if (precondition === undefined) {
+    return { ...request('POST', collection, { ...object, metadata }), isStarted: true };
+  }
+  const resourceVersion = String(precondition.revision);
+  const preconditions = { resourceVersion, uid: precondition.uid };
+  const path = `${collection}/${encodeURIComponent(key.name)}`;
+  return {
+    ...(object === undefined
+      ? request('DELETE', path, { kind: 'DeleteOptions', apiVersion: 'v1', preconditions })
+      : request('PUT', path, { ...object, metadata: { ...metadata, ...preconditions } })),
     version: { here: resourceVersion, there: resourceVersion },
   };
 }
@@ -41,13 +47,13 @@ export const createWriteReplayer =
       zone: write.home,
       service: 'write',
       ask: {},
-      message: askedOf(write),
+      message: requestOf(write),
       answer: writeResponse,
       withinMs: REPLAY_TIMEOUT_MS,
     });
     if (!answered.ok) return answered;
     const { status, body } = answered.value;
-    if (status < 300) return ok(undefined);
+    if (status < 300) return ok((JSON.parse(body) as KubernetesObject).metadata?.uid ?? '');
     const { message = `status ${status}` } = JSON.parse(body) as { readonly message?: string };
     const code = status >= 500 || status === 429 ? 'unavailable' : 'conflict';
     return failed(new SkeinError(code, `${write.home} refused it: ${message}`));

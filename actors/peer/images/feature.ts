@@ -1,19 +1,18 @@
 // The images feature: peers share pulled images, and keep replicas of loaded ones.
 
 import { prefixEnd } from '../../../consensus/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import { loadedImagesActor } from '../../node/images/loaded-images-actor.ts';
 import type { LoadedImagesOptions } from '../../node/images/loaded-images-actor.ts';
 import { openImages } from '../../node/images/open-images.ts';
 import type { SharedImages } from '../../node/images/open-images.ts';
+import { watchReports } from '../../objects/federation/namespace-reports.ts';
+import { keptImages } from '../../objects/federation/spread-images.ts';
 import { imageSettingsRule } from '../../objects/images/image-settings.ts';
 import type { ImageStore } from '../../objects/images/image-store.ts';
 import { knownImagesRule } from '../../objects/images/known-images.ts';
-import {
-  LOADED_PREFIX,
-  loadedImages,
-  loadedImagesRule,
-} from '../../objects/images/loaded-images.ts';
+import { LOADED_PREFIX, loadedImagesRule } from '../../objects/images/loaded-images.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import type { Feature } from '../feature.ts';
 import type { OpenedParts, NodeParts } from '../peer-parts.ts';
@@ -22,12 +21,14 @@ import { supervision } from '../supervision.ts';
 import { imageResource } from './image-resource.ts';
 import { loadedImagesResource } from './loaded-image-resource.ts';
 import { imageSettingsResource } from './settings-resource.ts';
+import { fetchLoadedBlob, serveImagesToZones } from './zone-images.ts';
 
 export const imagesFeature: Feature = {
   recordRules: ({ view }) => [imageSettingsRule, knownImagesRule(view), loadedImagesRule],
-  start: ({ parts, node }) => {
-    if (node !== undefined) spawnLoadedImages(parts, node);
+  start: ({ parts, node, ports: { clock } }) => {
+    if (node !== undefined) spawnLoadedImages(parts, node, clock);
     return {
+      prepareStop: serveImagesToZones(parts, node?.images, clock),
       resources: [imageSettingsResource(parts), imageResource(parts), loadedImagesResource(parts)],
       survey: async () => {
         const problem = await node?.images?.problem();
@@ -61,23 +62,29 @@ export async function shareImages(
 }
 
 /** Keeps replicas of the images that users have loaded. */
-function spawnLoadedImages({ system, mesh, store }: OpenedParts, { images }: NodeParts): void {
+function spawnLoadedImages(parts: OpenedParts, { images }: NodeParts, clock: Clock): void {
+  const { system, mesh, store, objects } = parts;
   if (images === undefined) return;
   const options: LoadedImagesOptions = {
     self: mesh.self,
     loadedBlobs: images.loadedBlobs,
-    loaded: () => loadedImages(store.view),
+    loaded: () => keptImages(objects.view, store.view),
     peers: () =>
       mesh
         .members()
         .filter(({ status, facts }) => status !== 'left' && facts.drivers?.includes('cri') === true)
         .map(({ peer, status }) => ({ peer, isAlive: peer === mesh.self || status === 'alive' })),
-    ask: images.ask,
-    watch: (changed) =>
-      watchAlways(store, LOADED_PREFIX, prefixEnd(LOADED_PREFIX), {
-        events: changed,
-        skipped: changed,
-      }),
+    ask: (digest, offset) => fetchLoadedBlob(parts, clock, digest, offset),
+    watch: (changed) => {
+      const stops = [
+        watchAlways(store, LOADED_PREFIX, prefixEnd(LOADED_PREFIX), {
+          events: changed,
+          skipped: changed,
+        }),
+        watchReports(store, changed),
+      ];
+      return () => stops.forEach((stop) => stop());
+    },
   };
   system.spawn('kept-images', loadedImagesActor, options, supervision);
 }

@@ -20,8 +20,8 @@ import { supervision } from '../supervision.ts';
 import { ingressSettings } from './settings-resource.ts';
 
 export const ingressFeature: Feature = {
-  duties: ({ parts: { store, objects }, ports }) =>
-    ingressDuties(store, objects, ports.api.acme, {
+  duties: ({ parts: { store, objects, federation }, ports }) =>
+    ingressDuties({ store, objects, federation }, ports.api.acme, {
       kinds: ['NetworkPolicy', CLUSTER_POLICY],
       problemsOf: (view, ingress, service) =>
         policyProblems(view, ingress, readIngressConfig(store.view), service),

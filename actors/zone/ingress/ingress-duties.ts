@@ -1,6 +1,7 @@
 // Lists all duties of this folder, for the peer to run.
 
 import type { Store } from '../../../consensus/index.ts';
+import type { FederationLinks } from '../../../mesh/index.ts';
 import { createPortWatch } from '../../objects/routing/port-watch.ts';
 import { createRouteWatch } from '../../objects/ingress/route-watch.ts';
 import type { Objects } from '../../objects/objects.ts';
@@ -12,14 +13,20 @@ import type { AcmeClient } from './acme/acme-client.ts';
 import { gatewayDefinitions } from './gateway/definitions-bootstrap.ts';
 import { gatewayController } from './gateway/gateway-controller.ts';
 import { gatewayServiceController } from './gateway/gateway-service-controller.ts';
+import { createCertificateZones } from './acme/certificate-zones.ts';
 import { ingressClassBootstrap } from './ingress-class-bootstrap.ts';
 import { ingressNotes } from './ingress-events.ts';
 import type { PolicyCheck } from './ingress-events.ts';
 import { ingressStatusController } from './ingress-status-controller.ts';
 
+interface IngressDutyParts {
+  readonly store: Pick<Store, 'view' | 'watch'>;
+  readonly objects: Objects;
+  readonly federation: Pick<FederationLinks, 'zones' | 'open'>;
+}
+
 export function ingressDuties(
-  store: Pick<Store, 'view' | 'watch'>,
-  objects: Objects,
+  { store, objects, federation }: IngressDutyParts,
   acme: AcmeClient | undefined,
   policies?: PolicyCheck,
 ): readonly DutyDefinition[] {
@@ -33,6 +40,8 @@ export function ingressDuties(
       gatewayController(store, createPortWatch(store, objects.view), routes),
       gatewayServiceController(store),
     ].map((controller) => controllerDuty(controller, objects)),
-    ...(acme === undefined ? [] : [acmeDuty(objects, acme, routes)]),
+    ...(acme === undefined
+      ? []
+      : [acmeDuty(objects, acme, routes, createCertificateZones(store, federation))]),
   ];
 }

@@ -21,15 +21,18 @@ interface Asking {
   readonly wanted: WantedImage;
 }
 
+const referenceOf = ({ pod, driver }: Pulling, image: string): string =>
+  driver.images!.referenceIn?.(pod.metadata?.namespace ?? '', image) ?? image;
+
 export async function findImage(
-  { driver }: Pulling,
+  pulling: Pulling,
   { name, wanted: { image } }: Asking,
 ): Promise<PodEvent> {
   // An invalid image name need not be looked up; image-policy.ts explains what is wrong with it.
   if (parseImageReference(image) === undefined) {
     return { type: 'image-found', name, image: undefined };
   }
-  const found = await driver.images!.find(image);
+  const found = await pulling.driver.images!.find(referenceOf(pulling, image));
   if (found.ok) return { type: 'image-found', name, image: found.value };
   const message = `Failed to inspect image "${image}": ${found.error.message}`;
   return { type: 'container-refused', name, reason: 'ImageInspectError', message };
@@ -40,15 +43,20 @@ export async function findImage(
  * anonymously.
  */
 export async function pullImage(
-  { pod, driver, objects }: Pulling,
+  pulling: Pulling,
   { name, wanted: { image, policy } }: Asking,
   clock: Pick<Clock, 'monotonicMs'>,
 ): Promise<PodEvent> {
+  const { pod, driver, objects } = pulling;
   const startedAtMs = clock.monotonicMs();
   const credentials = pullCredentials(pod, image, objects);
   let problem = '';
   for (const shown of credentials.length === 0 ? [undefined] : credentials) {
-    const pulled = await driver.images!.pull(image, shown, policy === 'Always');
+    const pulled = await driver.images!.pull(
+      referenceOf(pulling, image),
+      shown,
+      policy === 'Always',
+    );
     if (pulled.ok) {
       const tookMs = clock.monotonicMs() - startedAtMs;
       return { type: 'image-pulled', name, image: pulled.value, tookMs };

@@ -6,6 +6,7 @@ import {
   distributionPrefix,
   failoverStatesPrefix,
 } from '../../../objects/federation/zone-records.ts';
+import { REPORTS_DUTY } from '../mirroring/report-controller.ts';
 import { SERVING_DUTY } from './serving-controller.ts';
 import { DISTRIBUTION_DUTY } from './distribution-controller.ts';
 import { ZONE_FAILOVER_DUTY } from './zone-failover-actor.ts';
@@ -23,6 +24,6 @@ const writtenBy = (prefix: string, duties: readonly string[]): RecordRule => ({
 
 export const distributionRules: readonly RecordRule[] = [
   writtenBy(distributionPrefix, [DISTRIBUTION_DUTY, MIRRORING_DUTY]),
-  writtenBy(`${zonesPrefix}counts/`, ['deployment', SERVING_DUTY, MIRRORING_DUTY]),
+  writtenBy(`${zonesPrefix}counts/`, ['deployment', SERVING_DUTY, REPORTS_DUTY, MIRRORING_DUTY]),
   writtenBy(failoverStatesPrefix, [ZONE_FAILOVER_DUTY]),
 ];

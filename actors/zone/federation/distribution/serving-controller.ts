@@ -8,6 +8,7 @@ import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service
 import { charterKey, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import { creationOf, hasVolume, isEphemeral } from '../../../objects/federation/volume-reports.ts';
 import type { VolumeReport } from '../../../objects/federation/volume-reports.ts';
+import { REPORTS_RESOURCE } from '../../../objects/federation/namespace-reports.ts';
 import { countsPrefix } from '../../../objects/federation/zone-records.ts';
 import type { ZoneCounts } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
@@ -58,6 +59,7 @@ function reportOf(
 /** The key is the record's path below this zone's counts prefix: NAMESPACE/RESOURCE/NAME. */
 function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, path: string): Plan {
   const [namespace = '', resource, name = ''] = path.split('/');
+  if (resource === REPORTS_RESOURCE) return NO_PLAN;
   const self = ownZone(records);
   // The Deployment controller writes a Deployment's counts, but misses a deletion that happens while it is not running.
   const isDeployment = resource === 'deployments';

@@ -57,6 +57,10 @@ export const publisherMessage = z.discriminatedUnion('type', [
     known: z.number(),
     /** The epoch of the subscriber's Raft log that the new home zone had mirrored. */
     knownEpoch: z.number().optional(),
+    /** The optional kinds that the list covers. */
+    kinds: z.array(z.string()).optional(),
+    /** If the subscriber was the previous home zone: the optional kinds of which the new home zone had mirrors. */
+    knownKinds: z.array(z.string()).optional(),
     /** Each key with its revision and, for an object, its uid. */
     keys: z.array(z.tuple([z.string(), z.number(), z.string()])),
     /** Whether the list ends here. */

@@ -4,10 +4,10 @@
 // the other zones.
 
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { KubernetesObject } from '../../../kinds/kinds.ts';
+import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
-import { isMadeEverywhere } from '../../../objects/federation/mirrored-kinds.ts';
+import { isOptionalKind, yieldsToMirror } from '../../../objects/federation/mirrored-kinds.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { prefixesOf, rangeOf } from './published-keys.ts';
 
@@ -23,6 +23,8 @@ export interface Listed {
   readonly namespace: string;
   readonly isHome: boolean;
   readonly keys: ReadonlyMap<string, { readonly revision: number; readonly uid: string }>;
+  /** The optional kinds that the list covers. */
+  readonly kinds: readonly KindId[];
   /** Whether this zone's own objects may be taken over. */
   readonly isAdopting: boolean;
   /** Whether the publisher's Raft log is the same one that was mirrored before. */
@@ -32,6 +34,8 @@ export interface Listed {
 export interface Comparison {
   /** Keys at which this zone has objects of its own. */
   readonly conflicts: readonly string[];
+  /** The same for optional kinds. Earlier releases required such objects in each zone, so they hold up nothing else. */
+  readonly shadowed: readonly string[];
   /** Keys that are missing here, or have a different revision. */
   readonly wanted: readonly string[];
   /** Keys that exist here but not at the publisher. */
@@ -45,8 +49,9 @@ export interface Comparison {
 const isObject = (key: string): boolean => key.startsWith('/registry/');
 
 export function compare(view: ObjectView, records: StoreView, listed: Listed): Comparison {
-  const { keys, teller, namespace, isHome, isAdopting, isSameLog } = listed;
+  const { keys, teller, namespace, isHome, kinds, isAdopting, isSameLog } = listed;
   const conflicts: string[] = [];
+  const shadowed: string[] = [];
   const wanted: string[] = [];
   const unknown = new Set<string>();
   for (const [at, { revision, uid }] of keys) {
@@ -56,17 +61,18 @@ export function compare(view: ObjectView, records: StoreView, listed: Listed): C
       else wanted.push(at);
       continue;
     }
+    if (isOptionalKind(key.kind) && !kinds.includes(key.kind)) continue;
     const origin = readOrigin(records, at);
     const here: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
     const isHere = here !== undefined;
     // Each home zone has its own revision numbers.
     const isNewest = origin?.revision === revision && origin.home === teller;
     const isStrange = isHere && origin === undefined && here.metadata?.uid !== uid;
-    const isOwn = isStrange && !isMadeEverywhere(key) && !isAdopting;
-    if (isOwn) conflicts.push(at);
+    const isOwn = isStrange && !yieldsToMirror(key, here) && !isAdopting;
+    if (isOwn) (isOptionalKind(key.kind) ? shadowed : conflicts).push(at);
     else if (!isHere || !isNewest || !isSameLog) wanted.push(at);
   }
-  const here = prefixesOf(teller, namespace, isHome)
+  const here = prefixesOf(teller, namespace, isHome, kinds)
     .flatMap((prefix) => rangeOf(records, prefix))
     .map(({ key }) => key)
     .filter((key) => !isObject(key) || readOrigin(records, key) !== undefined);
@@ -75,5 +81,5 @@ export function compare(view: ObjectView, records: StoreView, listed: Listed): C
   const lost = lacking.filter(isObject).length;
   const isMuch = lost > LACKING_LIMIT && lost > mirrors * LACKING_FRACTION;
   const isBraked = isMuch || (lost > 0 && !isSameLog);
-  return { conflicts, wanted, lacking, isBraked, unknown: [...unknown] };
+  return { conflicts, shadowed, wanted, lacking, isBraked, unknown: [...unknown] };
 }

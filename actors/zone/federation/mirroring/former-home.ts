@@ -5,7 +5,7 @@
 
 import { epochKey, epochOf } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { KindName } from '../../../kinds/kinds.ts';
+import type { KindId } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
   mirroredKinds,
@@ -29,16 +29,35 @@ interface TakeoverRecord {
   readonly revision: number;
   /** The Raft log epoch of the previous home zone at the time it was mirrored; absent in records of release 0.2.0. */
   readonly epoch?: number | undefined;
+  /** The optional kinds of which this zone had mirrors. */
+  readonly kinds?: KindId[] | undefined;
 }
 
 interface KnownRevision {
   readonly known: number;
   readonly knownEpoch?: number | undefined;
+  readonly knownKinds?: string[] | undefined;
 }
 
-export const takenChange = (records: Records, namespace: string, zone: string): Change => {
+/** The previous home zone of a namespace, and the optional kinds of which this zone has mirrors. */
+export interface FormerHome {
+  readonly zone: string;
+  readonly kinds: ReadonlySet<KindId>;
+}
+
+export const takenChange = (
+  records: Records,
+  namespace: string,
+  { zone, kinds }: FormerHome,
+): Change => {
   const [, epoch] = syncedNamespacesOf(records, zone)[namespace] ?? [];
-  const taken: TakeoverRecord = { zone, revision: cursorOf(records, zone)?.revision ?? 0, epoch };
+  const revision = cursorOf(records, zone)?.revision ?? 0;
+  const taken: TakeoverRecord = {
+    zone,
+    revision,
+    epoch,
+    ...(kinds.size > 0 && { kinds: [...kinds] }),
+  };
   return { key: takenPrefix + namespace, revision: 0, value: JSON.stringify(taken) };
 };
 
@@ -50,7 +69,12 @@ export function knownOf(records: Records, namespace: string, zone: string): Know
   const kv = records.get(takenPrefix + namespace);
   const taken = kv === undefined ? undefined : (JSON.parse(kv.value) as TakeoverRecord);
   if (taken?.zone !== zone) return { known: 0 };
-  return { known: taken.revision, ...(taken.epoch !== undefined && { knownEpoch: taken.epoch }) };
+  const { revision, epoch, kinds } = taken;
+  return {
+    known: revision,
+    ...(epoch !== undefined && { knownEpoch: epoch }),
+    ...(kinds !== undefined && { knownKinds: kinds }),
+  };
 }
 
 /**
@@ -62,14 +86,38 @@ export function lastKnown(records: Records, { known, knownEpoch }: KnownRevision
   return isSameEpoch ? known : Math.min(known, records.get(epochKey)?.modRevision ?? known);
 }
 
-/** The store prefixes of a namespace's mirrored kinds. */
-export const prefixesByKind = (namespace: string): readonly (readonly [KindName, string])[] =>
-  mirroredKinds.map((kind) => [
+/** What a new home zone had mirrored of a namespace when it took over from this zone. */
+export interface Takeover {
+  readonly namespace: string;
+  readonly home: string;
+  /** The last revision of this zone that the new home zone had mirrored. */
+  readonly known: number;
+  /** The optional kinds that the two zones mirror now, and those of which the new home zone had mirrors. */
+  readonly kinds: readonly KindId[];
+  readonly knownKinds: readonly string[];
+}
+
+interface MirroredRange {
+  readonly kind: KindId;
+  readonly prefix: string;
+  /** The last revision of these keys that the new home zone had mirrored. */
+  readonly known: number;
+}
+
+export const rangesOf = ({
+  namespace,
+  known,
+  kinds,
+  knownKinds,
+}: Takeover): readonly MirroredRange[] =>
+  [...mirroredKinds, ...kinds].map((kind) => ({
     kind,
-    kind === 'Namespace'
-      ? storeKey({ kind, namespace: '', name: namespace })
-      : storePrefix(kind, namespace),
-  ]);
+    prefix:
+      kind === 'Namespace'
+        ? storeKey({ kind, namespace: '', name: namespace })
+        : storePrefix(kind, namespace),
+    known: kinds.includes(kind) && !knownKinds.includes(kind) ? 0 : known,
+  }));
 
 /**
  * Marks the objects that the new home zone knew as mirrored objects. The new home zone's next list then shows which
@@ -78,11 +126,10 @@ export const prefixesByKind = (namespace: string): readonly (readonly [KindName,
 export function formerOriginals(
   view: ObjectView,
   records: StoreView,
-  namespace: string,
-  home: string,
-  known: number,
+  takeover: Takeover,
 ): readonly Change[] {
-  return prefixesByKind(namespace).flatMap(([kind, prefix]) =>
+  const { home } = takeover;
+  return rangesOf(takeover).flatMap(({ kind, prefix, known }) =>
     rangeOf(records, prefix)
       .filter((kv) => kv.createRevision <= known && readOrigin(records, kv.key) === undefined)
       .filter((kv) => isMirrorable(kind, view.parsed(kv)))

@@ -14,6 +14,8 @@ export interface NameList {
 export interface MirrorConflict {
   /** The zone has its own objects with these names, and mirrors nothing until an operator decides. */
   readonly conflicts?: NameList | undefined;
+  /** The zone has its own objects of optional kinds with these names, and mirrors everything else. */
+  readonly shadowed?: NameList | undefined;
   /** Objects that the home zone's list lacks. They stay until an operator accepts their deletion. */
   readonly lacking?: NameList | undefined;
   /**
@@ -67,6 +69,7 @@ export function conflictOf(
 export interface Found {
   /** The store keys of this zone's own objects that conflict with the home zone's objects. */
   readonly conflicts?: readonly string[];
+  readonly shadowed?: readonly string[];
   readonly lacking?: readonly string[];
   readonly isRollback?: true;
   readonly unknown?: readonly string[];
@@ -77,6 +80,7 @@ export interface Found {
 export function conflictChange(zone: string, namespace: string, found: Found): Change {
   const finding: MirrorConflict = {
     conflicts: named(namesOf(found.conflicts ?? [])),
+    shadowed: named(namesOf(found.shadowed ?? [])),
     lacking: named(namesOf(found.lacking ?? [])),
     isRollback: found.isRollback,
     refused: named([...(found.refused ?? new Map<string, string>()).values()]),

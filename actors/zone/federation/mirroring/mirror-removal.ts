@@ -6,19 +6,25 @@
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { KubernetesObject } from '../../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey, storeKey as keyInStore } from '../../../objects/store/object-keys.ts';
-import { namespaceOf, RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
+import {
+  isOptionalKind,
+  namespaceOf,
+  RUNS_ONCE,
+} from '../../../objects/federation/mirrored-kinds.ts';
 import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import {
   originsPrefix,
   readOrigin,
   runsElsewhere,
 } from '../../../objects/federation/mirror-origins.ts';
+import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import type { Change } from './change-stream.ts';
 import { takenChange } from './former-home.ts';
+import type { FormerHome } from './former-home.ts';
 import { expiredUnreplicatedWrites } from './unreplicated-writes.ts';
 import { staleRecords } from './stale-records.ts';
 import type { MirrorWriterDependencies } from './mirror-writer.ts';
@@ -32,7 +38,7 @@ export interface MirrorRemoval {
   /** Keys whose origin records outlived their objects. */
   readonly orphaned: readonly string[];
   /** The namespaces whose home zone is now this zone, each with its previous home zone. */
-  readonly taken: ReadonlyMap<string, string>;
+  readonly taken: ReadonlyMap<string, FormerHome>;
 }
 
 /**
@@ -45,14 +51,14 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
   const ending: string[] = [];
   const retained: string[] = [];
   const orphaned: string[] = [];
-  const taken = new Map<string, string>();
+  const taken = new Map<string, { zone: string; kinds: Set<KindId> }>();
   const { kvs } = records.range(originsPrefix, prefixEnd(originsPrefix));
   for (const { key: at } of kvs) {
     const storeKey = at.slice(originsPrefix.length);
     const key = parseStoreKey(storeKey);
     if (key === undefined) continue;
     const sharing = sharingOf(records, namespaceOf(key));
-    if (sharing !== undefined && !sharing.isHome) continue;
+    if (sharing !== undefined && !sharing.isHome && isWanted(records, sharing.self, key)) continue;
     const origin = readOrigin(records, storeKey);
     const object: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
     if (origin === undefined || object === undefined) {
@@ -62,7 +68,9 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
     const isRunElsewhere = runsElsewhere(records, key);
     // Skip a workload that still runs in an earlier home zone: its origin names that zone, not the previous home zone.
     if (sharing?.isHome === true && !isRunElsewhere) {
-      taken.set(namespaceOf(key), origin.home);
+      const { kinds = new Set<KindId>() } = taken.get(namespaceOf(key)) ?? {};
+      if (isOptionalKind(key.kind)) kinds.add(key.kind);
+      taken.set(namespaceOf(key), { zone: origin.home, kinds });
     }
     const isRunThere = RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true;
     // Do not start a workload that another zone may still be running.
@@ -82,6 +90,10 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
   return { ending, kept: retained, orphaned, taken };
 }
 
+/** Whether this zone still mirrors the object's kind. It may have opted out. */
+const isWanted = (records: StoreView, self: string, { kind, namespace }: ObjectKey): boolean =>
+  !isOptionalKind(kind) || kindsReport.read(records, self, namespace)?.includes(kind) !== false;
+
 /**
  * Whether the Namespace is this zone's own object rather than a mirrored object, as in the namespace's last home zone.
  */
@@ -100,7 +112,7 @@ export async function leaveNamespaces(deps: MirrorWriterDependencies): Promise<v
   const gone = (key: string): Change => ({ key, revision: 0 });
   const changes = [
     // Record the takeover first: it cannot be derived once the origin records are gone.
-    ...[...taken].map(([namespace, zone]) => takenChange(store.view, namespace, zone)),
+    ...[...taken].map(([namespace, former]) => takenChange(store.view, namespace, former)),
     ...ending.map(gone),
     ...[...kept, ...orphaned].map((key) => gone(originsPrefix + key)),
     ...staleRecords(objects.view, store.view),

@@ -17,9 +17,16 @@ import { allocateAddresses, releaseAddresses } from '../../../objects/routing/se
 import type { AllocationContext } from '../../../objects/routing/service-addresses.ts';
 import { withStatusOf } from '../../../objects/store/proposed-writes.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
-import { isMadeEverywhere, RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
+import { networkOf } from '../../../objects/routing/zone-network.ts';
+import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
+import {
+  isOptionalKind,
+  RUNS_ONCE,
+  yieldsToMirror,
+} from '../../../objects/federation/mirrored-kinds.ts';
 import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import type { MirrorOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { withExternalAddresses } from './external-endpoints.ts';
 import { mirrorOf } from './mirrored-object.ts';
 import type { Change } from './change-stream.ts';
 
@@ -49,13 +56,17 @@ export function stepOf(here: MirrorContext, change: Change): MirrorStep | string
   const present: KubernetesObject | undefined = here.view.get(kind, namespace, name);
   const origin = readOrigin(here.records, change.key);
   if (change.value === undefined) return goneStep(here, key, change.key, present, origin);
-  const original = JSON.parse(change.value) as KubernetesObject;
+  if (isOptionalKind(kind) && mirrorModeIn(here.records, kind, namespace) === 'own') {
+    return `this zone does not mirror ${kind}`;
+  }
+  const published = JSON.parse(change.value) as KubernetesObject;
+  const original = withExternalAddresses(kind, published, networkOf(here.records));
   const uid = original.metadata?.uid;
   if (present === undefined) return createStep(here, key, original, change);
   if (isEnding(present)) return `${formatObjectKey(key)} is still being deleted in this zone`;
   const isSame = present.metadata?.uid === uid;
   const isStrange = origin === undefined && !isSame;
-  if (isStrange && !here.isAdopting && !isMadeEverywhere(key)) {
+  if (isStrange && !here.isAdopting && !yieldsToMirror(key, present)) {
     return `this zone has its own ${formatObjectKey(key)}`;
   }
   const known = origin === undefined ? uid : (origin.uid ?? present.metadata?.uid);
@@ -188,7 +199,7 @@ function createStep(
   { key: storeKey, revision }: Change,
 ): MirrorStep | string {
   const { kind, namespace } = key;
-  const mirror = mirrorOf(kind, original, undefined);
+  const mirror = mirrorOf(here.view.kinds(), kind, original, undefined);
   if (typeof mirror === 'string') return mirror;
   const { object, compare, success } =
     kind === 'Service'
@@ -215,7 +226,12 @@ function updateStep(
   isActedOnHere: boolean,
 ): MirrorStep | string {
   const { status } = present as { readonly status?: unknown };
-  const mirror = mirrorOf(kind, isActedOnHere ? withStatus(original, status) : original, present);
+  const mirror = mirrorOf(
+    here.view.kinds(),
+    kind,
+    isActedOnHere ? withStatus(original, status) : original,
+    present,
+  );
   if (typeof mirror === 'string') return mirror;
   const { uid } = original.metadata ?? {};
   const origin = {

@@ -9,7 +9,8 @@ import type {
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import { isCustom } from '../../../kinds/kinds.ts';
 import type { KindId, KubernetesObject, ObjectTypes } from '../../../kinds/kinds.ts';
-import { prepareCreate } from '../../../kinds/write-preparation.ts';
+import type { ServedKind, ServedKinds } from '../../../kinds/served-kinds.ts';
+import { prepareCreateOf } from '../../../kinds/write-preparation.ts';
 import { mirrorModeOf } from '../../../objects/federation/mirrored-kinds.ts';
 
 /** The annotations that each zone's own controllers write, which are not mirrored. */
@@ -112,24 +113,42 @@ function homeOwnedSpec(
   return original;
 }
 
+/** The form by which this zone validates the object. A custom resource may be stored in any served version. */
+function formOf(
+  kinds: ServedKinds,
+  kind: KindId,
+  { apiVersion = '' }: KubernetesObject,
+): ServedKind | undefined {
+  const stored = kinds.stored(kind);
+  if (stored === undefined) return undefined;
+  const { group, version, plural } = stored.names;
+  const given = apiVersion.split('/').at(-1)!;
+  return !isCustom(kind) || given === version ? stored : kinds.at(group, given, plural);
+}
+
 /**
  * The next state of the mirrored object, prepared as if a user had written it here. `here` is its current state.
  * Returns an error message if the object is invalid here, which can happen between versions.
  */
 export function mirrorOf(
+  kinds: ServedKinds,
   kind: KindId,
   original: KubernetesObject,
   here: KubernetesObject | undefined,
 ): ObjectTypes[KindId] | string {
   const metadata = metadataOf(original.metadata ?? {}, here?.metadata ?? {});
   // No controller in this zone acts on the object, so it is stored only for display.
-  if (isCustom(kind) || mirrorModeOf(kind) === 'home') return { ...original, metadata };
+  if (mirrorModeOf(kind) === 'home') return { ...original, metadata };
+  const form = formOf(kinds, kind, original);
+  if (form === undefined) return `this zone does not serve ${kind} as ${original.apiVersion}`;
   const creation = { nowMs: 0, uid: metadata.uid ?? '' };
   const given = { ...homeOwnedSpec(kind, original, here), metadata };
-  const prepared = prepareCreate(kind, given, creation, 'Ignore');
+  const prepared = prepareCreateOf<KindId>(form, given, creation, 'Ignore');
   if (!prepared.ok) return prepared.message;
   const { status, ...object } = prepared.object as KubernetesObject & { readonly status?: unknown };
-  const own = (here as { readonly status?: unknown } | undefined)?.status ?? status;
+  // Without the subresource, the status is part of what users write.
+  const local = form.strategy.hasStatus ? (here as { readonly status?: unknown } | undefined) : {};
+  const own = local?.status ?? status;
   const { finalizers } = object.metadata ?? {};
   const retained = here === undefined && finalizers !== undefined ? { finalizers } : {};
   return {

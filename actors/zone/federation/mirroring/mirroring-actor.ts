@@ -2,6 +2,7 @@
 //
 //   a zone is reachable --open--> mirroring --stream breaks--> growing backoff --> open again
 
+import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Store } from '../../../../consensus/index.ts';
 import { openMessageStream } from '../../../../mesh/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
@@ -9,7 +10,10 @@ import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
-import { charterKey } from '../../../objects/federation/charter.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import { charterKey, ownZone } from '../../../objects/federation/charter.ts';
+import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
+import { countsPrefix } from '../../../objects/federation/zone-records.ts';
 import { originKey } from '../../../objects/federation/mirror-origins.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
@@ -156,7 +160,20 @@ const mirroringActor: Actor<MirroringMessage, MirroringState, MirroringArguments
     const stopDeletions = args.objects.view.watch(['Namespace', ...RUNS_ONCE], (change) => {
       if (leavesRecords(args, change)) ctx.self.tell({ type: 'deleted' });
     });
-    const stops = [whileFederated(store).watch(notify), federation.onZones(notify), stopDeletions];
+    const own = countsPrefix(ownZone(store.view) ?? '');
+    const cleanUp = (): void => ctx.self.tell({ type: 'deleted' });
+    const stopReports = watchAlways(store, own, prefixEnd(own), {
+      events: (events) => {
+        if (events.some(({ kv }) => kindsReport.namespaceOf(kv.key) !== undefined)) cleanUp();
+      },
+      skipped: cleanUp,
+    });
+    const stops = [
+      whileFederated(store).watch(notify),
+      federation.onZones(notify),
+      stopDeletions,
+      stopReports,
+    ];
     notify();
     return {
       ...args,

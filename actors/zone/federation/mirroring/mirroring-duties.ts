@@ -7,6 +7,7 @@ import { mirroringDuty } from './mirroring-actor.ts';
 import type { MirroringDependencies } from './mirroring-actor.ts';
 import { missingDependenciesController } from './missing-dependencies.ts';
 import { placementStatusController } from './placement-status.ts';
+import { reportController } from './report-controller.ts';
 import { spreadingDuty } from './spreading-actor.ts';
 import type { SpreadingDependencies } from './spreading-actor.ts';
 import { zoneAdministratorsController } from './zone-administrators.ts';
@@ -16,10 +17,13 @@ export const mirroringDuties = (
 ): readonly DutyDefinition[] => [
   mirroringDuty(deps),
   spreadingDuty(deps),
-  ...[placementStatusController, missingDependenciesController, zoneAdministratorsController].map(
-    (controller) => ({
-      ...controllerDuty(controller(deps.store), deps.objects),
-      need: whileFederated(deps.store),
-    }),
-  ),
+  ...[
+    placementStatusController,
+    missingDependenciesController,
+    reportController,
+    zoneAdministratorsController,
+  ].map((controller) => ({
+    ...controllerDuty(controller(deps.store), deps.objects),
+    need: whileFederated(deps.store),
+  })),
 ];

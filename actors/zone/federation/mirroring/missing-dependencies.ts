@@ -4,21 +4,41 @@ import type { PersistentVolumeClaim, PodTemplateSpec } from 'kubernetes-types/co
 import type { RoleBinding } from 'kubernetes-types/rbac/v1.d.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Operation, Store, StoreView } from '../../../../consensus/index.ts';
-import type { KindName, KubernetesObject } from '../../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { GATEWAY_KINDS } from '../../../objects/ingress/gateway/gateway-kinds.ts';
+import type { Gateway } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import { named, needsKey } from './mirror-conflict.ts';
 
 export const MISSING_DEPENDENCIES_DUTY = 'zone-needs';
 
-const NEEDING = ['Deployment', 'DaemonSet', 'PersistentVolumeClaim', 'RoleBinding'] as const;
-const NEEDED = ['PriorityClass', 'RuntimeClass', 'StorageClass', 'ClusterRole'] as const;
+const { Gateway: GATEWAY, GatewayClass: GATEWAY_CLASS } = GATEWAY_KINDS;
+const NEEDING = [
+  'Deployment',
+  'DaemonSet',
+  'PersistentVolumeClaim',
+  'RoleBinding',
+  'Ingress',
+  GATEWAY,
+] as const;
+const NEEDED = [
+  'PriorityClass',
+  'RuntimeClass',
+  'StorageClass',
+  'ClusterRole',
+  'IngressClass',
+  GATEWAY_CLASS,
+] as const;
 type Need = readonly [kind: (typeof NEEDED)[number], name: string | undefined];
 
-function needsOf(kind: KindName, object: KubernetesObject): readonly Need[] {
+function needsOf(kind: KindId, object: KubernetesObject): readonly Need[] {
+  if (kind === 'Ingress')
+    return [['IngressClass', (object as Stored<'Ingress'>).spec?.ingressClassName]];
+  if (kind === GATEWAY) return [[GATEWAY_CLASS, (object as Gateway).spec.gatewayClassName]];
   if (kind === 'PersistentVolumeClaim') {
     return [['StorageClass', (object as PersistentVolumeClaim).spec?.storageClassName]];
   }

@@ -11,15 +11,15 @@ import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
-import { failoverStatesPrefix } from '../../../objects/federation/zone-records.ts';
+import { watchReports } from '../../../objects/federation/namespace-reports.ts';
+import { failoverStateOf, failoverStatesPrefix } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import type { MirrorConflict, NameList } from './mirror-conflict.ts';
 import { conflictOf, conflictsPrefix, listed, needsKey, needsPrefix } from './mirror-conflict.ts';
+import { imagesCondition, spreadCondition } from './placement-conditions.ts';
 import { spreadOf } from './spreading.ts';
 import { volumeCondition } from './volume-status.ts';
-
-const VOLUMES = 'Volumes';
 
 interface PlacementVerdict {
   readonly reason: string;
@@ -31,7 +31,7 @@ function describeConflict(
   zone: string,
   home: string,
   namespace: string,
-  { conflicts, lacking, isRollback, refused, unknown }: MirrorConflict,
+  { shadowed, conflicts = shadowed, lacking, isRollback, refused, unknown }: MirrorConflict,
 ): PlacementVerdict {
   if (conflicts !== undefined) {
     const remedy = `\`skein spread ${namespace} --adopt\` replaces them with those of ${home}`;
@@ -73,6 +73,11 @@ function verdictOn(
   const sharing = sharingOf(records, namespace);
   const { home = ownZone(records) ?? 'this zone', among = [], leaving = [] } = sharing ?? {};
   const others = among.filter((zone) => zone !== home);
+  const unreachable = others.filter((zone) => failoverStateOf(records, zone)?.state === 'silent');
+  if (unreachable.length > 0) {
+    const message = `${unreachable.join(', ')} is unreachable or has no quorum: \`skein doctor\` says what has stopped`;
+    return { reason: 'ZoneUnreachable', message };
+  }
   for (const zone of others) {
     const finding = conflictOf(records, zone, namespace);
     if (finding !== undefined) return describeConflict(zone, home, namespace, finding);
@@ -110,15 +115,18 @@ function reconcile(view: ObjectView, records: StoreView, key: string, nowMs: num
   };
   const home = sharingOf(records, namespace)?.home ?? ownZone(records) ?? '';
   const withReady = withCondition(placement.status?.conditions, condition, timestamp(nowMs));
-  const volumes = volumeCondition(view, records, namespace);
-  const conditions =
-    volumes === undefined
-      ? withReady.filter(({ type }) => type !== VOLUMES)
-      : withCondition(
-          withReady,
-          { type: VOLUMES, ...volumes, lastTransitionTime: '' },
-          timestamp(nowMs),
-        );
+  const others = {
+    Volumes: volumeCondition(view, records, namespace),
+    Spread: spreadCondition(records, namespace),
+    Images: imagesCondition(view, records, namespace),
+  };
+  const conditions = Object.entries(others).reduce(
+    (all, [type, other]) =>
+      other === undefined
+        ? all.filter((one) => one.type !== type)
+        : withCondition(all, { type, ...other, lastTransitionTime: '' }, timestamp(nowMs)),
+    withReady,
+  );
   const status = { observedGeneration, home, conditions: [...conditions] };
   if (sameValue(status, placement.status)) return NO_PLAN;
   return { writes: [{ type: 'update', kind: 'Placement', object: { ...placement, status } }] };
@@ -143,10 +151,10 @@ export const placementStatusController = (store: Pick<Store, 'view' | 'watch'>):
       const stops = watched.map(([from, end]) =>
         watchAlways(store, from, end, { events: all, skipped: all }),
       );
-      const stopReports = watchClaimRecords(store, (namespace) =>
-        concerned(namespace === undefined ? allKeys(view) : [workKey(namespace, PLACEMENT_NAME)]),
-      );
-      return () => [...stops, stopReports].forEach((stop) => stop());
+      const ofNamespace = (namespace: string | undefined): void =>
+        concerned(namespace === undefined ? allKeys(view) : [workKey(namespace, PLACEMENT_NAME)]);
+      stops.push(watchClaimRecords(store, ofNamespace), watchReports(store, ofNamespace));
+      return () => stops.forEach((stop) => stop());
     },
     allKeys,
     reconcile: (view, key, { nowMs }) => reconcile(view, store.view, key, nowMs),

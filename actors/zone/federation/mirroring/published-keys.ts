@@ -2,13 +2,14 @@
 
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { KeyValue, RangeOptions, StoreView } from '../../../../consensus/index.ts';
+import type { KindId } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey, storeKey, storePrefix } from '../../../objects/store/object-keys.ts';
 import {
   mirroredKinds,
   isMirrorable,
   namespaceOf,
-  mirrorModeOf,
+  canBeMirrored,
 } from '../../../objects/federation/mirrored-kinds.ts';
 import { charterOf, sharingOf } from '../../../objects/federation/charter.ts';
 import { countsPrefix, distributionPrefix } from '../../../objects/federation/zone-records.ts';
@@ -42,16 +43,17 @@ const ownPrefixes = (self: string, namespace: string): readonly string[] => [
   needsKey(self, namespace),
 ];
 
-/** All prefixes that the zone `teller` may publish for a namespace, in the order in which they should be written. */
+/** All prefixes that a zone may publish for a namespace, in the order in which they should be written. */
 export const prefixesOf = (
   publisher: string,
   namespace: string,
   isHome: boolean,
+  optionalKinds: readonly KindId[],
 ): readonly string[] => [
   ...(isHome
     ? [
         storeKey({ kind: 'Namespace', namespace: '', name: namespace }),
-        ...CONTENT_KINDS.map((kind) => storePrefix(kind, namespace)),
+        ...[...CONTENT_KINDS, ...optionalKinds].map((kind) => storePrefix(kind, namespace)),
         `${distributionPrefix}${namespace}/`,
       ]
     : []),
@@ -66,7 +68,7 @@ export const rangeOf = (
 ): readonly KeyValue[] =>
   view.range(prefix, prefix.endsWith('/') ? prefixEnd(prefix) : `${prefix}\0`, options).kvs;
 
-/** The namespace that a key belongs to, if the zone `teller` is the authority for that key. */
+/** The namespace that a key belongs to, if the publisher is the authority for that key. */
 export function publishedNamespace(
   view: Records,
   publisher: string,
@@ -74,9 +76,7 @@ export function publishedNamespace(
 ): string | undefined {
   const object = parseStoreKey(key);
   if (object !== undefined) {
-    return mirrorModeOf(object.kind) === 'own'
-      ? undefined
-      : sharedBy(view, namespaceOf(object), publisher);
+    return canBeMirrored(object.kind) ? sharedBy(view, namespaceOf(object), publisher) : undefined;
   }
   const distribution = partAfter(key, distributionPrefix);
   if (distribution !== undefined) return sharedBy(view, distribution, publisher);

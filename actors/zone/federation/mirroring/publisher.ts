@@ -16,6 +16,8 @@ import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 import { SECRETS_PREFIX } from '../../../objects/store/sealing/sealing-store.ts';
 import { charterKey, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { isOptionalKind } from '../../../objects/federation/mirrored-kinds.ts';
+import { kindsAgreedBy, kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import type {
   SubscriberMessage,
   Change,
@@ -80,6 +82,23 @@ export async function publishToZone(
   /** Whether changes that were not yet sent have been compacted. */
   let isBehind = false;
 
+  const kindsIn = (namespace: string) => kindsAgreedBy(records, namespace, [self, zone]);
+  /** The namespace of a key that the other zone may have. */
+  const namespaceOf = (key: string): string | undefined => {
+    const namespace = publishedNamespace(records, self, key);
+    const kind = namespace === undefined ? undefined : parseStoreKey(key)?.kind;
+    const isAgreed =
+      kind === undefined || !isOptionalKind(kind) || kindsIn(namespace!).includes(kind);
+    return isAgreed ? namespace : undefined;
+  };
+  /** A namespace is listed again when one of the two zones has changed its optional kinds. */
+  const relistIfReport = (key: string): void => {
+    const namespace = kindsReport.namespaceOf(key);
+    if (namespace === undefined || sharingOf(records, namespace)?.isHome !== true) return;
+    if (![self, zone].some((one) => key === kindsReport.key(one, namespace))) return;
+    synced.delete(namespace);
+    wake();
+  };
   const note = (key: string): void => {
     if (changed.size < CHANGED_LIMIT) changed.add(key);
     else synced.clear();
@@ -91,7 +110,8 @@ export async function publishToZone(
         reached = revision;
         for (const { kv } of events) {
           if (kv.key === charterKey) wake();
-          const namespace = publishedNamespace(records, self, kv.key);
+          relistIfReport(kv.key);
+          const namespace = namespaceOf(kv.key);
           if (namespace === undefined || !synced.has(namespace)) continue;
           note(kv.key);
           wake();
@@ -111,14 +131,15 @@ export async function publishToZone(
     const current = await store.barrier(BARRIER_TIMEOUT_MS);
     if (!current.ok) throw current.error;
     const isHome = sharingOf(records, namespace)?.isHome === true;
-    const keys = prefixesOf(self, namespace, isHome)
+    const kinds = isHome ? [...kindsIn(namespace)] : [];
+    const keys = prefixesOf(self, namespace, isHome, kinds)
       .flatMap((prefix) => rangeOf(records, prefix))
       .filter((kv) => publishedValue(kv, view) !== undefined)
       .map((kv) => [kv.key, kv.modRevision, uidOf(kv, view)] as [string, number, string]);
     synced.set(namespace, term);
     const placement = view.get('Placement', namespace, PLACEMENT_NAME);
     const known = isHome ? knownOf(records, namespace, zone) : { known: 0 };
-    const about = { type: 'list', epoch, namespace, term, ...known } as const;
+    const about = { type: 'list', epoch, namespace, term, kinds, ...known } as const;
     for (let at = 0; at === 0 || at < keys.length; at += KEYS_LIMIT) {
       await say({
         ...about,
@@ -159,9 +180,7 @@ export async function publishToZone(
   const hear = async (): Promise<void> => {
     for await (const request of talk.hear<SubscriberMessage>(subscriberMessage)) {
       if (request.type === 'list') synced.delete(request.namespace);
-      else
-        for (const key of request.keys)
-          if (publishedNamespace(records, self, key) !== undefined) note(key);
+      else for (const key of request.keys) if (namespaceOf(key) !== undefined) note(key);
       wake();
     }
   };

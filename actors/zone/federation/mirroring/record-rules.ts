@@ -3,16 +3,29 @@
 
 import type { Behalf } from '../../../objects/store/write-origin.ts';
 import type { ObjectWrite } from '../../../objects/objects.ts';
-import type { ProposedObject, RecordRule } from '../../../objects/store/proposed-writes.ts';
+import type {
+  ProposedObject,
+  ProposedRecord,
+  ProposedWrites,
+  RecordRule,
+} from '../../../objects/store/proposed-writes.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import {
+  canBeMirrored,
   isMirrorable,
+  isOptionalKind,
   namespaceOf,
-  mirrorModeOf,
+  RUNS_ONCE,
 } from '../../../objects/federation/mirrored-kinds.ts';
-import { charterOf, sharingOf } from '../../../objects/federation/charter.ts';
+import { sharingOf } from '../../../objects/federation/charter.ts';
 import { syncedNamespacesPrefix, cursorsPrefix } from '../../../objects/federation/home-zone.ts';
-import { originOf, originsPrefix } from '../../../objects/federation/mirror-origins.ts';
+import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
+import {
+  formatOrigin,
+  originKey,
+  originOf,
+  originsPrefix,
+} from '../../../objects/federation/mirror-origins.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { ObjectKey } from '../../../kinds/kinds.ts';
 import { acceptedPrefix, conflictsPrefix, needsPrefix } from './mirror-conflict.ts';
@@ -29,19 +42,36 @@ export const ACCEPTANCES = 'acceptances';
 const isMirroringDuty = (behalf: Behalf | undefined): boolean =>
   behalf?.type === 'duty' && behalf.duty === MIRRORING_DUTY;
 
+/** A former home zone that replays the creation of a workload may record that it runs that workload itself. */
+function isOfReplayedWorkload(
+  { key, value }: ProposedRecord,
+  { behalf, objects }: ProposedWrites,
+): boolean {
+  const zone = behalf?.type === 'user' ? /^zone:([^:]+):/.exec(behalf.user.name)?.[1] : undefined;
+  if (zone === undefined || value !== formatOrigin({ revision: 0, home: zone })) return false;
+  return objects.some(
+    (object) =>
+      object.type === 'create' &&
+      RUNS_ONCE.has(object.key.kind) &&
+      key === originKey(storeKey(object.key)),
+  );
+}
+
 export const mirroringRules: readonly RecordRule[] = [
-  ...[
-    originsPrefix,
-    conflictsPrefix,
-    syncedNamespacesPrefix,
-    cursorsPrefix,
-    takenPrefix,
-    unreplicatedPrefix,
-  ].map((prefix) => ({
-    prefix,
-    refuse: (_record: unknown, { behalf }: { readonly behalf: Behalf | undefined }) =>
-      isMirroringDuty(behalf) ? undefined : `only the duty ${MIRRORING_DUTY} may write it`,
-  })),
+  {
+    prefix: originsPrefix,
+    refuse: (record, writes) =>
+      isMirroringDuty(writes.behalf) || isOfReplayedWorkload(record, writes)
+        ? undefined
+        : `only the duty ${MIRRORING_DUTY} may write it`,
+  },
+  ...[conflictsPrefix, syncedNamespacesPrefix, cursorsPrefix, takenPrefix, unreplicatedPrefix].map(
+    (prefix) => ({
+      prefix,
+      refuse: (_record: unknown, { behalf }: { readonly behalf: Behalf | undefined }) =>
+        isMirroringDuty(behalf) ? undefined : `only the duty ${MIRRORING_DUTY} may write it`,
+    }),
+  ),
   {
     prefix: needsPrefix,
     refuse: (_record, { behalf }) => {
@@ -71,10 +101,11 @@ export function refuseMirroring(
 ): string | undefined {
   const { kind } = key;
   const namespace = namespaceOf(key);
-  if (mirrorModeOf(kind) === 'own') return `each zone has its own ${kind}`;
+  if (!canBeMirrored(kind)) return `each zone has its own ${kind}`;
   const sharing = sharingOf(records, namespace);
-  if (sharing !== undefined && !sharing.isHome) return undefined;
-  const isLeft = sharing === undefined && type !== 'create';
+  const mode = mirrorModeIn(records, kind, namespace);
+  if (mode !== 'own' && sharing?.isHome === false) return undefined;
+  const isLeft = mode === 'own' && type !== 'create';
   if (isLeft && originOf(records, storeKey(key)) !== undefined) return undefined;
   return `this zone does not mirror the namespace ${namespace}`;
 }
@@ -86,16 +117,17 @@ export function refuseMirroring(
 export function refuseAtMirror(object: ProposedObject, records: Records): string | undefined {
   const { key, type } = object;
   const { kind } = key;
-  if (mirrorModeOf(kind) === 'own' || charterOf(records) === undefined) return undefined;
   const namespace = namespaceOf(key);
   const sharing = sharingOf(records, namespace);
-  if (sharing === undefined || sharing.isHome) return undefined;
+  const mode = mirrorModeIn(records, kind, namespace);
+  if (sharing === undefined || sharing.isHome || mode === 'own') return undefined;
+  // This zone's operators may have objects of their own of the optional kinds.
   const isMirror =
     type === 'create'
-      ? isMirrorable(kind, object.after()!)
+      ? !isOptionalKind(kind) && isMirrorable(kind, object.after()!)
       : originOf(records, storeKey(key)) !== undefined;
   // Each zone writes the status for its own part of a mirrored object.
-  const isOwnStatus = mirrorModeOf(kind) === 'everywhere' && object.isOfStatus();
+  const isOwnStatus = mode === 'everywhere' && object.isOfStatus();
   return isMirror && !isOwnStatus
     ? `the home zone of namespace ${namespace} is ${sharing.home}: send the write to a peer there`
     : undefined;

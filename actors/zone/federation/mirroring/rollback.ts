@@ -38,7 +38,7 @@ export function altersObject(view: ObjectView, records: StoreView, change: Chang
   if (origin !== undefined && incoming.metadata?.uid !== (origin.uid ?? present.metadata?.uid)) {
     return true;
   }
-  const mirror = mirrorOf(key.kind, incoming, present);
+  const mirror = mirrorOf(view.kinds(), key.kind, incoming, present);
   return typeof mirror !== 'string' && !sameValue(contentOf(mirror), contentOf(present));
 }
 

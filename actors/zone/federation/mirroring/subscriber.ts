@@ -9,11 +9,14 @@ import type { MessageStream } from '../../../../mesh/index.ts';
 import type { Logger, Timer } from '../../../../runtime/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
-import { storeKey } from '../../../objects/store/object-keys.ts';
+import type { KindId } from '../../../kinds/kinds.ts';
+import { isOptionalKind } from '../../../objects/federation/mirrored-kinds.ts';
+import { kindsAgreedBy } from '../../../objects/federation/optional-kinds.ts';
+import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
 import { ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
 import { compare } from './comparison.ts';
-import type { Comparison } from './comparison.ts';
+import type { Comparison, Listed } from './comparison.ts';
 import type {
   SubscriberMessage,
   Change,
@@ -22,12 +25,12 @@ import type {
   PublisherMessage,
 } from './change-stream.ts';
 import { publisherMessage } from './change-stream.ts';
-import { acceptedKey, acceptedPrefix, conflictChange } from './mirror-conflict.ts';
+import { acceptedKey, acceptedPrefix, conflictChange, conflictOf } from './mirror-conflict.ts';
 import type { Found } from './mirror-conflict.ts';
 import { syncedNamespacesOf, syncedNamespacesPut, cursorOf, cursorPut } from './stream-cursor.ts';
 import { formerOriginals, lastKnown } from './former-home.ts';
 import { findUnreplicatedWrites } from './unreplicated-writes.ts';
-import { replayUnreplicatedWrites } from './write-replay.ts';
+import { openReplays, replay, yieldedCreations } from './write-replay.ts';
 import type { ReplayWrite } from './write-replay.ts';
 import { altersObject } from './rollback.ts';
 import { isSharedWith, publishedNamespace, rangeOf } from './published-keys.ts';
@@ -45,7 +48,7 @@ export interface SubscriberDependencies extends MirrorWriterDependencies {
 }
 
 /** A namespace whose list has arrived and some of whose objects are still in transit. */
-interface Arriving extends Pick<Comparison, 'lacking' | 'isBraked' | 'unknown'> {
+interface Arriving extends Pick<Comparison, 'lacking' | 'isBraked' | 'unknown' | 'shadowed'> {
   readonly term: number;
   readonly epoch: number;
   readonly missing: Set<string>;
@@ -102,6 +105,9 @@ export async function mirrorZone(
   };
 
   const report = async (namespace: string, found: Found): Promise<void> => {
+    const { home } = sharingOf(records, namespace) ?? {};
+    // Only the home zone's list has objects, so a third zone's list resolves no conflict.
+    if (home !== zone && home !== self) return;
     const change = conflictChange(self, namespace, found);
     if (records.get(change.key)?.value === change.value) return;
     await writeHere([change]);
@@ -130,11 +136,17 @@ export async function mirrorZone(
     return true;
   };
 
+  /** Whether something is left to do that only another list resumes, although the namespace is in sync. */
+  const needsList = (namespace: string): boolean =>
+    sharingOf(records, namespace)?.home === zone &&
+    (conflictOf(records, self, namespace)?.shadowed !== undefined ||
+      openReplays(objects.view, records, namespace, zone).length > 0);
+
   /** Called once all requested objects have arrived. */
   const finish = async (namespace: string, list: Arriving): Promise<void> => {
     arriving.delete(namespace);
     if (list.withheld !== undefined && !(await review(namespace, list))) return;
-    const { lacking, isBraked, refused, unknown, term, epoch } = list;
+    const { lacking, isBraked, refused, unknown, shadowed, term, epoch } = list;
     const isAccepted = records.get(acceptedKey(namespace)) !== undefined;
     const left = isBraked && !isAccepted ? lacking : [];
     const gone = [
@@ -142,15 +154,47 @@ export async function mirrorZone(
       ...(isAccepted ? [acceptedKey(namespace)] : []),
     ];
     await writeHere(gone.map((key) => ({ key, revision: 0 })));
-    await report(namespace, { refused, unknown, lacking: left });
+    await report(namespace, { refused, unknown, shadowed, lacking: left });
     if (refused.size === 0 && left.length === 0) await setSynced(namespace, term, epoch);
     else if (refused.size > 0) {
       // Accept the home zone's new epoch, although some objects could not be written yet.
       if (left.length === 0 && synced.has(namespace)) await setSynced(namespace, 0, epoch);
       askAgain(namespace);
     }
-    const about = { namespace, home: zone };
-    await writeHere(await replayUnreplicatedWrites(objects.view, records, about, deps.writeLate));
+    for (const one of openReplays(objects.view, records, namespace, zone)) {
+      const outcome = await replay(one, deps.writeLate);
+      if (outcome.length === 0) break;
+      await writeHere(outcome);
+    }
+    if (needsList(namespace)) askAgain(namespace);
+  };
+
+  /** Runs in a former home zone: records what its successor never saw, and turns the rest into mirrors. */
+  const handOver = async (
+    message: List,
+    kinds: readonly KindId[],
+    keys: Listed['keys'],
+  ): Promise<void> => {
+    const { namespace, knownKinds = [] } = message;
+    const takeover = {
+      namespace,
+      home: zone,
+      known: lastKnown(records, message),
+      kinds,
+      knownKinds,
+    };
+    const late = findUnreplicatedWrites(objects.view, records, takeover, clock.wallMs());
+    if (late.length > 0) {
+      const warning = 'a namespace has unreplicated writes that its new home zone never received';
+      log.warn(warning, {
+        namespace,
+        home: zone,
+        objects: late.length,
+        remedy: 'skein zones late',
+      });
+    }
+    await writeHere([...late, ...formerOriginals(objects.view, records, takeover)]);
+    await writeHere(yieldedCreations(openReplays(objects.view, records, namespace, zone), keys));
   };
 
   const listed = async (message: List): Promise<void> => {
@@ -165,22 +209,10 @@ export async function mirrorZone(
     if (sharing?.term !== term || !isSharedWith(records, namespace, zone)) return;
     if (isAdopting) adopting.add(namespace);
     else adopting.delete(namespace);
-    if (message.known > 0) {
-      const known = lastKnown(records, message);
-      const takeover = { namespace, home: zone, known, nowMs: clock.wallMs() };
-      const late = findUnreplicatedWrites(objects.view, records, takeover);
-      if (late.length > 0) {
-        const warning = 'a namespace has unreplicated writes that its new home zone never received';
-        log.warn(warning, {
-          namespace,
-          home: zone,
-          objects: late.length,
-          remedy: 'skein zones late',
-        });
-      }
-      const mirrors = formerOriginals(objects.view, records, namespace, zone, known);
-      await writeHere([...late, ...mirrors]);
-    }
+    const kinds = kindsAgreedBy(records, namespace, [self]).filter((kind) =>
+      message.kinds?.includes(kind),
+    );
+    if (message.known > 0) await handOver(message, kinds, list);
     const known = synced.get(namespace);
     const isSameLog = known === undefined || known[1] === epoch;
     const mayRollBack =
@@ -192,6 +224,7 @@ export async function mirrorZone(
       namespace,
       isHome: sharing.home === zone,
       keys: list,
+      kinds,
       isAdopting,
       isSameLog,
     });
@@ -203,6 +236,9 @@ export async function mirrorZone(
       return;
     }
     held.delete(namespace);
+    // The cursor does not cover the objects of a newly agreed kind. If the stream breaks, they must be listed again.
+    if (known?.[0] === term && isSameLog && wanted.some(isOfOptionalKind))
+      await setSynced(namespace, 0, epoch);
     const withheld = mayRollBack ? new Map<string, Change>() : undefined;
     const missing = new Set(wanted);
     const next = { ...compared, term, epoch, missing, refused: new Map(), withheld };
@@ -266,6 +302,7 @@ export async function mirrorZone(
   for (const { key } of rangeOf(records, acceptedPrefix)) {
     askAgain(key.slice(acceptedPrefix.length), 0);
   }
+  for (const namespace of synced.keys()) if (needsList(namespace)) askAgain(namespace);
   try {
     for await (const message of talk.hear<PublisherMessage>(publisherMessage)) {
       await (message.type === 'list' ? listed(message) : changed(message));
@@ -274,6 +311,11 @@ export async function mirrorZone(
     stop();
     for (const timer of timers.values()) timer.cancel();
   }
+}
+
+function isOfOptionalKind(key: string): boolean {
+  const kind = parseStoreKey(key)?.kind;
+  return kind !== undefined && isOptionalKind(kind);
 }
 
 const placementKey = (namespace: string): string =>

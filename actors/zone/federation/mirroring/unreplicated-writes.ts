@@ -2,14 +2,16 @@
 // home zone returns, so that nothing is lost unnoticed.
 
 import type { KeyValue, StoreView } from '../../../../consensus/index.ts';
-import type { KindName, KubernetesObject } from '../../../kinds/kinds.ts';
+import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { isMirrorable } from '../../../objects/federation/mirrored-kinds.ts';
 import { zonesPrefix } from '../../../objects/federation/charter.ts';
-import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { storeKey } from '../../../objects/store/object-keys.ts';
 import type { Change } from './change-stream.ts';
-import { prefixesByKind } from './former-home.ts';
+import { rangesOf } from './former-home.ts';
+import type { Takeover } from './former-home.ts';
 import { rangeOf } from './published-keys.ts';
 
 /** The key prefix of unreplicated writes, followed by the object's store key. */
@@ -26,16 +28,12 @@ export interface UnreplicatedWrite {
   readonly before?: KubernetesObject | undefined;
   /** The object as it was in this zone; absent if it was deleted. */
   readonly after?: KubernetesObject | undefined;
+  /** The revisions at which the store's history has `before` and `after`, with a Secret's data. Absent in 0.2.0. */
+  readonly revisions?: { readonly before: number; readonly after: number };
+  /** Set if the object was created after the last revision that the new home zone had mirrored. */
+  readonly isNew?: true;
   /** Why the write was not replayed at the new home zone; absent until a replay has been attempted. */
   readonly why?: string;
-}
-
-export interface Takeover {
-  readonly namespace: string;
-  readonly home: string;
-  /** The last revision of this zone that the new home zone had mirrored. */
-  readonly known: number;
-  readonly nowMs: number;
 }
 
 /** The fields that users write. */
@@ -51,14 +49,14 @@ export function userFieldsOf(object: KubernetesObject): object {
 }
 
 /** Strips a Secret's data from the record, because only values under a Secret's own store key are encrypted. */
-function shown(kind: KindName, object: KubernetesObject | undefined): KubernetesObject | undefined {
+function shown(kind: KindId, object: KubernetesObject | undefined): KubernetesObject | undefined {
   if (kind !== 'Secret' || object === undefined) return object;
   const { data: _data, ...rest } = object as KubernetesObject & { data?: unknown };
   return rest;
 }
 
 /** Reads a key range at a past revision; undefined if the revision has been compacted. */
-function rangeAt(
+export function rangeAt(
   records: StoreView,
   prefix: string,
   revision: number,
@@ -76,12 +74,18 @@ function rangeAt(
 export function findUnreplicatedWrites(
   view: ObjectView,
   records: StoreView,
-  { namespace, home, known, nowMs }: Takeover,
+  takeover: Takeover,
+  nowMs: number,
 ): readonly Change[] {
-  return prefixesByKind(namespace).flatMap(([kind, prefix]) => {
+  // What was created after the Namespace became a mirror is an operator's own object, not a write of the home zone.
+  const namespaceKey = storeKey({ kind: 'Namespace', namespace: '', name: takeover.namespace });
+  const lostAt = records.get(originKey(namespaceKey))?.createRevision ?? Infinity;
+  return rangesOf(takeover).flatMap(({ kind, prefix, known }) => {
     const isOurs = (kv: KeyValue): boolean =>
-      readOrigin(records, kv.key) === undefined && isMirrorable(kind, view.parsed(kv));
-    const then = rangeAt(records, prefix, known);
+      kv.createRevision < lostAt &&
+      readOrigin(records, kv.key) === undefined &&
+      isMirrorable(kind, view.parsed(kv));
+    const then = known === 0 ? undefined : rangeAt(records, prefix, known);
     const now = new Map(rangeOf(records, prefix).map((kv) => [kv.key, kv]));
     const changed = [...now.values()].filter((kv) => kv.modRevision > known && isOurs(kv));
     const deleted = [...(then?.values() ?? [])].filter((kv) => !now.has(kv.key) && isOurs(kv));
@@ -96,10 +100,12 @@ export function findUnreplicatedWrites(
       // The write has already been recorded.
       if (records.get(unreplicatedPrefix + key) !== undefined) return [];
       const edit: UnreplicatedWrite = {
-        home,
+        home: takeover.home,
         foundAtMs: nowMs,
         before: shown(kind, old),
         after: shown(kind, next),
+        revisions: { before: known, after: records.revision() },
+        ...(old === undefined && now.get(key)!.createRevision > known && { isNew: true }),
       };
       return [{ key: unreplicatedPrefix + key, revision: 0, value: JSON.stringify(edit) }];
     });

@@ -1,18 +1,30 @@
 // Replays the unreplicated writes of a former home zone at its successor, for objects that have not changed since.
 //
-//   unreplicated write --object unchanged at the new home zone--> replayed there, with its revision as precondition
+//   unreplicated write --new object--> created there; the object here becomes its mirror
+//                      |--object unchanged at the new home zone--> written there, with its revision as precondition
 //                      '--object changed, or write refused--> retained for users, with the reason
 
+import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import type { KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
+import type { KindId, KindNames, KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
+import { ownZone } from '../../../objects/federation/charter.ts';
+import { CLAIM_ZONES } from '../../../objects/federation/claim-zones.ts';
+import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import {
+  mirroredKinds,
+  namespaceOf,
+  RUNS_ONCE,
+} from '../../../objects/federation/mirrored-kinds.ts';
+import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
+import { hasVolume } from '../../../objects/federation/volume-reports.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
-import { namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
-import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
 import type { Change } from './change-stream.ts';
+import { mirrorOf } from './mirrored-object.ts';
 import {
+  rangeAt,
   storedUnreplicatedWrites,
   unreplicatedPrefix,
   userFieldsOf,
@@ -22,53 +34,132 @@ import type { UnreplicatedWrite } from './unreplicated-writes.ts';
 export interface ReplayedWrite {
   readonly home: string;
   readonly key: ObjectKey;
+  readonly names: KindNames;
   /** Undefined to delete the object. */
   readonly object: KubernetesObject | undefined;
-  /** The object's revision and uid in the home zone, which are the write's preconditions. */
-  readonly revision: number;
-  readonly uid: string;
+  /** The object's revision and uid in the home zone; absent to create the object. */
+  readonly precondition?: { readonly revision: number; readonly uid: string };
 }
 
-/** Sends a write to a home zone. Errors: unavailable and timeout are transient; any other is the reason for refusal. */
-export type ReplayWrite = (write: ReplayedWrite) => Promise<Result<void>>;
+/**
+ * Sends a write to a home zone, and resolves with the object's uid there. Errors: unavailable and timeout are transient;
+ * any other is the reason for refusal.
+ */
+export type ReplayWrite = (write: ReplayedWrite) => Promise<Result<string>>;
 
 const TRANSIENT_ERRORS: readonly string[] = ['unavailable', 'timeout', 'overloaded'];
 
-export async function replayUnreplicatedWrites(
-  view: ObjectView,
-  records: StoreView,
-  about: { readonly namespace: string; readonly home: string },
-  write: ReplayWrite,
-): Promise<readonly Change[]> {
-  const changes: Change[] = [];
-  for (const [at, edit] of storedUnreplicatedWrites(records)) {
-    const key = parseStoreKey(at);
-    const isOpen = edit.why === undefined && edit.home === about.home && edit.before !== undefined;
-    if (key === undefined || !isOpen || namespaceOf(key) !== about.namespace) continue;
-    const why = await writeOne(view, records, at, key, edit, write);
-    if (why === 'later') continue;
-    const value = why === undefined ? {} : { value: JSON.stringify({ ...edit, why }) };
-    changes.push({ key: unreplicatedPrefix + at, revision: 0, ...value });
-  }
-  return changes;
+interface Replay {
+  readonly view: ObjectView;
+  readonly records: StoreView;
+  readonly at: string;
+  readonly key: ObjectKey;
+  readonly edit: UnreplicatedWrite;
 }
 
-/** Resolves with undefined once the write is done. */
-async function writeOne(
+/** The writes that have not been tried at this home zone, with the dependencies of pods first. */
+export function openReplays(
   view: ObjectView,
   records: StoreView,
-  at: string,
-  key: ObjectKey,
-  { home, before, after }: UnreplicatedWrite,
-  write: ReplayWrite,
-): Promise<string | undefined> {
+  namespace: string,
+  home: string,
+): readonly Replay[] {
+  const rank = (kind: KindId): number => mirroredKinds.indexOf(kind) >>> 0;
+  return storedUnreplicatedWrites(records)
+    .flatMap(([at, edit]) => {
+      const key = parseStoreKey(at);
+      const isOpen = edit.why === undefined && edit.home === home;
+      return key !== undefined && isOpen && namespaceOf(key) === namespace
+        ? [{ view, records, at, key, edit }]
+        : [];
+    })
+    .sort((a, b) => rank(a.key.kind) - rank(b.key.kind));
+}
+
+const settled = ({ at, edit }: Replay, why?: string): Change => ({
+  key: unreplicatedPrefix + at,
+  revision: 0,
+  ...(why !== undefined && { value: JSON.stringify({ ...edit, why }) }),
+});
+
+/** Makes the local object a mirror of the home zone's object with this uid. */
+const adopted = ({ at, key, edit: { home } }: Replay, uid: string): Change => ({
+  key: originKey(at),
+  revision: 0,
+  value: formatOrigin({ revision: 0, home, uid, isActedOnHere: RUNS_ONCE.has(key.kind) }),
+});
+
+/**
+ * Resolves the creations whose name the new home zone has used as well: its object wins. Workloads that run once and
+ * claims hold data, so they remain conflicts for a person to resolve.
+ */
+export const yieldedCreations = (
+  replays: readonly Replay[],
+  listed: ReadonlyMap<string, { readonly uid: string }>,
+): readonly Change[] =>
+  replays.flatMap((replay) => {
+    const { at, key, edit } = replay;
+    const theirs = listed.get(at);
+    if (edit.isNew !== true || theirs === undefined) return [];
+    const why = settled(replay, `${edit.home} has created an object with this name, too`);
+    const holdsData = RUNS_ONCE.has(key.kind) || key.kind === 'PersistentVolumeClaim';
+    return holdsData ? [why] : [why, adopted(replay, theirs.uid)];
+  });
+
+/** Resolves with the records to write; none if the write should be tried again later. */
+export async function replay(one: Replay, write: ReplayWrite): Promise<readonly Change[]> {
+  const { view, key, edit } = one;
+  const planned = edit.isNew === true ? planCreation(one) : planChange(one);
+  if (typeof planned === 'string') return [settled(one, planned)];
+  const stored = view.kinds().stored(key.kind)?.names;
+  if (stored === undefined) return [settled(one, `${key.kind} is no longer defined`)];
+  const version = planned.object?.apiVersion?.split('/').at(-1) ?? stored.version;
+  const done = await write({ home: edit.home, key, names: { ...stored, version }, ...planned });
+  if (done.ok) return [settled(one), ...(edit.isNew === true ? [adopted(one, done.value)] : [])];
+  return TRANSIENT_ERRORS.includes(done.error.code) ? [] : [settled(one, done.error.message)];
+}
+
+/** The write to send, or why there is none. */
+type PlannedWrite = Pick<ReplayedWrite, 'object' | 'precondition'> | string;
+
+function planCreation({ view, records, key, edit: { home } }: Replay): PlannedWrite {
+  const { kind, namespace, name } = key;
+  const present: KubernetesObject | undefined = view.get(kind, namespace, name);
+  if (present === undefined) return 'it has been deleted here since';
+  if (RUNS_ONCE.has(kind) && kindsReport.read(records, home, namespace) === undefined) {
+    return `it runs here, and ${home} would run it again: finish the upgrade of that zone`;
+  }
+  const portable = mirrorOf(view.kinds(), kind, present, undefined);
+  if (typeof portable === 'string') return portable;
+  if (kind !== 'PersistentVolumeClaim' || !hasVolume(present as PersistentVolumeClaim))
+    return { object: portable };
+  // Otherwise the new home zone would provision an empty volume.
+  const annotations = { [CLAIM_ZONES]: ownZone(records) ?? '', ...portable.metadata?.annotations };
+  return { object: { ...portable, metadata: { ...portable.metadata, annotations } } };
+}
+
+function planChange({ view, records, at, key, edit }: Replay): PlannedWrite {
+  const { home, revisions } = edit;
   const present: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
   const origin = readOrigin(records, at);
   if (present === undefined || origin === undefined) return `${home} has deleted it`;
-  if (!sameValue(userFieldsOf(before!), userFieldsOf(present)))
-    return `${home} has changed it since`;
+  const [before, after] = (['before', 'after'] as const).map((side) => {
+    if (key.kind !== 'Secret' || edit[side] === undefined) return edit[side];
+    const kv = revisions && rangeAt(records, at, revisions[side])?.get(at);
+    return kv && view.parsed(kv);
+  });
+  if (before === undefined || (after === undefined && edit.after !== undefined)) {
+    return 'the history of this zone no longer shows what was changed';
+  }
+  // The mirror has fields of this zone, such as the revision of a Deployment, which the write has changed.
+  const [expected, actual] = [before, present].map((object) =>
+    mirrorOf(view.kinds(), key.kind, object, present),
+  );
+  const isUnchanged =
+    typeof expected === 'object' &&
+    typeof actual === 'object' &&
+    sameValue(userFieldsOf(expected), userFieldsOf(actual));
+  if (!isUnchanged) return `${home} has changed it since`;
   const uid = origin.uid ?? present.metadata?.uid ?? '';
-  const done = await write({ home, key, object: after, revision: origin.revision, uid });
-  if (done.ok) return undefined;
-  return TRANSIENT_ERRORS.includes(done.error.code) ? 'later' : done.error.message;
+  return { object: after, precondition: { revision: origin.revision, uid } };
 }

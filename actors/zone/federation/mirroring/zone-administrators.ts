@@ -7,10 +7,13 @@ import type { Store, StoreView } from '../../../../consensus/index.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { charterKey, charterOf, sharingOf } from '../../../objects/federation/charter.ts';
+import {
+  ADMINISTRATORS_BINDING,
+  administratorsOf,
+} from '../../../objects/federation/zone-administrators.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 
-const BINDING = 'zone-administrators';
 const BOUND_ZONES = 'skein.dev/bound-zones';
 
 export function bindZones(
@@ -18,7 +21,7 @@ export function bindZones(
   records: Pick<StoreView, 'get'>,
   namespace: string,
 ): Plan {
-  const binding = view.get('RoleBinding', namespace, BINDING);
+  const binding = view.get('RoleBinding', namespace, ADMINISTRATORS_BINDING);
   const sharing = sharingOf(records, namespace);
   if (binding === undefined || sharing?.isHome !== true) return NO_PLAN;
   const { metadata, subjects = [] } = binding;
@@ -27,7 +30,7 @@ export function bindZones(
   const zones = sharing.among.filter((zone) => !bound.includes(zone));
   if (zones.length === 0) return NO_PLAN;
   const added = zones
-    .map((zone) => `zone:${zone}:system:masters`)
+    .map(administratorsOf)
     .filter((group) => !subjects.some(({ kind, name }) => kind === 'Group' && name === group))
     .map((name) => ({ apiGroup: 'rbac.authorization.k8s.io', kind: 'Group', name }));
   const annotations = { ...metadata?.annotations, [BOUND_ZONES]: [...bound, ...zones].join(',') };
@@ -42,13 +45,14 @@ export function bindZones(
 export const zoneAdministratorsController = (store: Pick<Store, 'view' | 'watch'>): Controller => {
   const allKeys = (): readonly string[] =>
     Object.keys(charterOf(store.view)?.namespaces ?? {}).map((namespace) =>
-      workKey(namespace, BINDING),
+      workKey(namespace, ADMINISTRATORS_BINDING),
     );
   return {
     name: 'zone-administrators',
     writes: { RoleBinding: ['update'] },
     kinds: ['RoleBinding'],
-    keysOf: ({ key }) => (key.name === BINDING ? [workKey(key.namespace, key.name)] : []),
+    keysOf: ({ key }) =>
+      key.name === ADMINISTRATORS_BINDING ? [workKey(key.namespace, key.name)] : [],
     watchRecords: (_view, concerned) => {
       const all = (): void => concerned(allKeys());
       return watchAlways(store, charterKey, `${charterKey}\0`, { events: all, skipped: all });

@@ -15,15 +15,20 @@ import type {
 } from '../../../../runtime/index.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { authorityOf } from '../../../objects/ingress/acme-authority.ts';
-import { ACME_NAMESPACE, CHALLENGES_SECRET } from '../../../objects/ingress/acme-challenges.ts';
+import {
+  ACME_MARK,
+  ACME_NAMESPACE,
+  CHALLENGES_SECRET,
+} from '../../../objects/ingress/acme-challenges.ts';
 import type { RouteWatch } from '../../../objects/ingress/route-watch.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import type { AcmeCertificate, AcmeChallenge, AcmeClient, RenewalWindow } from './acme-client.ts';
-import { accessTo, ACME_MARK, ACME_RETRY, acmeRequests } from './certificate-requests.ts';
+import { accessTo, ACME_RETRY, acmeRequests } from './certificate-requests.ts';
 import type { AcmeRequest } from './certificate-requests.ts';
+import type { CertificateZones } from './certificate-zones.ts';
 import { afterCheck, afterOrder, nextStep, recordFor } from './issuance-schedule.ts';
 import type { IssuanceRecord } from './issuance-schedule.ts';
 
@@ -40,6 +45,7 @@ interface AcmeArguments {
   readonly objects: Objects;
   readonly client: AcmeClient;
   readonly routes: RouteWatch;
+  readonly zones: CertificateZones;
   readonly fence: Fence;
 }
 
@@ -57,7 +63,7 @@ type AcmeMessage =
 interface AcmeState extends AcmeArguments {
   /** By NAMESPACE/NAME of the Secret and its hosts, so that a changed request is tried at once. */
   readonly records: Map<string, IssuanceRecord>;
-  /** The wildcards that have been reported in an Event. */
+  /** The omissions that have been reported in an Event. */
   reported: ReadonlySet<string>;
   readonly stop: () => void;
   /** Namespaces take turns, in the order of their names. */
@@ -76,6 +82,7 @@ const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
     const changed = (): void => ctx.self.tell({ type: 'changed' });
     const stops = [
       args.objects.view.watch(kinds, changed),
+      args.zones.watch(changed),
       args.routes.watch({ outdated: () => undefined, problemsChanged: changed }),
     ];
     const stop = (): void => stops.forEach((one) => one());
@@ -104,8 +111,9 @@ function checkCertificates(state: AcmeState, ctx: Ctx): void {
   const { clock, random } = ctx;
   const { objects, records, client } = state;
   const nowMs = clock.monotonicMs();
-  const requests = acmeRequests(objects.view, clock.wallMs(), state.routes.table());
-  reportWildcards(state, requests, ctx);
+  const all = acmeRequests(objects.view, clock.wallMs(), state.routes.table());
+  reportOmissions(state, all, ctx);
+  const requests = all.filter((request) => state.zones.orderedBy(request) === undefined);
   const keys = new Set(requests.map(keyOf));
   for (const [key, { heldUntilMs }] of records) {
     if (!keys.has(key) && heldUntilMs <= nowMs) records.delete(key);
@@ -145,26 +153,39 @@ function checkCertificates(state: AcmeState, ctx: Ctx): void {
 const recordOf = ({ records }: AcmeState, request: AcmeRequest): IssuanceRecord =>
   recordFor(request, records.get(keyOf(request)));
 
-function reportWildcards(state: AcmeState, requests: readonly AcmeRequest[], ctx: Ctx): void {
-  // An Ingress has one Event for each reason, so all its wildcards share a message.
-  const affected = new Map<string | undefined, readonly AcmeRequest[]>();
-  for (const request of requests.filter(({ wildcards }) => wildcards.length > 0)) {
+/** Writes an Event about each Ingress with hosts for which this zone orders nothing. */
+function reportOmissions(state: AcmeState, requests: readonly AcmeRequest[], ctx: Ctx): void {
+  // An Ingress has one Event for each reason, so all its hosts share a message.
+  const byIngress = new Map<string | undefined, readonly AcmeRequest[]>();
+  for (const request of requests) {
     const { uid } = request.ingress.metadata ?? {};
-    affected.set(uid, [...(affected.get(uid) ?? []), request]);
+    byIngress.set(uid, [...(byIngress.get(uid) ?? []), request]);
   }
-  const notes = [...affected].map(([uid, its]) => {
-    const hosts = its.flatMap(({ wildcards }) => wildcards).join(', ');
-    return { id: `${uid} ${hosts}`, request: its[0]!, hosts };
+  const notes = [...byIngress].flatMap(([uid, its]) => {
+    const wildcards = its.flatMap((request) => request.wildcards).join(', ');
+    const home = its
+      .map((request) => (request.isDue ? state.zones.orderedBy(request) : undefined))
+      .find(Boolean);
+    if (wildcards === '' && home === undefined) return [];
+    const [reason, message] =
+      wildcards === ''
+        ? ([
+            'CertificateAwaited',
+            `the home zone ${home} orders the certificate for all zones: its IngressClass must name the ACME server, too`,
+          ] as const)
+        : ([
+            'CertificateNotAsked',
+            `no certificate is requested for ${wildcards}, because the HTTP-01 challenge cannot validate a wildcard: list the hosts by name, or put your own certificate into the Secret`,
+          ] as const);
+    return [{ id: `${uid} ${message}`, request: its[0]!, reason, message }];
   });
   const fresh = notes.filter(({ id }) => !state.reported.has(id));
   state.reported = new Set(notes.map(({ id }) => id));
   if (fresh.length === 0) return;
   ctx.run(
     async () => {
-      for (const { request, hosts } of fresh) {
-        const message = `no certificate is requested for ${hosts}, because the HTTP-01 challenge cannot validate a wildcard: list the hosts by name, or put your own certificate into the Secret`;
-        await note(state, request, 'CertificateNotAsked', message, ctx);
-      }
+      for (const { request, reason, message } of fresh)
+        await note(state, request, reason, message, ctx);
       return ok(undefined);
     },
     () => ({ type: 'noted' }),
@@ -227,7 +248,16 @@ async function obtain(
     if (challenges.length === 0) return ok(undefined);
     const data = Object.fromEntries(challenges.map(({ token, answer: text }) => [token, text]));
     const put = await putSecret(args, ACME_NAMESPACE, CHALLENGES_SECRET, 'Opaque', data, means);
-    if (put.ok) await wait(means.clock, SPREAD_MS);
+    if (!put.ok) return put;
+    const { namespace } = request;
+    if (args.zones.isMirrored(namespace)) {
+      const copy = await putSecret(args, namespace, CHALLENGES_SECRET, 'Opaque', data, means);
+      if (!copy.ok) return copy;
+      const { resourceVersion } =
+        args.objects.view.get('Secret', namespace, CHALLENGES_SECRET)?.metadata ?? {};
+      await args.zones.mirrored(namespace, Number(resourceVersion ?? 0), means.clock);
+    }
+    await wait(means.clock, SPREAD_MS);
     return put;
   };
   const { hosts, certificate } = request;
@@ -310,11 +340,12 @@ async function putSecret(
 async function note(
   args: AcmeArguments,
   { ingress }: AcmeRequest,
-  reason: 'CertificateIssued' | 'CertificateFailed' | 'CertificateNotAsked',
+  reason: 'CertificateIssued' | 'CertificateAwaited' | 'CertificateFailed' | 'CertificateNotAsked',
   message: string,
   { clock, random }: Omit<IssuanceDependencies, 'signal'>,
 ): Promise<void> {
-  const type = reason === 'CertificateIssued' ? 'Normal' : 'Warning';
+  const type =
+    reason === 'CertificateIssued' || reason === 'CertificateAwaited' ? 'Normal' : 'Warning';
   const notes = [{ kind: 'Ingress', about: ingress, type, reason, message }] as const;
   const moment = { nowMs: clock.wallMs(), random };
   await write(args, noteWrites(args.objects.view, notes, NAME, moment));
@@ -334,6 +365,7 @@ export const acmeDuty = (
   objects: Objects,
   client: AcmeClient,
   routes: RouteWatch,
+  zones: CertificateZones,
 ): DutyDefinition => ({
   name: NAME,
   writes: { Secret: ['create', 'update'] },
@@ -342,5 +374,10 @@ export const acmeDuty = (
     watch: (changed) => objects.view.watch(['IngressClass'], changed),
   },
   spawn: (spawn, fence) =>
-    spawn(workName(NAME, fence), acmeActor, { objects, client, routes, fence }, WORK_SUPERVISION),
+    spawn(
+      workName(NAME, fence),
+      acmeActor,
+      { objects, client, routes, zones, fence },
+      WORK_SUPERVISION,
+    ),
 });

@@ -3,6 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
+import { ACME_MARK } from '../../../objects/ingress/acme-challenges.ts';
 import { authorityOf } from '../../../objects/ingress/acme-authority.ts';
 import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
 import { ownerKey } from '../../../objects/ingress/http-routes.ts';
@@ -11,9 +12,6 @@ import { servedClassOf } from '../../../objects/ingress/ingress-classes.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { AcmeAccess } from './acme-client.ts';
-
-/** Marks the Secrets that Skein renews. Users' own Secrets are left alone. */
-export const ACME_MARK = 'skein.dev/acme';
 
 /** Changing this annotation of an Ingress ends the backoff of its certificates. */
 export const ACME_RETRY = 'acme.skein.dev/retry';

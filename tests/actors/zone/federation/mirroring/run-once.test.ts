@@ -2,8 +2,6 @@
 
 import assert from 'node:assert/strict';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
-import { kindNames } from '../../../../../actors/kinds/kind-table.ts';
-import { MIRROR_MODES } from '../../../../../actors/objects/federation/mirrored-kinds.ts';
 import { mirroringDuty } from '../../../../../actors/zone/federation/mirroring/mirroring-actor.ts';
 import { replicationDuties } from '../../../../../actors/zone/replication/replication-duties.ts';
 import { NO_USAGE } from '../../replication/cluster.ts';
@@ -53,9 +51,4 @@ describe('a StatefulSet of a shared namespace', () => {
     zones.share({ home: 'office' }, [SHOP], ['office']);
     await zones.until('it runs here', () => pods('office') === 1);
   });
-});
-
-describe('the table of mirrored kinds', () => {
-  it('covers every kind', () =>
-    assert.deepEqual(Object.keys(MIRROR_MODES).toSorted(), kindNames.toSorted()));
 });

@@ -8,11 +8,15 @@ import type {
   AcmeClient,
   RenewalWindow,
 } from '../../../../../actors/zone/ingress/acme/acme-client.ts';
+import { createCertificateZones } from '../../../../../actors/zone/ingress/acme/certificate-zones.ts';
 import { challengeResponses } from '../../../../../actors/objects/ingress/acme-challenges.ts';
 import { createRouteWatch } from '../../../../../actors/objects/ingress/route-watch.ts';
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
+import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import { createAuthority } from '../../../api/certificates.ts';
 import { createZone } from '../../duties/zone.ts';
+
+const alone = createTiedZones(['here']).of('here');
 
 const ours: IngressClass = {
   metadata: {
@@ -44,7 +48,7 @@ describe('the duty for certificates', () => {
         const answered = await answer([{ token: 'token', answer: `for ${hosts.join()}` }]);
         assert.ok(answered.ok);
         // Every peer has the challenge response by now.
-        assert.deepEqual(challengeResponses(other!.objects.view), {
+        assert.deepEqual(challengeResponses(other!.objects.view, { certifiableHosts: new Map() }), {
           '/.well-known/acme-challenge/token': 'for shop.org',
         });
         return accounts.length === 1
@@ -53,7 +57,14 @@ describe('the duty for certificates', () => {
       },
     };
     for (const { sit, store, objects } of zone.peers) {
-      sit([acmeDuty(objects, client, createRouteWatch(store, objects.view))]);
+      sit([
+        acmeDuty(
+          objects,
+          client,
+          createRouteWatch(store, objects.view),
+          createCertificateZones(store, alone),
+        ),
+      ]);
     }
     const { objects } = first!;
     void objects.write([
@@ -93,7 +104,14 @@ describe('an order for a certificate', () => {
         return world.error ? failed(world.error) : ok({ chain, key: 'key' });
       },
     };
-    sit([acmeDuty(objects, client, createRouteWatch(store, objects.view))]);
+    sit([
+      acmeDuty(
+        objects,
+        client,
+        createRouteWatch(store, objects.view),
+        createCertificateZones(store, alone),
+      ),
+    ]);
     void objects.write([
       { type: 'create', kind: 'IngressClass', object: ingressClass },
       { type: 'create', kind: 'Ingress', object: ingress },

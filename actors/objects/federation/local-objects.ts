@@ -1,0 +1,63 @@
+// The objects of a spread namespace that exist or run in one zone only: the warning about each, and a zone's report. Pure.
+
+import { z } from 'zod';
+import type { Secret } from 'kubernetes-types/core/v1.d.ts';
+import type { StoreView } from '../../../consensus/index.ts';
+import { isCustom } from '../../kinds/kinds.ts';
+import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
+import { controllerOf } from '../../kinds/meta/meta.ts';
+import { objectKey, storeKey } from '../store/object-keys.ts';
+import { sharingOf } from './charter.ts';
+import { readOrigin, runsElsewhere } from './mirror-origins.ts';
+import { isMirrorable, isOptionalKind, isTokenSecret, RUNS_ONCE } from './mirrored-kinds.ts';
+import { namespaceReport, reportedName } from './namespace-reports.ts';
+import type { NamespaceReport } from './namespace-reports.ts';
+import { MIRROR_ANNOTATION, mirrorModeIn } from './optional-kinds.ts';
+import { spreadRowOf } from './spread-kinds.ts';
+
+type Records = Pick<StoreView, 'get'>;
+
+const localObjects = z.record(
+  reportedName,
+  z.object({ names: z.array(reportedName).max(16).readonly(), count: z.int().positive() }),
+);
+
+/** By kind: some names, and the number of objects. */
+export type LocalObjects = z.infer<typeof localObjects>;
+export const localReport: NamespaceReport<LocalObjects> = namespaceReport('local', localObjects);
+
+/** Whether objects of this kind can stay in one zone although a user wrote them. */
+export const mayStay = (kind: KindId): boolean =>
+  isOptionalKind(kind) || spreadRowOf(kind)?.consequence !== undefined;
+
+/** Whether an object of a spread namespace exists or runs only here. Objects with a controller share its fate. */
+export function staysHere(records: Records, kind: KindId, object: KubernetesObject): boolean {
+  const key = objectKey(kind, object);
+  if (!mayStay(kind) || controllerOf(object) !== undefined) return false;
+  if (RUNS_ONCE.has(kind)) return !runsElsewhere(records, key);
+  if (kind === 'Secret') return isTokenSecret(object as Secret);
+  if (!isOptionalKind(kind)) return true;
+  // The Endpoints that controllers write are no user's concern.
+  if (!isCustom(kind) && !isMirrorable(kind, object)) return false;
+  const isPublished =
+    sharingOf(records, key.namespace)?.isHome === true &&
+    mirrorModeIn(records, kind, key.namespace) !== 'own';
+  return !isPublished && readOrigin(records, storeKey(key)) === undefined;
+}
+
+/** The warning for a user who writes an object that stays in this zone. */
+export function stayingWarnings(
+  records: Records,
+  kind: KindId,
+  object: KubernetesObject,
+): readonly string[] {
+  const { namespace, name } = objectKey(kind, object);
+  const sharing = sharingOf(records, namespace);
+  if (sharing === undefined || sharing.among.length < 2 || !staysHere(records, kind, object))
+    return [];
+  const optIn = `other zones forward requests for it there. To mirror its kind, install the definition in each zone, with the annotation ${MIRROR_ANNOTATION}=true`;
+  const consequence = spreadRowOf(kind)?.consequence ?? optIn;
+  return [
+    `namespace ${namespace} is spread, but ${object.kind ?? kind} ${name} stays in zone ${sharing.self}: ${consequence}`,
+  ];
+}

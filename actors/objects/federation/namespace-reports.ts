@@ -1,0 +1,69 @@
+// The records in which a zone reports on a spread namespace as a whole. Zones below format level 3 report nothing.
+//
+//   /skein/zones/counts/paris/shop/reports/kinds        the optional kinds that the zone mirrors
+//                                          /local       the objects that exist or run only in that zone
+//                                          /images      the loaded images that the namespace's workloads use
+//                                          /registries  the registries at which they use the zone's default credentials
+//
+// They are stored among the counts, which peers of 0.2.0 mirror without reading them.
+
+import { z } from 'zod';
+import { prefixEnd } from '../../../consensus/index.ts';
+import type { KeyValue, Store, StoreView } from '../../../consensus/index.ts';
+import { watchAlways } from '../store/resumable-watch.ts';
+import { ALL_COUNTS_PREFIX, countsPrefix } from './zone-records.ts';
+
+export const REPORTS_RESOURCE = 'reports';
+
+export interface NamespaceReport<T> {
+  readonly key: (zone: string, namespace: string) => string;
+  /** The namespace of a key of this report, by any zone; undefined for other keys. */
+  readonly namespaceOf: (key: string) => string | undefined;
+  /** Undefined if the zone has reported nothing, or something invalid. */
+  readonly read: (
+    records: Pick<StoreView, 'get'>,
+    zone: string,
+    namespace: string,
+  ) => T | undefined;
+}
+
+export function namespaceReport<T>(name: string, schema: z.ZodType<T>): NamespaceReport<T> {
+  const parsed = new WeakMap<KeyValue, T | undefined>();
+  const pattern = new RegExp(`^${countsPrefix('[^/]+')}([^/]+)/${REPORTS_RESOURCE}/${name}$`);
+  const key: NamespaceReport<T>['key'] = (zone, namespace) =>
+    `${countsPrefix(zone)}${namespace}/${REPORTS_RESOURCE}/${name}`;
+  const parse = (value: string): T | undefined => {
+    try {
+      return schema.safeParse(JSON.parse(value)).data;
+    } catch {
+      return undefined;
+    }
+  };
+  return {
+    key,
+    namespaceOf: (at) => pattern.exec(at)?.[1],
+    read: (records, zone, namespace) => {
+      const kv = records.get(key(zone, namespace));
+      if (kv === undefined) return undefined;
+      if (!parsed.has(kv)) parsed.set(kv, parse(kv.value));
+      return parsed.get(kv);
+    },
+  };
+}
+
+export const reportedName: z.ZodString = z.string().min(1).max(512);
+
+/** Calls back with the namespace of each changed report, or with none if changes were missed. */
+export const watchReports = (
+  store: Pick<Store, 'view' | 'watch'>,
+  changed: (namespace: string | undefined) => void,
+): (() => void) =>
+  watchAlways(store, ALL_COUNTS_PREFIX, prefixEnd(ALL_COUNTS_PREFIX), {
+    events: (events) => {
+      for (const { kv } of events) {
+        const [, namespace, resource] = kv.key.slice(ALL_COUNTS_PREFIX.length).split('/');
+        if (resource === REPORTS_RESOURCE) changed(namespace);
+      }
+    },
+    skipped: () => changed(undefined),
+  });

@@ -1,0 +1,83 @@
+// The conditions of a Placement about objects that stay in one zone, and about loaded images. Pure.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import { sharingOf } from '../../../objects/federation/charter.ts';
+import { localReport } from '../../../objects/federation/local-objects.ts';
+import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
+import { registriesReport, spreadImagesOf } from '../../../objects/federation/spread-images.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { listed } from './mirror-conflict.ts';
+
+export interface PlacementCondition {
+  readonly status: 'True' | 'False' | 'Unknown';
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** The most kinds that the message names for one zone. */
+const KINDS_LIMIT = 20;
+
+const zonesOf = (records: StoreView, namespace: string): readonly string[] => {
+  const { among = [] } = sharingOf(records, namespace) ?? {};
+  return among.length > 1 ? among : [];
+};
+
+/** Whether everything that users wrote is in all zones. Undefined while the namespace has one zone. */
+export function spreadCondition(
+  records: StoreView,
+  namespace: string,
+): PlacementCondition | undefined {
+  const zones = zonesOf(records, namespace);
+  if (zones.length === 0) return undefined;
+  const staying = zones.flatMap((zone) => {
+    const kinds = Object.entries(localReport.read(records, zone, namespace) ?? {});
+    const named = kinds.slice(0, KINDS_LIMIT).map(([kind, names]) => `${kind} ${listed(names)}`);
+    const more = kinds.length > KINDS_LIMIT ? [`${kinds.length - KINDS_LIMIT} more kinds`] : [];
+    return kinds.length === 0 ? [] : [`Only in ${zone}: ${[...named, ...more].join('; ')}.`];
+  });
+  const older = zones.filter((zone) => kindsReport.read(records, zone, namespace) === undefined);
+  const upgrade = `No report from ${older.join(', ')}: until a zone's upgrade is finished, it exchanges no Gateways, routes, Endpoints, custom resources or loaded images.`;
+  const message = [...staying, ...(older.length > 0 ? [upgrade] : [])].join(' ');
+  if (staying.length > 0) return { status: 'False', reason: 'InOneZone', message };
+  if (older.length > 0) return { status: 'Unknown', reason: 'NoReport', message };
+  return { status: 'True', reason: 'Mirrored', message: 'nothing stays in one zone' };
+}
+
+function missingCredentials(records: StoreView, namespace: string): PlacementCondition | undefined {
+  const zones = zonesOf(records, namespace).filter(
+    (zone) => kindsReport.read(records, zone, namespace) !== undefined,
+  );
+  const registriesOf = (zone: string): readonly string[] =>
+    registriesReport.read(records, zone, namespace) ?? [];
+  for (const registry of zones.flatMap(registriesOf)) {
+    const lacking = zones.filter((zone) => !registriesOf(zone).includes(registry));
+    if (lacking.length === 0) continue;
+    const message = `some zones pull from ${registry} with default credentials, which are missing in ${lacking.join(', ')}: set them there too, or give the pods imagePullSecrets`;
+    return { status: 'False', reason: 'NoCredentials', message };
+  }
+  return undefined;
+}
+
+/** Whether all zones can get the same images. Undefined if they need neither loaded images nor default credentials. */
+export function imagesCondition(
+  view: ObjectView,
+  records: StoreView,
+  namespace: string,
+): PlacementCondition | undefined {
+  const images =
+    zonesOf(records, namespace).length === 0 ? [] : spreadImagesOf(view, records, namespace);
+  const missing = missingCredentials(records, namespace);
+  if (missing !== undefined || images.length === 0) return missing;
+  const used = new Map(images.toReversed().map((image) => [image.name, image]));
+  const ignored = images.find(({ name, digest }) => used.get(name)!.digest !== digest);
+  if (ignored === undefined) {
+    const message = [...used.values()]
+      .map(({ name, zone }) => `${name} is copied from ${zone}`)
+      .sort()
+      .join('; ');
+    return { status: 'True', reason: 'Copied', message };
+  }
+  const { name, zone } = used.get(ignored.name)!;
+  const message = `${zone} and ${ignored.zone} have loaded different images as ${name}, and all zones run that of ${zone}: unload one of them, or use a new tag`;
+  return { status: 'False', reason: 'Diverged', message };
+}

@@ -1,0 +1,132 @@
+// Writes this zone's reports on each spread namespace: the kinds that it mirrors, what stays here, and loaded images.
+
+import { hasLevelFeature, levelKey, prefixEnd } from '../../../../consensus/index.ts';
+import type { Operation, Store, StoreView } from '../../../../consensus/index.ts';
+import type { KubernetesObject } from '../../../kinds/kinds.ts';
+import { controllerOf } from '../../../kinds/meta/meta.ts';
+import { charterKey, charterOf, sharingOf } from '../../../objects/federation/charter.ts';
+import { localReport, mayStay, staysHere } from '../../../objects/federation/local-objects.ts';
+import type { LocalObjects } from '../../../objects/federation/local-objects.ts';
+import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
+import { kindsReport, supportedKinds } from '../../../objects/federation/optional-kinds.ts';
+import {
+  imagesReport,
+  registriesReport,
+  reportedImages,
+  reportedRegistries,
+  WORKLOAD_KINDS,
+} from '../../../objects/federation/spread-images.ts';
+import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
+import { imageSettings, imageSettingsKey } from '../../../objects/images/image-settings.ts';
+import { LOADED_PREFIX } from '../../../objects/images/loaded-images.ts';
+import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
+import { parseStoreKey } from '../../../objects/store/object-keys.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import type { Controller, Plan } from '../../duties/controller.ts';
+import { NO_PLAN } from '../../duties/controller.ts';
+import { named } from './mirror-conflict.ts';
+
+export const REPORTS_DUTY = 'zone-reports';
+
+function localObjectsOf(view: ObjectView, records: StoreView, namespace: string): LocalObjects {
+  const entries = view
+    .kinds()
+    .ids.filter(mayStay)
+    .flatMap((kind) => {
+      const objects: readonly KubernetesObject[] = view.list(kind, namespace);
+      const staying = objects.filter((object) => staysHere(records, kind, object));
+      const names = named(staying.map(({ metadata }) => metadata?.name ?? ''));
+      return names === undefined ? [] : [[kind, names] as const];
+    });
+  return Object.fromEntries(entries);
+}
+
+/** The reports of a namespace that is no longer spread are deleted with its other records. */
+function reconcile(view: ObjectView, records: StoreView, namespace: string): Plan {
+  const self = sharingOf(records, namespace)?.self;
+  if (self === undefined || !hasLevelFeature(records, 'namespace-reports')) return NO_PLAN;
+  const kinds = [kindsReport, supportedKinds(view)] as const;
+  // What stays here depends on the reported kinds, so those are written first.
+  const reports = [
+    kinds,
+    ...(records.get(kindsReport.key(self, namespace)) === undefined
+      ? []
+      : ([
+          [localReport, localObjectsOf(view, records, namespace)],
+          [imagesReport, reportedImages(view, records, namespace)],
+          [registriesReport, reportedRegistries(view, records, namespace)],
+        ] as const)),
+  ];
+  const success = reports.flatMap(([report, content]): readonly Operation[] => {
+    const key = report.key(self, namespace);
+    const value = Object.keys(content).length === 0 ? undefined : JSON.stringify(content);
+    if (value === records.get(key)?.value) return [];
+    return [value === undefined ? { type: 'delete', key } : { type: 'put', key, value }];
+  });
+  return success.length === 0 ? NO_PLAN : { writes: [], also: { compare: [], success } };
+}
+
+/** Status updates and the objects of controllers, which are most changes, alter no report. */
+function mayAlterReport({ kind, object, previous }: ObjectChange): boolean {
+  if (kind === 'ServiceAccount') return true;
+  const isWorkload = (WORKLOAD_KINDS as readonly string[]).includes(kind);
+  if (!isWorkload && !mayStay(kind)) return false;
+  const isOwned = [object, previous].map(
+    (one) => one === undefined || controllerOf(one) !== undefined,
+  );
+  if (!isOwned.includes(false)) return false;
+  if (isOwned.includes(true)) return true;
+  return isWorkload
+    ? object?.metadata?.generation !== previous?.metadata?.generation
+    : kind === 'Endpoints' || kind === 'EndpointSlice';
+}
+
+export const reportController = (store: Pick<Store, 'view' | 'watch'>): Controller => {
+  const allKeys = (): readonly string[] => Object.keys(charterOf(store.view)?.namespaces ?? {});
+  return {
+    name: REPORTS_DUTY,
+    writes: {},
+    kinds: 'all',
+    keysOf: (change) => {
+      const { kind, key } = change;
+      const isCredentials =
+        kind === 'Secret' &&
+        `${key.namespace}/${key.name}` === imageSettings(store.view).credentials;
+      if (kind === 'CustomResourceDefinition' || isCredentials) return allKeys();
+      const isSpread = sharingOf(store.view, key.namespace) !== undefined;
+      return isSpread && mayAlterReport(change) ? [key.namespace] : [];
+    },
+    watchRecords: (_view, concerned) => {
+      const all = (): void => concerned(allKeys());
+      const watch = (
+        prefix: string,
+        namespaceOf: (key: string, isDeleted: boolean) => string | undefined,
+      ) =>
+        watchAlways(store, prefix, prefixEnd(prefix), {
+          events: (events) =>
+            concerned(
+              events.flatMap(({ type, kv }) => namespaceOf(kv.key, type === 'delete') ?? []),
+            ),
+          skipped: all,
+        });
+      const stops = [
+        ...[charterKey, levelKey, imageSettingsKey, LOADED_PREFIX].map((prefix) =>
+          watchAlways(store, prefix, prefixEnd(prefix), { events: all, skipped: all }),
+        ),
+        watch(ALL_COUNTS_PREFIX, kindsReport.namespaceOf),
+        // An object becomes this zone's own when its origin is deleted, and a mirror when it gets one.
+        watch(originsPrefix, (at, isDeleted) => {
+          const key = parseStoreKey(at.slice(originsPrefix.length));
+          if (key === undefined || !mayStay(key.kind)) return undefined;
+          const self = sharingOf(store.view, key.namespace)?.self ?? '';
+          const isListed =
+            localReport.read(store.view, self, key.namespace)?.[key.kind] !== undefined;
+          return isDeleted || isListed ? key.namespace : undefined;
+        }),
+      ];
+      return () => stops.forEach((stop) => stop());
+    },
+    allKeys,
+    reconcile: (view, namespace) => reconcile(view, store.view, namespace),
+  };
+};
