@@ -1,16 +1,11 @@
-// docs/tutorials/zones.md: three zones, of which the home zone of a namespace is switched off and comes back.
+// docs/tutorials/zones.md: a shop in three zones, whose home zone is switched off and comes back.
 
+import { ZONES } from './shop-checks.ts';
 import { useSite } from './site-fixture.ts';
-import { followTutorial } from './tutorial-run.ts';
+import { followZonesTutorial } from './zones-tutorial.ts';
 
 describe('the tutorial of three zones', function () {
-  const site = useSite(this, ['paris', 'london', 'office']);
+  const site = useSite(this, ZONES);
 
-  it('works as written', async () => {
-    const { powerOff, boot } = site().machine('paris');
-    await followTutorial('zones', site(), {
-      'switch paris off': powerOff,
-      'switch paris on': boot,
-    });
-  });
+  it('works as written', () => followZonesTutorial(site(), []));
 });
