@@ -4,6 +4,7 @@
 // further than a pod of that namespace would, and never reaches the machines themselves.
 
 import type { Stored } from '../../kinds/kinds.ts';
+import type { EndpointGroup } from '../../objects/federation/endpoint-reports.ts';
 import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
 import { isInPool } from '../../objects/routing/address-pool.ts';
 import { isWithin } from '../../objects/routing/foreign-addresses.ts';
@@ -11,6 +12,7 @@ import { addressesOfNode } from '../../objects/routing/machine-ports.ts';
 import type { ZoneNetwork } from '../../objects/routing/zone-network.ts';
 import { formatAddress } from '../../values/cidr.ts';
 import { specialIpProblems } from '../../values/ip-addresses.ts';
+import { remotePodEnd } from '../routing/federation/remote-policies.ts';
 import {
   labelsOfNamespace,
   partyOfPod,
@@ -41,6 +43,23 @@ const anyPodOf = (view: PolicyView, namespace: string): ConnectionEnd => ({
     ports: [],
   },
 });
+
+/** Whether the backend's user may reach pods that another zone has described. Undefined stands for unknown pods. */
+export function mayUseRemotePods(
+  { view, network }: AddressRules,
+  { namespace, client = namespace }: HttpBackend,
+  portName: string,
+  groups: readonly EndpointGroup[] | undefined,
+): boolean {
+  if (client === namespace) return true;
+  const isAllowed = (group: EndpointGroup): boolean => {
+    const port = group.served.find(({ name }) => name === portName)?.port;
+    if (port === undefined) return true;
+    const [from, to] = [anyPodOf(view, client), remotePodEnd(view, network, namespace, group)];
+    return to.pod !== undefined && !refusalIn(view, { from, to, port, protocol: 'TCP' });
+  };
+  return groups?.every(isAllowed) ?? false;
+}
 
 /** The policies that keep the backend's user away from a pod of another namespace. */
 export function crossNamespaceRefusal(

@@ -24,6 +24,7 @@ import { servicesOfChange } from '../../objects/routing/service-slices.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
 import {
   changesNodeHealth,
+  topologyZoneOf,
   createEndpointHealthTracker,
   nodeHealthOf,
 } from '../routing/endpoint-health.ts';
@@ -50,7 +51,7 @@ const QUICK_RETRY_MS = 1_000;
 const ADDRESS_POLL_INTERVAL_MS = 60_000;
 const RESOLVE_INTERVAL_MS = 30_000;
 
-export interface IngressOptions extends Pick<ServerReachability, 'listenerOf'> {
+export interface IngressOptions extends Pick<ServerReachability, 'listenerOf' | 'remoteZones'> {
   readonly nodeName: string;
   readonly view: ObjectView;
   readonly store: ClaimStore;
@@ -106,9 +107,6 @@ interface IngressState extends IngressOptions {
   endedAtMs: number;
 }
 
-/** The topology zone of a Node. */
-const ZONE_LABEL = 'topology.kubernetes.io/zone';
-
 interface PendingChanges {
   ofRoutes: boolean;
   ofMembers: boolean;
@@ -128,7 +126,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       endpointHealth: createEndpointHealthTracker(
         { node: options.nodeName },
         (node) => nodeHealthOf(options, node),
-        () => options.view.get('Node', '', options.nodeName)?.metadata?.labels?.[ZONE_LABEL],
+        () => topologyZoneOf(options.view, options.nodeName),
       ),
       servers: new Map(),
       externals: [],
@@ -200,7 +198,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
 };
 
 function watchChanges(
-  { nodeName, view, store, mesh, podPaths }: IngressOptions,
+  { nodeName, view, store, mesh, podPaths, remoteZones }: IngressOptions,
   pending: PendingChanges,
   noted: () => void,
   current: () => RouteTable | undefined,
@@ -233,8 +231,13 @@ function watchChanges(
     mesh.onMember((event) => {
       if (changesNodeHealth(event)) ofMembers();
     }),
-    ...(podPaths === undefined ? [] : [podPaths.onChange(ofMembers)]),
-  ];
+    podPaths?.onChange(ofMembers),
+    remoteZones?.watch((service) => {
+      if (service === undefined) return ofMembers();
+      pending.services.add(service);
+      noted();
+    }),
+  ].filter((stop) => stop !== undefined);
 }
 
 /**

@@ -10,6 +10,7 @@ import { slicesOfService } from '../../objects/routing/service-slices.ts';
 import { policiesOfCluster, partyOfPod } from '../routing/policies/policies-in-view.ts';
 import { refusalIn } from '../routing/policies/policy-evaluator.ts';
 import { PROXY_NAMESPACE, remoteSources } from '../routing/policies/proxy-identity.ts';
+import type { ConnectionEnd } from '../routing/policies/verdict.ts';
 import { crossNamespaceRefusal } from './backend-access.ts';
 
 /** The pods of a Service usually fall under the same policies, so only this many are checked. */
@@ -37,7 +38,14 @@ function backendsOf(
   return [...new Map(found.concat(auth).map((one) => [JSON.stringify(one), one])).values()];
 }
 
-function problemOf(view: ObjectView, backend: HttpBackend): string | undefined {
+/** The proxies of other zones, if the namespace is shared. */
+type RemoteProxy = (namespace: string) => ConnectionEnd | undefined;
+
+function problemOf(
+  view: ObjectView,
+  backend: HttpBackend,
+  remoteProxy?: RemoteProxy,
+): string | undefined {
   const { namespace, service, client } = backend;
   const ports = view.get('Service', namespace, service)?.spec?.ports;
   const portName = ports?.find(({ port }) => port === backend.port)?.name ?? '';
@@ -54,7 +62,7 @@ function problemOf(view: ObjectView, backend: HttpBackend): string | undefined {
     if (foreign !== undefined) {
       return `the proxy does not use ${target}, because ${foreign.policies.join(', ')} would refuse pods of namespace ${client}: allow that whole namespace`;
     }
-    const from = remoteSources(view, pod)?.proxy;
+    const from = remoteProxy?.(namespace) ?? remoteSources(view, pod)?.proxy;
     const refusal =
       from && refusalIn(view, { from, to: partyOfPod(view, pod), port, protocol: 'TCP' });
     if (refusal !== undefined) {
@@ -70,10 +78,11 @@ export function policyProblems(
   ingress: Stored<'Ingress'>,
   config: IngressConfig,
   service?: string,
+  remoteProxy?: RemoteProxy,
 ): readonly string[] {
   if (view.list('NetworkPolicy').length === 0 && policiesOfCluster(view).length === 0) return [];
   return backendsOf(view, ingress, config, service)
     .filter((one) => one.externalHost === undefined)
-    .flatMap((backend) => problemOf(view, backend) ?? [])
+    .flatMap((backend) => problemOf(view, backend, remoteProxy) ?? [])
     .slice(0, SAMPLE_LIMIT);
 }

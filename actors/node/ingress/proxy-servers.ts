@@ -1,15 +1,17 @@
 // Computes the proxy's backend servers for a Service: pod IPs where they are reachable, and the Service's own address
-// for the rest. Pure.
+// for the rest, including the pods of other zones. Pure.
 
 import { canonicalAddress } from '../../values/cidr.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { podAtAddress } from '../../objects/federation/local-endpoints.ts';
 import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import { isWithin } from '../../objects/routing/foreign-addresses.ts';
 import { slicesOfService } from '../../objects/routing/service-slices.ts';
-import { addressesOfPod } from '../routing/policies/policies-in-view.ts';
+import type { RemoteZones } from '../routing/federation/remote-zones.ts';
+import { sharedRoutes } from '../routing/federation/shared-routes.ts';
 import { routesOf } from '../routing/route-table.ts';
-import type { Endpoint, EndpointHealth } from '../routing/route-table.ts';
-import { crossNamespaceRefusal, mayConnect } from './backend-access.ts';
+import type { Endpoint, EndpointHealth, Route } from '../routing/route-table.ts';
+import { crossNamespaceRefusal, mayConnect, mayUseRemotePods } from './backend-access.ts';
 import type { AddressRules } from './backend-access.ts';
 import type { HostAddresses } from './external-hosts.ts';
 import type { ProxyServer } from './proxy-site.ts';
@@ -20,6 +22,7 @@ export interface ServerReachability extends AddressRules {
   readonly endpointHealth: EndpointHealth;
   /** Whether this machine can reach a pod on another node directly by the pod's address. */
   readonly isDirect: (node: string, address: string) => boolean;
+  readonly remoteZones?: RemoteZones;
   /** Where this machine serves a port of a Service; undefined while it does not. */
   readonly listenerOf: (
     backend: HttpBackend,
@@ -34,7 +37,7 @@ export function serversOf(
   reachability: ServerReachability,
 ): readonly ProxyServer[] {
   const { namespace, service: name, port } = backend;
-  const { view, endpointHealth, hostAddresses } = reachability;
+  const { view, endpointHealth, hostAddresses, remoteZones } = reachability;
   if (backend.externalHost !== undefined) {
     return (hostAddresses.get(backend.externalHost) ?? [])
       .filter((address) => mayConnect(reachability, backend, address, port))
@@ -45,10 +48,14 @@ export function serversOf(
   const clusterIP = service.spec?.clusterIP ?? 'None';
   // The proxy connects to pods directly, so the Service needs no cluster IP.
   const addressed = { ...service, spec: { ...service.spec, clusterIP: '' } };
-  const route = routesOf(addressed, slicesOfService(view, namespace, name), endpointHealth).find(
-    (one) => one.port === port && one.protocol === 'TCP',
-  );
+  const slices = slicesOfService(view, namespace, name);
+  const routes = remoteZones?.isShared(namespace)
+    ? sharedRoutes(view, remoteZones, { service: addressed, slices }, endpointHealth)
+    : routesOf(addressed, slices, endpointHealth);
+  const route = routes.find((one) => one.port === port && one.protocol === 'TCP');
   const all = route?.endpoints ?? [];
+  if (all.length === 0 && route?.isShared)
+    return remoteServers(backend, service, route, reachability);
   const endpoints = all.filter((endpoint) => isAllowed(endpoint, backend, reachability));
   const direct = endpoints.flatMap((endpoint) => serverAddressOf(endpoint, reachability));
   const servers = direct.map((address) => ({ ...address, weight: 1 }));
@@ -62,19 +69,47 @@ export function serversOf(
     : [...servers, { ...listener, weight: Math.min(left, 256) }];
 }
 
+/** The userspace proxy forwards to other zones: at the Service's address, or for a headless Service at the aliases. */
+function remoteServers(
+  backend: HttpBackend,
+  service: Stored<'Service'>,
+  route: Route,
+  reachability: ServerReachability,
+): readonly ProxyServer[] {
+  const { remoteZones, listenerOf } = reachability;
+  const zones = remoteZones?.zones(route) ?? [];
+  const isUsable = zones.every(({ report }) =>
+    mayUseRemotePods(
+      reachability,
+      backend,
+      route.portName,
+      report?.isTruncated ? undefined : report?.groups,
+    ),
+  );
+  if (zones.length === 0 || !isUsable) return [];
+  const clusterIP = service.spec?.clusterIP ?? 'None';
+  const listeners =
+    clusterIP === 'None'
+      ? remoteZones!.aliases(service).flatMap(({ isReady, addresses, ports }) => {
+          const port = ports.find(({ name }) => name === route.portName)?.port;
+          return isReady && port !== undefined
+            ? listenerOf({ ...backend, port }, addresses[0]!)
+            : [];
+        })
+      : [listenerOf(backend, clusterIP)];
+  return listeners.flatMap((listener) =>
+    listener === undefined ? [] : { ...listener, weight: 1 },
+  );
+}
+
 /** A hand-written EndpointSlice may name the pods of other namespaces, too. */
 function isAllowed(endpoint: Endpoint, backend: HttpBackend, rules: ServerReachability): boolean {
   const { view, network } = rules;
   const { namespace, client = namespace } = backend;
-  const podAt = (address: string) => {
-    if (!isWithin(network.pods, address)) return undefined;
-    const node = view.list('Node').find(({ spec }) => isWithin(spec?.podCIDRs ?? [], address));
-    return view
-      .podsOnNode(node?.metadata?.name ?? '')
-      .find((one) => addressesOfPod(one).includes(canonicalAddress(address)!));
-  };
   const pod =
-    'address' in endpoint ? podAt(endpoint.address) : view.getByUid('Pod', endpoint.podUid);
+    'address' in endpoint
+      ? podAtAddress(view, network, endpoint.address)
+      : view.getByUid('Pod', endpoint.podUid);
   if (pod !== undefined)
     return crossNamespaceRefusal(view, backend, pod, endpoint.port) === undefined;
   if (client === namespace || !('address' in endpoint)) return true;

@@ -34,6 +34,9 @@ export function nodeHealthOf(
   };
 }
 
+export const topologyZoneOf = (view: ObjectView, node: string): string | undefined =>
+  view.get('Node', '', node)?.metadata?.labels?.['topology.kubernetes.io/zone'];
+
 /** Whether this event may change where connections are routed. */
 export const changesNodeHealth = (event: MemberEvent): boolean =>
   event.type === 'status' || event.keys.some((key) => key === 'unready' || key === 'isStarting');

@@ -7,12 +7,12 @@ import type { Clock, Result } from '../../../runtime/index.ts';
 import { asSkeinError, failed, SkeinError } from '../../../runtime/index.ts';
 import type { PodStreams } from '../../objects/containers/pod-streams.ts';
 import type { Balancer } from './balancer.ts';
-import type { RemoteZoneRouter } from './federation/serving-zones.ts';
+import type { ZoneDialer } from './federation/zone-dialer.ts';
 import type { PolicyEvaluator } from './policies/policy-evaluator.ts';
 import type { Endpoint, Route } from './route-table.ts';
 
 /** How many endpoints are tried for one connection. */
-const ATTEMPTS_LIMIT = 4;
+export const ATTEMPTS_LIMIT = 4;
 /** How long one endpoint has to accept. */
 const CONNECT_TIMEOUT_MS = 1_500;
 
@@ -38,7 +38,9 @@ export interface EndpointDialers {
   /** Like `dial`, for UDP, as a stream of `datagram-stream.ts`. Absent if UDP is not forwarded. */
   readonly dialDatagrams?: (host: string, port: number) => Promise<Result<Duplex>>;
   /** Connects to pods in other zones. */
-  readonly remoteZones: Pick<RemoteZoneRouter, 'zones' | 'connect'>;
+  readonly dialZone?: ZoneDialer;
+  /** Whether this source address is the ingress proxy's. */
+  readonly isProxy?: (client: string) => boolean;
   /** The network policy evaluator. Without it, all connections are allowed. */
   readonly policyEvaluator?: PolicyEvaluator;
 }
@@ -50,18 +52,12 @@ export function createForwarder(
 ): Forwarder {
   const counters: ForwarderCounters = { connections: 0, refused: 0, failedAttempts: 0 };
 
-  const mayReach = (
-    client: string,
-    protocol: Route['protocol'],
-    to: Endpoint | { address: ''; port: number },
-  ): boolean => reach.policyEvaluator?.mayReach(client, { protocol, ...to }) ?? true;
-
   const connectTo = async (
     endpoint: Endpoint,
     client: string,
     protocol: Route['protocol'],
   ): Promise<Result<Duplex>> => {
-    if (!mayReach(client, protocol, endpoint)) {
+    if (reach.policyEvaluator?.mayReach(client, { protocol, ...endpoint }) === false) {
       return failed(new SkeinError('forbidden', 'a network policy refuses the connection'));
     }
     const { port } = endpoint;
@@ -78,25 +74,16 @@ export function createForwarder(
 
   const connect = async (route: Route, client: string): Promise<Duplex | undefined> => {
     const tried = balancer.order(route, client, clock.monotonicMs());
+    // Inside the zone, the ingress proxy is a host process, which peers recognise by a cluster IP as its source.
+    const source = reach.isProxy?.(client) === true ? route.clusterIP : client;
     const here = await connectToFirst(
       tried,
-      (one) => connectTo(one, client, route.protocol),
+      (one) => connectTo(one, source, route.protocol),
       clock,
       missed,
     );
-    if (here !== undefined) return here;
-    // Only TCP connections go to other zones.
-    if (route.protocol !== 'TCP') return undefined;
-    // The network policy is checked without an address, because the destination pod in another zone is unknown to this
-    // peer.
-    if (!mayReach(client, 'TCP', { address: '', port: route.port })) return undefined;
-    const { remoteZones } = reach;
-    for (const { name } of remoteZones.zones(route).slice(0, ATTEMPTS_LIMIT)) {
-      const reached = await remoteZones.connect(name, route, client);
-      if (reached.ok) return reached.value;
-      missed();
-    }
-    return undefined;
+    if (here !== undefined || route.isNodeLocal === true) return here;
+    return reach.dialZone?.(route, client, missed);
   };
 
   return {

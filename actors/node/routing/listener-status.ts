@@ -1,6 +1,6 @@
 // Lists the Service ports that this peer serves, for the API and the status page.
 
-import type { RemoteZoneRouter } from './federation/serving-zones.ts';
+import type { RemoteZones } from './federation/remote-zones.ts';
 import type { ListeningSocket } from './proxy-listener.ts';
 import type { ProxySocket } from './proxy-sockets.ts';
 import type { Route, RouteTable } from './route-table.ts';
@@ -50,7 +50,7 @@ export function listenerStatusesOf(
   }: {
     readonly slots: ReadonlyMap<string, OpenSocket>;
     readonly routes: RouteTable;
-    readonly remoteZones: Pick<RemoteZoneRouter, 'zones'>;
+    readonly remoteZones: Pick<RemoteZones, 'zones'>;
   },
   frontendsOf: (route: Route) => readonly Frontend[] = () => [],
 ): readonly ListenerStatus[] {
@@ -63,13 +63,15 @@ export function listenerStatusesOf(
   const open = [...slots.values()].flatMap(({ socket, listening }) => {
     const route = routes.get(socket.routeKey);
     if (route === undefined || listening === undefined || socket.takes !== 'connections') return [];
-    return [listenerAt(route, `${socket.host}:${listening.port}`)];
+    return route.remotePod ? [] : [listenerAt(route, `${socket.host}:${listening.port}`)];
   });
-  const proxied = routes.all().flatMap((route) =>
-    frontendsOf(route)
-      .filter(({ isNear }) => !isNear)
-      .map(({ address, port }) => listenerAt(route, textOf(address, port))),
-  );
+  const proxied = routes
+    .all()
+    .flatMap((route) =>
+      (route.remotePod ? [] : frontendsOf(route))
+        .filter(({ isNear }) => !isNear)
+        .map(({ address, port }) => listenerAt(route, textOf(address, port))),
+    );
   return [...open, ...proxied];
 }
 

@@ -1,7 +1,7 @@
 // Decides which userspace proxy listeners this peer opens for each route. Pure.
 
 import type { Route } from './route-table.ts';
-import { familyOf, needsProxy } from './services/frontends.ts';
+import { directAddress, familyOf, needsProxy } from './services/frontends.ts';
 import type { Side } from './services/frontends.ts';
 
 export interface ListenAddresses {
@@ -64,7 +64,9 @@ export function socketsOf(
             takes: 'health',
           }),
         ];
-  const own = socket('', addresses.frontAddress, port, { isMovable: true });
+  const own = route.remotePod
+    ? []
+    : [socket('', addresses.frontAddress, port, { isMovable: true })];
   if (isKernel) {
     const sides = outside.isLocal ? (['inside', 'outside'] as const) : (['inside'] as const);
     const rests = clusterIPs.flatMap((host) =>
@@ -72,11 +74,11 @@ export function socketsOf(
         .filter((side) => needsProxy(route, side, familyOf(host)))
         .map((side) => socket(restName(side, host), host, 0, { side, takes: 'rest' })),
     );
-    return [own, ...rests, ...health];
+    return [...own, ...rests, ...health];
   }
   const atNode = { side: 'outside' } as const;
   return [
-    own,
+    ...own,
     ...(nodePort === undefined
       ? []
       : [socket(` nodePort ${nodePort}`, addresses.nodeAddress, nodePort, atNode)]),
@@ -89,3 +91,13 @@ export function socketsOf(
 
 /** The suffix after the route's key in the name of a `rest` socket. */
 export const restName = (side: Side, host: string): string => ` ${side} ${host}`;
+
+/** The route, reduced to the endpoints that a socket proxies to. */
+export function routeAt(route: Route, { side, takes, host }: ProxySocket): Route {
+  const { endpoints, isLocal } = route.outside;
+  const seen = side === 'outside' ? { ...route, endpoints, isNodeLocal: isLocal } : route;
+  if (takes !== 'rest') return seen;
+  const family = familyOf(host);
+  const rest = seen.endpoints.filter((endpoint) => directAddress(endpoint, family) === undefined);
+  return rest.length > 0 ? { ...seen, endpoints: rest } : seen;
+}

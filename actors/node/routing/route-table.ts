@@ -76,6 +76,10 @@ export interface Route {
   readonly outside: ExternalAccess;
   /** Whether other zones may have pods of the Service, so that a listener is needed even without endpoints here. */
   readonly isShared?: boolean;
+  /** Whether a traffic policy `Local` keeps connections from going to other zones. */
+  readonly isNodeLocal?: boolean;
+  /** Set for a route of an alias, whose connections all go to this pod of another zone. */
+  readonly remotePod?: { readonly zone: string; readonly name: string };
   /** Whether a client that one endpoint refuses is sent to another endpoint; see services/frontends.ts. */
   readonly isRetried?: boolean;
 }

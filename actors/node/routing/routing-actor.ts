@@ -11,14 +11,20 @@ import { peerOfNode } from '../../objects/node-member.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import { serviceOfSlice, servicesOfChange } from '../../objects/routing/service-slices.ts';
 import type { Balancer } from './balancer.ts';
-import type { RemoteZoneRouter } from './federation/serving-zones.ts';
+import type { RemoteZones } from './federation/remote-zones.ts';
+import { aliasRoutes, sharedRoutes } from './federation/shared-routes.ts';
 import type { Forwarder } from './forwarder.ts';
 import { listenerStatusesOf } from './listener-status.ts';
 import type { ListenerRegistry, OpenSocket } from './listener-status.ts';
 import type { ProxyListener, ListeningSocket } from './proxy-listener.ts';
-import { restName, socketsOf } from './proxy-sockets.ts';
+import { restName, routeAt, socketsOf } from './proxy-sockets.ts';
 import type { ListenAddresses, ProxySocket } from './proxy-sockets.ts';
-import { changesNodeHealth, createEndpointHealthTracker, nodeHealthOf } from './endpoint-health.ts';
+import {
+  changesNodeHealth,
+  createEndpointHealthTracker,
+  nodeHealthOf,
+  topologyZoneOf,
+} from './endpoint-health.ts';
 import type { EndpointHealthTracker } from './endpoint-health.ts';
 import { createRouteTable, routesOf } from './route-table.ts';
 import type { Route, RouteTable } from './route-table.ts';
@@ -29,15 +35,13 @@ import { proxiedService } from './services/proxied-services.ts';
 import { contestedPorts, watchHostPorts, ownedFrontends } from './services/owned-ports.ts';
 import type { PortOwnership } from './services/owned-ports.ts';
 import type { KernelServices } from './services/kernel-services.ts';
-import { directAddress, familyOf, withoutProxy } from './services/frontends.ts';
+import { familyOf, withoutProxy } from './services/frontends.ts';
 import type { Frontend } from './services/frontends.ts';
 
 /** Changes within this time are handled together. */
 const SETTLE_MS = 20;
 /** A socket that could not be opened is tried again after this time. */
 const RETRY_MS = 5_000;
-/** The topology zone of a Node. */
-const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
 export interface RoutingOptions extends ListenAddresses, PortOwnership {
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed' | 'onMember'>;
@@ -46,7 +50,7 @@ export interface RoutingOptions extends ListenAddresses, PortOwnership {
   readonly datagramListener?: ProxyListener;
   readonly forwarder: Forwarder;
   readonly balancer: Balancer;
-  readonly remoteZones: Pick<RemoteZoneRouter, 'zones' | 'isShared' | 'onShared'>;
+  readonly remoteZones: RemoteZones;
   readonly listeners: ListenerRegistry;
   /** The cluster IP that the DNS server serves itself, so that its Service gets no routes. */
   readonly dnsAddress?: string;
@@ -109,8 +113,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
     };
     const { kernel } = options;
     const markSynced = kernel?.begin() ?? (() => undefined);
-    const zone = (): string | undefined =>
-      view.get('Node', '', nodeName)?.metadata?.labels?.[ZONE_LABEL];
+    const zone = (): string | undefined => topologyZoneOf(view, nodeName);
     const stopPorts = options.ports?.watch(() => ctx.self.tell({ type: 'ports' }));
     const pods = kernel && watchHostPorts(options, kernel, ctx.log);
     const state: RoutingState = {
@@ -221,8 +224,8 @@ function watchChanges(
       pending.ofMembers = true;
       noted();
     }),
-    remoteZones.onShared(() => {
-      for (const service of allServices(view)) pending.services.add(service);
+    remoteZones.watch((one) => {
+      for (const service of one ? [one] : allServices(view)) pending.services.add(service);
       noted();
     }),
     ...(podPaths === undefined ? [] : [podPaths.onChange(pathsChanged)]),
@@ -295,9 +298,10 @@ function routesNow(
   const proxied = proxiedService(view, namespace, name);
   if (proxied === undefined) return [];
   if (dnsAddress !== undefined && proxied.service.spec?.clusterIP === dnsAddress) return [];
-  const routes = routesOf(proxied.service, proxied.slices, endpointHealth);
-  if (!remoteZones.isShared(namespace)) return routes;
-  return routes.map((route) => ({ ...route, isShared: true }));
+  const { service, slices } = proxied;
+  if (!remoteZones.isShared(namespace)) return routesOf(service, slices, endpointHealth);
+  const aliases = aliasRoutes(service, remoteZones.aliases(service));
+  return [...sharedRoutes(view, remoteZones, proxied, endpointHealth), ...aliases];
 }
 
 function close({ slots, refused, kernel }: RoutingState, name: string): void {
@@ -339,15 +343,6 @@ function listen(state: RoutingState, ctx: Ctx, socket: ProxySocket, wanted: numb
     },
     (outcome) => ({ type: 'opened', slot: name, wanted, outcome }),
   );
-}
-
-/** The route, reduced to the endpoints that a socket proxies to. */
-function routeAt(route: Route, { side, takes, host }: ProxySocket): Route {
-  const endpoints = side === 'outside' ? route.outside.endpoints : route.endpoints;
-  if (takes !== 'rest') return side === 'outside' ? { ...route, endpoints } : route;
-  const family = familyOf(host);
-  const rest = endpoints.filter((endpoint) => directAddress(endpoint, family) === undefined);
-  return { ...route, endpoints: rest.length > 0 ? rest : endpoints };
 }
 
 function handleOpened(

@@ -5,13 +5,25 @@
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
-import { joinStreams } from '../../../mesh/index.ts';
+import type { StoreView } from '../../../consensus/index.ts';
+import { joinStreams, requestFromZone, respondToZone } from '../../../mesh/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
 import { asSkeinError, failed, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
+import { sharingOf } from './charter.ts';
+import { labelsSchema, podDescriptionSchema, REPORTED_LIMIT } from './endpoint-reports.ts';
+import type { PodDescription } from './endpoint-reports.ts';
 
 const NAME_LIMIT = 253;
 const name = z.string().min(1).max(NAME_LIMIT);
+
+/** A client inside the requesting zone. An external client has no identity, only an address. */
+const identitySchema = z.union([
+  z.object({ type: z.literal('pod'), namespace: name, labels: labelsSchema }),
+  /** `foreign-pod` is a pod of a namespace that the two zones do not share. */
+  z.object({ type: z.enum(['foreign-pod', 'proxy', 'host']) }),
+]);
+export type ClientIdentity = z.infer<typeof identitySchema>;
 
 const serviceTarget = z.object({
   to: z.literal('service'),
@@ -21,14 +33,56 @@ const serviceTarget = z.object({
   port: z.union([name, z.int().min(1).max(65_535)]),
   /** The client, so that session affinity routes it to the same pod again. */
   client: z.string().max(NAME_LIMIT).default(''),
+  /** Release 0.2.0 neither sends nor reads this field. */
+  identity: identitySchema.optional(),
 });
-export type ServiceTarget = z.infer<typeof serviceTarget>;
+
+/** A separate target, because 0.2.0 would ignore the fields that it adds. Only for zones that report their endpoints. */
+const endpointTarget = serviceTarget.extend({
+  to: z.literal('endpoint'),
+  /** UDP is framed as in `datagram-stream.ts`. */
+  protocol: z.enum(['TCP', 'UDP']),
+  /** One pod of the Service. `port` is then the pod's own port. */
+  pod: name.optional(),
+  /** The only groups of endpoints that the client's egress rules allow. */
+  groups: z.array(z.int()).max(REPORTED_LIMIT).optional(),
+});
+export type EndpointTarget = z.infer<typeof endpointTarget>;
 
 const crossZoneTargetSchema = z.discriminatedUnion('to', [
   serviceTarget,
+  endpointTarget,
   z.object({ to: z.literal('api') }),
+  /** Not a connection: the response is one message. */
+  z.object({ to: z.literal('pod-description'), namespace: name, pod: name }),
 ]);
-type CrossZoneTarget = z.input<typeof crossZoneTargetSchema>;
+export type CrossZoneTarget = z.input<typeof crossZoneTargetSchema>;
+
+/** Whether this zone and `zone` both have the namespace. Zones connect to, and speak about, no other namespace. */
+export function isSharedWithZone(
+  records: Pick<StoreView, 'get'>,
+  namespace: string,
+  zone: string,
+): boolean {
+  const sharing = sharingOf(records, namespace);
+  return sharing !== undefined && (sharing.home === zone || sharing.among.includes(zone));
+}
+
+const DESCRIPTION_TIMEOUT_MS = 3_000;
+
+/** Asks a zone about one of its pods. The description is absent if it has no such pod. */
+export const requestPodDescription = (
+  links: Pick<FederationLinks, 'open'>,
+  clock: Clock,
+  { zone, ...pod }: { readonly zone: string; readonly namespace: string; readonly pod: string },
+): Promise<Result<{ readonly description?: PodDescription | undefined }>> =>
+  requestFromZone(links, clock, {
+    zone,
+    service: 'connect',
+    ask: { to: 'pod-description', ...pod },
+    answer: z.object({ description: podDescriptionSchema.optional() }),
+    withinMs: DESCRIPTION_TIMEOUT_MS,
+  });
 
 const REFUSED = 0;
 const CONNECTED = 1;
@@ -99,7 +153,12 @@ function hangUp(stream: Duplex, lastBytes?: Uint8Array): void {
 
 /** The handlers for incoming cross-zone connections. A handler refuses a connection by returning undefined. */
 export interface CrossZoneHandlers {
-  readonly service: (from: string, target: ServiceTarget) => Promise<Duplex | undefined>;
+  readonly service: (from: string, target: EndpointTarget) => Promise<Duplex | undefined>;
+  readonly describePod: (
+    from: string,
+    namespace: string,
+    pod: string,
+  ) => PodDescription | undefined;
   readonly api?: () => Promise<Duplex | undefined>;
 }
 
@@ -114,7 +173,14 @@ export const acceptCrossZoneConnections = (
     const target = crossZoneTargetSchema.safeParse(header);
     if (!target.success) return refuse();
     const { data } = target;
-    const entering = data.to === 'api' ? entrances.api?.() : entrances.service(from, data);
+    if (data.to === 'pod-description') {
+      const description = entrances.describePod(from, data.namespace, data.pod);
+      return respondToZone(remote, description === undefined ? {} : { description });
+    }
+    const entering =
+      data.to === 'api'
+        ? entrances.api?.()
+        : entrances.service(from, { protocol: 'TCP', ...data, to: 'endpoint' });
     Promise.resolve(entering).then((inner) => {
       if (inner === undefined) return refuse();
       if (remote.destroyed) return void inner.destroy();

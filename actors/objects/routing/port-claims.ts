@@ -12,8 +12,6 @@ import { isOurs, isProtocolServed } from '../ingress/gateway/gateway-listeners.t
 import { DEFAULT_LISTEN_PORTS } from '../ingress/http-routes.ts';
 import { servedClassOf } from '../ingress/ingress-classes.ts';
 import type { ObjectView } from '../objects.ts';
-import { storeKey } from '../store/object-keys.ts';
-import { readOrigin } from '../federation/mirror-origins.ts';
 import { rangeOwnerOf } from './foreign-addresses.ts';
 import { isLeftToOthers } from './load-balancing.ts';
 import { networkOf } from './zone-network.ts';
@@ -58,13 +56,11 @@ const sourceOf = (kind: KindId, { metadata }: Pick<Stored<'Pod'>, 'metadata'>) =
 export const serviceClaimant = (namespace: string, name: string): string =>
   `Service ${namespace}/${name}`;
 
-/** Whether this zone gives the Service its addresses. A mirrored Service shows those of its home zone. */
+/** Whether this zone gives the Service its addresses. Each zone does so for its own mirror of a shared Service. */
 export function isBalancedHere(service: Stored<'Service'>, records: StoreView): boolean {
-  const { namespace = '', name = '', deletionTimestamp } = service.metadata ?? {};
   return (
     service.spec?.type === 'LoadBalancer' &&
-    deletionTimestamp === undefined &&
-    readOrigin(records, storeKey({ kind: 'Service', namespace, name })) === undefined &&
+    service.metadata?.deletionTimestamp === undefined &&
     !isLeftToOthers(service, networkOf(records))
   );
 }

@@ -14,6 +14,7 @@ import {
 } from '../../values/cidr.ts';
 import type { Address, Cidr } from '../../values/cidr.ts';
 import { isHealthChecked } from '../../kinds/core/service-validation.ts';
+import { SERVING_DUTY } from '../federation/pod-aliases.ts';
 import { API_SERVICE, DNS_SERVICE } from './cluster-addresses.ts';
 import { addedRanges, addedRangesKey } from './added-ranges.ts';
 import { familyOf } from './range-rules.ts';
@@ -38,7 +39,7 @@ export const addressKey = (address: string): string => `/skein/service-addresses
 const keyAsked = (text: string): string => addressKey(canonicalAddress(text) ?? text);
 export const nodePortKey = (port: number): string => `/skein/service-node-ports/${port}`;
 
-/** Addresses and ports are allocated and released only together with a write of their Service. */
+/** Addresses and ports are allocated and released only together with a write of their Service, or as its pod aliases. */
 export const addressRules: readonly RecordRule[] = [
   addressKey(''),
   '/skein/service-node-ports/',
@@ -51,7 +52,8 @@ export const addressRules: readonly RecordRule[] = [
     if (isTakenOver && among.view.getByUid('Service', holder) !== undefined) {
       return 'another Service has it';
     }
-    return writesUid(among, 'Service', value ?? holder ?? '')
+    const isAlias = among.behalf?.type === 'duty' && among.behalf.duty === SERVING_DUTY;
+    return isAlias || writesUid(among, 'Service', value ?? holder ?? '')
       ? undefined
       : 'its Service is not written in the same transaction';
   },
@@ -132,7 +134,7 @@ function search(
   count: number,
   probes: number,
   keyOf: (index: number) => string,
-  taken: ReadonlySet<string>,
+  taken: Pick<ReadonlySet<string>, 'has'>,
 ): { readonly index: number; readonly allocation: Allocation } | undefined {
   const start = hash(context.seed) % count;
   for (let probe = 0; probe < Math.min(count, probes); probe++) {
@@ -182,6 +184,29 @@ function allocateAddress(
     if (found !== undefined) return [addressOf(found.index), found.allocation];
   }
   throw refuse('spec.clusterIP', `no address of ${names} is free: add a range, as a ServiceCIDR`);
+}
+
+/** How many addresses the smallest of the zone's own ranges has for Services. */
+export const serviceAddressCount = ({ services }: ZoneNetwork): number =>
+  Math.min(...services.map((range) => countIn(parseCidr(range)!)));
+
+/** Allocates a further address for a Service, other than those in `taken`; undefined if the range is full. */
+export function allocateAlias(
+  name: string,
+  context: AllocationContext,
+  taken: ReadonlySet<string>,
+): { readonly address: string; readonly allocation: Allocation } | undefined {
+  const [range, network] = [parseCidr(name)!, networkOf(context.view)];
+  const reserved = new Set(
+    [dnsAddressOf(network), apiAddressOf(network), ...taken].map(addressKey),
+  );
+  const has = (key: string): boolean =>
+    reserved.has(key) || context.view.get(key)?.value === context.uid;
+  const addressOf = (index: number): string =>
+    formatAddress(addressAt(range, FIRST_OFFSET + index));
+  const keyOf = (index: number): string => addressKey(addressOf(index));
+  const found = search(context, countIn(range), ADDRESS_PROBES_LIMIT, keyOf, { has });
+  return found && { address: addressOf(found.index), allocation: found.allocation };
 }
 
 /** A Service that drops its second IP family need not clear that family's fields itself. */

@@ -1,8 +1,9 @@
 // The federation feature: links to other zones, the charter, mirroring of shared namespaces, and replica distribution.
 
 import { serveRemoteWrites } from '../../api/federation/remote-writes.ts';
-import { routeRemoteConnections } from '../../node/routing/federation/remote-connections.ts';
-import { createPolicyEvaluator } from '../../node/routing/policies/policy-evaluator.ts';
+import { dialDatagrams } from '../../node/containers/streams/dial-datagrams.ts';
+import { dial } from '../../node/containers/streams/local-pod-streams.ts';
+import { remoteConnectionHandlers } from '../../node/routing/federation/remote-connections.ts';
 import { acceptCrossZoneConnections } from '../../objects/federation/cross-zone-connection.ts';
 import { createCharterClient } from '../../zone/federation/charter/charter-client.ts';
 import { charterDuty } from '../../zone/federation/charter/charter-duty.ts';
@@ -38,15 +39,13 @@ export const federationFeature: Feature = {
     ];
   },
   recordRules: () => [...charterRules, ...distributionRules, ...mirroringRules],
-  start: ({ options: { name: node }, ports, parts, access, streams }) => {
+  start: ({ options: { name: node }, ports, parts, streams }) => {
     const { clock, random, log, api } = ports;
     const { store, objects, mesh, federation } = parts;
-    const evaluator = access?.policyEvaluator ?? createPolicyEvaluator(objects.view, node);
-    const pods = { view: objects.view, mesh, streams, policyEvaluator: evaluator };
-    const service = routeRemoteConnections({ node, records: store.view, ...pods, clock, random });
+    const pods = { node, records: store.view, view: objects.view, mesh, streams, clock, random };
     const closers = [
       acceptCrossZoneConnections(federation, {
-        service,
+        ...remoteConnectionHandlers({ ...pods, dial, dialDatagrams }),
         ...(api.enter !== undefined && { api: api.enter }),
       }),
       answerOffers({ federation, offerHere: createOffers({ ...parts, clock }) }),

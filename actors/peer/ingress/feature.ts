@@ -3,9 +3,14 @@
 import { ingressActor } from '../../node/ingress/ingress-actor.ts';
 import type { IngressOptions } from '../../node/ingress/ingress-actor.ts';
 import { policyProblems } from '../../node/ingress/policy-problems.ts';
+import { remoteEnd } from '../../node/routing/federation/remote-policies.ts';
+import { createRemoteZones } from '../../node/routing/federation/remote-zones.ts';
 import { PROXY_USERS } from '../../node/routing/pod-network/pod-network-rules.ts';
 import { CLUSTER_POLICY } from '../../node/routing/policies/policies-in-view.ts';
+import { proxyListenerSources } from '../../node/routing/policies/proxy-identity.ts';
+import { PROXY_SOURCES } from '../../node/routing/services/base-rules.ts';
 import { familyOf } from '../../node/routing/services/frontends.ts';
+import { sharingOf } from '../../objects/federation/charter.ts';
 import { ingressConfigRule, readIngressConfig } from '../../objects/ingress/nginx/zone-config.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
 import { bootstrapRule } from '../../zone/duties/bootstrap-controller.ts';
@@ -24,7 +29,17 @@ export const ingressFeature: Feature = {
     ingressDuties(store, objects, ports.api.acme, {
       kinds: ['NetworkPolicy', CLUSTER_POLICY],
       problemsOf: (view, ingress, service) =>
-        policyProblems(view, ingress, readIngressConfig(store.view), service),
+        policyProblems(
+          view,
+          ingress,
+          readIngressConfig(store.view),
+          service,
+          (namespace) =>
+            sharingOf(store.view, namespace) && {
+              ...remoteEnd(networkOf(store.view)),
+              isProxy: true,
+            },
+        ),
     }),
   recordRules: () => [
     bootstrapRule(ingressClassBootstrap),
@@ -44,13 +59,18 @@ export const ingressFeature: Feature = {
 
 function spawnIngress(
   nodeName: string,
-  { system, mesh, objects, store }: OpenedParts,
+  { system, mesh, objects, store, federation }: OpenedParts,
   { proxy, listeners, hasClusterAddresses, podNetwork, nftables, status }: RunningNode,
 ): void {
   if (proxy === undefined) return;
   const identifyProxy = (): void => {
     const uid = proxy.workerUid?.();
-    if (uid === undefined || podNetwork === undefined) return;
+    if (uid === undefined) return;
+    for (const value of proxyListenerSources(networkOf(store.view))) {
+      const source = { type: 'element', in: PROXY_SOURCES, key: String(uid), value } as const;
+      nftables?.rules.change(familyOf(value), [source]);
+    }
+    if (podNetwork === undefined) return;
     for (const family of new Set(networkOf(store.view).pods.map(familyOf))) {
       nftables?.rules.change(family, [{ type: 'element', in: PROXY_USERS, key: String(uid) }]);
     }
@@ -77,6 +97,7 @@ function spawnIngress(
     proxy,
     listenerOf,
     report,
+    remoteZones: createRemoteZones(store, federation),
     podPaths: podNetwork?.podPaths,
   };
   system.spawn('ingress', ingressActor, options, supervision);

@@ -17,7 +17,7 @@ import type { ConnectionEnd, PolicyDenial } from '../../node/routing/policies/ve
 
 const PROTOCOLS = ['TCP', 'UDP', 'SCTP'];
 
-interface Refused {
+export interface Refused {
   readonly code: 'forbidden' | 'invalid' | 'not-found';
   readonly why: string;
 }
@@ -44,25 +44,15 @@ export function explainConnection(
   const { name = '', namespace = '' } = pod.metadata ?? {};
   const caller = callerNamed(view, namespace, from, may);
   if ('code' in caller) return caller;
-  const doors = port === null ? declaredPorts(pod) : portNamed(port);
-  if (doors.length === 0) {
-    const why =
-      port === null
-        ? `pod ${name} declares no port: name one with --port`
-        : `"${port}" is not a port: use a form such as 80 or 53/UDP`;
-    return { code: 'invalid', why };
-  }
+  const ports = targetPorts(name, declaredPorts(pod), port);
+  if ('code' in ports) return ports;
   const target = `pod ${namespace}/${name}`;
   const to = partyOfPod(view, pod);
   const lines = sourcesOf(view, caller, pod).flatMap((source) =>
-    doors.map((portSpec) => {
+    ports.map((portSpec) => {
       const isLocal = source.node !== undefined && source.node === pod.spec?.nodeName;
       const refusal = isLocal ? undefined : refusalIn(view, { from: source, to, ...portSpec });
-      const at = `${portSpec.port}/${portSpec.protocol}`;
-      if (refusal === undefined) {
-        return `Network policies let ${source.called} connect to ${target} at ${at}.`;
-      }
-      return `${refusalText(refusal, source.called, target, at)}.`;
+      return verdictText(refusal, source.called, target, portSpec);
     }),
   );
   return { text: lines.join('\n') };
@@ -84,16 +74,48 @@ function sourcesOf(view: ObjectView, caller: Caller, pod: Stored<'Pod'>): readon
   return [seen(remote.host, caller.called), ...(caller.called.startsWith('pod ') ? [] : [proxy])];
 }
 
-function refusalText(
-  { direction, policies }: PolicyDenial,
+/** The port that the user has named, or else the declared ports of the pod. */
+export function targetPorts(
+  pod: string,
+  declared: readonly TargetPort[],
+  port: string | null,
+): readonly TargetPort[] | Refused {
+  const ports = port === null ? declared : portNamed(port);
+  if (ports.length > 0) return ports;
+  const why =
+    port === null
+      ? `pod ${pod} declares no port: name one with --port`
+      : `"${port}" is not a port: use a form such as 80 or 53/UDP`;
+  return { code: 'invalid', why };
+}
+
+export function verdictText(
+  denial: PolicyDenial | undefined,
   caller: string,
   target: string,
-  at: string,
+  { port, protocol }: TargetPort,
 ): string {
-  const names = policies.join(', ');
-  return direction === 'out'
-    ? `${caller} may not connect to ${target} at ${at}: egress denied by ${names}`
-    : `${target} accepts nothing from ${caller} at ${at}: ingress denied by ${names}`;
+  const at = `${port}/${protocol}`;
+  if (denial === undefined) return `Network policies let ${caller} connect to ${target} at ${at}.`;
+  const names = denial.policies.join(', ');
+  return denial.direction === 'out'
+    ? `${caller} may not connect to ${target} at ${at}: egress denied by ${names}.`
+    : `${target} accepts nothing from ${caller} at ${at}: ingress denied by ${names}.`;
+}
+
+export const withoutKind = (from: string): string => from.replace(/^pods?\//, '');
+
+/** Parses POD or NAMESPACE/POD, and checks that the user may see that pod. */
+export function podNamed(
+  text: string,
+  home: string,
+  may: ExtraRequest['may'],
+): { readonly namespace: string; readonly name: string } | Refused {
+  const [name = '', namespace = home] = text.split('/').toReversed();
+  const action = { group: '', resource: 'pods', subresource: '', name, verb: 'get', namespace };
+  return may(action)
+    ? { namespace, name }
+    : { code: 'forbidden', why: `you may not see pods in namespace ${namespace}` };
 }
 
 function callerNamed(
@@ -109,12 +131,9 @@ function callerNamed(
     const node = view.list('Node').find((one) => addressesOfNode(one).includes(from));
     return { called: from, node: node?.metadata?.name, ...partyAt(view, from) };
   }
-  const called = at?.[0] ?? from.replace(/^pods?\//, '');
-  const [name = '', namespace = home] = called.split('/').toReversed();
-  const action = { group: '', resource: 'pods', subresource: '', name, verb: 'get', namespace };
-  if (!may(action)) {
-    return { code: 'forbidden', why: `you may not see pods in namespace ${namespace}` };
-  }
+  const named = podNamed(at?.[0] ?? withoutKind(from), home, may);
+  if ('code' in named) return named;
+  const { namespace, name } = named;
   const pod = view.get('Pod', namespace, name);
   if (pod !== undefined) {
     const node = pod.spec?.hostNetwork === true ? pod.spec.nodeName : undefined;

@@ -1,6 +1,7 @@
 // The routing feature: Service addresses, DNS, the pod network and network policies.
 
 import { podRangeRule } from '../../node/containers/node-status/pod-range.ts';
+import { aliasesRule } from '../../objects/federation/pod-aliases.ts';
 import { addedRangesRule } from '../../objects/routing/added-ranges.ts';
 import { poolRule } from '../../objects/routing/address-pool.ts';
 import { dnsSettingsRule } from '../../objects/routing/dns-settings.ts';
@@ -36,6 +37,7 @@ export const routingFeature: Feature = {
     addedRangesRule,
     poolRule,
     portOrderRule,
+    aliasesRule,
     bootstrapRule(clusterPolicyBootstrap),
     ...addressRules,
   ],

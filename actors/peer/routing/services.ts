@@ -7,7 +7,9 @@ import { createBalancer } from '../../node/routing/balancer.ts';
 import { createCustomNames } from '../../node/routing/dns/custom-names.ts';
 import { dnsActor } from '../../node/routing/dns/dns-actor.ts';
 import { dnsFailoverActor } from '../../node/routing/dns/dns-failover-actor.ts';
-import { createRemoteZoneRouter } from '../../node/routing/federation/serving-zones.ts';
+import { createRemoteZones } from '../../node/routing/federation/remote-zones.ts';
+import { localClients } from '../../node/routing/federation/local-clients.ts';
+import { createZoneDialer } from '../../node/routing/federation/zone-dialer.ts';
 import { createForwarder } from '../../node/routing/forwarder.ts';
 import { podRangesOf } from '../../node/routing/pod-network/remote-machines.ts';
 import { tunnelAddress } from '../../node/routing/pod-network/route-plan.ts';
@@ -36,13 +38,18 @@ export function spawnRouting(
     hasClusterAddresses,
     streams,
     policyEvaluator,
+    runningPods,
   }: NodeParts,
 ): void {
   const network = networkOf(store.view);
   const ranges = createServiceRanges(store.view);
   const balancer = createBalancer();
-  const remoteZones = createRemoteZoneRouter(store, federation, ports.clock);
-  const reach = { streams, dial, dialDatagrams, remoteZones, policyEvaluator };
+  const remoteZones = createRemoteZones(store, federation);
+  const shared = { view: objects.view, records: store.view, remoteZones, clock: ports.clock };
+  const clients = localClients({ ...shared, node, runningPods, isKernel: nftables !== undefined });
+  const dialZone = createZoneDialer({ ...shared, links: federation, clientAt: clients.clientAt });
+  const { isProxy } = clients;
+  const reach = { streams, dial, dialDatagrams, dialZone, isProxy, policyEvaluator };
   const { listener, datagramListener, ownPorts = [] } = ports.services;
   system.spawn(
     'routing',
@@ -89,7 +96,13 @@ export function spawnRouting(
   const pool = { node, store, view: objects.view, mesh, announcer };
   system.spawn('pool', poolActor, pool, supervision);
   const customNames = createCustomNames(store.view);
-  const names = { view: objects.view, network, customNames, sockets, resolvers };
+  const names = {
+    view: { ...objects.view, remoteZones },
+    network,
+    customNames,
+    sockets,
+    resolvers,
+  };
   system.spawn('dns', dnsActor, names, supervision);
   if (nftables === undefined || podNetwork === undefined) return;
   // While a peer is down, other peers answer its pods' DNS queries at their addresses in the pod network.

@@ -11,7 +11,8 @@ import { explainPod } from '../../zone/scheduling/explanation.ts';
 import type { Explanation } from '../../zone/scheduling/explanation.ts';
 import { clusterSnapshot } from './cluster-snapshot.ts';
 import type { SnapshotDependencies } from './cluster-snapshot.ts';
-import { explainConnection } from '../routing/connection-explanation.ts';
+import { explainZoneConnection } from '../routing/zone-connection-explanation.ts';
+import type { ConnectionDependencies } from '../routing/zone-connection-explanation.ts';
 import { explainDeployment } from './deployment-explanation.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
@@ -34,7 +35,9 @@ const EXPLAINERS: Readonly<Record<string, Explainer>> = {
 const EVENTS_LIMIT = 50;
 
 /** The name of an explanation is `pods.NAME`. */
-export const explanations = (deps: SnapshotDependencies): ExtraResource => ({
+export const explanations = (
+  deps: SnapshotDependencies & ConnectionDependencies,
+): ExtraResource => ({
   plural: 'explanations',
   singular: 'explanation',
   kind: 'Explanation',
@@ -44,31 +47,31 @@ export const explanations = (deps: SnapshotDependencies): ExtraResource => ({
     'policies allow a connection to the pod.',
   namespaced: true,
   verbs: ['get'],
-  handler: ({ namespace, name, may, query }) => {
+  handler: async ({ namespace, name, may, query }) => {
     const dot = name.indexOf('.');
     const plural = name.slice(0, Math.max(0, dot));
     if (!Object.hasOwn(EXPLAINERS, plural)) {
       const kinds = Object.keys(EXPLAINERS).join(', ');
       return refuse('invalid', `${name} is not KIND.NAME with one of these kinds: ${kinds}`);
     }
-    const found = EXPLAINERS[plural]!(deps, namespace, name.slice(dot + 1), may);
-    if (found === undefined) {
-      return refuse('not-found', `${plural} "${name.slice(dot + 1)}" not found`);
-    }
     const from = query.get('from');
     if (from !== null) {
-      const pod = deps.objects.view.get('Pod', namespace, name.slice(dot + 1));
-      if (plural !== 'pods' || pod === undefined) {
+      if (plural !== 'pods') {
         return refuse(
           'invalid',
           `connections can be explained only for a pod, and ${name} is not one`,
         );
       }
+      const pod = { namespace, name: name.slice(dot + 1) };
       const asked = { from, port: query.get('port') };
-      const explained = explainConnection(deps.objects.view, pod, asked, may);
+      const explained = await explainZoneConnection(deps, pod, asked, may);
       if ('code' in explained) return refuse(explained.code, explained.why);
       const status = { summary: explained.text, nodes: [], events: [] };
       return reply({ kind: 'Explanation', apiVersion, metadata: { name, namespace }, status });
+    }
+    const found = EXPLAINERS[plural]!(deps, namespace, name.slice(dot + 1), may);
+    if (found === undefined) {
+      return refuse('not-found', `${plural} "${name.slice(dot + 1)}" not found`);
     }
     return reply({
       kind: 'Explanation',

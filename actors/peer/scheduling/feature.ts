@@ -23,7 +23,7 @@ export const schedulingFeature: Feature = {
   ],
   start: ({ parts, ports: { clock } }) => ({
     resources: [
-      explanations({ ...parts, clock }),
+      explanations({ ...parts, clock, links: parts.federation }),
       allocations(parts),
       rebalances({ ...parts, clock }),
     ],

@@ -2,23 +2,15 @@
 
 import { dial } from '../../../actors/node/containers/streams/local-pod-streams.ts';
 import { createBalancer } from '../../../actors/node/routing/balancer.ts';
-import { createRemoteZoneRouter } from '../../../actors/node/routing/federation/serving-zones.ts';
 import { createForwarder } from '../../../actors/node/routing/forwarder.ts';
 import { createTcpProxyListener } from '../../../actors/node/routing/tcp-proxy-listener.ts';
-import { standaloneLinks } from '../../../mesh/index.ts';
 import { createSystemClock } from '../../../runtime/index.ts';
-import { createMemoryStore } from '../../actors/objects/memory-store.ts';
 import { someRoute } from '../../actors/node/routing/some-route.ts';
 
 const [host = '', port, backend = '', backendPort] = process.argv.slice(2);
 const clock = createSystemClock();
-const elsewhere = createRemoteZoneRouter(createMemoryStore(), standaloneLinks, clock);
 const streams = { connect: () => dial(backend, Number(backendPort)) };
-const forwarder = createForwarder(
-  { streams, dial, remoteZones: elsewhere },
-  createBalancer(),
-  clock,
-);
+const forwarder = createForwarder({ streams, dial }, createBalancer(), clock);
 const route = someRoute({ endpoints: [{ node: 'n', podUid: 'p', port: Number(backendPort) }] });
 const opened = await createTcpProxyListener().listen(host, Number(port), (connection, client) => {
   void forwarder.accept(route, connection, client);

@@ -11,14 +11,21 @@ import { CLUSTER_DOMAIN } from '../../../objects/routing/cluster-addresses.ts';
 import { isIpAddress, isIpv4, isIpv6, withoutLeadingZeros } from '../../../values/ip-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { slicesOfService } from '../../../objects/routing/service-slices.ts';
+import type { RemoteZones } from '../federation/remote-zones.ts';
+import { slicesForDns } from '../federation/shared-routes.ts';
 
 export type ClusterRecord =
   | { readonly type: 'A' | 'AAAA' | 'PTR' | 'TXT'; readonly data: string }
   | { readonly type: 'CNAME'; readonly data: string }
   | { readonly type: 'SRV'; readonly data: SrvData };
 
-export type NameView = Pick<ObjectView, 'get' | 'listSelected' | 'listLeadingTo'>;
+export interface NameView extends Pick<
+  ObjectView,
+  'get' | 'getByUid' | 'listSelected' | 'listLeadingTo'
+> {
+  /** Adds the pods of other zones. */
+  readonly remoteZones?: RemoteZones | undefined;
+}
 
 const SCHEMA_VERSION = '1.1.0';
 
@@ -127,9 +134,8 @@ export const hostOf = ({ hostname }: Endpoint, address: string): string =>
 export const domainOf = ({ metadata }: Stored<'Service'>): string =>
   `${metadata?.name}.${metadata?.namespace}.svc.${CLUSTER_DOMAIN}`;
 
-function readyPods({ metadata }: Stored<'Service'>, view: NameView) {
-  const { namespace = '', name = '' } = metadata ?? {};
-  return slicesOfService(view, namespace, name).flatMap(({ endpoints, ports = [] }) =>
+function readyPods(service: Stored<'Service'>, view: NameView) {
+  return slicesForDns(view, view.remoteZones, service).flatMap(({ endpoints, ports = [] }) =>
     endpoints
       .filter(({ conditions }) => conditions?.ready !== false)
       .flatMap((endpoint) =>

@@ -4,7 +4,7 @@
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { dnsAddressOf } from '../../../objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
-import type { ObjectView } from '../../../objects/objects.ts';
+import type { NameView } from './cluster-records.ts';
 import type { CustomNames } from './custom-names.ts';
 import type { DnsQueryHandler, DnsSockets } from './dns-sockets.ts';
 import { createDnsForwarder, createForwardingSlots } from './dns-forwarder.ts';
@@ -16,7 +16,7 @@ import type { MachineResolvers } from './upstream-servers.ts';
 const RETRY_MS = 5_000;
 
 export interface DnsOptions {
-  readonly view: ObjectView;
+  readonly view: NameView;
   readonly network: ZoneNetwork;
   readonly customNames?: CustomNames;
   readonly sockets: DnsSockets;

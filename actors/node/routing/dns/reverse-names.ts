@@ -1,21 +1,24 @@
 // Reverse DNS: the names of Services' addresses, and of pods behind headless Services. Pure.
 
 import { cidrContains, formatAddress, parseAddress, parseCidr } from '../../../values/cidr.ts';
-import type { ObjectView } from '../../../objects/objects.ts';
 import { SERVICE_LABEL } from '../../../objects/routing/service-slices.ts';
+import { slicesForDns } from '../federation/shared-routes.ts';
 import { domainOf, hostOf } from './cluster-records.ts';
+import type { NameView } from './cluster-records.ts';
 
 /** The names of an address; undefined when it has none. */
-export function namesOf(
-  address: string,
-  view: Pick<ObjectView, 'get' | 'listLeadingTo'>,
-): readonly string[] | undefined {
+export function namesOf(address: string, view: NameView): readonly string[] | undefined {
   const services = view.listLeadingTo('Service', { address }).map(domainOf);
-  const pods = view.listLeadingTo('EndpointSlice', { address }).flatMap((slice) => {
-    const { namespace = '', labels } = slice.metadata ?? {};
-    const service = view.get('Service', namespace, labels?.[SERVICE_LABEL] ?? '');
+  const { remoteZones } = view;
+  const owners = view.listLeadingTo('EndpointSlice', { address }).map(({ metadata }) => {
+    const { namespace = '', labels } = metadata ?? {};
+    return view.get('Service', namespace, labels?.[SERVICE_LABEL] ?? '');
+  });
+  const holder = view.getByUid('Service', remoteZones?.holderOf(address) ?? '');
+  const pods = [...owners, holder].flatMap((service) => {
     if (service?.spec?.clusterIP !== 'None') return [];
-    return slice.endpoints
+    return slicesForDns(view, remoteZones, service)
+      .flatMap(({ endpoints }) => endpoints)
       .filter((one) => one.conditions?.ready !== false && one.addresses.includes(address))
       .map((one) => `${hostOf(one, address)}.${domainOf(service)}`);
   });

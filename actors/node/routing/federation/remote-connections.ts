@@ -1,64 +1,150 @@
-// Routes connections from other zones to pods of this zone, and never on to a third zone.
+// Routes connections from other zones to endpoints of this zone, and never on to a third zone.
 
 import type { Duplex } from 'node:stream';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
-import type { Clock, Random } from '../../../../runtime/index.ts';
-import { failed, shuffled, SkeinError } from '../../../../runtime/index.ts';
+import type { Clock, Random, Result } from '../../../../runtime/index.ts';
+import { shuffled } from '../../../../runtime/index.ts';
+import { isSharedWithZone } from '../../../objects/federation/cross-zone-connection.ts';
+import type {
+  CrossZoneHandlers,
+  EndpointTarget,
+} from '../../../objects/federation/cross-zone-connection.ts';
+import {
+  describeEndpoints,
+  describePod,
+  groupOf,
+  reachablePorts,
+} from '../../../objects/federation/endpoint-reports.ts';
+import { localSlices, podAtAddress } from '../../../objects/federation/local-endpoints.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { PodStreams } from '../../../objects/containers/pod-streams.ts';
-import { sharingOf } from '../../../objects/federation/charter.ts';
-import type { CrossZoneHandlers } from '../../../objects/federation/cross-zone-connection.ts';
+import { isPodServed, slicesOfService } from '../../../objects/routing/service-slices.ts';
+import { networkOf } from '../../../objects/routing/zone-network.ts';
 import { byAffinity } from '../balancer.ts';
-import { connectToFirst } from '../forwarder.ts';
 import { nodeHealthOf } from '../endpoint-health.ts';
-import type { PolicyEvaluator } from '../policies/policy-evaluator.ts';
+import { ATTEMPTS_LIMIT, connectToFirst } from '../forwarder.ts';
+import type { EndpointDialers } from '../forwarder.ts';
+import { partyOfPod } from '../policies/policies-in-view.ts';
+import { refusalIn } from '../policies/policy-evaluator.ts';
 import { routesOf } from '../route-table.ts';
-import type { EndpointHealth, PodEndpoint } from '../route-table.ts';
+import type { Endpoint, EndpointHealth } from '../route-table.ts';
 import { proxiedService } from '../services/proxied-services.ts';
+import { createFlowTracker } from './datagram-flows.ts';
+import { remoteClientEnd } from './remote-policies.ts';
 
-export interface RemoteConnectionOptions {
+export interface RemoteConnectionOptions extends Required<
+  Pick<EndpointDialers, 'streams' | 'dial' | 'dialDatagrams'>
+> {
   /** The name of this peer. */
   readonly node: string;
   readonly records: Pick<StoreView, 'get'>;
   readonly view: ObjectView;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
-  readonly streams: Pick<PodStreams, 'connect'>;
-  readonly policyEvaluator?: PolicyEvaluator;
   readonly clock: Clock;
   readonly random: Random;
 }
 
-/** The pods of another zone are unknown here, so its clients count as external, whatever their address. */
-const NO_NODE = '';
+/** The endpoint for a connection to one pod: the pod must be behind the Service, and have the port. */
+function namedEndpoint(
+  { view, records }: RemoteConnectionOptions,
+  { namespace, service, pod: name = '', port, protocol }: EndpointTarget,
+): readonly Endpoint[] {
+  const pod = view.get('Pod', namespace, name);
+  if (pod === undefined || typeof port !== 'number') return [];
+  const slices = slicesOfService(view, namespace, service);
+  const hasPort = describeEndpoints(view, networkOf(records), namespace, slices)
+    .filter((one) => one.pod?.metadata?.uid === pod.metadata?.uid)
+    .flatMap(({ group }) => reachablePorts(group))
+    .some((one) => one.port === port && one.protocol === protocol);
+  return hasPort ? [{ node: pod.spec?.nodeName ?? '', podUid: pod.metadata?.uid ?? '', port }] : [];
+}
 
-/** Undefined if the Service is not shared with the requesting zone, or no pod can be reached. */
-export function routeRemoteConnections(
+function serviceEndpoints(
   options: RemoteConnectionOptions,
-): CrossZoneHandlers['service'] {
-  const { records, view, streams, policyEvaluator, clock, random } = options;
+  { namespace, service, port, protocol }: EndpointTarget,
+): readonly Endpoint[] {
+  const { view, records, node } = options;
+  const proxied = proxiedService(view, namespace, service);
+  if (proxied === undefined) return [];
   const health: EndpointHealth = {
-    node: options.node,
-    isReachable: (node) => nodeHealthOf(options, node).isReachable,
-    isDoubted: (node, pod) => nodeHealthOf(options, node).unready.includes(pod),
+    node,
+    isReachable: (other) => nodeHealthOf(options, other).isReachable,
+    isDoubted: (other, pod) => nodeHealthOf(options, other).unready.includes(pod),
   };
-  const connectTo = async (pod: PodEndpoint, client: string): ReturnType<PodStreams['connect']> => {
-    const isLet = policyEvaluator?.mayReach(client, { ...pod, protocol: 'TCP' }, NO_NODE) ?? true;
-    return isLet
-      ? streams.connect({ node: pod.node, uid: pod.podUid }, pod.port)
-      : failed(new SkeinError('forbidden', 'a network policy refuses the connection'));
+  const slices = localSlices(view, records, proxied.service, proxied.slices);
+  const route = routesOf(proxied.service, slices, health).find(
+    (one) => one.protocol === protocol && (one.port === port || one.portName === port),
+  );
+  return route?.endpoints ?? [];
+}
+
+/** The first endpoints to try, of those that the client's zone has allowed and whose ingress rules admit the client. */
+function admittedEndpoints(
+  options: RemoteConnectionOptions,
+  zone: string,
+  target: EndpointTarget,
+): readonly Endpoint[] {
+  const { view, records, random } = options;
+  const { namespace, service, client, groups, protocol } = target;
+  const from = remoteClientEnd(view, records, zone, target);
+  const isAdmitted = (endpoint: Endpoint): boolean => {
+    const pod =
+      'podUid' in endpoint
+        ? view.getByUid('Pod', endpoint.podUid)
+        : podAtAddress(view, networkOf(records), endpoint.address);
+    if (groups?.includes(groupOf(pod, namespace).id) === false) return false;
+    if (pod === undefined) return 'address' in endpoint;
+    const connection = { from, to: partyOfPod(view, pod), port: endpoint.port, protocol };
+    return refusalIn(view, connection, 'in') === undefined;
   };
-  return async (from, { namespace, service: name, port, client }): Promise<Duplex | undefined> => {
-    const sharing = sharingOf(records, namespace);
-    if (sharing === undefined || ![...sharing.among, sharing.home].includes(from)) return undefined;
-    const proxied = proxiedService(view, namespace, name);
-    if (proxied === undefined) return undefined;
-    const route = routesOf(proxied.service, proxied.slices, health).find(
-      (one) => one.protocol === 'TCP' && (one.port === port || one.portName === port),
-    );
-    if (route === undefined) return undefined;
-    const pods = route.endpoints.filter((endpoint) => 'podUid' in endpoint);
-    const order = route.isSticky ? byAffinity(pods, client) : shuffled(random, pods);
-    return connectToFirst(order, (pod) => connectTo(pod, client), clock);
+  const all = (target.pod === undefined ? serviceEndpoints : namedEndpoint)(options, target);
+  const isSticky = view.get('Service', namespace, service)?.spec?.sessionAffinity === 'ClientIP';
+  const admitted: Endpoint[] = [];
+  for (const endpoint of isSticky ? byAffinity(all, client) : shuffled(random, all)) {
+    if (admitted.length < ATTEMPTS_LIMIT && isAdmitted(endpoint)) admitted.push(endpoint);
+  }
+  return admitted;
+}
+
+function dialEndpoint(
+  { streams, dial, dialDatagrams }: RemoteConnectionOptions,
+  endpoint: Endpoint,
+  protocol: EndpointTarget['protocol'],
+): Promise<Result<Duplex>> {
+  if ('address' in endpoint) {
+    return (protocol === 'UDP' ? dialDatagrams : dial)(endpoint.address, endpoint.port);
+  }
+  const { node, podUid: uid, port } = endpoint;
+  return streams.connect({ node, uid }, port, undefined, protocol);
+}
+
+/** Undefined if the Service is not shared with the requesting zone, or no endpoint can be reached. */
+function routeRemoteConnections(options: RemoteConnectionOptions): CrossZoneHandlers['service'] {
+  const { records, view, clock } = options;
+  const trackFlow = createFlowTracker(clock);
+  return async (zone, target): Promise<Duplex | undefined> => {
+    const { namespace, protocol } = target;
+    if (!isSharedWithZone(records, namespace, zone)) return undefined;
+    let chosen: Endpoint | undefined;
+    const connect = (endpoint: Endpoint): Promise<Result<Duplex>> =>
+      dialEndpoint(options, (chosen = endpoint), protocol);
+    const stream = await connectToFirst(admittedEndpoints(options, zone, target), connect, clock);
+    if (stream === undefined || protocol === 'TCP') return stream;
+    // A client that keeps sending would otherwise stay with a pod that has gone.
+    const uid = chosen !== undefined && 'podUid' in chosen ? chosen.podUid : undefined;
+    const isValid = (): boolean =>
+      uid === undefined ||
+      (target.pod === undefined ? isPodServed(view, uid) : view.getByUid('Pod', uid) !== undefined);
+    return trackFlow(namespace, stream, isValid);
   };
 }
+
+export const remoteConnectionHandlers = (
+  options: RemoteConnectionOptions,
+): Omit<CrossZoneHandlers, 'api'> => ({
+  service: routeRemoteConnections(options),
+  describePod: (zone, namespace, name) => {
+    const pod = options.view.get('Pod', namespace, name);
+    return pod && isSharedWithZone(options.records, namespace, zone) ? describePod(pod) : undefined;
+  },
+});

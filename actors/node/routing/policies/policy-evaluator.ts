@@ -13,8 +13,8 @@ import {
   policiesOfNamespace,
 } from './policies-in-view.ts';
 import type { RunningPods } from './running-pods.ts';
-import type { TrafficPolicy } from './traffic-policy.ts';
-import { refusalOf } from './verdict.ts';
+import type { Direction, TrafficPolicy } from './traffic-policy.ts';
+import { policiesSelecting, refusalAt, refusalOf } from './verdict.ts';
 import type { Connection, ConnectionEnd, PolicyDenial } from './verdict.ts';
 
 interface PodPort {
@@ -31,7 +31,7 @@ interface AddressPort {
 }
 
 export interface PolicyEvaluator {
-  /** `from` is the client's address on the machine of `node`, which defaults to this one. '' means another zone. */
+  /** `from` is the client's address on the machine of `node`, which defaults to this one. */
   readonly mayReach: (from: string, to: PodPort | AddressPort, node?: string) => boolean;
 }
 
@@ -68,11 +68,10 @@ export const createPolicyEvaluator = (
 });
 
 /** A host process that connects to a cluster IP has that IP as its source address, too. */
-function isOfMachine(view: PolicyView, from: string, node: string): boolean {
+export function isOfMachine(view: PolicyView, from: string, node: string): boolean {
   const plain = plainAddress(from);
   // Older peers do not send the client's address.
   if (plain === undefined) return true;
-  if (node === '') return false;
   const address = formatAddress(plain);
   if (specialIpProblems(address).length > 0) return true;
   if (view.listLeadingTo('Service', { address }).length > 0) return true;
@@ -80,18 +79,34 @@ function isOfMachine(view: PolicyView, from: string, node: string): boolean {
   return addresses.some((own) => own.address === address);
 }
 
-/** Evaluates all policies that select either end of the connection. */
-export function refusalIn(view: PolicyView, connection: Connection): PolicyDenial | undefined {
-  const namespaces = [connection.from, connection.to].flatMap(({ pod }) => pod?.namespace ?? []);
-  if (namespaces.length === 0) return undefined;
-  const policies: readonly TrafficPolicy[] = [
+/** The policies that may select one of these ends. */
+function policiesFor(view: PolicyView, ends: readonly ConnectionEnd[]): readonly TrafficPolicy[] {
+  const namespaces = [...new Set(ends.flatMap(({ pod }) => pod?.namespace ?? []))];
+  if (namespaces.length === 0) return [];
+  return [
     ...policiesOfCluster(view),
-    ...[...new Set(namespaces)].flatMap((namespace) => policiesOfNamespace(view, namespace)),
+    ...namespaces.flatMap((namespace) => policiesOfNamespace(view, namespace)),
   ];
-  return policies.length === 0 ? undefined : refusalOf(policies, connection);
 }
 
-function podHere(pods: RunningPods, from: string): Stored<'Pod'> | undefined {
+/** Evaluates the policies that select either end of the connection, or those of one direction. */
+export function refusalIn(
+  view: PolicyView,
+  connection: Connection,
+  only?: Direction,
+): PolicyDenial | undefined {
+  const policies = policiesFor(view, [connection.from, connection.to]);
+  if (policies.length === 0) return undefined;
+  return only === undefined
+    ? refusalOf(policies, connection)
+    : refusalAt(policies, connection, only);
+}
+
+export const hasEgressRules = (view: PolicyView, from: ConnectionEnd): boolean =>
+  from.pod !== undefined &&
+  policiesSelecting(policiesFor(view, [from]), from.pod, 'out').length > 0;
+
+export function podHere(pods: RunningPods, from: string): Stored<'Pod'> | undefined {
   const address = plainAddress(from);
   return address && pods.at(formatAddress(address));
 }

@@ -5,9 +5,10 @@
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isWithin } from '../../../objects/routing/foreign-addresses.ts';
+import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { addressOfNumber, intervalOf } from '../../../values/address-intervals.ts';
-import { firstAddress, parseCidr } from '../../../values/cidr.ts';
+import { firstAddress, formatAddress, parseCidr } from '../../../values/cidr.ts';
 import type { Address } from '../../../values/cidr.ts';
 import type { TrafficRule } from './traffic-policy.ts';
 import { isChosen } from './verdict.ts';
@@ -55,6 +56,13 @@ export const proxyAddresses = (node: Stored<'Node'>): readonly Address[] =>
     .map((range) =>
       addressOfNumber(intervalOf(range).last, range.address.kind() === 'ipv4' ? 4 : 16),
     );
+
+/**
+ * The source addresses of this machine's proxy, as listeners of the userspace proxy see them: the first address of each
+ * Service range, which no Service can have.
+ */
+export const proxyListenerSources = ({ services }: ZoneNetwork): readonly string[] =>
+  services.map((range) => formatAddress(firstAddress(parseCidr(range)!)));
 
 export interface RemoteSources {
   readonly node: string;

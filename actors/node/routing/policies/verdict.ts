@@ -1,7 +1,7 @@
 // Evaluates the network policies of both ends for one connection. Pure.
 
 import { cidrContains } from '../../../values/cidr.ts';
-import type { Address } from '../../../values/cidr.ts';
+import type { Address, Cidr } from '../../../values/cidr.ts';
 import { matchesLabels } from '../../../kinds/values/label-selectors.ts';
 import type { Labels } from '../../../kinds/values/label-selectors.ts';
 import type {
@@ -37,6 +37,13 @@ export interface ConnectionEnd {
   /** The labels of the Node, if this end of the connection is a node. */
   readonly machine?: Labels | undefined;
   readonly isProxy?: boolean;
+  /**
+   * Set for an end inside another zone, whose own address means nothing here: this zone's pod ranges, in which a local
+   * pod would have its address.
+   */
+  readonly standsForRanges?: readonly Cidr[];
+  /** A pod of another zone in a namespace that this zone does not share, so that none of its labels are known. */
+  readonly isForeignPod?: boolean;
 }
 
 export interface Connection {
@@ -77,7 +84,8 @@ export function refusalOf(
   return refusalAt(policies, connection, 'out') ?? refusalAt(policies, connection, 'in');
 }
 
-function refusalAt(
+/** Evaluates only the policies of one end: the source's for `out`, the destination's for `in`. */
+export function refusalAt(
   policies: readonly TrafficPolicy[],
   connection: Connection,
   direction: Direction,
@@ -85,8 +93,8 @@ function refusalAt(
   const { pod } = direction === 'in' ? connection.to : connection.from;
   if (pod === undefined) return undefined;
   const other = direction === 'in' ? connection.from : connection.to;
-  const fits = ({ ends, ports }: TrafficRule): boolean =>
-    (ends === 'all' || ends.some((end) => isAt(end, other))) &&
+  const fits = ({ action, ends, ports }: TrafficRule): boolean =>
+    (ends === 'all' || ends.some((end) => isAt(end, other) || isRemoteAt(end, other, action))) &&
     (ports === 'all' || ports.some((port) => isPort(port, connection)));
   const own = policiesSelecting(policies, pod, direction);
   const of = (tier: Tier): readonly TrafficPolicy[] => own.filter((one) => one.tier === tier);
@@ -130,6 +138,31 @@ function isAt(end: RulePeer, { pod, addresses, machine, isProxy }: ConnectionEnd
         );
       });
   }
+}
+
+/**
+ * What is unknown about an end in another zone never lets it in: a rule that allows must select every pod, and a rule
+ * that refuses applies if it could be meant for this one.
+ */
+function isRemoteAt(
+  end: RulePeer,
+  { standsForRanges = [], isForeignPod }: ConnectionEnd,
+  action: TrafficRule['action'],
+): boolean {
+  if (end.type === 'pods' && isForeignPod === true) {
+    const { namespace, namespaces, pods } = end.choice;
+    return (
+      action === 'refuse' || (namespace === undefined && namespaces.length + pods.length === 0)
+    );
+  }
+  if (end.type !== 'range') return false;
+  const isExcepted = (pods: Cidr): boolean =>
+    end.except.some((part) => cidrContains(part, pods) || cidrContains(pods, part));
+  return standsForRanges.some(
+    (pods) =>
+      cidrContains(end.range, pods) &&
+      (action === 'refuse' || (end.range.bits === 0 && !isExcepted(pods))),
+  );
 }
 
 /** Named ports are resolved in the destination pod. */

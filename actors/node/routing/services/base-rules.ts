@@ -4,6 +4,9 @@ import type { EndpointSelectionMode, Family, RuleSection } from '../nftables/rul
 
 const PROTOCOLS = ['tcp', 'udp', 'sctp'];
 
+/** Maps the uid of the ingress proxy's workers to the source address by which the userspace proxy recognises them. */
+export const PROXY_SOURCES = 'proxy-sources';
+
 const typeOf = (family: Family): string => (family === 'ip' ? 'ipv4_addr' : 'ipv6_addr');
 
 /**
@@ -54,6 +57,7 @@ export const serviceRuleSection: RuleSection = {
       // Endpoints that are not pods.
       'set strangers': `type ${address};`,
       'set service-ranges': `type ${address}; flags interval;`,
+      [`map ${PROXY_SOURCES}`]: `type uid : ${address};`,
       'set pods-here': `type ${address};`,
       // Frontends whose clients are sent to another endpoint when one refuses the connection.
       'set retried': `type ${address};`,
@@ -65,6 +69,7 @@ export const serviceRuleSection: RuleSection = {
     'to-services': [`${family} daddr . meta l4proto . th dport vmap @services`],
     'to-near-services': [`${family} daddr . meta l4proto . th dport vmap @near-services`],
     'in-own-name': [
+      `${family} daddr @service-ranges snat to meta skuid map @${PROXY_SOURCES}`,
       'oifname "lo" return',
       `${family} saddr . ${family} daddr @itself masquerade`,
       `${family} saddr @service-ranges masquerade`,

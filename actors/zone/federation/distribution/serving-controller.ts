@@ -1,19 +1,40 @@
-// Reports to other zones how many pods serve each shared Service here, and which claims have a volume here.
+// Reports to other zones which pods serve each shared Service here, and which claims have a volume here. It also gives
+// aliases to the pods that other zones report.
 
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { hasLevelFeature, levelKey, prefixEnd } from '../../../../consensus/index.ts';
 import type { Operation, Store, StoreView } from '../../../../consensus/index.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
-import type { ObjectView } from '../../../objects/objects.ts';
-import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service-slices.ts';
-import { charterKey, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { sameJson } from '../../../kinds/values/canonical-json.ts';
+import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
+import { networkOf } from '../../../objects/routing/zone-network.ts';
+import {
+  serviceOfSlice,
+  servicesOfChange,
+  slicesOfService,
+} from '../../../objects/routing/service-slices.ts';
+import {
+  charterKey,
+  ownZone,
+  sharingOf,
+  zonesPrefix,
+} from '../../../objects/federation/charter.ts';
+import { reportEndpoints } from '../../../objects/federation/endpoint-reports.ts';
+import type { EndpointReport } from '../../../objects/federation/endpoint-reports.ts';
+import { localSlices } from '../../../objects/federation/local-endpoints.ts';
+import {
+  aliasesPrefix,
+  SERVING_DUTY,
+  serviceOfRecord,
+} from '../../../objects/federation/pod-aliases.ts';
 import { creationOf, hasVolume, isEphemeral } from '../../../objects/federation/volume-reports.ts';
 import type { VolumeReport } from '../../../objects/federation/volume-reports.ts';
 import { countsPrefix } from '../../../objects/federation/zone-records.ts';
 import type { ZoneCounts } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
+import { planAliases } from '../../routing/addressing/pod-alias-plan.ts';
 
-export const SERVING_DUTY = 'zone-serving';
+export { SERVING_DUTY };
 
 /** The pod counts of a Service; undefined if the Service does not exist, or no other zone has it. */
 function countsOf(
@@ -21,11 +42,12 @@ function countsOf(
   records: Pick<StoreView, 'get'>,
   namespace: string,
   name: string,
-): ZoneCounts | undefined {
+): (ZoneCounts & { readonly endpoints?: EndpointReport }) | undefined {
   const service = view.get('Service', namespace, name);
   if (service === undefined || sharingOf(records, namespace) === undefined) return undefined;
+  const slices = localSlices(view, records, service, slicesOfService(view, namespace, name));
   const pods = new Map(
-    slicesOfService(view, namespace, name)
+    slices
       .flatMap(({ endpoints }) => endpoints)
       .map(({ targetRef, addresses, conditions }) => [
         targetRef?.uid ?? addresses[0],
@@ -39,6 +61,9 @@ function countsOf(
     updated: pods.size,
     ready,
     available: ready,
+    ...(hasLevelFeature(records, 'zone-endpoints') && {
+      endpoints: reportEndpoints(view, networkOf(records), service, slices),
+    }),
   };
 }
 
@@ -55,9 +80,10 @@ function reportOf(
   return { created: creationOf(claim), hasVolume: hasVolume(claim) };
 }
 
-/** The key is the record's path below this zone's counts prefix: NAMESPACE/RESOURCE/NAME. */
-function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, path: string): Plan {
+/** The key is the record's path below this zone's counts prefix: NAMESPACE/RESOURCE/NAME; or NAMESPACE/aliases/NAME. */
+function reconcile(view: ObjectView, records: StoreView, path: string): Plan {
   const [namespace = '', resource, name = ''] = path.split('/');
+  if (resource === 'aliases') return planAliases(view, records, namespace, name);
   const self = ownZone(records);
   // The Deployment controller writes a Deployment's counts, but misses a deletion that happens while it is not running.
   const isDeployment = resource === 'deployments';
@@ -74,13 +100,43 @@ function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, path: stri
   return { writes: [], also: { compare: [], success: [write] } };
 }
 
+/** The work key for a Service that is given as NAMESPACE/NAME. */
+const keyFor =
+  (resource: 'services' | 'aliases') =>
+  (service: string): string =>
+    service.replace('/', `/${resource}/`);
+
+function keysOf(change: ObjectChange, view: ObjectView, records: StoreView): readonly string[] {
+  const { kind, key, object, previous } = change;
+  if (kind === 'PersistentVolumeClaim') return [`${key.namespace}/claims/${key.name}`];
+  if (kind !== 'Pod') {
+    const services = servicesOfChange(change);
+    const aliases = kind === 'Service' ? services.map(keyFor('aliases')) : [];
+    return [...services.map(keyFor('services')), ...aliases];
+  }
+  // A pod's labels are part of the report, and may change without a change of its slices.
+  const isShared = sharingOf(records, key.namespace) !== undefined;
+  if (!isShared || sameJson(object?.metadata?.labels ?? null, previous?.metadata?.labels ?? null))
+    return [];
+  const pod = (object ?? previous)?.metadata?.uid ?? '';
+  return view
+    .listLeadingTo('EndpointSlice', { pod })
+    .flatMap(serviceOfSlice)
+    .map(keyFor('services'));
+}
+
 /** All work keys, including those of namespaces that are no longer shared and of records whose objects are gone. */
 function allKeys(view: ObjectView, records: StoreView): readonly string[] {
   const prefix = countsPrefix(ownZone(records) ?? '');
+  const services = view
+    .list('Service')
+    .map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`);
+  const aliased = records
+    .range(aliasesPrefix, prefixEnd(aliasesPrefix))
+    .kvs.map(({ key }) => key.slice(aliasesPrefix.length));
   return [
-    ...view
-      .list('Service')
-      .map(({ metadata }) => `${metadata?.namespace}/services/${metadata?.name}`),
+    ...services.map(keyFor('services')),
+    ...[...services, ...aliased].map(keyFor('aliases')),
     ...view
       .list('PersistentVolumeClaim')
       .map(({ metadata }) => `${metadata?.namespace}/claims/${metadata?.name}`),
@@ -91,17 +147,22 @@ function allKeys(view: ObjectView, records: StoreView): readonly string[] {
 export const servingController = (store: Pick<Store, 'view' | 'watch'>): Controller => ({
   name: SERVING_DUTY,
   writes: {},
-  kinds: ['Service', 'EndpointSlice', 'PersistentVolumeClaim'],
-  keysOf: ({ kind, key, object, previous }) => {
-    const { namespace } = key;
-    if (kind === 'PersistentVolumeClaim') return [`${namespace}/claims/${key.name}`];
-    const service =
-      kind === 'Service' ? key.name : (object ?? previous)?.metadata?.labels?.[SERVICE_LABEL];
-    return service === undefined ? [] : [`${namespace}/services/${service}`];
-  },
+  kinds: ['Service', 'EndpointSlice', 'PersistentVolumeClaim', 'Pod'],
+  keysOf: (change, view) => keysOf(change, view, store.view),
   watchRecords: (view, concerned) => {
     const all = (): void => concerned(allKeys(view, store.view));
-    return watchAlways(store, charterKey, `${charterKey}\0`, { events: all, skipped: all });
+    const stops = [
+      watchAlways(store, levelKey, `${levelKey}\0`, { events: all, skipped: all }),
+      watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
+        events: (events) => {
+          if (events.some(({ kv }) => kv.key === charterKey)) return all();
+          const services = events.flatMap(({ kv }) => serviceOfRecord(kv.key) ?? []);
+          if (services.length > 0) concerned(services.map(keyFor('aliases')));
+        },
+        skipped: all,
+      }),
+    ];
+    return () => stops.forEach((stop) => stop());
   },
   allKeys: (view) => allKeys(view, store.view),
   reconcile: (view, key) => reconcile(view, store.view, key),

@@ -18,6 +18,7 @@ import type {
 import type { Stored } from '../../../kinds/kinds.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
+import { charterKey, sharingOf } from '../../../objects/federation/charter.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import {
   firstFreePoolAddress,
@@ -110,7 +111,10 @@ function shareOf(
 ): Share {
   const [{ pool }, held, taken] = [networkOf(records), poolHolders(records), takenByMachines(view)];
   const own = [...held.keys()].filter((address) => held.get(address)!.includes(key));
-  const wanted = service === undefined ? [] : wantedAddresses(service);
+  const requested = service === undefined ? [] : wantedAddresses(service);
+  // The zones of a shared namespace have different pools, so each takes only the requested addresses of its own.
+  const isShared = sharingOf(records, parseWorkKey(key).namespace) !== undefined;
+  const wanted = requested.filter((address) => !isShared || isInPool(pool, address));
   const notes: Note[] = [];
   const isTaken = (address: string): boolean => held.has(address) || taken.has(address);
   /** Only the Services that had the address earlier can object. */
@@ -146,6 +150,10 @@ function shareOf(
   if (service !== undefined && addresses.length === 0 && notes.length === 0) {
     const message = `the pool has no free address: add some with skein network set --pool`;
     notes.push(warning(service, message));
+  }
+  if (wanted.length === 0 && requested.length > 0 && addresses.length > 0) {
+    const message = `the pool of this zone does not contain ${requested.join(', ')}, so the Service has ${addresses.join(', ')} here`;
+    notes.push({ ...warning(service!, message), reason: 'OtherAddressAllocated' });
   }
   const changes = [...own, ...addresses]
     .filter((address) => own.includes(address) !== addresses.includes(address))
@@ -285,6 +293,7 @@ export const loadBalancerController = (
       ports.watch(() => concerned([ORDER, CONFLICTS, ...balanced(view).map(keyOf)])),
       watchAlways(store, levelKey, `${levelKey}\0`, { events: reorder, skipped: reorder }),
       watchAlways(store, networkKey, `${networkKey}\0`, { events: changed, skipped: changed }),
+      watchAlways(store, charterKey, `${charterKey}\0`, { events: changed, skipped: changed }),
       watchAlways(store, poolPrefix, prefixEnd(poolPrefix), { events: freed, skipped: changed }),
     ];
     return () => stops.forEach((stop) => stop());

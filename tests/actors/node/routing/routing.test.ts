@@ -3,7 +3,6 @@ import { createConnection, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { once } from 'node:events';
 import { createBalancer } from '../../../../actors/node/routing/balancer.ts';
-import { createRemoteZoneRouter } from '../../../../actors/node/routing/federation/serving-zones.ts';
 import { createForwarder } from '../../../../actors/node/routing/forwarder.ts';
 import type { EndpointDialers } from '../../../../actors/node/routing/forwarder.ts';
 import { createTcpProxyListener } from '../../../../actors/node/routing/tcp-proxy-listener.ts';
@@ -18,7 +17,6 @@ import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import type { ListeningSocket } from '../../../../actors/node/routing/proxy-listener.ts';
 import { createListenerRegistry } from '../../../../actors/node/routing/listener-status.ts';
 import { routingActor } from '../../../../actors/node/routing/routing-actor.ts';
-import { standaloneLinks } from '../../../../mesh/index.ts';
 import {
   createActorSystem,
   createRingLogger,
@@ -28,7 +26,6 @@ import {
   SkeinError,
 } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { createMemoryStore } from '../../objects/memory-store.ts';
 import { viewOf } from '../../objects/view-of.ts';
 import { nowhereElse, someRoute } from './some-route.ts';
 import { createOwnTime } from '../../../own-time.ts';
@@ -231,7 +228,6 @@ describe('a proxy listener', () => {
   const reach: EndpointDialers = {
     streams,
     dial: (_host, port) => streams.connect({ node: 'here', uid: '' }, port),
-    remoteZones: createRemoteZoneRouter(createMemoryStore(), standaloneLinks, clock),
   };
 
   it('carries bytes both ways and tries the next endpoint when one cannot be reached', async () => {

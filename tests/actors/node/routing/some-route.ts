@@ -1,13 +1,12 @@
 // A default route for tests, each of which overrides the fields that it is about.
 
+import { createRemoteZones } from '../../../../actors/node/routing/federation/remote-zones.ts';
+import { standaloneLinks } from '../../../../mesh/index.ts';
+import { createMemoryStore } from '../../objects/memory-store.ts';
 import type { Route } from '../../../../actors/node/routing/route-table.ts';
 
 /** For a zone that is not federated. */
-export const nowhereElse = {
-  zones: () => [],
-  isShared: () => false,
-  onShared: () => () => undefined,
-};
+export const nowhereElse = createRemoteZones(createMemoryStore(), standaloneLinks);
 
 /** Its endpoints answer those from outside as well. */
 export function someRoute(over: Partial<Route> = {}): Route {

@@ -7,13 +7,10 @@ import { once } from 'node:events';
 import { mock } from 'node:test';
 import { dialDatagrams } from '../../../../actors/node/containers/streams/dial-datagrams.ts';
 import { createBalancer } from '../../../../actors/node/routing/balancer.ts';
-import { createRemoteZoneRouter } from '../../../../actors/node/routing/federation/serving-zones.ts';
 import { createForwarder } from '../../../../actors/node/routing/forwarder.ts';
 import { createUdpProxyListener } from '../../../../actors/node/routing/udp-proxy-listener.ts';
-import { standaloneLinks } from '../../../../mesh/index.ts';
 import { failed, SkeinError } from '../../../../runtime/index.ts';
 import { createOwnTime } from '../../../own-time.ts';
-import { createMemoryStore } from '../../objects/memory-store.ts';
 import { someRoute } from './some-route.ts';
 
 const HOST = '127.0.0.1';
@@ -39,9 +36,8 @@ describe('a UDP proxy listener', () => {
         return dialDatagrams(HOST, port);
       },
     };
-    const remoteZones = createRemoteZoneRouter(createMemoryStore(), standaloneLinks, clock);
     const dial = () => Promise.resolve(failed(new SkeinError('unavailable', 'no TCP here')));
-    const forwarder = createForwarder({ streams, dial, remoteZones }, createBalancer(), clock);
+    const forwarder = createForwarder({ streams, dial }, createBalancer(), clock);
     const endpoints = [{ node: 'a', podUid: 'p', port: pod.address().port }];
     const route = someRoute({ protocol: 'UDP', endpoints });
     const front = await createUdpProxyListener().listen(HOST, 0, (stream, client) => {

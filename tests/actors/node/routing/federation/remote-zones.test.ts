@@ -4,8 +4,9 @@ import assert from 'node:assert/strict';
 import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { createBalancer } from '../../../../../actors/node/routing/balancer.ts';
-import { routeRemoteConnections } from '../../../../../actors/node/routing/federation/remote-connections.ts';
-import { createRemoteZoneRouter } from '../../../../../actors/node/routing/federation/serving-zones.ts';
+import { remoteConnectionHandlers } from '../../../../../actors/node/routing/federation/remote-connections.ts';
+import { createRemoteZones } from '../../../../../actors/node/routing/federation/remote-zones.ts';
+import { createZoneDialer } from '../../../../../actors/node/routing/federation/zone-dialer.ts';
 import { createForwarder } from '../../../../../actors/node/routing/forwarder.ts';
 import { routesOf } from '../../../../../actors/node/routing/route-table.ts';
 import type { KindName, KubernetesObject } from '../../../../../actors/kinds/kinds.ts';
@@ -69,6 +70,7 @@ function zone(
         targetRef: { uid },
       })),
     });
+    for (const uid of pods) write('Pod', { metadata: { name: uid, namespace, uid } });
   }
   const streams = {
     connect: async ({ uid }: { readonly uid: string }, port: number) => {
@@ -79,11 +81,19 @@ function zone(
     },
   };
   const mesh = { member: () => undefined, memberNamed: () => undefined };
-  const guests = { node: 'n', records: store.view, view, mesh, streams, clock, random };
-  acceptCrossZoneConnections(ties, { service: routeRemoteConnections(guests) });
-  const remoteZones = createRemoteZoneRouter(store, ties, clock);
   const dial = () => Promise.resolve(failed(new SkeinError('unavailable', 'not here')));
-  const forwarder = createForwarder({ streams, dial, remoteZones }, createBalancer(), clock);
+  const shared = { records: store.view, view, clock };
+  const dialers = { streams, dial, dialDatagrams: dial };
+  const handlers = remoteConnectionHandlers({ ...shared, ...dialers, node: 'n', mesh, random });
+  acceptCrossZoneConnections(ties, handlers);
+  const remoteZones = createRemoteZones(store, ties);
+  const dialZone = createZoneDialer({
+    ...shared,
+    links: ties,
+    remoteZones,
+    clientAt: () => 'host',
+  });
+  const forwarder = createForwarder({ ...dialers, dialZone }, createBalancer(), clock);
   const outlook = { node: 'n', isReachable: () => true, isDoubted: () => false };
   const routeTo = (key: string) => {
     const [namespace, name] = key.split('/') as [string, string];
@@ -98,7 +108,8 @@ function zone(
       const counts = { generation: 1, replicas: ready, updated: ready, ready, available: ready };
       put(countsKey(from, { resource: 'services', namespace, name }), JSON.stringify(counts));
     },
-    zonesFor: (key: string) => remoteZones.zones(routeTo(key)),
+    zonesFor: (key: string) =>
+      remoteZones.zones(routeTo(key)).map(({ name, pods }) => ({ name, pods })),
     /** What a client receives when it sends `hello` to a Service's proxy listener. */
     ask: async (key: string): Promise<string> => {
       const [client, front] = connectedPair();

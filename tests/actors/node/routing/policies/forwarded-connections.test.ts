@@ -23,7 +23,7 @@ const routeTo = (pods: typeof people): Route =>
   });
 
 describe('connections through a proxy listener', () => {
-  /** What is reached, as `pod UID for CLIENT`, and zones. */
+  /** What is reached, as `pod UID for CLIENT`, and addresses. */
   let reached: string[];
   const reach = (policies: Parameters<typeof createPolicyCluster>[0]): EndpointDialers => ({
     streams: {
@@ -35,13 +35,6 @@ describe('connections through a proxy listener', () => {
     dial: async (host) => {
       reached.push(host);
       return ok(new PassThrough());
-    },
-    remoteZones: {
-      zones: () => [{ name: 'far', pods: 1 }],
-      connect: async (zone) => {
-        reached.push(`zone ${zone}`);
-        return ok(new PassThrough());
-      },
     },
     policyEvaluator: createPolicyEvaluator(createPolicyCluster(policies).view, 'here'),
   });
@@ -73,7 +66,7 @@ describe('connections through a proxy listener', () => {
     ]);
   });
 
-  it('do not leave for another zone or an address outside when the client may not', async () => {
+  it('do not leave for an address outside when the client may not', async () => {
     const on = reach([
       {
         metadata: { namespace: 'x', name: 'a' },
@@ -84,6 +77,5 @@ describe('connections through a proxy listener', () => {
     assert.deepEqual(await connect(on, closed.address, routeTo(podsOf('y'))), []);
     assert.deepEqual(await connect(on, closed.address, outside), []);
     assert.deepEqual(await connect(on, friend.address, outside), [outsider.address]);
-    assert.deepEqual(await connect(on, friend.address, routeTo([])), ['zone far']);
   });
 });

@@ -44,9 +44,6 @@ describe('the policy evaluator', () => {
       ['127.0.0.1', '::1', '::ffff:127.0.0.1', '192.0.2.9'].map((from) => judge.mayReach(from, to)),
       [true, true, true, false],
     );
-    // Those of another zone are outside, even if they are processes and have a loopback address.
-    assert.ok(!judge.mayReach('127.0.0.1', to, ''));
-    assert.ok(judge.mayReach('', to, ''));
   });
 
   it('knows a pod before its status has an address, and while it runs on after it was deleted', () => {
