@@ -39,6 +39,8 @@ export const labelsSchema = z
 export const podDescriptionSchema = z.object({
   /** Absent for an endpoint that selectors never match, such as a `hostNetwork` pod or an external address. */
   labels: labelsSchema.optional(),
+  /** Set for a pod whose labels are not disclosed, so that rules that deny can still apply to it. */
+  isForeignPod: z.literal(true).optional(),
   /** The ports that the pod's containers declare. */
   declared: portsSchema,
 });
@@ -116,7 +118,8 @@ export function describePod({ metadata, spec }: Stored<'Pod'>): PodDescription {
     ),
   );
   const labels = labelsSchema.safeParse(metadata?.labels ?? {}).data;
-  return labels === undefined || spec?.hostNetwork === true ? { declared } : { labels, declared };
+  if (spec?.hostNetwork === true) return { declared };
+  return labels === undefined ? { isForeignPod: true, declared } : { labels, declared };
 }
 
 type View = Pick<ObjectView, 'getByUid' | 'list' | 'podsOnNode'>;
@@ -136,7 +139,8 @@ export function groupOf(
   pod: Stored<'Pod'> | undefined,
   namespace: string,
 ): Omit<EndpointGroup, 'served'> {
-  if (pod?.metadata?.namespace !== namespace) return { id: 0, declared: [] };
+  if (pod === undefined) return { id: 0, declared: [] };
+  if (pod.metadata?.namespace !== namespace) return { id: 1, isForeignPod: true, declared: [] };
   const known = descriptions.get(pod);
   if (known !== undefined) return known;
   const description = describePod(pod);

@@ -29,9 +29,9 @@ export function remotePodEnd(
   view: Pick<PolicyView, 'get'>,
   network: ZoneNetwork,
   namespace: string,
-  { labels, declared }: PodDescription,
+  { labels, declared, isForeignPod }: PodDescription,
 ): ConnectionEnd {
-  if (labels === undefined) return remoteEnd(network);
+  if (labels === undefined) return { ...remoteEnd(network), isForeignPod: isForeignPod === true };
   const namespaceLabels = labelsOfNamespace(view, namespace);
   const pod = { uid: 'remote', namespace, namespaceLabels, labels, ports: declared };
   return { ...remoteEnd(network), pod };

@@ -32,7 +32,7 @@ import { countsPrefix } from '../../../objects/federation/zone-records.ts';
 import type { ZoneCounts } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
-import { planAliases } from '../../routing/addressing/pod-alias-plan.ts';
+import { planAliases } from './pod-alias-plan.ts';
 
 export { SERVING_DUTY };
 

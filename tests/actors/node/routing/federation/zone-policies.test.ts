@@ -6,11 +6,13 @@ import type { LocalClient } from '../../../../../actors/node/routing/federation/
 import {
   remoteClientEnd,
   remoteEnd,
+  remotePodEnd,
 } from '../../../../../actors/node/routing/federation/remote-policies.ts';
 import { createRunningPods } from '../../../../../actors/node/routing/policies/running-pods.ts';
 import type { RulePeer } from '../../../../../actors/node/routing/policies/traffic-policy.ts';
 import { refusalAt } from '../../../../../actors/node/routing/policies/verdict.ts';
 import { connectToZone } from '../../../../../actors/objects/federation/cross-zone-connection.ts';
+import { describePod } from '../../../../../actors/objects/federation/endpoint-reports.ts';
 import { FIRST_NETWORK } from '../../../../../actors/objects/routing/zone-network.ts';
 import { explainZoneConnection } from '../../../../../actors/peer/routing/zone-connection-explanation.ts';
 import { parseCidr } from '../../../../../actors/values/cidr.ts';
@@ -143,6 +145,9 @@ describe('network policies across zones', () => {
       except: [],
     });
     assert.ok(isDenied({ type: 'pods', choice: { namespace: 'x', namespaces: [], pods: [] } }));
+    const padded = describePod({ metadata: { labels: { padding: 'x'.repeat(20_000) } } });
+    const anyPod: RulePeer = { type: 'pods', choice: { namespaces: [], pods: [] } };
+    assert.ok(isDenied(anyPod, remotePodEnd(view, FIRST_NETWORK, 'shop', padded)));
     assert.ok(isDenied(range('10.0.0.0/8'), remoteEnd(FIRST_NETWORK)));
     assert.ok(!isDenied(range('10.244.0.2/32')));
   });

@@ -110,7 +110,9 @@ describe('a Service of a shared namespace', () => {
     office.pod('db-2', { app: 'db' });
     office.slice('db', [podEndpoint('db-2', { hostname: 'db-2' })]);
     await zones.settle();
-    const [first, second] = ['db-0.db', 'db-1.db'].map((name) => resolve(office, name)![0]!);
+    const [first, second] = ['db-0.db', 'db-1.db'].map(
+      (name) => resolve(office, name)![0] as string,
+    );
     assert.deepEqual(resolve(office, 'db'), ['10.244.0.2', first, second]);
     assert.equal(resolve(paris, 'db')?.length, 2);
     assert.deepEqual(
@@ -122,7 +124,7 @@ describe('a Service of a shared namespace', () => {
         target: `db-${n}.db.shop.svc.cluster.local`,
       })),
     );
-    const names = namesOf(second as string, { ...office.view, remoteZones: office.remoteZones });
+    const names = namesOf(second!, { ...office.view, remoteZones: office.remoteZones });
     assert.deepEqual(names, ['db-1.db.shop.svc.cluster.local']);
     const routeTo = (address: unknown, port: number) =>
       office.routes('db').find((one) => one.clusterIP === address && one.port === port);
