@@ -13,7 +13,7 @@ import type { KeyValue, Store, StoreView } from '../../../consensus/index.ts';
 import { watchAlways } from '../store/resumable-watch.ts';
 import { ALL_COUNTS_PREFIX, countsPrefix } from './zone-records.ts';
 
-export const REPORTS_RESOURCE = 'reports';
+const REPORTS_RESOURCE = 'reports';
 
 export interface NamespaceReport<T> {
   readonly key: (zone: string, namespace: string) => string;
