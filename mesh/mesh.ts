@@ -64,6 +64,8 @@ export interface NodeFacts {
   readonly isStarting?: boolean | undefined;
   /** The other zones that the peer can reach. */
   readonly ties?: Readonly<Record<string, PublishedReachability>> | undefined;
+  /** The other zones that refuse the peer because its zone is not in their charter. */
+  readonly refusedBy?: readonly string[] | undefined;
   /**
    * The uids of the peer's pods that are not ready, although the store may still list them as ready. This fact can only
    * remove endpoints.

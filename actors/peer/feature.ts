@@ -83,6 +83,7 @@ export interface RunningPeer {
   /** Logs, exec and connections for the pods of all nodes. */
   readonly streams: PodStreams;
   readonly measuring: Measuring;
+  readonly ask: CallService;
   readonly extensions: ExtensionMemory;
   readonly counters: () => ApiCounters;
   /** The surveys of all features together. */

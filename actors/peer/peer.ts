@@ -115,6 +115,7 @@ async function compose(
     access,
     streams,
     measuring,
+    ask,
     extensions,
     counters,
     survey,

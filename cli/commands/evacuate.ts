@@ -19,6 +19,7 @@ export interface Evacuation {
       readonly copies: number;
       readonly to: Readonly<Record<string, number>>;
       readonly addedPrice?: number;
+      readonly isOnlyZone?: boolean;
     }[];
     /** Absent in responses from release 0.2.0. */
     readonly pinned?: readonly {
@@ -26,12 +27,24 @@ export interface Evacuation {
       readonly name: string;
       readonly claims: readonly string[];
     }[];
+    /** The workloads that stop if the zone is lost. Absent in responses from release 0.2.0. */
+    readonly stops?: readonly {
+      readonly kind: string;
+      readonly namespace: string;
+      readonly name: string;
+      readonly why: string;
+      readonly remedy: string;
+    }[];
+    /** Whether the other zones have a majority of the votes. */
+    readonly keepsMajority?: boolean;
     readonly missingMillis: Readonly<Record<string, number>>;
     /** Absent if the request went to a zone other than the evacuated zone. */
     readonly stays?: readonly {
       readonly namespace: string;
       readonly name: string;
       readonly why: string;
+      /** The pod's workload is among `stops`. */
+      readonly isNamed?: boolean;
     }[];
     readonly staying?: number;
     readonly writes: readonly string[];
@@ -58,12 +71,18 @@ function movesText({ moves, pinned = [] }: Evacuation['status']): string {
   return formatTable([['DEPLOYMENT', 'COPIES', 'TO', 'PRICE AN HOUR'], ...rows]);
 }
 
-const pinnedText = ({ metadata, status: { pinned = [] } }: Evacuation): string =>
-  pinned
-    .map(
+/** The workloads that do not move. */
+const pinnedText = ({ metadata, status: { pinned = [], stops = [] } }: Evacuation): string =>
+  [
+    ...pinned.map(
       ({ namespace, name, claims }) =>
-        `${namespace}/${name} stays in ${metadata.name} with the data of its claim ${claims.join(', ')}, and is down while that zone is.\n`,
-    )
+        `${namespace}/${name} stays in ${metadata.name} with the data of its claim ${claims.join(', ')}`,
+    ),
+    ...stops
+      .filter(({ kind }) => kind !== 'Deployment')
+      .map(({ kind, namespace, name }) => `${kind} ${namespace}/${name} stays in ${metadata.name}`),
+  ]
+    .map((stays) => `${stays}, and is down while that zone is.\n`)
     .join('');
 
 export function planText(evacuation: Evacuation): string {

@@ -1,5 +1,5 @@
 // `skein why`: explains why an object is pending and what would help on each node, in which zones a spread Deployment
-// runs, and whether network policies let one pod connect to another.
+// runs, what the loss of a zone would stop, and whether network policies let one pod connect to another.
 
 import type { Command } from '../shell/command.ts';
 import { namespaceFlag } from '../shell/command.ts';
@@ -8,7 +8,9 @@ import { wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
 import { targetsOf } from '../client/resources.ts';
-import { replicasText, priceText } from './evacuate.ts';
+import { EVACUATIONS, replicasText, priceText } from './evacuate.ts';
+import type { Evacuation } from './evacuate.ts';
+import { zoneLossText } from './why-zone.ts';
 
 const NAME = 'why';
 
@@ -26,6 +28,7 @@ interface Explanation {
       readonly zone: string;
       readonly copies: number;
       readonly ready: number;
+      readonly isLost?: boolean;
       readonly price?: number;
       readonly ifLost: Readonly<Record<string, number>>;
     }[];
@@ -57,9 +60,14 @@ function explanationText({ status }: Explanation, nowMs: number): string {
     price === undefined ? '-' : priceText(price),
     replicasText(ifLost, '+') || '-',
   ]);
+  const lost = zones.flatMap(({ zone, isLost }) =>
+    isLost === true
+      ? `Zone ${zone} is unreachable or has no quorum, so its pods are not counted.\n`
+      : [],
+  );
   const zoneHeader = ['ZONE', 'COPIES', 'READY', 'PRICE OF ONE', 'IF IT IS LOST'];
   const tables = [
-    ...(ofZones.length === 0 ? [] : [formatTable([zoneHeader, ...ofZones])]),
+    ...(ofZones.length === 0 ? [] : [formatTable([zoneHeader, ...ofZones]) + lost.join('')]),
     ...(ofNodes.length === 0 ? [] : [formatTable([['NODE', 'REASON', 'WHAT HELPS'], ...ofNodes])]),
     ...(ofEvents.length === 0 ? [] : [formatTable([['WHEN', 'EVENT', 'MESSAGE'], ...ofEvents])]),
   ];
@@ -68,8 +76,9 @@ function explanationText({ status }: Explanation, nowMs: number): string {
 
 export const whyCommand: Command = {
   name: NAME,
-  summary: 'Explain why a pod, a Job or a Deployment is pending, and what would help',
-  usage: 'pod/NAME|job/NAME|deployment/NAME',
+  summary:
+    'Explain why a pod, a Job or a Deployment is pending, or what the loss of a zone would stop',
+  usage: 'pod/NAME|job/NAME|deployment/NAME|zone/NAME',
   flags: {
     ...namespaceFlag,
     from: {
@@ -84,6 +93,7 @@ export const whyCommand: Command = {
     'skein why pod/web',
     'skein why job/report',
     'skein why deployment/web -o json',
+    'skein why zone/paris',
     'skein why pod/web --from shop/cart --port 80',
   ],
   run: async ({ args, terminal, session }) => {
@@ -92,6 +102,13 @@ export const whyCommand: Command = {
     const [target, ...more] = targetsOf(await resources(), args.positionals, NAME);
     if (target === undefined || target.name === '' || more.length > 0) {
       throw wrongUsage('Specify one object, such as pod/web.', NAME);
+    }
+    const isValue = format === 'json' || format === 'yaml';
+    if (target.resource.plural === 'zones') {
+      const path = `${EVACUATIONS}/${encodeURIComponent(target.name)}`;
+      const loss = await client.json<Evacuation>({ path });
+      terminal.out(isValue ? formatValue(loss, format) : zoneLossText(loss));
+      return;
     }
     const name = encodeURIComponent(`${target.resource.plural}.${target.name}`);
     const query = new URLSearchParams();
@@ -104,7 +121,6 @@ export const whyCommand: Command = {
     }
     const path = `/apis/skein.dev/v1/namespaces/${namespace}/explanations/${name}?${query.toString()}`;
     const explanation = await client.json<Explanation>({ path });
-    const isValue = format === 'json' || format === 'yaml';
     terminal.out(
       isValue ? formatValue(explanation, format) : explanationText(explanation, Date.now()),
     );

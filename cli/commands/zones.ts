@@ -19,6 +19,8 @@ export interface ZoneObject extends ApiObject {
     readonly votes?: boolean;
     readonly homeOf?: readonly string[];
     readonly roundTripMs?: number;
+    /** The zone that responds is no longer a member of the federation. */
+    readonly ownZoneRemoved?: boolean;
   };
 }
 
@@ -64,6 +66,9 @@ export const zonesTable = (zones: readonly ZoneObject[], nowMs = Date.now()): st
 /** Advice on how the zones can reach the next level of fault tolerance. */
 export function zonesAdvice(zones: readonly ZoneObject[]): string {
   const voters = zones.filter(({ status }) => status?.votes === true).length;
+  if (zones.some(({ status }) => status?.ownZoneRemoved === true)) {
+    return 'The other zones no longer accept this zone: it was removed from the federation, or they were reinstalled. skein doctor says how to join again or continue alone.\n';
+  }
   if (zones.length === 1) {
     return 'One zone. To federate another: run skein token create --new-zone NAME here, then skein join ADDRESS --token TOKEN there\n';
   }

@@ -94,6 +94,8 @@ function adviceFor(workload: Workload): Advice {
           'A quota or a policy rejects its pods: change the quota, the policy or the workload.',
         command: `skein describe ${whole}`,
       };
+    case 'zone':
+      return { remedy: 'It runs again when that zone returns.', command: 'skein zones' };
     case 'ending':
       return {
         remedy:
@@ -144,12 +146,18 @@ const ofMachine = ({ name, health, word, why, since }: Machine): Finding[] =>
 const commandIn = (remedy: string): string | undefined =>
   /`((?:skein|kubectl) [^`]+)`/.exec(remedy)?.[1] ?? /^(?:skein|kubectl) .+$/.exec(remedy)?.[0];
 
-function ofDoctor({ severity, sentence, remedy = '' }: DoctorFinding): Finding {
+const isAboutLostZone = ({ check }: DoctorFinding): boolean => check === 'zone unreachable';
+
+function ofDoctor(finding: DoctorFinding): Finding {
+  const { severity, sentence, remedy = '' } = finding;
   const command = commandIn(remedy);
+  // The sentence about a lost zone goes on to name the workloads that stopped with it.
+  const [title = '', why] = isAboutLostZone(finding) ? sentence.split('; ') : [sentence];
   return {
-    id: `doctor/${sentence}`,
-    health: severity === 'fault' ? 'attention' : 'note',
-    title: asSentence(sentence).replace(/\.$/, ''),
+    id: `doctor/${title}`,
+    health: severity !== 'fault' ? 'note' : isAboutLostZone(finding) ? 'fault' : 'attention',
+    title: asSentence(title).replace(/\.$/, ''),
+    ...(why !== undefined && { why: asSentence(why) }),
     ...(remedy !== '' && remedy !== command && { remedy: asSentence(remedy) }),
     ...(command !== undefined && { command }),
   };
@@ -182,9 +190,10 @@ export function findingsOf(
   );
   const others = doctorFindings.filter(({ peers = [] }) => !peers.some((name) => away.has(name)));
   return [
+    ...others.filter(isAboutLostZone).map(ofDoctor),
     ...machines.flatMap(ofMachine),
     ...[...workloads].sort((a, b) => byHealth(a.health, b.health)).flatMap(ofWorkload),
-    ...others.map(ofDoctor),
+    ...others.filter((finding) => !isAboutLostZone(finding)).map(ofDoctor),
   ]
     .map((finding): Finding => {
       const silencedBy = silences.get(finding.id);

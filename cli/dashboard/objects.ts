@@ -134,6 +134,7 @@ export interface Peer extends AnyObject {
 
 /** A finding of the doctor. */
 export interface DoctorFinding {
+  readonly check?: string;
   readonly severity: 'fault' | 'note';
   readonly peers?: readonly string[];
   readonly sentence: string;

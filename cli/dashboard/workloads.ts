@@ -32,7 +32,7 @@ export interface Workload {
   readonly health: Health;
   readonly word: string;
   readonly why?: string;
-  readonly cause?: Cause | 'rollout' | 'refused';
+  readonly cause?: Cause | 'rollout' | 'refused' | 'zone';
   /** The workload has completed, or failed long ago. */
   readonly isOver?: boolean;
 }
@@ -139,6 +139,9 @@ function judge(
   }
   if (wanted === 0) return { health: 'well', word: 'off' };
   const partly = ready === 0 ? 'does not run' : 'partly ready';
+  const lost = controller && conditionOf(controller, 'ZoneUnreachable');
+  if (lost?.status === 'True')
+    return { health: 'fault', word: partly, why: lost.message ?? '', cause: 'zone' };
   const refused = controller && conditionOf(controller, 'ReplicaFailure');
   if (refused?.status === 'True' && ready < wanted) {
     const health = ready === 0 ? 'fault' : 'attention';

@@ -54,6 +54,8 @@ export const LEVELS = [
       'shared-addresses': 'Several Services may hold one address of the load balancer pool.',
       'cluster-dns': 'The Service kube-dns exists, and the zone may add host names and forwarders.',
       'token-secrets': 'Secrets of type kubernetes.io/service-account-token get a token.',
+      'zone-reports':
+        'Zones report run-once workloads and disruption budgets to each other, and alert about lost zones.',
       'host-claims': 'The zone records who first claimed each Ingress host and path.',
       'duty-lease-change': 'The holder of a duty may move its lock to a longer or shorter lease.',
     },

@@ -61,6 +61,7 @@ const schemas: Readonly<Record<string, z.ZodType>> = {
   logCopies: z
     .record(text, text)
     .refine((nodes) => Object.keys(nodes).length <= LOG_REPLICAS_LIMIT),
+  refusedBy: z.array(text).max(ZONES_LIMIT),
   ties: z
     .record(text, publishedReachabilitySchema)
     .refine((links) => Object.keys(links).length <= ZONES_LIMIT),

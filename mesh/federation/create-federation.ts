@@ -21,6 +21,7 @@ import {
 } from './reachability.ts';
 import { ownZoneReport } from './own-status.ts';
 import type { OwnState } from './own-status.ts';
+import { saysNotAMember } from './remote-verification.ts';
 import { openMessageStream } from './message-stream.ts';
 import { ANY_ZONE, createLinkDialling } from './link-dialling.ts';
 import { createFederationLink } from './federation-link.ts';
@@ -81,6 +82,8 @@ export function createFederationLinks(
   const reports = new Map<string, ZoneStatusReport>();
   const handlers = new Map<FederationService, Handler>();
   const listeners = new Set<() => void>();
+  /** The zones that refused this peer's last dial because its zone is not in their charter. */
+  const refusing = new Set<string>();
   let reachability = NO_HEARTBEATS;
   let observations: readonly ZoneObservation[] = [];
   let timer: Timer | undefined;
@@ -116,6 +119,7 @@ export function createFederationLinks(
     guests,
     clock,
     random,
+    dialled: (zone, why) => noteRefusal(zone, saysNotAMember(why ?? '')),
     unreachable: (zone, why) => log.warn('cannot connect to another zone; retrying', { zone, why }),
     isWanted: (zone) => isVoter() && (zone === ANY_ZONE ? needsSeed() : linksTo(zone).length === 0),
     addresses: (zone) => (zone === ANY_ZONE ? [seed!] : addressesOf(zone)),
@@ -127,6 +131,18 @@ export function createFederationLinks(
       return links.filter((link) => link.zone !== zone && !link.isRelayed);
     },
   });
+
+  const noteRefusal = (zone: string, isRefused: boolean): void => {
+    if (zone === ANY_ZONE || refusing.has(zone) === isRefused) return;
+    if (isRefused) refusing.add(zone);
+    else refusing.delete(zone);
+    mesh.setFacts({ refusedBy: refusing.size === 0 ? undefined : [...refusing] });
+  };
+  const isRefusedBy = (zone: string): boolean =>
+    refusing.has(zone) ||
+    mesh
+      .members()
+      .some(({ status, facts }) => status === 'alive' && facts.refusedBy?.includes(zone));
 
   /** Live peers of this zone that report the other zone as reachable, nearest first. */
   const matesWith = (zone: string): readonly Member[] =>
@@ -141,6 +157,7 @@ export function createFederationLinks(
   const observe = ({ name }: KnownZone, nowMs: number): ZoneObservation => {
     const mates = matesWith(name);
     const isReachable = isReachableIn(reachability, name, nowMs) || mates.length > 0;
+    if (isReachable) noteRefusal(name, false);
     const before = observations.find((observation) => observation.name === name);
     const isSame = before?.isHeard === isReachable;
     const told = mates.flatMap(({ facts }) => facts.ties?.[name]?.news ?? [])[0];
@@ -150,6 +167,7 @@ export function createFederationLinks(
       sinceMs: isSame ? before.sinceMs : nowMs,
       news: linksTo(name).length > 0 ? reports.get(name) : (told ?? reports.get(name)),
       roundTripMs: linksTo(name)[0]?.roundTripMs() ?? mates[0]?.facts.ties?.[name]?.roundTripMs,
+      ...(!isReachable && isRefusedBy(name) && { isRefused: true }),
     };
   };
 
@@ -163,9 +181,13 @@ export function createFederationLinks(
     const next = others.map((zone) => observe(zone, nowMs));
     const isChanged =
       next.length !== observations.length ||
-      next.some(({ name, isHeard: isReachable }, i) => {
+      next.some(({ name, isHeard: isReachable, news }, i) => {
         const before = observations[i];
-        return before?.name !== name || before.isHeard !== isReachable;
+        return (
+          before?.name !== name ||
+          before.isHeard !== isReachable ||
+          before.news?.hasQuorum !== news?.hasQuorum
+        );
       });
     observations = next;
     publish(
@@ -284,7 +306,12 @@ export function createFederationLinks(
   const stops = [
     options.onOthers(reconcile),
     mesh.onMember((event) => {
-      if (event.type === 'status' || event.keys.includes('ties')) reconcile();
+      if (
+        event.type === 'status' ||
+        event.keys.includes('ties') ||
+        event.keys.includes('refusedBy')
+      )
+        reconcile();
     }),
     mesh.handleStream(PASS_ON, (_mate, asked, stream) => {
       const read = passedOn.safeParse(asked);

@@ -57,12 +57,14 @@ export interface ZoneObservation {
   readonly news: ZoneStatusReport | undefined;
   /** Undefined while no peer of the local zone has a direct link to the remote zone. */
   readonly roundTripMs: number | undefined;
+  /** Set while the peers at the zone's addresses refuse this zone as no member of their federation. */
+  readonly isRefused?: true;
 }
 
 export interface FederationLinks {
   /** All other zones of the charter, by name; none without a charter. */
   readonly zones: () => readonly ZoneObservation[];
-  /** Called when a zone joins, leaves, or becomes unreachable or reachable. Returns a function that stops it. */
+  /** Called when a zone joins or leaves, or its reachability or quorum changes. Returns a function that stops it. */
   readonly onZones: (changed: () => void) => () => void;
   /**
    * Opens a stream to whichever peer of the named zone responds first. Errors: not-found (no such zone), unavailable.

@@ -22,6 +22,8 @@ export interface LinkDiallingOptions {
   readonly addresses: (zone: string) => readonly string[];
   /** Direct links to third zones, through which the given zone may be reached. */
   readonly relays: (zone: string) => readonly RemoteLink[];
+  /** Called after each attempt, with the reason if it failed. */
+  readonly dialled?: (zone: string, why: string | undefined) => void;
   /** Called once when dialling a zone has kept failing. */
   readonly unreachable: (zone: string, why: string) => void;
 }
@@ -56,6 +58,7 @@ export function createLinkDialling(options: LinkDiallingOptions): LinkDialling {
     const why = await reach(zone);
     if (why === undefined) pauses.delete(zone);
     if (isStopped) return;
+    options.dialled?.(zone, why);
     const pauseMs = pauses.get(zone) ?? FIRST_PAUSE_MS;
     if (why !== undefined && pauseMs === REPORTED_PAUSE_MS && zone !== ANY_ZONE)
       options.unreachable(zone, why);

@@ -10,6 +10,12 @@ import type { KnownZone } from './remote-transport.ts';
 /** How long a pass, a peer's certificate for other zones, is valid. The clocks of two zones may differ by as much. */
 export const PASS_LIFETIME_MS = 86_400_000;
 
+const NOT_A_MEMBER = 'which is not a zone of this federation';
+
+/** Whether a refusal says that the refused zone is not in the charter, in the words of this release or of 0.2.0. */
+export const saysNotAMember = (refusal: string): boolean =>
+  [NOT_A_MEMBER, 'which is no zone of this charter'].some((words) => refusal.includes(words));
+
 export interface RemotePeerTerms {
   /** The peer id that the connection has authenticated. */
   readonly peer: PeerId;
@@ -30,7 +36,7 @@ export function verifyRemotePeer(
   const { cluster } = shown.value.claims;
   const zone = zones.find((one) => one.cluster === cluster);
   if (zone === undefined) {
-    const sentence = `peer ${peer} belongs to ${cluster}, which is not a zone of this federation`;
+    const sentence = `peer ${peer} belongs to ${cluster}, ${NOT_A_MEMBER}`;
     return failed(new SkeinError('unauthorized', sentence));
   }
   const { notBefore, notAfter } = shown.value.claims;

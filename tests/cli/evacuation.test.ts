@@ -4,10 +4,13 @@
 import { doesNotMatch, equal, match } from 'node:assert/strict';
 import { evacuations } from '../../actors/peer/federation/evacuation-resource.ts';
 import { explanations } from '../../actors/peer/scheduling/explanation-resource.ts';
+import { zones } from '../../actors/peer/federation/zone-resource.ts';
+import { formatOrigin, originKey } from '../../actors/objects/federation/mirror-origins.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
 import { charterKey, charterOf, ownZoneKey } from '../../actors/objects/federation/charter.ts';
 import type { Charter, CharterClient } from '../../actors/objects/federation/charter.ts';
 import { countsKey, distributionKey } from '../../actors/objects/federation/zone-records.ts';
+import { standaloneLinks } from '../../mesh/index.ts';
 import { createSystemClock } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { testDeployment } from '../actors/zone/replication/cluster.ts';
@@ -53,10 +56,15 @@ describe('replicas in several zones, from the command line', () => {
 
   before(async () => {
     const clock = createSystemClock();
-    const federation = { zones: () => [] };
+    const federation = standaloneLinks;
     const mesh = { member: () => undefined, memberNamed: () => undefined };
     const parts = { store, objects, mesh, clock, federation, charter: { change } };
-    api = await startApiServer({ store, extras: [explanations(parts), evacuations(parts)] });
+    const federate = () => Promise.reject(new Error('not in this test'));
+    const listed = zones({ ...parts, zone: 'paris', ownStatus: () => undefined, federate });
+    api = await startApiServer({
+      store,
+      extras: [explanations(parts), evacuations(parts), listed],
+    });
     await put(charterKey, charter);
     await put(ownZoneKey, 'paris');
     await put(distributionKey(web), shares);
@@ -66,6 +74,13 @@ describe('replicas in several zones, from the command line', () => {
       updated: 12,
       ready: 11,
       available: 11,
+    });
+    await put(countsKey('paris', web), {
+      generation: 1,
+      replicas: 8,
+      updated: 8,
+      ready: 0,
+      available: 0,
     });
     const namespace = { metadata: { name: 'default' } };
     const pod = { metadata: { name: 'wiki', namespace: 'blog' }, spec: { containers: [] } };
@@ -87,6 +102,26 @@ describe('replicas in several zones, from the command line', () => {
     match(out, /paris +8 +0 +0\.009 +aws \+8/);
   });
 
+  it('fail over when their zone is lost, while its StatefulSets and CronJobs stop', async () => {
+    const metadata = { name: 'db', namespace: 'default' };
+    await objects.write([
+      { type: 'create', kind: 'StatefulSet', object: { metadata } },
+      { type: 'create', kind: 'CronJob', object: { metadata } },
+    ]);
+    for (const resource of ['statefulsets', 'cronjobs']) {
+      const origin = formatOrigin({ revision: 1, home: 'office' });
+      await put(originKey(`/registry/${resource}/default/db`), origin);
+    }
+    const office = await run('why', 'zone/office');
+    match(office, /StatefulSet default\/db +it runs only in the zone that started it +back up/);
+    match(office, /default\/web +12 +paris 7, aws 5 +served by other zones/);
+    match(await run('evacuate', 'office', '--plan'), /CronJob default\/db stays in office/);
+    const paris = await run('why', 'zone/paris');
+    doesNotMatch(paris, /default\/db/);
+    match(paris, /Pod blog\/wiki/);
+    match(paris, /Writes to default stop until paris returns.*--witness/);
+  });
+
   it('leave an evacuated zone, after the plan was shown', async () => {
     const plan = await run('evacuate', 'paris', '--plan');
     match(plan, /default\/web +8 +aws 8 +\+0\.18\n/);
@@ -95,7 +130,7 @@ describe('replicas in several zones, from the command line', () => {
     equal(charterOf(store.view)?.zones['paris']?.isDrained, undefined);
     await run('evacuate', 'paris');
     equal(charterOf(store.view)?.zones['paris']?.isDrained, true);
-    match(await run('why', 'deployment/web'), /aws +8 /);
+    match(await run('why', 'deployment/web'), /paris +8 +0 +0\.009 +-/);
     await run('evacuate', 'aws');
     const last = await api.skein(['evacuate', 'office']);
     match(last.err, /no other zone could run the replicas of office/);

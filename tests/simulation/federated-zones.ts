@@ -4,10 +4,10 @@ import { ok } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../actors/objects/federation/charter.ts';
 import type { Charter } from '../../actors/objects/federation/charter.ts';
 import { formatBehalf } from '../../actors/objects/store/write-origin.ts';
-import { levelKey } from '../../consensus/index.ts';
+import { levelKey, NEWEST_LEVEL } from '../../consensus/index.ts';
 import { createSimulation } from '../../runtime/index.ts';
 import { createCluster } from './cluster.ts';
-import type { Cluster, World } from './cluster.ts';
+import type { Cluster, ClusterOptions, World } from './cluster.ts';
 import { createSimulatedNetwork } from './simulated-network.ts';
 
 export interface TiedZones {
@@ -29,6 +29,7 @@ const WAN = { latencyMinMs: 20, latencyMaxMs: 40 };
 export async function raiseZones(
   seed: number,
   sizes: Readonly<Record<string, number>>,
+  options: Pick<ClusterOptions, 'notifyReceiver'> = {},
 ): Promise<TiedZones> {
   const simulation = createSimulation(seed);
   const guests = createSimulatedNetwork(simulation);
@@ -38,7 +39,7 @@ export async function raiseZones(
     Object.entries(sizes).map(([zone, size]) => {
       // Each zone needs its own network: its mesh admits no outsiders, and hints reach every peer in a network.
       const own = { ...world, network: createSimulatedNetwork(simulation) };
-      return [zone, createCluster({ seed, size, zone, world: own })];
+      return [zone, createCluster({ ...options, seed, size, zone, world: own })];
     }),
   );
   const of = (zone: string): Cluster => zones.get(zone)!;
@@ -65,7 +66,7 @@ export async function raiseZones(
     const leader = () =>
       cluster.up().find(({ life }) => life.peer.store.status().role === 'leader')?.life.peer;
     const success = [
-      put(levelKey, '2'),
+      put(levelKey, String(NEWEST_LEVEL)),
       put(charterKey, JSON.stringify(charter)),
       put(ownZoneKey, name),
     ];

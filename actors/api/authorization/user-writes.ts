@@ -2,6 +2,11 @@
 
 import type { Namespace, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
+import {
+  isReserved,
+  withoutReservation,
+  withReservation,
+} from '../../objects/replication/spread-budget.ts';
 import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { PartName, Requester } from '../../kinds/kind-definition.ts';
 import { isCustom } from '../../kinds/kinds.ts';
@@ -141,16 +146,19 @@ function isCount(action: UserAction, object: ProposedObject, isCreation: boolean
     return (isCreation || action.subresource === 'resize') && isCharge(object);
   }
   const isBudget = key.kind === 'PodDisruptionBudget' && action.subresource === 'eviction';
-  return isBudget && isCountedDown(before() as PodDisruptionBudget, after()!);
+  return isBudget && isCountedDown(before() as PodDisruptionBudget, after()!, action.name);
 }
 
-/** An eviction uses up one disruption of the pod's budget. */
-function isCountedDown(old: PodDisruptionBudget, next: KubernetesObject): boolean {
+/** An eviction uses up one disruption of the pod's budget. In a shared namespace it also reserves or releases the pod. */
+function isCountedDown(old: PodDisruptionBudget, next: KubernetesObject, pod: string): boolean {
   const { status } = old;
   if (status === undefined) return false;
+  if (isReserved(old, pod) && isSameBut(next, withoutReservation(old, pod))) return true;
   const disruptionsAllowed = status.disruptionsAllowed - 1;
   const counted = { ...old, status: { ...status, disruptionsAllowed } };
-  return disruptionsAllowed >= 0 && isSameBut(next, counted);
+  const time = (next as PodDisruptionBudget).status?.disruptedPods?.[pod];
+  const expected = typeof time === 'string' ? withReservation(counted, pod, time) : counted;
+  return disruptionsAllowed >= 0 && isSameBut(next, expected);
 }
 
 const isChange = (verb: string): boolean => verb === 'update' || verb === 'patch';

@@ -5,6 +5,14 @@ import { isObject } from '../../../runtime/index.ts';
 import { disrupted } from '../../kinds/pod/disruption.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import { checkBudget } from '../../objects/replication/disruption-budget.ts';
+import type { BudgetVerdict } from '../../objects/replication/disruption-budget.ts';
+import {
+  needsReservation,
+  releaseReservation,
+  reserveEviction,
+  shortageOf,
+  UNKNOWN_SUM,
+} from '../../objects/replication/spread-budget.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
 import { soleReplicaRefusal } from '../../objects/storage/replicated-volumes.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
@@ -14,6 +22,7 @@ import type { ApiResponse } from '../request/api-request.ts';
 import { decodeObject } from '../request/body.ts';
 import { badRequest, StatusError } from '../status.ts';
 import { admitOther } from './admission-step.ts';
+import { ATTEMPTS_LIMIT, catchUp, commit } from './commit.ts';
 import { remove } from './delete.ts';
 import { deleteOptionsOf } from './delete-options.ts';
 import { checkDuplicateFields } from './strict-fields.ts';
@@ -24,7 +33,9 @@ const UNCOUNTED_RETRY_SECONDS = 10;
 const COPY_RETRY_SECONDS = 5;
 
 function refuse(why: string, retryAfterSeconds?: number): StatusError {
-  const text = "Cannot evict pod as it would violate the pod's disruption budget.";
+  const usual = "Cannot evict pod as it would violate the pod's disruption budget.";
+  // kubectl prints only the message, and the cause is not obvious if it lies in another zone.
+  const text = why.includes(UNKNOWN_SUM) ? `${usual} ${why}` : usual;
   return new StatusError(429, 'TooManyRequests', text, {
     causes: [{ reason: 'DisruptionBudget', message: why }],
     ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }),
@@ -35,9 +46,9 @@ function refuse(why: string, retryAfterSeconds?: number): StatusError {
  * The change to a pod's budget when the pod is evicted; empty without a budget. Throws 429 when no disruption is
  * allowed.
  */
-function budgetWrites(view: ObjectView, pod: Pod): readonly ObjectWrite[] {
+function allowedBy(view: ObjectView, pod: Pod): Extract<BudgetVerdict, { type: 'allowed' }> {
   const verdict = checkBudget(view, pod);
-  if (verdict.type === 'allowed') return verdict.writes;
+  if (verdict.type === 'allowed') return verdict;
   if (verdict.type === 'refused') {
     throw refuse(verdict.why, verdict.isCounted ? undefined : UNCOUNTED_RETRY_SECONDS);
   }
@@ -58,6 +69,58 @@ function checkData(view: ObjectView, pod: Pod): void {
   throw new StatusError(429, 'TooManyRequests', `Cannot evict pod: ${why}`, {
     retryAfterSeconds: COPY_RETRY_SECONDS,
   });
+}
+
+interface Clearance {
+  /** The pod whose eviction all zones have cleared. */
+  readonly uid: string | undefined;
+  readonly release: () => Promise<void>;
+}
+
+/** In a shared namespace, clears the eviction with the other zones. Undefined if no budget requires that. Throws 429. */
+async function clearWithZones(
+  exchange: Exchange,
+  isDryRun: boolean,
+): Promise<Clearance | undefined> {
+  const { gateway, route } = exchange;
+  const { federation, clock, objects, store } = gateway;
+  if (federation === undefined || !needsReservation(store.view, route.namespace)) return undefined;
+  const write = async (one: ObjectWrite): Promise<boolean> => {
+    const revision = await commit(exchange, [one]);
+    await catchUp(exchange);
+    return revision !== undefined;
+  };
+  const ports = { federation, clock, view: objects.view, records: store.view, write };
+  await catchUp(exchange);
+  for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
+    const pod = objects.view.get('Pod', route.namespace, route.name);
+    if (pod === undefined) return undefined;
+    checkData(objects.view, pod);
+    const { counted } = allowedBy(objects.view, pod);
+    if (counted === undefined) return undefined;
+    const { uid } = pod.metadata ?? {};
+    if (isDryRun) {
+      const why = await shortageOf(ports, counted, 1);
+      if (why !== undefined) throw refuse(why);
+      return { uid, release: () => Promise.resolve() };
+    }
+    const reservation = await reserveEviction(ports, counted, route.name);
+    if (reservation.type === 'refused') throw refuse(reservation.why);
+    if (reservation.type === 'granted')
+      return { uid, release: () => releaseReservation(ports, counted, route.name) };
+  }
+  throw refuse('The disruption budget keeps changing.', 1);
+}
+
+/** The change to the budget that goes with the pod's deletion. A reservation has already counted the budget down. */
+function budgetWrites({ gateway, route }: Exchange, pod: Pod, cleared: Clearance | undefined) {
+  if (cleared !== undefined && cleared.uid === pod.metadata?.uid) return [];
+  const { writes } = allowedBy(gateway.objects.view, pod);
+  const isSpread =
+    gateway.federation !== undefined && needsReservation(gateway.store.view, route.namespace);
+  if (isSpread && writes.length > 0)
+    throw refuse('The pod or its disruption budget has just changed.', 1);
+  return writes;
 }
 
 /** Answers pods/eviction. */
@@ -81,11 +144,13 @@ export async function evict(exchange: Exchange): Promise<ApiResponse> {
   const asked = await admitOther(exchange, 'CREATE', kind, body);
   const given = asked['deleteOptions'] ?? {};
   if (!isObject(given)) throw badRequest('deleteOptions must be an object');
-  await remove(exchange, deleteOptionsOf(request.query, given), {
+  const options = deleteOptionsOf(request.query, given);
+  const cleared = await clearWithZones(exchange, options.dryRun);
+  await remove(exchange, options, {
     isAdmitted: true,
     alongside: (pod) => {
       checkData(gateway.objects.view, pod as Pod);
-      return budgetWrites(gateway.objects.view, pod as Pod);
+      return budgetWrites(exchange, pod as Pod, cleared);
     },
     explain: (object) => {
       const pod = object as Pod;
@@ -94,6 +159,10 @@ export async function evict(exchange: Exchange): Promise<ApiResponse> {
       const [reason, message] = ['EvictionByEvictionAPI', 'Eviction API: evicting'];
       return disrupted(pod, reason, message, gateway.clock.wallMs());
     },
+  }).catch(async (error: unknown) => {
+    // After a timeout the pod may still be deleted, so its reservation stays until it expires.
+    if (error instanceof StatusError && error.status.code < 500) await cleared?.release();
+    throw error;
   });
   return answer(
     exchange,

@@ -112,9 +112,8 @@ export const CLUSTER_EFFECTS: EffectTable = {
   'skein.dev/v1.AlertReceiverSpec': { 'zone/health': 'from secret severity to type url' },
   'skein.dev/v1.Placement': { 'zone/federation': 'spec' },
   'skein.dev/v1.PlacementSpec': {
-    'zone/federation': 'atLeast budgetPerHour prefer zones',
+    'zone/federation': 'atLeast budgetPerHour prefer rebalance zones',
     nobody: {
-      rebalance: { instead: 'running replicas are not moved to save cost', unless: ['never'] },
       singleWriters: {
         instead: 'run-once workloads stay in the zone that started them',
         unless: ['stay'],

@@ -8,6 +8,7 @@ import { duplicate, forbidden, required, tooMany } from '../rules/field-errors.t
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, notNegative, oneOf, within } from '../rules/field-rules.ts';
 import { labelProblems } from '../../values/name-rules.ts';
+import { confirmWritten } from './placement-confirmation.ts';
 import type { PlacementSpec, PlacementStatus } from './placement-fields.ts';
 import { firstIndex } from '../values/first-index.ts';
 
@@ -94,6 +95,8 @@ export const placementKind: KindDefinition<'Placement'> = {
       return why === undefined ? [] : [forbidden('metadata.namespace', why)];
     },
     validateUpdate: () => [],
+    prepareCreate: (placement) => confirmWritten(placement),
+    prepareUpdate: confirmWritten,
     hasStatus: true,
     countsGenerations: true,
   },

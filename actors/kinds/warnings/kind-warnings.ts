@@ -8,6 +8,7 @@ import type {
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import type { CSIDriverSpec } from 'kubernetes-types/storage/v1.d.ts';
 import type { KindName, ObjectTypes } from '../kinds.ts';
+import { inactiveValues } from '../skein/placement-confirmation.ts';
 import { sameValue } from '../rules/field-rules.ts';
 import { labelProblems } from '../../values/name-rules.ts';
 import { addressWarnings } from './address-warnings.ts';
@@ -126,6 +127,10 @@ const KINDS: { readonly [K in KindName]?: WarningRule<ObjectTypes[K]> } = {
   EndpointSlice: (slice, old) => sliceWarnings(slice, old === undefined),
   NetworkPolicy: networkPolicyWarnings,
   Node: nodeWarnings,
+  Placement: (placement) =>
+    inactiveValues(placement).flatMap(({ reason, message }) =>
+      reason === 'Unconfirmed' ? message : [],
+    ),
   Secret: secretWarnings,
   ServiceAccount: (account, old) =>
     old?.metadata?.annotations?.[MOUNTABLE] === undefined

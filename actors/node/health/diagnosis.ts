@@ -15,7 +15,7 @@ import { kernelCheck } from './checks/kernel-check.ts';
 import { linkCheck } from './checks/link-check.ts';
 import { imageSharingCheck } from './checks/image-sharing-check.ts';
 import { logCheck } from './checks/log-check.ts';
-import { zoneLossCheck, rollbackCheck } from './checks/zone-loss-check.ts';
+import { federationCheck, zoneLossCheck, rollbackCheck } from './checks/zone-loss-check.ts';
 import { metricsCheck } from './checks/metrics-check.ts';
 import { openFilesCheck } from './checks/open-files-check.ts';
 import { podNetworkCheck } from './checks/pod-network-check.ts';
@@ -58,6 +58,7 @@ const machineChecks: readonly Check[] = [
 const checks: readonly Check[] = [
   safeModeCheck,
   zoneCheck,
+  federationCheck,
   reachabilityCheck,
   probeCheck,
   sandboxCheck,

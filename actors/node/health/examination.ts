@@ -25,6 +25,7 @@ import { doctorProtocol } from './doctor-actor.ts';
 import type { DoctorMessage } from './doctor-actor.ts';
 import { extensionServers } from './extension-servers.ts';
 import type { ExtensionServer } from './extension-servers.ts';
+import type { Finding } from './finding.ts';
 import { readPeerReport } from './peer-report.ts';
 import type { PeerReport } from './peer-report.ts';
 import { sandboxFailures } from './sandbox-failures.ts';
@@ -73,6 +74,8 @@ export interface Examination {
   readonly servers?: readonly ExtensionServer[];
   /** Zone failures for which another zone has too little capacity. */
   readonly losses?: readonly FailoverShortfall[] | undefined;
+  /** Findings about other zones, and about Placements. */
+  readonly federation?: readonly Finding[] | undefined;
   readonly rollbacks?: readonly PendingRollback[] | undefined;
   /** Machines that should serve Ingresses and do not. */
   readonly closedNodes?: readonly ClosedNode[];
@@ -144,6 +147,7 @@ export interface ExaminationDependencies {
   readonly register?: RaftMembership;
   readonly backup?: () => BackupProblem | undefined;
   readonly losses?: () => readonly FailoverShortfall[];
+  readonly federation?: () => readonly Finding[];
   readonly rollbacks?: () => readonly PendingRollback[];
   readonly proxy?: () => ProxyReport;
 }
@@ -156,6 +160,7 @@ export async function examine({
   register,
   backup,
   losses,
+  federation,
   rollbacks,
   proxy,
 }: ExaminationDependencies): Promise<Examination> {
@@ -192,6 +197,7 @@ export async function examine({
     zone: register && zoneOf(register, peers, mesh, view),
     backup: backup?.(),
     losses: losses?.(),
+    federation: federation?.(),
     rollbacks: rollbacks?.(),
     servers: extensionServers(view),
     closedNodes: [...closedNodes(view.list('Node')), ...closedPorts(view.list('Node'))],

@@ -20,6 +20,10 @@ export const absencesOf = (view: Records, zones: readonly string[], order = ''):
     }),
   );
 
+/** Whether the zone has failed over because it is unreachable or has no quorum. What it last reported is outdated. */
+export const isZoneLost = (view: Records, zone: string): boolean =>
+  absenceOf(view, zone, '')?.state === 'silent';
+
 function absenceOf(view: Records, zone: string, order: string): Absence | undefined {
   const entry = charterOf(view)?.zones[zone];
   if (entry === undefined) return { state: 'silent', covered: 1 };

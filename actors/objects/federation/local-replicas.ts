@@ -1,7 +1,8 @@
 // How many replicas of a shared workload run in this zone: its own, plus those failed over from other zones.
 //
 // Every zone computes this independently, from the same replica distribution. Zones that reach each other arrive at
-// parts of the same total. A partitioned zone runs too many replicas, never too few.
+// parts of the same total. A partitioned zone runs too many replicas, never too few. While a zone is returning, the
+// replicas that failed over from it keep running, but none is started for it.
 
 import type { ReplicaDistribution, FailoverState } from './zone-records.ts';
 
@@ -19,8 +20,27 @@ export type Absences = ReadonlyMap<string, Absence>;
 export interface RunningReplicas {
   /** How many replicas this zone last decided to run. */
   readonly here: number;
+  /** Whether this zone keeps the replicas that failed over from zones that are now returning. Default: true. */
+  readonly isHolding?: boolean;
   /** How many replicas another zone has reported as available. */
   readonly availableIn: (zone: string) => number;
+}
+
+/** The absences for which replicas must be started. */
+export const withoutReturning = (absences: Absences): Absences =>
+  new Map([...absences].filter(([, { state }]) => state !== 'returning'));
+
+/** How many replicas this zone keeps once the other zones run theirs. */
+export function wantedReplicas(
+  distribution: ReplicaDistribution,
+  self: string,
+  absences: Absences,
+  { here, isHolding = true }: Omit<RunningReplicas, 'availableIn'>,
+): number {
+  const replicasWith = (some: Absences): number =>
+    divideReplicas(distribution, self, some).get(self) ?? 0;
+  const kept = isHolding ? Math.min(here, replicasWith(absences)) : 0;
+  return Math.max(replicasWith(withoutReturning(absences)), kept);
 }
 
 /** Removes a replica only once its replacement is available. */
@@ -28,16 +48,17 @@ export function localReplicas(
   distribution: ReplicaDistribution,
   self: string,
   absences: Absences,
-  { here, availableIn }: RunningReplicas,
+  running: RunningReplicas,
 ): number {
-  const division = divideReplicas(distribution, self, absences);
-  const wanted = division.get(self) ?? 0;
+  const { here, availableIn } = running;
+  const wanted = wantedReplicas(distribution, self, absences, running);
   if (here <= wanted) return wanted;
+  const division = divideReplicas(distribution, self, withoutReturning(absences));
   let missing = 0;
   for (const [zone, replicas] of division) {
     if (zone !== self) missing += Math.max(0, replicas - availableIn(zone));
   }
-  return Math.min(here, wanted + missing);
+  return Math.max(wanted, Math.min(here, (division.get(self) ?? 0) + missing));
 }
 
 /** How many replicas each zone should run, from one zone's point of view. Zones without replicas are left out. */

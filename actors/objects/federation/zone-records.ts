@@ -4,6 +4,7 @@
 //   counts      the replicas that another zone has reported     written by mirroring
 //   standings   which zones are unreachable or returning        written by the zone failover duty
 
+import type { z } from 'zod';
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { Operation, StoreView } from '../../../consensus/index.ts';
 import { ownZone, zonesPrefix } from './charter.ts';
@@ -46,6 +47,8 @@ export interface ReplicaDistribution {
    * peers of 0.2.0, which ignore this field, move no replica elsewhere either.
    */
   readonly claims?: Readonly<Record<string, string>>;
+  /** When rebalancing last moved a replica, in milliseconds since the Unix epoch. */
+  readonly movedMs?: number;
 }
 
 export const distributionPrefix = `${zonesPrefix}shares/`;
@@ -61,6 +64,8 @@ export interface ZoneCounts {
   readonly available: number;
   /** How many replicas the zone believes it should run. Surplus replicas are removed once their replacements exist. */
   readonly wanted?: number;
+  /** Set from a failover until the lost zone has taken its replicas back, or the workload changes after its return. */
+  readonly isHolding?: true;
 }
 
 export const ALL_COUNTS_PREFIX = `${zonesPrefix}counts/`;
@@ -70,6 +75,7 @@ export const countsKey = (zone: string, name: SharedName): string =>
 
 /** A zone's failover state. Absent for a zone that runs all its replicas and has not been unreachable lately. */
 export interface FailoverState {
+  /** `silent`: the zone is unreachable, or has no quorum. */
   readonly state: 'silent' | 'returning';
   /** Milliseconds since the Unix epoch, by the writer's clock. */
   readonly sinceMs: number;
@@ -124,10 +130,22 @@ export function updateOwnCounts(
   counts: ZoneCounts | undefined,
 ): readonly Operation[] {
   const self = ownZone(view);
-  if (self === undefined) return [];
-  const key = countsKey(self, name);
+  return self === undefined ? [] : updateRecord(view, countsKey(self, name), counts);
+}
+
+/** Writes a record as JSON if it has changed. Without a value, the record is deleted. */
+export function updateRecord(view: Records, key: string, record: unknown): readonly Operation[] {
   const known = view.get(key)?.value;
-  if (counts === undefined) return known === undefined ? [] : [{ type: 'delete', key }];
-  const value = JSON.stringify(counts);
+  if (record === undefined) return known === undefined ? [] : [{ type: 'delete', key }];
+  const value = JSON.stringify(record);
   return value === known ? [] : [{ type: 'put', key, value }];
+}
+
+/** Reads a record that another zone may have written; undefined if it is absent or invalid. */
+export function readReport<T>(view: Records, key: string, schema: z.ZodType<T>): T | undefined {
+  try {
+    return schema.safeParse(read(view, key)).data;
+  } catch {
+    return undefined;
+  }
 }

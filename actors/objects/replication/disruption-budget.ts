@@ -10,7 +10,12 @@ import type { ObjectView, ObjectWrite } from '../objects.ts';
 
 export type BudgetVerdict =
   /** The writes are empty if no PodDisruptionBudget selects the pod. */
-  | { readonly type: 'allowed'; readonly writes: readonly ObjectWrite[] }
+  | {
+      readonly type: 'allowed';
+      readonly writes: readonly ObjectWrite[];
+      /** The budget that the writes store. */
+      readonly counted?: Stored<'PodDisruptionBudget'>;
+    }
   /** `isCounted` is false if the budget has not been reconciled since its last change. */
   | { readonly type: 'refused'; readonly why: string; readonly isCounted: boolean }
   /** More than one budget selects the pod. */
@@ -52,7 +57,9 @@ function askOne(budget: Stored<'PodDisruptionBudget'>): BudgetVerdict {
     const why =
       known?.reason === 'SyncFailed'
         ? `The disruption budget ${name} does not allow evicting pods currently because it failed sync: ${known.message}`
-        : `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`;
+        : known?.reason === 'ZoneUnreachable'
+          ? `The disruption budget ${name} allows no eviction now: ${known.message}`
+          : `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`;
     return { type: 'refused', why, isCounted: true };
   }
   const object = {
@@ -62,5 +69,6 @@ function askOne(budget: Stored<'PodDisruptionBudget'>): BudgetVerdict {
   return {
     type: 'allowed',
     writes: [{ type: 'update', kind: 'PodDisruptionBudget', object }],
+    counted: object,
   };
 }

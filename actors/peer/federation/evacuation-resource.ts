@@ -11,6 +11,7 @@ import type { Charter, CharterClient, ZoneEntry } from '../../objects/federation
 import { freeCapacity } from '../../zone/federation/distribution/free-capacity.ts';
 import { lossOf, pinnedTo } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import { stayingPods } from '../../zone/federation/distribution/staying-pods.ts';
+import { stoppingWith } from '../../zone/federation/distribution/stopping-workloads.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
 export interface EvacuationDependencies {
@@ -34,6 +35,7 @@ export function evacuations({
     const capacity = freeCapacity(view, store.view, federation);
     const loss = lossOf(view, store.view, zone, capacity);
     const staying = zone === ownZone(store.view) ? stayingPods(view, store.view) : undefined;
+    const { voters = [] } = charterOf(store.view) ?? {};
     return {
       kind: 'Evacuation',
       apiVersion,
@@ -42,6 +44,8 @@ export function evacuations({
       status: {
         moves: loss.workloads,
         pinned: pinnedTo(view, store.view, zone),
+        stops: stoppingWith(view, store.view, zone),
+        keepsMajority: voters.filter((one) => one !== zone).length > voters.length / 2,
         missingMillis: loss.missingMillis,
         // Only the evacuated zone itself knows which of its pods would stay.
         ...(staying && { stays: staying.slice(0, STAYING_LIMIT), staying: staying.length }),

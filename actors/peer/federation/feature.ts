@@ -22,6 +22,7 @@ import type { PeerPorts } from '../peer-ports.ts';
 import { createOffers } from './capacity-offers.ts';
 import { openFederationLinks } from './open-links.ts';
 import { createWriteReplayer } from './write-replay.ts';
+import { createQueryAnswerer } from './zone-queries.ts';
 import { zoneEntry } from './zone-entry.ts';
 
 export const federationFeature: Feature = {
@@ -38,7 +39,9 @@ export const federationFeature: Feature = {
     ];
   },
   recordRules: () => [...charterRules, ...distributionRules, ...mirroringRules],
-  start: ({ options: { name: node }, ports, parts, access, streams }) => {
+  start: (peer) => {
+    const { options, ports, parts, access, streams } = peer;
+    const { name: node } = options;
     const { clock, random, log, api } = ports;
     const { store, objects, mesh, federation } = parts;
     const evaluator = access?.policyEvaluator ?? createPolicyEvaluator(objects.view, node);
@@ -49,7 +52,11 @@ export const federationFeature: Feature = {
         service,
         ...(api.enter !== undefined && { api: api.enter }),
       }),
-      answerOffers({ federation, offerHere: createOffers({ ...parts, clock }) }),
+      answerOffers({
+        federation,
+        offerHere: createOffers({ ...parts, clock }),
+        answerQuery: createQueryAnswerer(peer),
+      }),
     ];
     return {
       onApi: (server) =>

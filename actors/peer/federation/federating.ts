@@ -70,7 +70,7 @@ function withZone(charter: Charter, { name, entry }: NewZone): Result<Charter> {
     return failed(new SkeinError('conflict', sentence));
   }
   if (known === undefined && Object.hasOwn(charter.zones, name)) {
-    const sentence = `another zone is named ${name}: choose a name with --as NAME`;
+    const sentence = `another zone is named ${name}. If this cluster is its reinstallation, run \`skein zones remove ${name}\` in another zone first; otherwise choose a name with --as NAME`;
     return failed(new SkeinError('conflict', sentence));
   }
   return ok({ ...charter, zones: { ...charter.zones, [name]: withAddresses(entry, []) } });

@@ -10,6 +10,7 @@ import type { Charter } from '../../objects/federation/charter.ts';
 import { serverNameOf } from '../../objects/federation/server-names.ts';
 import { failoverStatesOf } from '../../objects/federation/zone-records.ts';
 import type { FailoverState } from '../../objects/federation/zone-records.ts';
+import { isRemoved } from '../../zone/federation/distribution/zone-outages.ts';
 import type { FederationRequest } from './federating.ts';
 import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
 
@@ -44,9 +45,18 @@ export function zones(deps: ZoneResourceDependencies): ExtraResource {
       deps.federation.zones().map((observation) => [observation.name, observation]),
     );
     const names = Object.keys(charter?.zones ?? { [self]: undefined }).sort();
-    return names.map((name) =>
-      zoneObject(deps, name, name === self, charter, observations.get(name), standings.get(name)),
-    );
+    const wasRemoved = isRemoved(view, deps.federation.zones());
+    return names.map((name) => {
+      const zone = zoneObject(
+        deps,
+        name,
+        name === self,
+        charter,
+        observations.get(name),
+        standings.get(name),
+      );
+      return wasRemoved ? { ...zone, status: { ...zone.status, ownZoneRemoved: true } } : zone;
+    });
   };
   return {
     plural: 'zones',

@@ -9,6 +9,7 @@ import type { PeerRecord } from '../../zone/pki/records.ts';
 import { backupProblemOf } from '../../zone/backup/backup-schedule.ts';
 import { pendingRollbacks } from '../../zone/federation/mirroring/rollback.ts';
 import { lossesExceedingCapacity } from '../../zone/federation/distribution/zone-loss-forecast.ts';
+import { federationFindings } from '../federation/federation-findings.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 
 /** The membership records of current and former members. */
@@ -37,6 +38,8 @@ export const examinationDependencies = (
   register: { status: store.status, members: () => membersIn(store) },
   backup: () => backupProblemOf(store.view, clock.wallMs()),
   losses: () => lossesExceedingCapacity(objects.view, store.view, federation),
+  federation: () =>
+    federationFindings(objects.view, store.view, federation.zones(), clock.monotonicMs()),
   rollbacks: () => pendingRollbacks(store.view),
   proxy: () => proxyReport(objects.view, store.view),
 });

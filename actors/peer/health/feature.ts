@@ -4,6 +4,7 @@ import type { ApiCounters } from '../../api/options.ts';
 import { doctorActor, doctorProtocol } from '../../node/health/doctor-actor.ts';
 import type { SurveyMachine } from '../../node/health/machine-survey.ts';
 import { alertDuties, alertRules } from '../../zone/health/alert-duties.ts';
+import { zoneAlertsDuty } from '../../zone/health/zone-alerts-actor.ts';
 import type { Feature, RunningPeer } from '../feature.ts';
 import { safeModeReason } from '../safe-mode/crash-history.ts';
 import { supervision } from '../supervision.ts';
@@ -19,11 +20,14 @@ export const healthFeature: Feature = {
   duties: ({ parts, ports: { api, clock }, readLog }) =>
     api.notifyReceiver === undefined
       ? []
-      : alertDuties(
-          parts.store,
-          parts.objects,
-          alertWork(parts, api.notifyReceiver, readLog, clock),
-        ),
+      : [
+          ...alertDuties(
+            parts.store,
+            parts.objects,
+            alertWork(parts, api.notifyReceiver, readLog, clock),
+          ),
+          zoneAlertsDuty(parts),
+        ],
   recordRules: () => alertRules,
   start: (peer) => {
     const { options, ports, parts, node } = peer;

@@ -15,7 +15,14 @@ import { supervision } from '../supervision.ts';
 import { evictionPolicies } from './eviction-policy-resource.ts';
 
 export const replicationFeature: Feature = {
-  duties: ({ options, ports, parts: { system, mesh, store, objects }, series, ask, convert }) => {
+  duties: ({
+    options,
+    ports,
+    parts: { system, mesh, store, objects, federation },
+    series,
+    ask,
+    convert,
+  }) => {
     const apiAuthority = (): string | undefined => {
       const cluster = store.view.get(clusterKey);
       return cluster === undefined ? undefined : publishedApis(parseCluster(cluster.value));
@@ -27,7 +34,7 @@ export const replicationFeature: Feature = {
         createUsageCollection({ system, mesh, clock: ports.clock }),
         apiAuthority,
         () => hasLevelFeature(store.view, 'kubernetes-slices'),
-        { series, ask },
+        { series, ask, federation },
         options.hasControllers === false,
       ),
       storageMigrationDuty(objects, convert),

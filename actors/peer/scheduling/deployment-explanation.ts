@@ -1,5 +1,10 @@
 // Explains the placement of a Deployment's pods, or why they are pending.
 
+import type { FederationLinks } from '../../../mesh/index.ts';
+import { sharingOf } from '../../objects/federation/charter.ts';
+import { offerRequestFor, requestOffers } from '../../zone/federation/distribution/offer-cache.ts';
+import type { Offers } from '../../zone/federation/distribution/offer-cache.ts';
+import { createOffers } from '../federation/capacity-offers.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
@@ -21,13 +26,35 @@ const podsOf = (view: ObjectView, { metadata }: Stored<'Deployment'>): readonly 
     .listOwnedBy('ReplicaSet', metadata?.uid ?? '')
     .flatMap((set) => view.listOwnedBy('Pod', set.metadata?.uid ?? ''));
 
+export interface ExplanationDependencies extends SnapshotDependencies {
+  readonly federation?: FederationLinks;
+}
+
+/** The offers of the reachable zones, for their current prices. */
+async function currentOffers(
+  deps: ExplanationDependencies,
+  deployment: Stored<'Deployment'>,
+): Promise<Offers> {
+  const { federation, store, clock } = deps;
+  const sharing = sharingOf(store.view, deployment.metadata?.namespace ?? '');
+  if (federation === undefined || sharing === undefined) return new Map();
+  const silent = federation.zones().flatMap(({ name, isHeard }) => (isHeard ? [] : name));
+  const ports = { records: store.view, federation, clock, offerHere: createOffers(deps) };
+  const zones = sharing.among.filter((zone) => !silent.includes(zone));
+  return requestOffers(ports, offerRequestFor(deployment, 1), zones);
+}
+
 /** Includes why the first pending pod fits on no node of this zone. */
-export function explainDeployment(
-  deps: SnapshotDependencies,
+export async function explainDeployment(
+  deps: ExplanationDependencies,
   namespace: string,
   name: string,
-): { readonly uids: readonly string[]; readonly explanation: DeploymentExplanation } | undefined {
+): Promise<
+  { readonly uids: readonly string[]; readonly explanation: DeploymentExplanation } | undefined
+> {
   const { view } = deps.objects;
+  const asked = view.get('Deployment', namespace, name);
+  const offers = asked && (await currentOffers(deps, asked));
   const deployment = view.get('Deployment', namespace, name);
   if (deployment === undefined) return undefined;
   const { spec, status } = deployment;
@@ -35,7 +62,7 @@ export function explainDeployment(
   const [first] = waiting;
   const found =
     first && explainPod(clusterSnapshot(deps), pendingPod(first, runtimeHandlerOf(first, view)));
-  const distribution = explainDistribution(deps.store.view, deployment);
+  const distribution = explainDistribution(deps.store.view, deployment, offers);
   const ready = `${status?.readyReplicas ?? 0} of ${spec?.replicas ?? 1} replicas are ready.`;
   const here =
     found &&

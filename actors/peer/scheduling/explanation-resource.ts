@@ -13,15 +13,20 @@ import { clusterSnapshot } from './cluster-snapshot.ts';
 import type { SnapshotDependencies } from './cluster-snapshot.ts';
 import { explainConnection } from '../routing/connection-explanation.ts';
 import { explainDeployment } from './deployment-explanation.ts';
+import type { ExplanationDependencies } from './deployment-explanation.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
 /** Undefined when there is no such object. */
+type Explained =
+  | { readonly uids: readonly string[]; readonly explanation: Explanation }
+  | undefined;
+
 type Explainer = (
-  deps: SnapshotDependencies,
+  deps: ExplanationDependencies,
   namespace: string,
   name: string,
   may: ExtraRequest['may'],
-) => { readonly uids: readonly string[]; readonly explanation: Explanation } | undefined;
+) => Explained | Promise<Explained>;
 
 /** What can be explained, by the plural of its kind. */
 const EXPLAINERS: Readonly<Record<string, Explainer>> = {
@@ -34,7 +39,7 @@ const EXPLAINERS: Readonly<Record<string, Explainer>> = {
 const EVENTS_LIMIT = 50;
 
 /** The name of an explanation is `pods.NAME`. */
-export const explanations = (deps: SnapshotDependencies): ExtraResource => ({
+export const explanations = (deps: ExplanationDependencies): ExtraResource => ({
   plural: 'explanations',
   singular: 'explanation',
   kind: 'Explanation',
@@ -44,14 +49,14 @@ export const explanations = (deps: SnapshotDependencies): ExtraResource => ({
     'policies allow a connection to the pod.',
   namespaced: true,
   verbs: ['get'],
-  handler: ({ namespace, name, may, query }) => {
+  handler: async ({ namespace, name, may, query }) => {
     const dot = name.indexOf('.');
     const plural = name.slice(0, Math.max(0, dot));
     if (!Object.hasOwn(EXPLAINERS, plural)) {
       const kinds = Object.keys(EXPLAINERS).join(', ');
       return refuse('invalid', `${name} is not KIND.NAME with one of these kinds: ${kinds}`);
     }
-    const found = EXPLAINERS[plural]!(deps, namespace, name.slice(dot + 1), may);
+    const found = await EXPLAINERS[plural]!(deps, namespace, name.slice(dot + 1), may);
     if (found === undefined) {
       return refuse('not-found', `${plural} "${name.slice(dot + 1)}" not found`);
     }
@@ -87,11 +92,7 @@ const pendingIn =
   (pod: Stored<'Pod'>): PendingPod =>
     pendingPod(pod, runtimeHandlerOf(pod, view));
 
-function explainPodNamed(
-  deps: SnapshotDependencies,
-  namespace: string,
-  name: string,
-): ReturnType<Explainer> {
+function explainPodNamed(deps: SnapshotDependencies, namespace: string, name: string): Explained {
   const { view } = deps.objects;
   const pod = view.get('Pod', namespace, name);
   if (pod === undefined) return undefined;
@@ -105,7 +106,7 @@ function explainJobNamed(
   namespace: string,
   name: string,
   may: ExtraRequest['may'],
-): ReturnType<Explainer> {
+): Explained {
   const { view } = deps.objects;
   const job = view.get('Job', namespace, name);
   if (job === undefined) return undefined;

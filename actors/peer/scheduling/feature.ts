@@ -12,9 +12,9 @@ import { explanations } from './explanation-resource.ts';
 import { rebalances } from './rebalance-resource.ts';
 
 export const schedulingFeature: Feature = {
-  duties: ({ parts: { store, objects, mesh } }) => [
+  duties: ({ parts: { store, objects, mesh, federation } }) => [
     ...schedulingDuties(store, objects, mesh),
-    rebalanceDuty({ store, objects, mesh }),
+    rebalanceDuty({ store, objects, mesh, federation }),
   ],
   recordRules: ({ duties }) => [
     allocationRule(duties),

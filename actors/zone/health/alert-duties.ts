@@ -11,6 +11,7 @@ import type { NotifierWork } from './delivery.ts';
 import { EXAMINATION_DUTY, examinationDuty } from './doctor-alerts-actor.ts';
 import type { Examine } from './doctor-alerts-actor.ts';
 import { silenceRule } from './silences.ts';
+import { ZONE_ALERTS_DUTY } from './zone-alerts-actor.ts';
 import { notifierDuty } from './notifier-actor.ts';
 
 export interface AlertWork extends NotifierWork {
@@ -28,7 +29,7 @@ export const alertDuties = (
 ];
 
 export const alertRules: readonly RecordRule[] = [
-  firingRule([ALERT_DUTY, EXAMINATION_DUTY]),
+  firingRule([ALERT_DUTY, EXAMINATION_DUTY, ZONE_ALERTS_DUTY]),
   silenceRule(NOTIFIER_DUTY),
   deliveryRule,
 ];

@@ -51,10 +51,10 @@ const AFTER_MS: Readonly<Record<string, number>> = {
 const CRITICAL = new Set(['margin', 'room']);
 
 /**
- * Checks that cause no alert: a peer without a quorum reports that itself, and an unreachable receiver cannot be
- * notified.
+ * Checks that cause no alert: a peer without a quorum reports that itself, an unreachable receiver cannot be notified,
+ * and lost zones have a duty of their own.
  */
-const CHECKS_WITHOUT_ALERTS = new Set(['quorum', 'receivers']);
+const CHECKS_WITHOUT_ALERTS = new Set(['quorum', 'receivers', 'zone unreachable']);
 
 export const DOCTOR = 'Doctor';
 

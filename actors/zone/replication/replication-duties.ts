@@ -10,7 +10,7 @@ import { roleController } from './access/role-controller.ts';
 import { rootCaPublisher } from './access/root-ca-publisher.ts';
 import { serviceAccountController } from './access/service-account-controller.ts';
 import { autoscalerDuty } from './autoscaling/autoscaler-actor.ts';
-import type { MetricSources } from './autoscaling/autoscaler-actor.ts';
+import type { MetricSources } from './autoscaling/target-measurement.ts';
 import { cronJobController } from './cron-job/cron-job-controller.ts';
 import { daemonSetController } from './daemon-set/daemon-set-controller.ts';
 import { definitionController } from './definitions/definition-controller.ts';

@@ -191,3 +191,26 @@ describe('the summary of the dashboard', () => {
     match(findings[0]!.title, /^new failed/);
   });
 });
+
+describe('the verdict on a lost zone', () => {
+  it('is a fault that names the zone, before the workloads that stopped with it', () => {
+    const conditions = [{ type: 'ZoneUnreachable', status: 'True', message: 'only in zone paris' }];
+    const db = { ...deployment('db', 1, 0), status: { readyReplicas: 0, conditions } };
+    const workloads = workloadsOf({ pods: [], controllers: { StatefulSet: [db] } }, NOW_MS);
+    const sentence = 'zone paris is unreachable; stopped with it: StatefulSet shop/db';
+    const found = findingsOf([], workloads, [
+      { check: 'zone unreachable', severity: 'fault', sentence },
+    ]);
+    deepEqual(
+      found.map(({ health, why }) => [health, why]),
+      [
+        ['fault', 'Stopped with it: StatefulSet shop/db.'],
+        ['fault', 'Only in zone paris.'],
+      ],
+    );
+    deepEqual(verdictOf(found, [], workloads), {
+      health: 'fault',
+      sentence: 'Zone paris is unreachable, and 1 more problem needs attention.',
+    });
+  });
+});

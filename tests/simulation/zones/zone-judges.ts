@@ -2,12 +2,25 @@
 
 import { charterKey } from '../../../actors/objects/federation/charter.ts';
 import type { Charter } from '../../../actors/objects/federation/charter.ts';
+import { failoverStatesOf } from '../../../actors/objects/federation/zone-records.ts';
+import { isPodActive } from '../../../actors/kinds/pod/pod-status.ts';
 import type { KindName } from '../../../actors/kinds/kinds.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Judge } from '../verdict.ts';
 import type { TiedZones } from '../federated-zones.ts';
 
-export type ZoneCheck = 'charter' | 'deletion' | 'lost write' | 'not healed' | 'noise' | 'failure';
+export type ZoneCheck =
+  | 'charter'
+  | 'counts'
+  | 'coverage'
+  | 'deletion'
+  | 'lost write'
+  | 'not healed'
+  | 'noise'
+  | 'failure';
+
+const AGREEMENT_SECONDS = 30;
+const REPORT_SECONDS = 5;
 
 const FOLLOWED = ['ConfigMap', 'Deployment', 'Service'] as const satisfies readonly KindName[];
 
@@ -86,6 +99,78 @@ export function unmetOf(zones: TiedZones, deployments: readonly string[]): reado
       }),
     ];
   });
+}
+
+/** The zones whose status of a Deployment differs from the pods of all zones that are up. */
+export function wrongCounts(zones: TiedZones, deployments: readonly string[]): readonly string[] {
+  const up = [...zones.zones].filter(([, cluster]) => cluster.up().length > 0);
+  return deployments.flatMap((name) => {
+    const pods = up
+      .flatMap(([, cluster]) => viewOf(cluster).list('Pod', 'shop'))
+      .filter((pod) => pod.metadata?.labels?.['app'] === name && isPodActive(pod));
+    const running = `${pods.filter(isReady).length} ready of ${pods.length}`;
+    return up.flatMap(([zone, cluster]) => {
+      const { replicas = 0, readyReplicas = 0 } =
+        viewOf(cluster).get('Deployment', 'shop', name)?.status ?? {};
+      const reported = `${readyReplicas} ready of ${replicas}`;
+      return reported === running
+        ? []
+        : [`${zone} reports ${reported} for ${name}, but there are ${running}`];
+    });
+  });
+}
+
+/** Connected zones agree on who covers for whom: none counts another as lost, and none both covers and is covered. */
+export function disagreements(zones: TiedZones): readonly string[] {
+  const claims = [...zones.zones].flatMap(([zone, cluster]) =>
+    [...failoverStatesOf(cluster.up()[0]!.life.peer.store.view)].map(([other, { state }]) => ({
+      zone,
+      other,
+      state,
+    })),
+  );
+  return claims
+    .filter(({ zone, state }) => state === 'silent' || claims.some(({ other }) => other === zone))
+    .map(({ zone, other, state }) => `${zone} covers for ${other}, which it counts as ${state}`);
+}
+
+export const areConnected = (zones: TiedZones): boolean =>
+  [...zones.zones.values()].every(
+    (cluster) =>
+      cluster.up().length === cluster.members().length &&
+      cluster
+        .up()
+        .every(({ life }) =>
+          life.peer.federation
+            .zones()
+            .every(({ isHeard, news }) => isHeard && news?.hasQuorum === true),
+        ),
+  );
+
+/**
+ * Checks that zones agree 30 s after they are connected again, and from then on that no reported count is wrong for
+ * longer than a report takes. Returns a function that stops the checks.
+ */
+export function watchRecovery(
+  zones: TiedZones,
+  deployments: readonly string[],
+  judge: Judge<ZoneCheck>,
+): () => void {
+  const { simulation } = zones.world;
+  let [connectedFor, wrongFor, isOver] = [0, 0, false];
+  const check = (): void => {
+    if (isOver) return;
+    simulation.schedule(1_000, check);
+    if (connectedFor === 0 && !areConnected(zones)) return;
+    connectedFor += 1;
+    if (connectedFor === AGREEMENT_SECONDS)
+      disagreements(zones).forEach((what) => judge.say('coverage', what));
+    const wrong = connectedFor < AGREEMENT_SECONDS ? [] : wrongCounts(zones, deployments);
+    wrongFor = wrong.length === 0 ? 0 : wrongFor + 1;
+    if (wrongFor === REPORT_SECONDS) wrong.forEach((what) => judge.say('counts', what));
+  };
+  check();
+  return () => (isOver = true);
 }
 
 /** Every note that another zone had when it was acknowledged is in every zone. */

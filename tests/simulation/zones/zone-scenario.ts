@@ -8,7 +8,7 @@ import type { Wrong } from '../verdict.ts';
 import { raiseZones } from '../federated-zones.ts';
 import type { TiedZones } from '../federated-zones.ts';
 import { startZoneClients } from './zone-clients.ts';
-import { judgeNotes, unmetOf, watchZones } from './zone-judges.ts';
+import { judgeNotes, unmetOf, watchRecovery, watchZones } from './zone-judges.ts';
 import type { ZoneCheck } from './zone-judges.ts';
 import { startZoneStorm } from './zone-storm.ts';
 
@@ -110,6 +110,7 @@ export async function runZones(options: ZonesOptions): Promise<ZonesRun> {
   const storm = startZoneStorm(zones, random.fork('storm'));
   await zones.pass(minutes * 60_000);
   storm.end();
+  const stopWatching = watchRecovery(zones, DEPLOYMENTS, judge);
   await zones.pass(30_000);
   clients.stop();
 
@@ -143,6 +144,7 @@ export async function runZones(options: ZonesOptions): Promise<ZonesRun> {
       judge.say('noise', `idle ${name} wrote ${view.revision() - before}: ${keys.join(', ')}`);
     }
   }
+  stopWatching();
   for (const [zone, { failures }] of zones.zones) {
     for (const { peer, path: part, error } of failures) {
       judge.say('failure', `${peer} of ${zone}: ${part}: ${error.message}`);

@@ -4,6 +4,7 @@ import type { Store, StoreView } from '../../../../consensus/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import { isActive } from '../../../kinds/skein/placement-confirmation.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -17,7 +18,6 @@ import {
 import type { Sharing } from '../../../objects/federation/charter.ts';
 import { templateClaims } from '../../../objects/federation/claim-zones.ts';
 import { OFFER_REPLICAS_LIMIT } from '../../../objects/federation/capacity-offers.ts';
-import type { OfferRequest } from '../../../objects/federation/capacity-offers.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
 import {
   sharedNameOf,
@@ -29,7 +29,12 @@ import {
 import type { SharedName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { offerRequestFor } from './offer-cache.ts';
+import type { PriceWatch } from './price-watch.ts';
+import { afterMove, bestMove, mayMove } from './zone-rebalancing.ts';
+import type { ReplicaMove } from './zone-rebalancing.ts';
 import type { OfferCache } from './offer-cache.ts';
+import type { Pin } from './pinning.ts';
 import { confinedTo, decidePinned, firstZone, pinCompares, pinOf } from './pinning.ts';
 import { decideDistribution, isUnsettled } from './replica-distribution.ts';
 import type { DistributionRequest } from './replica-distribution.ts';
@@ -40,12 +45,12 @@ export const DISTRIBUTION_DUTY = 'zone-shares';
 const AT_LEAST = 2;
 /** Replicas that are not ready after this time may not fit in their zone. */
 const STUCK_MS = 30_000;
-/** How often zones are asked for new offers while replicas wait for capacity or budget. */
+/** How often zones are asked for new offers while replicas wait for capacity or budget, or are rebalanced. */
 const OFFER_RETRY_MS = 60_000;
 
 type Records = Pick<StoreView, 'get' | 'range' | 'revision'>;
 
-/** The hourly cost of all replicas in a namespace, at the prices that applied when they were distributed. */
+/** The hourly cost of all replicas in a namespace, at the prices of their distributions. */
 function spentIn(records: Records, namespace: string): number {
   const prefix = `${distributionPrefix}${namespace}/`;
   return records
@@ -102,10 +107,38 @@ const unpaidNote = (about: Stored<'Deployment'>, unpaid: number): Note => ({
   message: `${unpaid} replicas are not running: they would exceed budgetPerHour of the namespace's Placement`,
 });
 
+const moveNote = (about: Stored<'Deployment'>, { from, to }: ReplicaMove): Note => ({
+  kind: 'Deployment',
+  about,
+  type: 'Normal',
+  reason: 'Rebalanced',
+  message: `Moving one replica from zone ${from} to zone ${to}`,
+});
+
+interface Market {
+  readonly offerCache: OfferCache;
+  readonly prices: PriceWatch;
+  /** By work key: the version of the prices that the distribution is known to have. */
+  readonly priced: Map<string, string>;
+}
+
+function decide(
+  view: ObjectView,
+  records: Records,
+  deployment: Stored<'Deployment'>,
+  before: Pick<ReplicaDistribution, 'copies'>,
+  offered: DistributionRequest,
+  pin: Pin | undefined,
+) {
+  if (pin === undefined) return decideDistribution(before, offered);
+  const zones = pin.zones.length > 0 ? pin.zones : [firstZone(view, records, deployment, offered)];
+  return decidePinned(before, offered, { ...pin, zones });
+}
+
 function reconcile(
   view: ObjectView,
   records: Records,
-  offerCache: OfferCache,
+  market: Market,
   key: string,
   { nowMs }: Moment,
 ): Plan {
@@ -116,6 +149,7 @@ function reconcile(
   const known = distributionOf(records, shared);
   const deployment = view.get('Deployment', namespace, name);
   if (deployment === undefined || sharing === undefined) {
+    market.priced.delete(key);
     return known === undefined
       ? NO_PLAN
       : {
@@ -131,51 +165,44 @@ function reconcile(
   const request =
     pin === undefined || pin.zones.length === 0 ? unpinned : confinedTo(unpinned, pin.zones);
   const isWaiting = (status?.availableReplicas ?? 0) < request.replicas;
-  const requeueAfterMs = isWaiting ? OFFER_RETRY_MS : undefined;
+  const isRebalanced = isActive(view.get('Placement', namespace, PLACEMENT_NAME), 'rebalance');
+  const requeueAfterMs = isWaiting || isRebalanced ? OFFER_RETRY_MS : undefined;
   const isNew =
     known === undefined || !sameValue(known.claims, pin?.claims) || isUnsettled(known, request);
-  if (!isNew && !isStuck(deployment, nowMs)) return { writes: [], requeueAfterMs };
-  const offerRequest = offerRequestFor(deployment, request.market.asked);
-  const offers = offerCache.read(offerRequest, request.market.zones);
+  const isMovable = !isNew && isRebalanced && mayMove(view, records, deployment, known, nowMs);
+  const prices = market.prices.version();
+  const isDue = isNew || isMovable || prices !== (market.priced.get(key) ?? '');
+  if (!isDue && !isStuck(deployment, nowMs)) return { writes: [], requeueAfterMs };
+  const { asked, zones } = request.market;
+  const offers = market.offerCache.read(offerRequestFor(deployment, asked), zones, prices);
   if (offers === undefined) return NO_PLAN;
   const offered = { ...request, market: { ...request.market, offers } };
+  const move = isMovable ? bestMove(known.copies, offered) : undefined;
   const before = known ?? { copies: { [sharing.self]: here } };
-  const { unpaid, ...division } =
-    pin === undefined
-      ? decideDistribution(before, offered)
-      : decidePinned(
-          before,
-          offered,
-          pin.zones.length > 0
-            ? pin
-            : { ...pin, zones: [firstZone(view, records, deployment, offered)] },
-        );
+  const moved = move === undefined ? before : { ...before, copies: afterMove(before.copies, move) };
+  const { unpaid, ...division } = decide(view, records, deployment, moved, offered, pin);
+  const movedMs = move === undefined ? known?.movedMs : nowMs;
   const distributionFor = (generation: number): string =>
-    JSON.stringify({ generation, ...division } satisfies ReplicaDistribution);
+    JSON.stringify({ generation, ...division, movedMs });
   if (known !== undefined && distributionFor(known.generation) === JSON.stringify(known)) {
+    if (offers.size < zones.length) return { writes: [], requeueAfterMs: OFFER_RETRY_MS };
+    market.priced.set(key, prices);
     return { writes: [], requeueAfterMs };
   }
   const value = distributionFor(metadata?.generation ?? 0);
   return {
     writes: [],
     also: {
-      compare: pin === undefined ? [] : pinCompares(records, namespace),
+      compare: pin === undefined && move === undefined ? [] : pinCompares(records, namespace),
       success: [{ type: 'put', key: distributionKey(shared), value }],
     },
-    notes: unpaid > 0 ? [unpaidNote(deployment, unpaid)] : [],
+    notes: [
+      ...(unpaid > 0 ? [unpaidNote(deployment, unpaid)] : []),
+      ...(move === undefined ? [] : [moveNote(deployment, move)]),
+    ],
     requeueAfterMs: OFFER_RETRY_MS,
   };
 }
-
-const offerRequestFor = (
-  { metadata, spec }: Stored<'Deployment'>,
-  count: number,
-): OfferRequest => ({
-  namespace: metadata?.namespace ?? '',
-  name: metadata?.name ?? '',
-  template: { ...spec?.template },
-  count,
-});
 
 /** The Deployments of shared namespaces, and deleted Deployments that still have a distribution record. */
 function allKeys(view: ObjectView, records: StoreView): readonly string[] {
@@ -202,6 +229,8 @@ const keysWithClaims = (view: ObjectView, namespace: string): readonly string[] 
 export const distributionController = (
   store: Pick<Store, 'view' | 'watch'>,
   offerCache: OfferCache,
+  prices: PriceWatch,
+  priced = new Map<string, string>(),
 ): Controller => ({
   name: DISTRIBUTION_DUTY,
   writes: {},
@@ -227,12 +256,15 @@ export const distributionController = (
     const stopClaims = watchClaimRecords(store, (namespace) => {
       if (namespace !== undefined) concerned(keysWithClaims(view, namespace));
     });
+    const stopPrices = prices.watch(all);
     return () => {
+      stopPrices();
       stopClaims();
       stopRecords();
       stopOffers();
     };
   },
   allKeys: (view) => allKeys(view, store.view),
-  reconcile: (view, key, moment) => reconcile(view, store.view, offerCache, key, moment),
+  reconcile: (view, key, moment) =>
+    reconcile(view, store.view, { offerCache, prices, priced }, key, moment),
 });

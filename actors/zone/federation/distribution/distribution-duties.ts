@@ -4,6 +4,8 @@ import type { DutyDefinition } from '../../duties/duty.ts';
 import { controllerDuty } from '../../duties/controller-actor.ts';
 import { createOfferCache } from './offer-cache.ts';
 import type { OfferDependencies } from './offer-cache.ts';
+import { createPriceWatch } from './price-watch.ts';
+import { runOnceStatusController } from './run-once-status.ts';
 import { servingController } from './serving-controller.ts';
 import { distributionController } from './distribution-controller.ts';
 import { zoneFailoverDuty } from './zone-failover-actor.ts';
@@ -16,10 +18,18 @@ export type DistributionDependencies = ZoneFailoverDependencies &
 export function distributionDuties(deps: DistributionDependencies): readonly DutyDefinition[] {
   const { store, objects } = deps;
   const offerCache = createOfferCache({ ...deps, records: store.view });
-  const controllers = [distributionController(store, offerCache), servingController(store)];
+  const controllers = [
+    distributionController(store, offerCache, createPriceWatch(deps)),
+    servingController(store),
+  ];
   const need = whileFederated(store);
   return [
     ...controllers.map((controller) => ({ ...controllerDuty(controller, objects), need })),
+    {
+      ...controllerDuty(runOnceStatusController(store), objects),
+      need,
+      levelFeature: 'zone-reports',
+    },
     zoneFailoverDuty(deps),
   ];
 }

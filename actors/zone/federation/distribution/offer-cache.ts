@@ -4,8 +4,11 @@ import { requestFromZone, respondToZone } from '../../../../mesh/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
 import { offer, offerRequest } from '../../../objects/federation/capacity-offers.ts';
+import { zoneQuery } from '../../../objects/federation/zone-queries.ts';
+import type { ZoneQuery } from '../../../objects/federation/zone-queries.ts';
 import type { Offer, OfferRequest } from '../../../objects/federation/capacity-offers.ts';
 
 /** A zone that does not respond within this time gets no new replicas for now. */
@@ -24,8 +27,15 @@ export interface OfferDependencies {
 export type Offers = ReadonlyMap<string, Offer>;
 
 export interface OfferCache {
-  /** The offers of the zones that responded; undefined while requests are in flight. */
-  readonly read: (request: OfferRequest, zones: readonly string[]) => Offers | undefined;
+  /**
+   * The offers of the zones that responded; undefined while requests are in flight. Offers from another version of the
+   * prices are not reused.
+   */
+  readonly read: (
+    request: OfferRequest,
+    zones: readonly string[],
+    prices: string,
+  ) => Offers | undefined;
   /**
    * Calls the listener with the request once all zones have responded or timed out. Returns a function that
    * unsubscribes.
@@ -33,35 +43,50 @@ export interface OfferCache {
   readonly onOffers: (listener: (request: OfferRequest) => void) => () => void;
 }
 
-export function createOfferCache(deps: OfferDependencies): OfferCache {
-  const { records, clock } = deps;
-  const pages = new Map<string, { offers?: Offers }>();
-  const listeners = new Set<(request: OfferRequest) => void>();
-
-  const ask = async (request: OfferRequest, zone: string): Promise<Offer | undefined> => {
-    if (zone === ownZone(records)) return answerHere(deps, request);
+/** The offers of the zones that respond in time. */
+export async function requestOffers(
+  deps: OfferDependencies,
+  request: OfferRequest,
+  zones: readonly string[],
+): Promise<Offers> {
+  const ask = async (zone: string): Promise<Offer | undefined> => {
+    if (zone === ownZone(deps.records)) return answerHere(deps, request);
     const asked = { zone, service: 'offer', ask: request, answer: offer } as const;
-    const answered = await requestFromZone(deps.federation, clock, {
+    const answered = await requestFromZone(deps.federation, deps.clock, {
       ...asked,
       withinMs: OFFER_TIMEOUT_MS,
     });
     return answered.ok ? answered.value : undefined;
   };
-  const askAll = async (request: OfferRequest, zones: readonly string[]): Promise<Offers> => {
-    const responses = await Promise.all(zones.map((zone) => ask(request, zone)));
-    return new Map(
-      zones.flatMap((zone, at) => (responses[at] === undefined ? [] : [[zone, responses[at]]])),
-    );
-  };
+  const responses = await Promise.all(zones.map(ask));
+  return new Map(
+    zones.flatMap((zone, at) => (responses[at] === undefined ? [] : [[zone, responses[at]]])),
+  );
+}
+
+export const offerRequestFor = (
+  { metadata, spec }: Stored<'Deployment'>,
+  count: number,
+): OfferRequest => ({
+  namespace: metadata?.namespace ?? '',
+  name: metadata?.name ?? '',
+  template: { ...spec?.template },
+  count,
+});
+
+export function createOfferCache(deps: OfferDependencies): OfferCache {
+  const { clock } = deps;
+  const pages = new Map<string, { offers?: Offers }>();
+  const listeners = new Set<(request: OfferRequest) => void>();
 
   return {
-    read: (request, zones) => {
-      const title = JSON.stringify([request, zones]);
+    read: (request, zones, prices) => {
+      const title = JSON.stringify([request, zones, prices]);
       const known = pages.get(title);
       if (known !== undefined) return known.offers;
       const page: { offers?: Offers } = {};
       pages.set(title, page);
-      void askAll(request, zones).then((offers) => {
+      void requestOffers(deps, request, zones).then((offers) => {
         page.offers = offers;
         clock.setTimer(OFFER_TTL_MS, () => pages.delete(title));
         listeners.forEach((listener) => listener(request));
@@ -88,14 +113,25 @@ function answerHere(
 
 /**
  * Answers offer requests from any federated zone, because a new home zone may ask before this zone has learned of the
- * change. Returns a function that stops answering.
+ * change. Zone queries use the same service. Returns a function that stops answering.
  */
 export const answerOffers = (
-  deps: Pick<OfferDependencies, 'federation' | 'offerHere'>,
+  deps: Pick<OfferDependencies, 'federation' | 'offerHere'> & {
+    readonly answerQuery?: (from: string, query: ZoneQuery) => Promise<unknown>;
+  },
 ): (() => void) =>
-  deps.federation.handle('offer', (_from, header, stream) => {
-    const request = offerRequest.safeParse(header);
-    const offer = request.success ? answerHere(deps, request.data) : undefined;
-    if (offer === undefined) stream.destroy();
-    else respondToZone(stream, offer);
+  deps.federation.handle('offer', (from, header, stream) => {
+    const respond = (response: unknown): void => {
+      if (response === undefined) stream.destroy();
+      else respondToZone(stream, response);
+    };
+    const query = zoneQuery.safeParse(header).data;
+    if (query !== undefined && deps.answerQuery !== undefined) {
+      // The other zone may give up before the answer is ready.
+      stream.on('error', () => undefined);
+      deps.answerQuery(from, query).then(respond, () => respond(undefined));
+      return;
+    }
+    const request = offerRequest.safeParse(header).data;
+    respond(request && answerHere(deps, request));
   });

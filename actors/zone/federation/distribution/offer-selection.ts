@@ -6,7 +6,7 @@ import { growEvenly, shrinkEvenly } from './even-distribution.ts';
 import type { ReplicaCounts } from './even-distribution.ts';
 
 /** The fraction of a zone's free capacity that is reserved for replicas of lost zones. */
-const RESERVED_FRACTION = 0.1;
+export const RESERVED_FRACTION = 0.1;
 
 export interface CapacityOffers {
   readonly prefer: 'cheapest' | 'even' | 'order';

@@ -179,8 +179,8 @@ export function decidePinned(
 }
 
 /**
- * The comparisons that fail the write of a pin if another Deployment was pinned, or a claim was bound, after the
- * decision.
+ * The comparisons that fail the write of a pin or a move if another distribution was written, or a claim was bound, after
+ * the decision.
  */
 export const pinCompares = (
   records: Pick<StoreView, 'revision'>,

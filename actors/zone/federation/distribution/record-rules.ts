@@ -6,6 +6,7 @@ import {
   distributionPrefix,
   failoverStatesPrefix,
 } from '../../../objects/federation/zone-records.ts';
+import { RUN_ONCE_DUTY, savedStatusPrefix } from './run-once-status.ts';
 import { SERVING_DUTY } from './serving-controller.ts';
 import { DISTRIBUTION_DUTY } from './distribution-controller.ts';
 import { ZONE_FAILOVER_DUTY } from './zone-failover-actor.ts';
@@ -23,6 +24,13 @@ const writtenBy = (prefix: string, duties: readonly string[]): RecordRule => ({
 
 export const distributionRules: readonly RecordRule[] = [
   writtenBy(distributionPrefix, [DISTRIBUTION_DUTY, MIRRORING_DUTY]),
-  writtenBy(`${zonesPrefix}counts/`, ['deployment', SERVING_DUTY, MIRRORING_DUTY]),
+  writtenBy(`${zonesPrefix}counts/`, [
+    'deployment',
+    'disruption',
+    RUN_ONCE_DUTY,
+    SERVING_DUTY,
+    MIRRORING_DUTY,
+  ]),
+  writtenBy(savedStatusPrefix, [RUN_ONCE_DUTY]),
   writtenBy(failoverStatesPrefix, [ZONE_FAILOVER_DUTY]),
 ];

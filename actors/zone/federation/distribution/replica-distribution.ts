@@ -40,14 +40,53 @@ const inOrder = (zones: readonly string[], replicas: ReplicaCounts): ReplicaCoun
 
 /** Whether the replicas must be redistributed. If not, no offers are needed. */
 export function isUnsettled(
-  { copies }: Before,
-  { zones, replicas, ...request }: DistributionRequest,
+  { copies, standIns = {} }: Before,
+  request: DistributionRequest,
 ): boolean {
+  const { zones, replicas, market, atLeast } = request;
   if (copies === undefined || zones.length !== Object.keys(copies).length) return true;
   if (zones.some((zone) => copies[zone] === undefined) || sum(copies) !== replicas) return true;
   const having = zones.filter((zone) => copies[zone]! > 0).length;
-  const canHave = request.market.zones.some((zone) => copies[zone] === 0);
-  return canHave && having < Math.min(request.atLeast, replicas);
+  const canHave = market.zones.some((zone) => copies[zone] === 0);
+  if (canHave && having < Math.min(atLeast, replicas)) return true;
+  return JSON.stringify(spreadTargets(copies, standIns, request)) !== JSON.stringify(standIns);
+}
+
+/** The zones that can take a replica, the preferred one first. */
+function withCapacity(market: CapacityOffers): readonly string[] {
+  const priceOf = (zone: string): number =>
+    market.prefer === 'cheapest' ? (priceIn(market, zone) ?? 0) : 0;
+  return market.zones
+    .filter((zone) => capacityIn(market, zone) > 0)
+    .sort((a, b) => priceOf(a) - priceOf(b));
+}
+
+/** Changes failover targets so that `atLeast` also holds without any one zone, and without the zones that are absent. */
+function spreadTargets(
+  copies: ReplicaCounts,
+  before: ReplicaDistribution['standIns'],
+  { atLeast, market }: DistributionRequest,
+): ReplicaDistribution['standIns'] {
+  const standIns = { ...before };
+  for (const zone of Object.keys(standIns)) {
+    const targets: Record<string, number> = { ...standIns[zone] };
+    const absent = Object.keys(standIns).filter(
+      (one) => one !== zone && !market.zones.includes(one),
+    );
+    const open = market.zones.filter((one) => one !== zone);
+    const runIn = (one: string): number =>
+      absent.reduce((n, other) => n + (standIns[other]![one] ?? 0), copies[one] ?? 0) +
+      (targets[one] ?? 0);
+    for (const empty of withCapacity(market).filter((one) => one !== zone && runIn(one) === 0)) {
+      const donor = Object.keys(targets).find((one) => !open.includes(one) || runIn(one) > 1);
+      if (donor === undefined || open.filter((one) => runIn(one) > 0).length >= atLeast) break;
+      targets[donor]! -= 1;
+      if (targets[donor] === 0) delete targets[donor];
+      targets[empty] = 1;
+      standIns[zone] = inOrder(Object.keys(targets), targets);
+    }
+  }
+  return standIns;
 }
 
 /** Replicas for which their zone turned out to have no capacity. */
@@ -90,7 +129,7 @@ function spread(
 ): ReplicaCounts {
   const next: Record<string, number> = { ...counts };
   const having = (): number => zones.filter((zone) => next[zone]! > 0).length;
-  const empty = market.zones.filter((zone) => next[zone] === 0 && capacityIn(market, zone) > 0);
+  const empty = withCapacity(market).filter((zone) => next[zone] === 0);
   while (having() < Math.min(atLeast, replicas) && empty.length > 0) {
     const most = zones.reduce((one, other) => (next[other]! > next[one]! ? other : one));
     next[most]! -= 1;
@@ -169,5 +208,10 @@ export function decideDistribution(
       ]),
   );
   const isPriced = Object.values(prices).some((price) => price > 0);
-  return { copies: counts, standIns, ...(isPriced && { prices }), unpaid: replicas - sum(counts) };
+  return {
+    copies: counts,
+    standIns: spreadTargets(counts, standIns, request),
+    ...(isPriced && { prices }),
+    unpaid: replicas - sum(counts),
+  };
 }

@@ -63,6 +63,8 @@ function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, path: stri
   const isDeployment = resource === 'deployments';
   if (self === undefined || (isDeployment && view.get('Deployment', namespace, name)))
     return NO_PLAN;
+  // Other duties write the reports about all other resources.
+  if (!isDeployment && resource !== 'claims' && resource !== 'services') return NO_PLAN;
   const record = isDeployment
     ? undefined
     : (resource === 'claims' ? reportOf : countsOf)(view, records, namespace, name);

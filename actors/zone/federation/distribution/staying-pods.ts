@@ -1,7 +1,8 @@
 // Lists the pods that no other zone takes over when this zone is drained, with the reasons. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { Stored } from '../../../kinds/kinds.ts';
+import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
+import type { KindId, Stored } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodActive } from '../../../kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -12,6 +13,8 @@ export interface StayingPod {
   readonly namespace: string;
   readonly name: string;
   readonly why: string;
+  /** Set if the pod belongs to a workload that all zones of its namespace know. */
+  readonly isNamed?: true;
 }
 
 /** DaemonSet pods and system pods are left out: they belong to their machines. */
@@ -22,7 +25,9 @@ export const stayingPods = (
   view.list('Pod').flatMap((pod) => {
     const { namespace = '', name = '' } = pod.metadata ?? {};
     const why = whyItStays(view, records, pod);
-    return why === undefined ? [] : [{ namespace, name, why }];
+    const { kind = '' } = controllerOf(pod) ?? {};
+    const isNamed = RUNS_ONCE.has(kind as KindId) && sharingOf(records, namespace) !== undefined;
+    return why === undefined ? [] : [{ namespace, name, why, ...(isNamed && { isNamed }) }];
   });
 
 function whyItStays(

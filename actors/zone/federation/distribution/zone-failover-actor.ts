@@ -1,15 +1,24 @@
 // The duty that records which zones are unreachable and fails their replicas back in steps. It writes only changes.
 
+import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Operation, Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
-import { failoverStateKey, failoverStateOf } from '../../../objects/federation/zone-records.ts';
+import { ownZone } from '../../../objects/federation/charter.ts';
+import { unreachableKey, unreachablePrefix } from '../../../objects/federation/home-zone.ts';
+import { failoverReport, queryZones } from '../../../objects/federation/zone-queries.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import {
+  failoverStateKey,
+  failoverStateOf,
+  failoverStatesOf,
+} from '../../../objects/federation/zone-records.ts';
 import type { FailoverState } from '../../../objects/federation/zone-records.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../../duties/duty.ts';
 import { failedOverFrom } from './failed-over-workloads.ts';
-import { nextFailoverState } from './zone-failover.ts';
+import { FAILOVER_AFTER_MS, nextFailoverState } from './zone-failover.ts';
 import type { NextFailoverState } from './zone-failover.ts';
 import { nextStage } from './staged-failover.ts';
 import { whileFederated } from '../while-federated.ts';
@@ -18,11 +27,13 @@ export const ZONE_FAILOVER_DUTY = 'zone-standings';
 
 /** The delay after a failed write. */
 const RETRY_MS = 1_000;
+/** How often the other zones are asked whether they cover for this zone, while it covers for a returning zone. */
+const QUERY_INTERVAL_MS = 5_000;
 
 export interface ZoneFailoverDependencies {
   readonly store: Store;
   readonly objects: Objects;
-  readonly federation: Pick<FederationLinks, 'zones' | 'onZones'>;
+  readonly federation: Pick<FederationLinks, 'zones' | 'onZones' | 'open'>;
 }
 
 interface ZoneFailoverArguments extends ZoneFailoverDependencies {
@@ -31,12 +42,16 @@ interface ZoneFailoverArguments extends ZoneFailoverDependencies {
 
 type ZoneFailoverMessage =
   | { readonly type: 'look' }
+  | { readonly type: 'query' }
+  | { readonly type: 'queried'; readonly isSelfCovered: boolean }
   | { readonly type: 'written'; readonly outcome: Result<unknown> };
 
 interface ZoneFailoverActorState extends ZoneFailoverArguments {
   /** When each zone was last unreachable. */
   readonly broken: Map<string, number>;
   readonly isWriting: boolean;
+  /** Whether a query is scheduled or in flight. */
+  readonly isQuerying: boolean;
   readonly stop: () => void;
 }
 
@@ -62,22 +77,59 @@ function applyStages(
   return { state: { ...rest, ...(wave && { wave }) }, recheckInMs };
 }
 
+/** Asks the other zones whether one of them covers for this zone. */
+function query({ store, federation }: ZoneFailoverActorState, ctx: Context<ZoneFailoverMessage>) {
+  const zones = federation.zones().map(({ name }) => name);
+  const self = ownZone(store.view) ?? '';
+  ctx.run(
+    () =>
+      queryZones({ federation, clock: ctx.clock }, zones, { query: 'failover' }, failoverReport),
+    (outcome) => {
+      const reports = outcome.ok ? [...outcome.value.responses.values()] : [];
+      return {
+        type: 'queried',
+        isSelfCovered: reports.some(({ covers }) => covers.includes(self)),
+      };
+    },
+  );
+}
+
+/** Keeps querying for as long as this zone runs replicas of a returning zone. */
+function scheduleQuery(
+  state: ZoneFailoverActorState,
+  delayMs: number,
+  ctx: Context<ZoneFailoverMessage>,
+): ZoneFailoverActorState {
+  const states = failoverStatesOf(state.store.view);
+  const isHolding = state.federation
+    .zones()
+    .some(({ name }) => states.get(name)?.state === 'returning');
+  if (state.isQuerying || !isHolding) return state;
+  ctx.after('query', delayMs, { type: 'query' });
+  return { ...state, isQuerying: true };
+}
+
 function checkZones(
   state: ZoneFailoverActorState,
   ctx: Context<ZoneFailoverMessage>,
+  isSelfCovered = false,
 ): ZoneFailoverActorState {
   const { store, objects, federation, fence } = state;
   if (state.isWriting) return state;
   const [monotonicMs, nowMs] = [ctx.clock.monotonicMs(), ctx.clock.wallMs()];
   const changes: Operation[] = [];
   let checkInMs = Infinity;
-  for (const { name, isHeard, sinceMs } of federation.zones()) {
+  for (const { name, isHeard, sinceMs, news } of federation.zones()) {
     const known = failoverStateOf(store.view, name);
-    if (!isHeard) state.broken.set(name, nowMs);
+    // A peer that is cut off from its zone also reports no quorum, so the zone's lease must have expired as well.
+    const isStalled =
+      isHeard && news?.hasQuorum === false && store.view.get(unreachableKey(name)) !== undefined;
+    if (!isHeard || isStalled) state.broken.set(name, nowMs);
     const reachability = {
-      isHeard,
-      forMs: monotonicMs - sinceMs,
+      isHeard: isHeard && !isStalled,
+      forMs: isStalled ? FAILOVER_AFTER_MS : monotonicMs - sinceMs,
       brokenMs: state.broken.get(name),
+      isSelfCovered,
     };
     const next = applyStages(
       state,
@@ -112,14 +164,28 @@ function checkZones(
 const zoneFailoverActor: Actor<ZoneFailoverMessage, ZoneFailoverActorState, ZoneFailoverArguments> =
   {
     start: (args, ctx) => {
-      const stop = args.federation.onZones(() => ctx.self.tell(CHECK));
-      ctx.self.tell(CHECK);
-      return { ...args, broken: new Map(), isWriting: false, stop };
+      const check = (): void => ctx.self.tell(CHECK);
+      const leases = [unreachablePrefix, prefixEnd(unreachablePrefix)] as const;
+      const stops = [
+        args.federation.onZones(check),
+        watchAlways(args.store, ...leases, { events: check, skipped: check }),
+      ];
+      check();
+      const stop = (): void => stops.forEach((one) => one());
+      return { ...args, broken: new Map(), isWriting: false, isQuerying: false, stop };
     },
     receive: (state, message, ctx) => {
-      if (message.type === 'look') return checkZones(state, ctx);
+      if (message.type === 'look') return scheduleQuery(checkZones(state, ctx), 1, ctx);
+      if (message.type === 'query') {
+        query(state, ctx);
+        return state;
+      }
+      if (message.type === 'queried') {
+        const checked = checkZones({ ...state, isQuerying: false }, ctx, message.isSelfCovered);
+        return scheduleQuery(checked, QUERY_INTERVAL_MS, ctx);
+      }
       const rested = { ...state, isWriting: false };
-      if (message.outcome.ok) return checkZones(rested, ctx);
+      if (message.outcome.ok) return scheduleQuery(checkZones(rested, ctx), 1, ctx);
       ctx.log.warn('failed to write the failover state of zones; retrying', {
         why: message.outcome.error.message,
       });

@@ -5,11 +5,14 @@
 //    (none) ----------------> silent ---------------> returning -------------------------------------> a quarter
 //                               ^   30 s unreachable      |                                            fails back
 //                               +-------------------------+     nothing failed over for a day: (none)
+//
+// A zone without a quorum counts as unreachable. A zone whose own replicas another zone has covered was the absent side,
+// or one side of a partition: it keeps no replicas for returning zones.
 
 import type { FailoverState } from '../../../objects/federation/zone-records.ts';
 
 /** A zone fails over after it has been unreachable for this long. */
-const FAILOVER_AFTER_MS = 30_000;
+export const FAILOVER_AFTER_MS = 30_000;
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 /**
@@ -25,6 +28,8 @@ export interface ZoneReachability {
   readonly forMs: number;
   /** When the zone was last unreachable, however briefly, in Unix time; undefined if that was never observed. */
   readonly brokenMs?: number | undefined;
+  /** Whether any zone has just reported that it covers for this zone. */
+  readonly isSelfCovered?: boolean;
 }
 
 export interface NextFailoverState {
@@ -40,7 +45,7 @@ const stay = (failoverState: FailoverState | undefined, checkInMs?: number): Nex
 
 export function nextFailoverState(
   known: FailoverState | undefined,
-  { isHeard, forMs, brokenMs = 0 }: ZoneReachability,
+  { isHeard, forMs, brokenMs = 0, isSelfCovered = false }: ZoneReachability,
   nowMs: number,
 ): NextFailoverState {
   if (!isHeard) return whileUnreachable(known, forMs, nowMs);
@@ -51,8 +56,15 @@ export function nextFailoverState(
     const returning = { ...known, state: 'returning', sinceMs: nowMs } as const;
     return stay(returning, failbackDelayMs(known));
   }
-  return returning(known, nowMs);
+  return returning(isSelfCovered && known.covered > 0 ? { ...known, covered: 0 } : known, nowMs);
 }
+
+/**
+ * Whether this zone covers for a zone in that state. That holds for a minute after the zone's return in any case, so
+ * that both sides of a partition learn of it.
+ */
+export const isCovering = ({ covered, sinceMs }: FailoverState, nowMs: number): boolean =>
+  covered > 0 || nowMs - sinceMs < MINUTE_MS;
 
 function whileUnreachable(
   known: FailoverState | undefined,

@@ -7,7 +7,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
-import { divideReplicas } from '../../../objects/federation/local-replicas.ts';
+import { divideReplicas, withoutReturning } from '../../../objects/federation/local-replicas.ts';
 import { distributionOf } from '../../../objects/federation/zone-records.ts';
 import type { ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
 import { freeCapacity } from './free-capacity.ts';
@@ -20,6 +20,8 @@ export interface MovedWorkload {
   readonly copies: number;
   /** How many more replicas each other zone runs. */
   readonly to: Readonly<Record<string, number>>;
+  /** Set if no other zone runs a replica, so that the workload is down until it has failed over. */
+  readonly isOnlyZone?: true;
   /** The additional hourly cost; undefined if no price is set. */
   readonly addedPrice?: number;
 }
@@ -35,9 +37,9 @@ export function moveOf(
   records: Records,
   distribution: ReplicaDistribution,
   zone: string,
-): Pick<MovedWorkload, 'copies' | 'to' | 'addedPrice'> | undefined {
+): Omit<MovedWorkload, 'namespace' | 'name'> | undefined {
   const self = ownZone(records) ?? '';
-  const absences = absencesOf(records, Object.keys(distribution.copies));
+  const absences = withoutReturning(absencesOf(records, Object.keys(distribution.copies)));
   const now = divideReplicas(distribution, self, absences);
   const then = divideReplicas(
     distribution,
@@ -52,10 +54,11 @@ export function moveOf(
   );
   if (replicas === 0 || (then.get(zone) ?? 0) > 0) return undefined;
   const { prices } = distribution;
-  if (prices === undefined) return { copies: replicas, to };
+  const move = { copies: replicas, to, ...(now.size === 1 && { isOnlyZone: true as const }) };
+  if (prices === undefined) return move;
   const before = replicas * (prices[zone] ?? 0);
   const after = Object.entries(to).reduce((sum, [one, n]) => sum + n * (prices[one] ?? 0), 0);
-  return { copies: replicas, to, addedPrice: after - before };
+  return { ...move, addedPrice: after - before };
 }
 
 const cpuMillisOf = ({ spec }: Stored<'Deployment'>): number =>

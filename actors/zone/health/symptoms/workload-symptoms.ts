@@ -1,8 +1,9 @@
 // Symptoms of a workload: first those of its pods, then that it has too few pods.
 
-import { findCondition } from '../../../kinds/meta/conditions.ts';
+import { findCondition, isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
+import { ZONE_UNREACHABLE } from '../../../objects/federation/run-once-zones.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Symptom, AlertSubject } from '../alert.ts';
 import { podSymptoms, unreadySinceMs, subjectText } from './pod-symptoms.ts';
@@ -98,7 +99,8 @@ function tooFew(
   const { conditions } = (object as Stored<'Deployment'>).status ?? {};
   const progress = findCondition(conditions, 'Progressing');
   const isStuck = progress?.status === 'False';
-  if (ready >= wanted && !isStuck) return [];
+  // The alert about a lost zone names the workloads that stopped with it.
+  if ((ready >= wanted && !isStuck) || isConditionTrue(conditions, ZONE_UNREACHABLE)) return [];
   const refusal = findCondition(conditions, 'ReplicaFailure');
   const condition = refusal?.status === 'True' ? refusal : isStuck ? progress : undefined;
   const moves = pods.map(unreadySinceMs);

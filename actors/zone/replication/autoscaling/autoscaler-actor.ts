@@ -6,9 +6,8 @@
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { unreachable } from '../../../../runtime/index.ts';
-import type { NodeUsage, UsageCollection } from '../../../objects/metrics/node-usage.ts';
+import type { UsageCollection } from '../../../objects/metrics/node-usage.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
-import type { CallService } from '../../../objects/routing/services/service-client.ts';
 import { runsElsewhere } from '../../../objects/federation/mirror-origins.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { parseWorkKey, workKey } from '../../duties/controller.ts';
@@ -16,42 +15,18 @@ import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import type { Selector } from '../../../kinds/values/label-selectors.ts';
-import type { LeafSource } from '../../../promql/leaf.ts';
-import { availableElsewhere } from '../deployment/shared-deployment.ts';
 import { decideScale } from './autoscaling-decision.ts';
-import { metricKey } from './metrics-now.ts';
-import type { CurrentMetrics } from './metrics-now.ts';
-import { scaleTargetOf } from './scale-target.ts';
-import type { ScaleTarget } from './scale-target.ts';
+import type { Measured } from './remote-metrics.ts';
 import type { ScalingHistory } from './scaling-behavior.ts';
-import { readFromSeries } from './series-reading.ts';
-import { readFromServers } from './server-reading.ts';
+import { measureTarget, NOT_MEASURED } from './target-measurement.ts';
+import type { MeasurementPorts, MetricSources } from './target-measurement.ts';
 
 const NAME = 'autoscaler';
 const SYNC_INTERVAL_MS = 15_000;
 const CONFLICT_RETRY_MS = 500;
 
-interface Measured {
-  readonly usages: ReadonlyMap<string, NodeUsage>;
-  readonly exported: CurrentMetrics;
-}
-
-const NOTHING: Measured = { usages: new Map(), exported: new Map() };
-
-/** The sources of metrics other than CPU and memory. */
-export interface MetricSources {
-  /** The series that pods export. */
-  readonly series?: () => LeafSource | undefined;
-  /** Reaches the servers of APIServices. */
-  readonly ask?: CallService;
-}
-
-interface AutoscalerArguments {
+interface AutoscalerArguments extends MeasurementPorts {
   readonly objects: Objects;
-  readonly usage: UsageCollection;
-  readonly sources: MetricSources;
-  readonly records: Pick<StoreView, 'get'>;
   readonly fence: Fence;
 }
 
@@ -109,24 +84,6 @@ const read = ({ objects }: AutoscalerState, key: string) => {
   return objects.view.get('HorizontalPodAutoscaler', namespace, name);
 };
 
-/**
- * An extension server that serves a metric's API is queried first. Metrics that it does not provide may be exported by
- * pods.
- */
-async function readExported(
-  { objects: { view }, sources: { series, ask } }: AutoscalerState,
-  { metadata, spec }: Stored<'HorizontalPodAutoscaler'>,
-  selector: Selector,
-  nowMs: number,
-): Promise<CurrentMetrics> {
-  const { namespace = '' } = metadata ?? {};
-  const { metrics = [] } = spec!;
-  const served = ask && (await readFromServers({ view, ask, namespace, selector }, metrics));
-  const rest = metrics.filter((metric) => typeof served?.get(metricKey(metric)) !== 'object');
-  const own = await readFromSeries(view, series?.(), namespace, rest, nowMs).catch(() => []);
-  return new Map([...(served ?? []), ...own]);
-}
-
 function startSync(state: AutoscalerState, key: string, ctx: AutoscalerContext): void {
   const autoscaler = read(state, key);
   if (autoscaler === undefined) {
@@ -144,20 +101,9 @@ function startSync(state: AutoscalerState, key: string, ctx: AutoscalerContext):
     return;
   }
   state.busy.add(key);
-  const target = scaleTargetOf(state.objects.view, namespace, autoscaler.spec!.scaleTargetRef);
-  const { pods = [], selector }: Partial<ScaleTarget> = typeof target === 'string' ? {} : target;
-  const nodes = new Set(pods.flatMap(({ spec }) => spec?.nodeName ?? []));
   ctx.run(
-    async (): Promise<Measured> => {
-      const [usages, exported] = await Promise.all([
-        state.usage.of([...nodes]),
-        selector === undefined
-          ? NOTHING.exported
-          : readExported(state, autoscaler, selector, ctx.clock.wallMs()),
-      ]);
-      return { usages, exported };
-    },
-    (outcome) => ({ type: 'measured', key, measured: outcome.ok ? outcome.value : NOTHING }),
+    () => measureTarget(state, autoscaler, ctx.clock),
+    (outcome) => ({ type: 'measured', key, measured: outcome.ok ? outcome.value : NOT_MEASURED }),
   );
 }
 
@@ -167,7 +113,7 @@ function decide(
   measured: Measured,
   ctx: AutoscalerContext,
 ): void {
-  const { objects, records, fence, histories } = state;
+  const { objects, fence, histories } = state;
   const autoscaler = read(state, key);
   if (autoscaler === undefined) {
     state.busy.delete(key);
@@ -175,15 +121,7 @@ function decide(
     return;
   }
   const nowMs = ctx.clock.wallMs();
-  const { kind, name } = autoscaler.spec!.scaleTargetRef;
-  const target = workKey(autoscaler.metadata?.namespace, name);
-  const facts = {
-    view: objects.view,
-    ...measured,
-    remoteReplicas: kind === 'Deployment' ? availableElsewhere(records, target) : 0,
-    history: histories.get(key),
-    nowMs,
-  };
+  const facts = { view: objects.view, ...measured, history: histories.get(key), nowMs };
   const { writes, notes, history } = decideScale(facts, autoscaler);
   const eventWrites = noteWrites(objects.view, notes, NAME, { nowMs, random: ctx.random });
   const all = [...writes, ...eventWrites];

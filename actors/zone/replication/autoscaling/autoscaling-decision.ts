@@ -13,24 +13,19 @@ import { findCondition, withCondition } from '../../../kinds/meta/conditions.ts'
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { formatSelector } from '../../../kinds/values/label-selectors.ts';
-import type { NodeUsage } from '../../../objects/metrics/node-usage.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { Note } from '../../duties/controller.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { readMetric } from './metric-reading.ts';
 import type { NoReading, Reading } from './metric-reading.ts';
-import type { CurrentMetrics } from './metrics-now.ts';
+import type { Measured } from './remote-metrics.ts';
 import { resizeWrite, scaleTargetOf } from './scale-target.ts';
 import type { ScaleTarget } from './scale-target.ts';
 import { paceOf, remember } from './scaling-behavior.ts';
 import type { ScalingHistory } from './scaling-behavior.ts';
 
-export interface ScalingFacts {
+export interface ScalingFacts extends Measured {
   readonly view: ObjectView;
-  readonly usages: ReadonlyMap<string, NodeUsage>;
-  readonly exported: CurrentMetrics;
-  /** How many pods of the target run in other zones. */
-  readonly remoteReplicas?: number;
   /** The autoscaler's scaling history; undefined at the first decision. */
   readonly history: ScalingHistory | undefined;
   readonly nowMs: number;
@@ -115,13 +110,14 @@ function byMetrics(
   target: ScaleTarget,
   history: ScalingHistory,
 ): Outcome {
-  const { usages, exported, remoteReplicas, nowMs } = facts;
+  const { usages, exported, remoteReplicas, remotePods = [], nowMs } = facts;
   const { minReplicas: min = 1, maxReplicas: max, metrics = [], behavior } = autoscaler.spec!;
   const { replicas } = target;
   const problem = selectorProblem(facts.view, autoscaler, target);
   if (problem !== undefined) return problem;
+  const whole = { ...target, pods: [...target.pods, ...remotePods] };
   const read = metrics.map((metric) =>
-    readMetric({ autoscaler, target, usages, exported, remoteReplicas, nowMs }, metric),
+    readMetric({ autoscaler, target: whole, usages, exported, remoteReplicas, nowMs }, metric),
   );
   const readings = read.filter((one): one is Reading => 'status' in one);
   const unread = read.filter((one): one is NoReading => !('status' in one));

@@ -47,7 +47,7 @@ export interface Readable {
   readonly autoscaler: HorizontalPodAutoscaler;
   readonly target: ScaleTarget;
   readonly usages: ReadonlyMap<string, NodeUsage>;
-  /** How many pods of the target run in other zones. */
+  /** How many pods of the target run in zones that report no metrics. */
   readonly remoteReplicas?: number | undefined;
   readonly exported: CurrentMetrics;
   readonly nowMs: number;
@@ -189,7 +189,8 @@ function readExternal(
       what: `failed to get ${metric.name} external metric value`,
     };
   }
-  const { replicas, current } = byTotal(readable, now.sum, target);
+  const { replicas: bySum, current } = byTotal(readable, now.sum, target);
+  const replicas = now.isPartial === true ? Math.max(bySum, readable.target.replicas) : bySum;
   const status = { type: 'External', external: { metric, current } };
   return { replicas, name: `external metric ${metric.name}`, status };
 }

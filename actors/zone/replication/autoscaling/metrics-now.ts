@@ -9,6 +9,8 @@ const VALUE_LIMIT = Number.MAX_SAFE_INTEGER;
 export interface CurrentMetric {
   readonly pods: ReadonlyMap<string, number>;
   readonly sum: number;
+  /** Set if the values of some zone are missing from the sum. */
+  readonly isPartial?: true;
 }
 
 /**

@@ -45,7 +45,7 @@ export function podMetrics(
 }
 
 /** The containers that run for the pod's whole lifetime. */
-const lasting = ({ spec }: Pod): readonly Container[] => [
+export const lasting = ({ spec }: Pod): readonly Container[] => [
   ...(spec?.containers ?? []),
   ...(spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always'),
 ];

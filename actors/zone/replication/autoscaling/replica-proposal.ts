@@ -29,7 +29,7 @@ export interface ProposalInput {
   readonly tolerance: Tolerance;
   readonly replicas: number;
   readonly pods: readonly Pod[];
-  /** The number of pods in other zones. They are assumed to be as busy as the measured pods. */
+  /** The number of pods in zones that report no metrics. They are assumed to be as busy as the measured pods. */
   readonly remoteReplicas?: number | undefined;
   readonly metrics: PodMetrics;
   readonly nowMs: number;

@@ -230,6 +230,7 @@ function plan(rollout: Rollout, records: Records): Plan {
     budget: rolloutBudget(deployment),
     isCreating,
     remoteCounts: part?.remoteCounts,
+    lostZone: part?.lostZone,
     nowMs: moment.nowMs,
   });
   const revision = now?.metadata?.annotations?.[REVISION];
@@ -254,7 +255,11 @@ function plan(rollout: Rollout, records: Records): Plan {
     notes.push(scalingNote(deployment, message));
   }
   const { namespace = '', name = '' } = deployment.metadata ?? {};
-  const counts = part && { ...countsHere(state), wanted: part.wanted };
+  const counts = part && {
+    ...countsHere(state),
+    wanted: part.wanted,
+    ...(part.isHolding && { isHolding: true as const }),
+  };
   return {
     writes,
     notes,

@@ -12,8 +12,12 @@ import type {
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import type { ZoneCounts } from '../../../objects/federation/zone-records.ts';
+import {
+  ZONE_UNREACHABLE,
+  zoneUnreachableCondition,
+} from '../../../objects/federation/run-once-zones.ts';
 import type { Budget } from './budget.ts';
-import { wholeOf } from './shared-deployment.ts';
+import { plus } from './shared-deployment.ts';
 
 /** A Deployment with this value has no deadline. */
 const NO_DEADLINE_SECONDS = 2_147_483_647;
@@ -31,6 +35,8 @@ export interface StatusInput {
   readonly isCreating: boolean;
   /** The counts of other zones; undefined if only this zone has the Deployment. */
   readonly remoteCounts: ZoneCounts | undefined;
+  /** The lost zone to which claims pin all replicas. */
+  readonly lostZone?: string | undefined;
   /** The number of ready pods in this zone. The status of the ReplicaSets counts the ready pods of all zones. */
   readonly ready: number;
   readonly nowMs: number;
@@ -74,10 +80,15 @@ function numbersOf({ sets, budget, remoteCounts }: StatusInput, all: ZoneCounts)
   };
 }
 
-/** Whether all replicas have the present template and are available, and no others are left. */
-const isComplete = ({ budget }: StatusInput, counts: Numbers): boolean =>
-  counts.updatedReplicas === budget.desired &&
-  counts.replicas === budget.desired &&
+/**
+ * Whether all replicas have the present template and are available, and no others are left. Several zones may run extra
+ * failover replicas.
+ */
+const isComplete = ({ budget, remoteCounts }: StatusInput, counts: Numbers): boolean =>
+  counts.updatedReplicas === counts.replicas &&
+  (remoteCounts === undefined
+    ? counts.replicas === budget.desired
+    : counts.replicas >= budget.desired) &&
   counts.availableReplicas >= budget.desired;
 
 function hasProgressed(before: DeploymentStatus | undefined, counts: Numbers): boolean {
@@ -165,8 +176,14 @@ function conditionsOf(input: StatusInput, counts: Numbers): DeploymentCondition[
   };
   const known = before.find(({ type }) => type === 'Progressing');
   const progress = progressOf(input, counts, known);
-  const own = ['Available', 'Progressing', 'ReplicaFailure'];
-  const others = [...before.filter(({ type }) => !own.includes(type)), ...failureOf(input)];
+  const own = ['Available', 'Progressing', 'ReplicaFailure', ZONE_UNREACHABLE];
+  const others = [
+    ...before.filter(({ type }) => !own.includes(type)),
+    ...failureOf(input),
+    ...(input.lostZone === undefined
+      ? []
+      : withTime(zoneUnreachableCondition(input.lostZone), false)),
+  ];
   if (progress === undefined) return [...withTime(available, false), known!, ...others];
   const { moves, ...rest } = progress;
   // A repeated completion is not progress; otherwise every reconciliation would write.
@@ -177,9 +194,9 @@ function conditionsOf(input: StatusInput, counts: Numbers): DeploymentCondition[
 
 /** Computes the status from the sets. */
 export function deploymentStatus(input: StatusInput): DeploymentStatus {
-  const { deployment, budget, remoteCounts } = input;
+  const { deployment, remoteCounts } = input;
   const here = countsHere(input);
-  const all = remoteCounts === undefined ? here : wholeOf(here, remoteCounts, budget.desired);
+  const all = remoteCounts === undefined ? here : plus(here, remoteCounts);
   const counts = numbersOf(input, all);
   const isNumbered = deployment.metadata?.generation !== undefined;
   const collisionCount = deployment.status?.collisionCount;

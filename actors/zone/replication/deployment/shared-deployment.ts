@@ -6,7 +6,7 @@ import { prefixEnd } from '../../../../consensus/index.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
-import { absencesOf } from '../../../objects/federation/failover-records.ts';
+import { absencesOf, isZoneLost } from '../../../objects/federation/failover-records.ts';
 import {
   charterKey,
   charterOf,
@@ -15,16 +15,22 @@ import {
   zonesPrefix,
 } from '../../../objects/federation/charter.ts';
 import { failoverOrder } from '../../../objects/federation/failover-order.ts';
-import { localReplicas, divideReplicas } from '../../../objects/federation/local-replicas.ts';
+import {
+  localReplicas,
+  divideReplicas,
+  wantedReplicas,
+  withoutReturning,
+} from '../../../objects/federation/local-replicas.ts';
 import { originOf } from '../../../objects/federation/mirror-origins.ts';
 import {
+  ALL_COUNTS_PREFIX,
   countsOf,
   countsPrefix,
   sharedNameOf,
   distributionOf,
 } from '../../../objects/federation/zone-records.ts';
 import type { ZoneCounts, SharedName } from '../../../objects/federation/zone-records.ts';
-import { parseWorkKey, workKey } from '../../duties/controller.ts';
+import { workKey } from '../../duties/controller.ts';
 import { sizedFor } from './revisions.ts';
 
 /** This zone's share of a Deployment that several zones run. */
@@ -33,6 +39,8 @@ export interface ZonePart {
   readonly desired: number;
   /** How many of this zone's pods remain once other zones have started their replacements. */
   readonly wanted: number;
+  /** Whether this zone keeps its failover replicas when the lost zone returns. */
+  readonly isHolding: boolean;
   /**
    * The sum of the other zones' reported counts. Unreachable zones are left out, since their replicas have failed over.
    */
@@ -41,6 +49,8 @@ export interface ZonePart {
   readonly hasOldElsewhere: boolean;
   /** Whether it is this zone's turn to roll out: all earlier zones have the current template. */
   readonly isTurn: boolean;
+  /** The lost zone to which claims pin all replicas. */
+  readonly lostZone: string | undefined;
 }
 
 export const sharedName = (namespace: string, name: string): SharedName => ({
@@ -73,77 +83,62 @@ export function partOf(
   const { self } = sharing;
   const zones = Object.keys(distribution.copies);
   const absences = absencesOf(records, zones, failoverOrder(view, deployment));
+  // A zone that is no longer in the distribution may still run pods.
   const reported = new Map(
-    zones
-      .filter((zone) => zone !== self && absences.get(zone)?.state !== 'silent')
+    [...new Set([...zones, ...sharing.among])]
+      .filter((zone) => zone !== self && !isZoneLost(records, zone))
       .map((zone) => [zone, countsOf(records, zone, shared)]),
   );
+  const { generation = 0 } = deployment.metadata ?? {};
+  const own = countsOf(records, self, shared);
+  const isHolding = [...absences.values()].some(
+    ({ state }) =>
+      state === 'silent' ||
+      (state === 'returning' && own?.isHolding === true && own.generation === generation),
+  );
+  const running = { here: decidedUntilNow(sets), isHolding };
   const desired = localReplicas(distribution, self, absences, {
-    here: decidedUntilNow(sets),
+    ...running,
     // Replicas that a zone is about to remove do not count as replacements.
     availableIn: (zone) => {
       const { available = 0, wanted = available } = reported.get(zone) ?? {};
       return Math.min(available, wanted);
     },
   });
-  const division = divideReplicas(distribution, self, absences);
+  const division = divideReplicas(distribution, self, withoutReturning(absences));
   const remote = [...reported].flatMap(([zone, counts]) => {
     if (counts !== undefined && counts.replicas > 0) return [counts];
     return (division.get(zone) ?? 0) > 0 ? [counts ?? NOTHING] : [];
   });
-  const { generation = 0 } = deployment.metadata ?? {};
   const isOld = (counts: ZoneCounts | undefined): boolean =>
     counts !== undefined && counts.replicas > (counts.generation < generation ? 0 : counts.updated);
   const isDone = (zone: string, counts: ZoneCounts = NOTHING): boolean =>
     !isOld(counts) && counts.available >= (division.get(zone) ?? 0);
+  const assigned = distribution.claims === undefined ? [] : [...division.keys()];
   return {
     desired,
-    wanted: division.get(self) ?? 0,
+    isHolding,
+    wanted: wantedReplicas(distribution, self, absences, running),
     remoteCounts: remote.reduce(plus, NO_ZONE),
     hasOldElsewhere: [...reported.values()].some(isOld),
     isTurn: [...reported].every(([zone, counts]) => zone > self || isDone(zone, counts)),
+    lostZone: assigned.every((zone) => absences.get(zone)?.state === 'silent')
+      ? assigned[0]
+      : undefined,
   };
-}
-
-/** How many pods of a Deployment are available in other reachable zones. */
-export function availableElsewhere(records: Pick<StoreView, 'get'>, key: string): number {
-  const { namespace, name } = parseWorkKey(key);
-  const sharing = sharingOf(records, namespace);
-  if (sharing === undefined) return 0;
-  const absences = absencesOf(records, sharing.among);
-  return sharing.among
-    .filter((zone) => zone !== sharing.self && absences.get(zone)?.state !== 'silent')
-    .map((zone) => countsOf(records, zone, sharedName(namespace, name))?.available ?? 0)
-    .reduce((sum, available) => sum + available, 0);
 }
 
 /** The counts of a zone that has not reported yet. */
 const NOTHING: ZoneCounts = { generation: 0, replicas: 0, updated: 0, ready: 0, available: 0 };
 const NO_ZONE: ZoneCounts = { ...NOTHING, generation: Infinity };
 
-const plus = (one: ZoneCounts, other: ZoneCounts): ZoneCounts => ({
+export const plus = (one: ZoneCounts, other: ZoneCounts): ZoneCounts => ({
   generation: Math.min(one.generation, other.generation),
   replicas: one.replicas + other.replicas,
   updated: one.updated + other.updated,
   ready: one.ready + other.ready,
   available: one.available + other.available,
 });
-
-/**
- * The counts of all zones. Up-to-date pods that run only until a zone has fully returned are left out, so that a client
- * that waits for the desired number does not wait for them to end.
- */
-export function wholeOf(own: ZoneCounts, remote: ZoneCounts, desired: number): ZoneCounts {
-  const all = plus(own, remote);
-  const replicas = all.replicas - Math.max(0, all.updated - desired);
-  return {
-    generation: all.generation,
-    replicas,
-    updated: Math.min(all.updated, desired),
-    ready: Math.min(all.ready, replicas),
-    available: Math.min(all.available, replicas),
-  };
-}
 
 /** Reports the Deployments affected by a change of replica distributions, counts, failover states or the charter. */
 export function watchDistribution(
@@ -162,7 +157,7 @@ export function watchDistribution(
     if (key === charterKey) return keysIn();
     if (key.startsWith(countsPrefix(ownZone(store.view) ?? ''))) return [];
     const about = sharedNameOf(key);
-    if (about === undefined) return all();
+    if (about === undefined) return key.startsWith(ALL_COUNTS_PREFIX) ? [] : all();
     return about.resource === 'deployments' ? [workKey(about.namespace, about.name)] : [];
   };
   return watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {

@@ -5,18 +5,23 @@ import type { Condition } from 'kubernetes-types/meta/v1.d.ts';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { keysSelecting, NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { keysSelecting, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
-import { selectorOf } from '../../../kinds/values/label-selectors.ts';
 import { controllerOf, timestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { isPodReady, isPodTerminating } from '../../../kinds/pod/pod-status.ts';
-import { charterOf } from '../../../objects/federation/charter.ts';
+import { prefixEnd } from '../../../../consensus/index.ts';
+import { charterKey, ownZone, zonesPrefix } from '../../../objects/federation/charter.ts';
+import { countsPrefix, failoverStatesPrefix } from '../../../objects/federation/zone-records.ts';
+import { podsOfBudget, unknownSumText } from '../../../objects/replication/spread-budget.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import { availableElsewhere, watchDistribution } from '../deployment/shared-deployment.ts';
+import { watchDistribution } from '../deployment/shared-deployment.ts';
 import { shareOf } from '../int-or-percent.ts';
-import { expectedScale } from './expected-scale.ts';
+import { budgetsOfRecord, sumReports, updateReport } from './budget-reports.ts';
+import type { BudgetReport } from './budget-reports.ts';
+import { expectedScales } from './expected-scale.ts';
 
 interface Expectation {
   /** The number of pods that the selected workloads should have. */
@@ -25,18 +30,15 @@ interface Expectation {
   readonly desired: number;
 }
 
-/** The numbers that a budget requires, or a sentence that says why they are unknown. */
-function expectationOf(
-  view: ObjectView,
-  { spec }: PodDisruptionBudget,
-  pods: readonly Pod[],
-): Expectation | string {
-  const { minAvailable, maxUnavailable } = spec ?? {};
-  if (maxUnavailable === undefined && typeof minAvailable !== 'string') {
-    return { expected: pods.length, desired: minAvailable ?? 0 };
-  }
-  const expected = expectedScale(view, pods);
-  if (typeof expected === 'string') return expected;
+/** Whether the budget refers to the desired replicas of its workloads. */
+const isRelative = ({ spec }: PodDisruptionBudget): boolean =>
+  spec?.maxUnavailable !== undefined || typeof spec?.minAvailable === 'string';
+
+/** The numbers that a budget requires. */
+function expectationOf(budget: PodDisruptionBudget, { pods, scales }: BudgetReport): Expectation {
+  const { minAvailable, maxUnavailable } = budget.spec ?? {};
+  if (!isRelative(budget)) return { expected: pods, desired: Number(minAvailable ?? 0) };
+  const expected = Object.values(scales).reduce((sum, replicas) => sum + replicas, 0);
   if (maxUnavailable === undefined) {
     return { expected, desired: shareOf(minAvailable ?? 0, expected, Math.ceil) };
   }
@@ -65,7 +67,13 @@ function disruptedPods(
   );
 }
 
-/** Reconciles one budget. For a Deployment that zones share, the pods of all zones count. */
+function reasonOf(failure: string | undefined, lost: readonly string[], allowed: number) {
+  if (failure !== undefined) return { reason: 'SyncFailed', message: failure };
+  if (lost.length > 0) return { reason: 'ZoneUnreachable', message: unknownSumText(lost) };
+  return { reason: allowed > 0 ? 'SufficientPods' : 'InsufficientPods', message: '' };
+}
+
+/** Reconciles one budget. In a namespace that zones share, the pods of all zones count. */
 export function reconcileDisruption(
   view: ObjectView,
   records: Pick<StoreView, 'get'>,
@@ -74,28 +82,34 @@ export function reconcileDisruption(
 ): Plan {
   const { namespace, name } = parseWorkKey(key);
   const budget = view.get('PodDisruptionBudget', namespace, name);
-  if (budget === undefined) return NO_PLAN;
-  const pods = view.listSelected('Pod', namespace, selectorOf(budget.spec?.selector));
+  const reporting = (report?: BudgetReport) => ({
+    compare: [],
+    success: updateReport(records, key, report),
+  });
+  if (budget === undefined) return { writes: [], also: reporting() };
+  const pods = podsOfBudget(view, budget);
   const disrupted = disruptedPods(budget, pods, nowMs);
   const isDisrupted = ({ metadata }: Pod): boolean =>
     Object.hasOwn(disrupted, metadata?.name ?? '');
   const isHealthy = (pod: Pod): boolean =>
     isPodReady(pod) && !isPodTerminating(pod) && !isDisrupted(pod);
-  const currentHealthy = pods.filter(isHealthy).length + healthyElsewhere(view, records, pods);
-  const expectation = expectationOf(view, budget, pods);
-  const isKnown = typeof expectation !== 'string';
-  const { expected, desired } = isKnown ? expectation : { expected: 0, desired: 0 };
-  const disruptionsAllowed = expected === 0 ? 0 : Math.max(0, currentHealthy - desired);
+  const scales = isRelative(budget) ? expectedScales(view, pods) : {};
+  const isKnown = typeof scales !== 'string';
+  const own = {
+    healthy: pods.filter(isHealthy).length,
+    pods: pods.length,
+    scales: isKnown ? scales : {},
+  };
+  const { lost, ...all } = sumReports(view, records, key, own, pods);
+  const { healthy: currentHealthy } = all;
+  const { expected, desired } = isKnown ? expectationOf(budget, all) : { expected: 0, desired: 0 };
+  const disruptionsAllowed =
+    expected === 0 || lost.length > 0 ? 0 : Math.max(0, currentHealthy - desired);
   const { generation } = budget.metadata ?? {};
   const condition: Condition = {
     type: 'DisruptionAllowed',
     status: disruptionsAllowed > 0 ? 'True' : 'False',
-    reason: !isKnown
-      ? 'SyncFailed'
-      : disruptionsAllowed > 0
-        ? 'SufficientPods'
-        : 'InsufficientPods',
-    message: isKnown ? '' : expectation,
+    ...reasonOf(isKnown ? undefined : scales, lost, disruptionsAllowed),
     lastTransitionTime: '',
     ...(generation === undefined ? {} : { observedGeneration: generation }),
   };
@@ -110,27 +124,14 @@ export function reconcileDisruption(
   };
   const ends = Object.values(disrupted).map((time) => Date.parse(time) + DISRUPTION_MS - nowMs);
   const requeueAfterMs = ends.length === 0 ? undefined : Math.min(...ends);
-  if (sameJson(status, budget.status)) return { writes: [], requeueAfterMs };
+  const also = reporting(own);
+  if (sameJson(status, budget.status)) return { writes: [], also, requeueAfterMs };
   const object = { ...budget, status };
-  return { writes: [{ type: 'update', kind: 'PodDisruptionBudget', object }], requeueAfterMs };
-}
-
-/** Available pods of the same Deployments in other zones. */
-function healthyElsewhere(
-  view: ObjectView,
-  records: Pick<StoreView, 'get'>,
-  pods: readonly Pod[],
-): number {
-  if (charterOf(records) === undefined) return 0;
-  const owners = new Set(
-    pods.flatMap((pod) => {
-      const { namespace = '' } = pod.metadata ?? {};
-      const set = view.get('ReplicaSet', namespace, controllerOf(pod)?.name ?? '');
-      const owner = set && controllerOf(set);
-      return owner?.kind === 'Deployment' ? [workKey(namespace, owner.name)] : [];
-    }),
-  );
-  return [...owners].reduce((sum, owner) => sum + availableElsewhere(records, owner), 0);
+  return {
+    writes: [{ type: 'update', kind: 'PodDisruptionBudget', object }],
+    also,
+    requeueAfterMs,
+  };
 }
 
 /** The fields of a workload that determine its number of pods. Other changes, such as its status, are frequent. */
@@ -160,6 +161,17 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   return keysSelecting('PodDisruptionBudget', key.namespace, pods, view);
 }
 
+/** All budgets, and deleted budgets that still have a report. */
+function allKeys(view: ObjectView, records: StoreView): readonly string[] {
+  const prefix = countsPrefix(ownZone(records) ?? '');
+  return [
+    ...view
+      .list('PodDisruptionBudget')
+      .map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+    ...records.range(prefix, prefixEnd(prefix)).kvs.flatMap(({ key }) => budgetsOfRecord(key)),
+  ];
+}
+
 export const disruptionController = (store: Pick<Store, 'view' | 'watch'>): Controller => ({
   name: 'disruption',
   writes: { PodDisruptionBudget: ['update-status'] },
@@ -172,16 +184,24 @@ export const disruptionController = (store: Pick<Store, 'view' | 'watch'>): Cont
     'ReplicationController',
   ],
   keysOf,
-  watchRecords: (view, concerned) =>
-    watchDistribution(store, view, (deployments) => {
-      for (const { namespace, name } of deployments.map(parseWorkKey)) {
-        const uid = view.get('Deployment', namespace, name)?.metadata?.uid ?? '';
-        concerned(keysSelecting('PodDisruptionBudget', namespace, podsBelow(view, uid), view));
-      }
-    }),
-  allKeys: (view) =>
-    view
-      .list('PodDisruptionBudget')
-      .map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+  watchRecords: (view, concerned) => {
+    const all = (): readonly string[] => allKeys(view, store.view);
+    const keysOfRecord = (key: string): readonly string[] =>
+      key === charterKey || key.startsWith(failoverStatesPrefix) ? all() : budgetsOfRecord(key);
+    const stops = [
+      watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
+        events: (events) => concerned(events.flatMap(({ kv }) => keysOfRecord(kv.key))),
+        skipped: () => concerned(all()),
+      }),
+      watchDistribution(store, view, (deployments) => {
+        for (const { namespace, name } of deployments.map(parseWorkKey)) {
+          const uid = view.get('Deployment', namespace, name)?.metadata?.uid ?? '';
+          concerned(keysSelecting('PodDisruptionBudget', namespace, podsBelow(view, uid), view));
+        }
+      }),
+    ];
+    return () => stops.forEach((stop) => stop());
+  },
+  allKeys: (view) => allKeys(view, store.view),
   reconcile: (view, key, moment) => reconcileDisruption(view, store.view, key, moment),
 });

@@ -13,7 +13,7 @@ function scaleOf(
   view: ObjectView,
   namespace: string,
   owner: OwnerReference,
-): { readonly uid: string; readonly replicas: number } | undefined {
+): { readonly id: string; readonly replicas: number } | undefined {
   const id = view.kinds().ofReference(owner.apiVersion, owner.kind);
   const kind = id && view.kinds().stored(id);
   if (kind === undefined || !kind.subresources.includes('scale')) return undefined;
@@ -23,14 +23,17 @@ function scaleOf(
   const whole = above === undefined ? undefined : scaleOf(view, namespace, above);
   const { wanted } = kind.scale ?? USUAL_SCALE;
   const replicas = (fieldAt(workload, wanted) as number | undefined) ?? 1;
-  return whole ?? { uid: owner.uid, replicas };
+  return whole ?? { id: `${kind.id}/${owner.name}`, replicas };
 }
 
 /**
- * The total desired replicas of these pods' workloads, or an error message that names a workload without a scale. Pods
- * without a workload do not count.
+ * The desired replicas of these pods' workloads by KIND/NAME, or an error message that names a workload without a scale.
+ * Pods without a workload do not count.
  */
-export function expectedScale(view: ObjectView, pods: readonly Pod[]): number | string {
+export function expectedScales(
+  view: ObjectView,
+  pods: readonly Pod[],
+): Record<string, number> | string {
   const sizes = new Map<string, number>();
   for (const pod of pods) {
     const owner = controllerOf(pod);
@@ -39,7 +42,7 @@ export function expectedScale(view: ObjectView, pods: readonly Pod[]): number | 
     if (scale === undefined) {
       return `pod ${qualifiedName(pod)} belongs to ${owner.kind} ${owner.name}, which has no scale: set minAvailable to a number of pods`;
     }
-    sizes.set(scale.uid, scale.replicas);
+    sizes.set(scale.id, scale.replicas);
   }
-  return [...sizes.values()].reduce((sum, replicas) => sum + replicas, 0);
+  return Object.fromEntries(sizes);
 }

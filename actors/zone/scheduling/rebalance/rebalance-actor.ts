@@ -9,7 +9,11 @@ import type { Mesh } from '../../../../mesh/index.ts';
 import { shuffled } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { disrupted } from '../../../kinds/pod/disruption.ts';
+import type { ZoneQueryPorts } from '../../../objects/federation/zone-queries.ts';
 import { checkBudget } from '../../../objects/replication/disruption-budget.ts';
+import type { BudgetVerdict } from '../../../objects/replication/disruption-budget.ts';
+import { needsReservation, reserveEviction } from '../../../objects/replication/spread-budget.ts';
+import { failed, SkeinError } from '../../../../runtime/index.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import type { Note } from '../../duties/controller.ts';
@@ -42,6 +46,7 @@ export interface RebalanceDependencies {
   readonly store: Store;
   readonly objects: Objects;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
+  readonly federation: ZoneQueryPorts['federation'];
 }
 
 interface RebalanceArguments extends RebalanceDependencies {
@@ -99,10 +104,31 @@ function checkForMove(state: RebalanceState, ctx: RebalanceContext): RebalanceSt
   const owner = ownerOf(objects.view, move.pod);
   if (budget.type !== 'allowed' || owner === undefined) return next;
   ctx.run(
-    () => evict(state, move, owner, budget.writes, ctx),
+    () => evictWithinBudget(state, move, owner, budget, ctx),
     (outcome) => ({ type: 'written', move, outcome }),
   );
   return { ...next, isBusy: true };
+}
+
+/** In a shared namespace, the other zones must confirm the budget first. A reservation that is not used expires. */
+async function evictWithinBudget(
+  state: RebalanceArguments,
+  move: Move,
+  owner: Owner,
+  { writes, counted }: Extract<BudgetVerdict, { type: 'allowed' }>,
+  ctx: RebalanceContext,
+): Promise<Result<unknown>> {
+  const { objects, store, federation, fence } = state;
+  const { namespace = '', name = '' } = move.pod.metadata ?? {};
+  if (counted === undefined || !needsReservation(store.view, namespace))
+    return evict(state, move, owner, writes, ctx);
+  const fenced = { compare: [fenceCompare(fence)], success: [] };
+  const write = async (one: ObjectWrite): Promise<boolean> =>
+    (await objects.write([one], fenced, { type: 'duty', duty: REBALANCE_DUTY })).ok;
+  const ports = { federation, clock: ctx.clock, view: objects.view, records: store.view, write };
+  return (await reserveEviction(ports, counted, name)).type === 'granted'
+    ? evict(state, move, owner, [], ctx)
+    : failed(new SkeinError('conflict', 'the disruption budget allows no eviction now'));
 }
 
 /**

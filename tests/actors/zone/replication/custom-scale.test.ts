@@ -9,7 +9,7 @@ import {
   resizeWrite,
   scaleTargetOf,
 } from '../../../../actors/zone/replication/autoscaling/scale-target.ts';
-import { expectedScale } from '../../../../actors/zone/replication/disruption/expected-scale.ts';
+import { expectedScales } from '../../../../actors/zone/replication/disruption/expected-scale.ts';
 import { definitionOf, openVersion } from '../../kinds/custom/sample-definitions.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
@@ -68,6 +68,6 @@ describe('a workload of a custom kind', () => {
   });
 
   it('counts in disruption budgets with its desired replicas', () => {
-    assert.equal(expectedScale(view, [bird]), 5);
+    assert.deepEqual(Object.values(expectedScales(view, [bird])), [5]);
   });
 });

@@ -1,0 +1,72 @@
+// Lists the workloads of shared namespaces that stop with a zone, why each does not fail over, and what to change. Pure.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { KubernetesObject } from '../../../kinds/kinds.ts';
+import { charterOf } from '../../../objects/federation/charter.ts';
+import { runningZone } from '../../../objects/federation/run-once-zones.ts';
+import { distributionOf } from '../../../objects/federation/zone-records.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { hasFinished, RUN_ONCE_KINDS } from './run-once-status.ts';
+import type { RunOnceKind } from './run-once-status.ts';
+
+type Records = Pick<StoreView, 'get'>;
+
+export interface StoppingWorkload {
+  readonly kind: RunOnceKind | 'Deployment';
+  readonly namespace: string;
+  readonly name: string;
+  readonly why: string;
+  readonly remedy: string;
+}
+
+const USE_DEPLOYMENT = 'run it as a Deployment';
+const REMEDIES: Readonly<Record<RunOnceKind, string>> = {
+  StatefulSet: 'back up its volumes outside the zone; without data, run it as a Deployment',
+  Job: 'create it again if the zone is lost',
+  CronJob: 'create it again if the zone is lost, or runs are skipped',
+  ReplicaSet: USE_DEPLOYMENT,
+  ReplicationController: USE_DEPLOYMENT,
+};
+
+function runOnceIn(view: ObjectView, records: Records, zone: string, namespace: string) {
+  return RUN_ONCE_KINDS.flatMap((kind) =>
+    (view.list(kind, namespace) as readonly KubernetesObject[]).flatMap(
+      (workload): StoppingWorkload[] => {
+        const { spec } = workload as { readonly spec?: { readonly replicas?: number } };
+        const isIdle = spec?.replicas === 0 || hasFinished(workload as object);
+        if (isIdle || runningZone(records, kind, workload) !== zone) return [];
+        const why = 'it runs only in the zone that started it';
+        const { name = '' } = workload.metadata ?? {};
+        return [{ kind, namespace, name, why, remedy: REMEDIES[kind] }];
+      },
+    ),
+  );
+}
+
+function deploymentsIn(view: ObjectView, records: Records, zone: string, namespace: string) {
+  return view.list('Deployment', namespace).flatMap(({ metadata }): StoppingWorkload[] => {
+    const { name = '' } = metadata ?? {};
+    const { copies = {}, claims } =
+      distributionOf(records, { resource: 'deployments', namespace, name }) ?? {};
+    if ((copies[zone] ?? 0) === 0) return [];
+    const about = { kind: 'Deployment', namespace, name } as const;
+    if (claims !== undefined) {
+      const why = `the data of its claim ${Object.keys(claims).join(', ')} is in that zone`;
+      return [{ ...about, why, remedy: 'back up its volumes outside the zone' }];
+    }
+    if (Object.keys(copies).length > 1) return [];
+    const remedy = `add a zone with skein spread ${namespace} --over ZONES`;
+    return [{ ...about, why: 'its namespace has no other zone', remedy }];
+  });
+}
+
+/** Covers the namespaces that this zone has. */
+export const stoppingWith = (
+  view: ObjectView,
+  records: Records,
+  zone: string,
+): readonly StoppingWorkload[] =>
+  Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => [
+    ...runOnceIn(view, records, zone, namespace),
+    ...deploymentsIn(view, records, zone, namespace),
+  ]);

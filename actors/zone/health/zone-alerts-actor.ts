@@ -1,0 +1,167 @@
+// The duty that raises the alert `zone-unreachable`, in only one of the zones that reach each other.
+//
+// The first zone in name order that has a receiver raises it, and keeps it until the lost zone is back. If that has not
+// happened after a minute, any zone with a receiver does.
+
+import type { Operation, Store, StoreView } from '../../../consensus/index.ts';
+import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import { ownZone } from '../../objects/federation/charter.ts';
+import { failoverReport, queryZones } from '../../objects/federation/zone-queries.ts';
+import type {
+  FailoverReport,
+  ZoneQueryPorts,
+  ZoneResponses,
+} from '../../objects/federation/zone-queries.ts';
+import type { Objects, ObjectView } from '../../objects/objects.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import type { DutyDefinition, Fence } from '../duties/duty.ts';
+import { fenceCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
+import { zoneOutages } from '../federation/distribution/zone-outages.ts';
+import type { ZoneOutage } from '../federation/distribution/zone-outages.ts';
+import { whileFederated } from '../federation/while-federated.ts';
+import { alertOf, firingIn, firingKey, idOf } from './alert.ts';
+
+export const ZONE_ALERTS_DUTY = 'zone-alerts';
+
+const CHECK_INTERVAL_MS = 5_000;
+/** How long a zone waits for another zone to raise the alert. */
+const DEFERRAL_TIMEOUT_MS = 60_000;
+/** The alert resolves when the zone has been back for this long. */
+const RESOLVE_AFTER_MS = 30_000;
+
+const subjectOf = (name: string) => ({ kind: 'Zone', namespace: '', name });
+
+/** This zone's part of its response to the query `failover`. */
+export const alertReport = (
+  view: Pick<ObjectView, 'list'>,
+  records: Pick<StoreView, 'range'>,
+): Omit<FailoverReport, 'covers'> => ({
+  hasReceiver: view.list('AlertReceiver').some(({ spec }) => spec?.type !== 'heartbeat'),
+  alertsAbout: [...firingIn(records).values()].flatMap(({ kind, name }) =>
+    kind === 'Zone' ? name : [],
+  ),
+});
+
+interface ZoneAlertDependencies extends Pick<ZoneQueryPorts, 'federation'> {
+  readonly store: Store;
+  readonly objects: Pick<Objects, 'view'>;
+}
+
+interface ZoneAlertArguments extends ZoneAlertDependencies {
+  readonly fence: Fence;
+}
+
+interface ZoneAlertState extends ZoneAlertArguments {
+  /** By lost zone: since when no zone is known to alert about it. */
+  readonly unclaimedMs: Map<string, number>;
+  /** By zone with an alert: since when it has been back. */
+  readonly backMs: Map<string, number>;
+}
+
+type ZoneAlertMessage =
+  | { readonly type: 'check' }
+  | { readonly type: 'asked'; readonly outcome: Result<ZoneResponses<FailoverReport>> }
+  | { readonly type: 'written' };
+
+const CHECK: ZoneAlertMessage = { type: 'check' };
+
+function outagesOf({ objects, store, federation }: ZoneAlertState) {
+  const { hasReceiver, alertsAbout } = alertReport(objects.view, store.view);
+  const outages = hasReceiver ? zoneOutages(objects.view, store.view, federation.zones()) : [];
+  return { outages, alertsAbout, fresh: outages.filter(({ zone }) => !alertsAbout.includes(zone)) };
+}
+
+function raise(outage: ZoneOutage, nowMs: number): Operation {
+  const { zone, sinceMs = nowMs, isCritical, title, effect, remedy } = outage;
+  const symptom = {
+    ...subjectOf(zone),
+    rule: 'zone-unreachable',
+    severity: isCritical ? 'critical' : 'warning',
+    title: title.replace(/^z/, 'Z'),
+    why: effect,
+    remedy,
+    afterMs: 0,
+  } as const;
+  const value = JSON.stringify(alertOf(symptom, sinceMs, nowMs));
+  return { type: 'put', key: firingKey(idOf(symptom)), value };
+}
+
+/** The time since `sinceMs` got the zone. Zones that are not among `zones` are forgotten. */
+function timers(sinceMs: Map<string, number>, zones: readonly string[], nowMs: number) {
+  for (const zone of sinceMs.keys()) if (!zones.includes(zone)) sinceMs.delete(zone);
+  for (const zone of zones) if (!sinceMs.has(zone)) sinceMs.set(zone, nowMs);
+  return (zone: string): number => nowMs - (sinceMs.get(zone) ?? nowMs);
+}
+
+function decide(
+  state: ZoneAlertState,
+  { responses, missing }: ZoneResponses<FailoverReport>,
+  { clock }: Context<ZoneAlertMessage>,
+): readonly Operation[] {
+  const { outages, alertsAbout, fresh } = outagesOf(state);
+  const self = ownZone(state.store.view) ?? '';
+  const claimed = [...responses.values()].flatMap((report) => report.alertsAbout);
+  const unclaimed = fresh.filter(({ zone }) => !claimed.includes(zone));
+  const isLost = (name: string): boolean => outages.some(({ zone }) => zone === name);
+  const isFirst =
+    missing.every(isLost) &&
+    [...responses].every(([zone, { hasReceiver }]) => zone > self || !hasReceiver);
+  const nowMs = clock.monotonicMs();
+  const names = unclaimed.map(({ zone }) => zone);
+  const unclaimedFor = timers(state.unclaimedMs, names, nowMs);
+  const back = alertsAbout.filter((zone) => !isLost(zone));
+  const backFor = timers(state.backMs, back, nowMs);
+  return [
+    ...unclaimed
+      .filter(({ zone }) => isFirst || unclaimedFor(zone) >= DEFERRAL_TIMEOUT_MS)
+      .map((outage) => raise(outage, clock.wallMs())),
+    ...back
+      .filter((zone) => backFor(zone) >= RESOLVE_AFTER_MS)
+      .map((zone): Operation => ({ type: 'delete', key: firingKey(idOf(subjectOf(zone))) })),
+  ];
+}
+
+const zoneAlertsActor: Actor<ZoneAlertMessage, ZoneAlertState, ZoneAlertArguments> = {
+  start: (args, ctx) => {
+    ctx.self.tell(CHECK);
+    return { ...args, unclaimedMs: new Map(), backMs: new Map() };
+  },
+  receive: (state, message, ctx) => {
+    const { store, federation, fence } = state;
+    if (message.type === 'check') {
+      const { outages, fresh } = outagesOf(state);
+      // Other zones are asked only while there is an alert to raise.
+      const asked = (fresh.length === 0 ? [] : federation.zones())
+        .map(({ name }) => name)
+        .filter((name) => !outages.some(({ zone }) => zone === name));
+      const ports = { federation, clock: ctx.clock };
+      ctx.run(
+        () => queryZones(ports, asked, { query: 'failover' }, failoverReport),
+        (outcome) => ({ type: 'asked', outcome }),
+      );
+      return state;
+    }
+    const success =
+      message.type === 'asked' && message.outcome.ok
+        ? decide(state, message.outcome.value, ctx)
+        : [];
+    if (success.length === 0) ctx.after('check', CHECK_INTERVAL_MS, CHECK);
+    else {
+      const behalf = inNameOf({ type: 'duty', duty: ZONE_ALERTS_DUTY });
+      ctx.run(
+        () => store.transact({ compare: [fenceCompare(fence)], success }, behalf),
+        () => ({ type: 'written' }),
+      );
+    }
+    return state;
+  },
+};
+
+export const zoneAlertsDuty = (deps: ZoneAlertDependencies): DutyDefinition => ({
+  name: ZONE_ALERTS_DUTY,
+  writes: {},
+  levelFeature: 'zone-reports',
+  need: whileFederated(deps.store),
+  spawn: (spawn, fence) =>
+    spawn(workName(ZONE_ALERTS_DUTY, fence), zoneAlertsActor, { ...deps, fence }, WORK_SUPERVISION),
+});
