@@ -27,8 +27,14 @@ export async function openThreeZones(seed: number, spec: object, officePeers = 1
   );
   const peer = (zone: string) => zones.of(zone).up()[0]!.life.peer;
   const view = (zone: string) => peer(zone).objects.view;
-  const until = (what: string, holds: () => boolean, limitMs = 120_000) =>
-    zones.until(what, holds, limitMs);
+  const { simulation } = zones.world;
+  /** Checks ten times a virtual second, because a check after each event would cost more than the simulation. */
+  const until = (what: string, holds: () => boolean, limitMs = 120_000): Promise<number> => {
+    let dueMs = 0;
+    const isDue = (): boolean =>
+      simulation.nowMs() >= dueMs && (dueMs = simulation.nowMs() + 100) > 0;
+    return zones.until(what, () => isDue() && holds(), limitMs);
+  };
   const settle = async <T>(pending: Promise<T>): Promise<T> => {
     let isDone = false;
     void pending.finally(() => (isDone = true));

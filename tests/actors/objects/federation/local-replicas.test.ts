@@ -75,15 +75,17 @@ describe('replicas of a shared workload', () => {
     equal(localReplicas(shares, 'aws', lost, nothing), 20);
   });
 
-  it('are failed back in stages while a zone returns', () => {
-    const at = (covered: number) =>
-      localReplicas(
-        shares,
-        'paris',
-        new Map([['office', { state: 'returning', covered }]]),
-        nothing,
-      );
-    deepEqual([1, 0.75, 0.5, 0.25].map(at), [15, 14, 12, 10]);
+  it('are failed back in stages while a zone returns, and none is started for it', () => {
+    const at = (covered: number, here = 15) =>
+      localReplicas(shares, 'paris', new Map([['office', { state: 'returning', covered }]]), {
+        here,
+        availableIn: () => 20,
+      });
+    deepEqual(
+      [1, 0.75, 0.5, 0.25].map((covered) => at(covered)),
+      [15, 14, 12, 10],
+    );
+    equal(at(1, 0), 8);
   });
 
   it('leave a drained zone, unless no other is there', () => {

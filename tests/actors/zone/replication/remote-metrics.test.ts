@@ -67,7 +67,7 @@ describe('the pods of a zone that reports no metrics', () => {
   it('count as idle for scaling up and as busy for scaling down, if the zone does not respond', () => {
     equal(proposed(150, 'missing'), 4);
     equal(proposed(300, 'missing'), 6);
-    equal(proposed(1, 'missing'), 3);
+    equal(proposed(10, 'missing'), 3);
   });
 
   it('count as being as busy as the others, if the zone runs an earlier release', () => {

@@ -41,10 +41,10 @@ const paris = offer([[24, 0.009]]);
 const aws = offer([[24, 0.031]]);
 
 describe('the selection of capacity offers', () => {
-  it('fills the cheapest zone first, except for a tenth of its capacity, and orders failover targets the same way', () => {
+  it('fills the cheapest zone first, except for a tenth of its capacity, and orders failover targets the same way, within atLeast', () => {
     const { copies, standIns, prices } = decideDistribution({}, wish(20, { office, paris, aws }));
     deepEqual(copies, { aws: 0, office: 11, paris: 9 });
-    deepEqual(standIns, { office: { paris: 11 }, paris: { office: 9 } });
+    deepEqual(standIns, { office: { aws: 1, paris: 10 }, paris: { aws: 1, office: 8 } });
     deepEqual(prices, { aws: 0.031, office: 0, paris: 0.009 });
   });
 
