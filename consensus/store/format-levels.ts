@@ -58,6 +58,8 @@ export const LEVELS = [
       'token-secrets': 'Secrets of type kubernetes.io/service-account-token get a token.',
       'zone-endpoints':
         'The zone describes its endpoints to other zones, and has aliases for theirs.',
+      'zone-reports':
+        'Zones report run-once workloads and disruption budgets to each other, and alert about lost zones.',
       'host-claims': 'The zone records who first claimed each Ingress host and path.',
       'duty-lease-change': 'The holder of a duty may move its lock to a longer or shorter lease.',
     },

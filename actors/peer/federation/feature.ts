@@ -24,6 +24,7 @@ import type { PeerPorts } from '../peer-ports.ts';
 import { createOffers } from './capacity-offers.ts';
 import { openFederationLinks } from './open-links.ts';
 import { createWriteReplayer } from './write-replay.ts';
+import { createQueryAnswerer } from './zone-queries.ts';
 import { zoneEntry } from './zone-entry.ts';
 
 export const federationFeature: Feature = {
@@ -40,7 +41,9 @@ export const federationFeature: Feature = {
     ];
   },
   recordRules: () => [...charterRules, ...distributionRules, ...mirroringRules],
-  start: ({ options: { name: node }, ports, parts, streams }) => {
+  start: (peer) => {
+    const { options, ports, parts, streams } = peer;
+    const { name: node } = options;
     const { clock, random, log, api } = ports;
     const { store, objects, mesh, federation } = parts;
     const pods = { node, records: store.view, view: objects.view, mesh, streams, clock, random };
@@ -49,7 +52,11 @@ export const federationFeature: Feature = {
         ...remoteConnectionHandlers({ ...pods, dial, dialDatagrams }),
         ...(api.enter !== undefined && { api: api.enter }),
       }),
-      answerOffers({ federation, offerHere: createOffers({ ...parts, clock }) }),
+      answerOffers({
+        federation,
+        offerHere: createOffers({ ...parts, clock }),
+        answerQuery: createQueryAnswerer(peer),
+      }),
     ];
     return {
       onApi: (server) =>

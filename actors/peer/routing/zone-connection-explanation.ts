@@ -28,11 +28,11 @@ import {
 } from './connection-explanation.ts';
 import type { Refused } from './connection-explanation.ts';
 
-export interface ConnectionDependencies {
+interface ConnectionDependencies {
   readonly objects: Pick<Objects, 'view'>;
   readonly store: Pick<Store, 'view'>;
   /** Default: no links. */
-  readonly links?: Pick<FederationLinks, 'open'>;
+  readonly federation?: Pick<FederationLinks, 'open'>;
   readonly clock: Clock;
 }
 
@@ -50,7 +50,7 @@ interface FoundPod {
 
 /** Looks in this zone first, and then asks the other zones of the namespace. */
 async function findPod(
-  { objects, store, links = standaloneLinks, clock }: ConnectionDependencies,
+  { objects, store, federation: links = standaloneLinks, clock }: ConnectionDependencies,
   { namespace, name }: PodName,
 ): Promise<FoundPod | Refused> {
   const called = `pod ${namespace}/${name}`;

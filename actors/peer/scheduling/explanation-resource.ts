@@ -12,17 +12,21 @@ import type { Explanation } from '../../zone/scheduling/explanation.ts';
 import { clusterSnapshot } from './cluster-snapshot.ts';
 import type { SnapshotDependencies } from './cluster-snapshot.ts';
 import { explainZoneConnection } from '../routing/zone-connection-explanation.ts';
-import type { ConnectionDependencies } from '../routing/zone-connection-explanation.ts';
 import { explainDeployment } from './deployment-explanation.ts';
+import type { ExplanationDependencies } from './deployment-explanation.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
 /** Undefined when there is no such object. */
+type Explained =
+  | { readonly uids: readonly string[]; readonly explanation: Explanation }
+  | undefined;
+
 type Explainer = (
-  deps: SnapshotDependencies,
+  deps: ExplanationDependencies,
   namespace: string,
   name: string,
   may: ExtraRequest['may'],
-) => { readonly uids: readonly string[]; readonly explanation: Explanation } | undefined;
+) => Explained | Promise<Explained>;
 
 /** What can be explained, by the plural of its kind. */
 const EXPLAINERS: Readonly<Record<string, Explainer>> = {
@@ -35,9 +39,7 @@ const EXPLAINERS: Readonly<Record<string, Explainer>> = {
 const EVENTS_LIMIT = 50;
 
 /** The name of an explanation is `pods.NAME`. */
-export const explanations = (
-  deps: SnapshotDependencies & ConnectionDependencies,
-): ExtraResource => ({
+export const explanations = (deps: ExplanationDependencies): ExtraResource => ({
   plural: 'explanations',
   singular: 'explanation',
   kind: 'Explanation',
@@ -69,7 +71,7 @@ export const explanations = (
       const status = { summary: explained.text, nodes: [], events: [] };
       return reply({ kind: 'Explanation', apiVersion, metadata: { name, namespace }, status });
     }
-    const found = EXPLAINERS[plural]!(deps, namespace, name.slice(dot + 1), may);
+    const found = await EXPLAINERS[plural]!(deps, namespace, name.slice(dot + 1), may);
     if (found === undefined) {
       return refuse('not-found', `${plural} "${name.slice(dot + 1)}" not found`);
     }
@@ -90,11 +92,7 @@ const pendingIn =
   (pod: Stored<'Pod'>): PendingPod =>
     pendingPod(pod, runtimeHandlerOf(pod, view));
 
-function explainPodNamed(
-  deps: SnapshotDependencies,
-  namespace: string,
-  name: string,
-): ReturnType<Explainer> {
+function explainPodNamed(deps: SnapshotDependencies, namespace: string, name: string): Explained {
   const { view } = deps.objects;
   const pod = view.get('Pod', namespace, name);
   if (pod === undefined) return undefined;
@@ -108,7 +106,7 @@ function explainJobNamed(
   namespace: string,
   name: string,
   may: ExtraRequest['may'],
-): ReturnType<Explainer> {
+): Explained {
   const { view } = deps.objects;
   const job = view.get('Job', namespace, name);
   if (job === undefined) return undefined;

@@ -89,6 +89,8 @@ function reconcile(view: ObjectView, records: StoreView, path: string): Plan {
   const isDeployment = resource === 'deployments';
   if (self === undefined || (isDeployment && view.get('Deployment', namespace, name)))
     return NO_PLAN;
+  // Other duties write the reports about all other resources.
+  if (!isDeployment && resource !== 'claims' && resource !== 'services') return NO_PLAN;
   const record = isDeployment
     ? undefined
     : (resource === 'claims' ? reportOf : countsOf)(view, records, namespace, name);
