@@ -9,7 +9,10 @@ import { kubectlLine } from './shell/kubectl-line.ts';
 import { leadingLength } from './shell/leading-flags.ts';
 import type { Arguments } from './shell/flags.ts';
 import { escapedTerminal } from './output/escaped-terminal.ts';
-import { ALL_ZONES, openSession } from './client/session.ts';
+import { openSession, sessionIn } from './client/session.ts';
+import { zoneModeOf } from './federation/command-zones.ts';
+import { runInEachZone } from './federation/each-zone.ts';
+import { ALL_ZONES, withZoneRemedy } from './federation/zone-choice.ts';
 import type { Session } from './client/session.ts';
 import type { Terminal } from './shell/terminal.ts';
 import { VERSION } from './version.ts';
@@ -61,27 +64,31 @@ const isHelp = (words: readonly string[]): boolean => {
 /** The flags that select the peer or zone to query. A command's own --zone flag is not one of them. */
 function askedBy(command: Command, args: Arguments): Pick<Arguments, 'text'> {
   const zone = command.flags['zone'] === undefined ? args.text('zone') : undefined;
-  if (zone === ALL_ZONES && command.asksAllZones !== true) {
+  if (zone === ALL_ZONES && zoneModeOf(command.name) === undefined) {
     throw wrongUsage(
       `\`skein ${command.name}\` supports only one zone: use --zone NAME.`,
       command.name,
     );
   }
-  return { text: (name) => (name === 'zone' ? zone : args.text(name)) };
+  // The dashboard always shows all zones.
+  const asked = command.name === 'dashboard' && zone === ALL_ZONES ? undefined : zone;
+  return { text: (name) => (name === 'zone' ? asked : args.text(name)) };
 }
 
-async function runCommand({ command, words }: Found, raw: Terminal): Promise<number> {
-  const args = parseArguments(command, words);
-  const terminal = escapedTerminal(raw, args.text('output'));
+/** Runs the command once, with the session that `open` returns when the command asks for one. */
+async function invoke(
+  { command, args, terminal }: Pick<Invocation, 'command' | 'args' | 'terminal'>,
+  open: () => Promise<Session>,
+): Promise<number> {
   let opened: Promise<Session> | undefined;
   let failed: number = EXIT.done;
   const invocation: Invocation = {
     command,
     args,
     terminal,
-    session: () => (opened ??= openSession(askedBy(command, args), terminal)),
+    session: () => (opened ??= open()),
     report: (error, about = '') => {
-      const failure = asFailure(error);
+      const failure = withZoneRemedy(asFailure(error));
       if (failure.exitCode === EXIT.unreachable) throw failure;
       failed ||= failure.exitCode;
       terminal.err(`skein: ${about}${failure.message}\n`);
@@ -89,11 +96,40 @@ async function runCommand({ command, words }: Found, raw: Terminal): Promise<num
     hasFailed: () => failed !== EXIT.done,
   };
   try {
-    return (await command.run(invocation)) || failed;
+    const code = (await command.run(invocation)) || failed;
+    return code || ((await opened?.catch(() => undefined))?.missingCode() ?? EXIT.done);
   } finally {
     const session = await opened?.catch(() => undefined);
     session?.close();
   }
+}
+
+/** Prints the failure, and returns its exit code. */
+function failWith(terminal: Terminal, error: unknown): number {
+  const { message, exitCode } = withZoneRemedy(asFailure(error));
+  terminal.err(`skein: ${message}\n`);
+  return exitCode;
+}
+
+async function runCommand({ command, words }: Found, raw: Terminal): Promise<number> {
+  const args = parseArguments(command, words);
+  const terminal = escapedTerminal(raw, args.text('output'));
+  const mode = zoneModeOf(command.name);
+  const open = (): Promise<Session> => openSession(askedBy(command, args), terminal, mode);
+  const isEach = (mode === 'each' || mode === 'in-turn') && args.text('zone') === ALL_ZONES;
+  const session = isEach ? await open() : undefined;
+  if (session?.parts === undefined || session.parts.length === 0) {
+    return invoke({ command, args, terminal }, async () => session ?? open());
+  }
+  return runInEachZone(terminal, {
+    zones: session.parts.map(({ zone }) => zone),
+    isInTurn: mode === 'in-turn',
+    format: args.text('output'),
+    run: (zone, own) =>
+      invoke({ command, args, terminal: own }, async () => sessionIn(session, zone)).catch(
+        (error: unknown) => failWith(own, error),
+      ),
+  }).finally(session.close);
 }
 
 /** Runs a command line, given without the program's name. Never rejects. */
@@ -120,8 +156,6 @@ export async function runProgram(line: readonly string[], terminal: Terminal): P
     }
     return await runCommand(found, terminal);
   } catch (error) {
-    const { message, exitCode } = asFailure(error);
-    escapedTerminal(terminal).err(`skein: ${message}\n`);
-    return exitCode;
+    return failWith(escapedTerminal(terminal), error);
   }
 }

@@ -1,6 +1,7 @@
 // Creates the API server of a peer.
 
 import { hasLevelFeature } from '../../consensus/index.ts';
+import { withAllZones } from '../api/all-zones/all-zones-api.ts';
 import { createApiHandler } from '../api/api-server.ts';
 import type { ApiHandler } from '../api/api-server.ts';
 import type { ExtraResources } from '../api/extra-resources.ts';
@@ -15,7 +16,7 @@ export function createPeerApi(
   const { clock, random, log } = ports;
   const { store, objects, federation, secretKeys } = parts;
   const { requests, print: metrics } = measuring.exposition;
-  return createApiHandler({
+  const api: ApiOptions = {
     store,
     objects,
     ...admission,
@@ -40,5 +41,8 @@ export function createPeerApi(
     series: measuring.series,
     readKubeletPage: measuring.readKubeletPage,
     onAnswered: requests.record,
-  });
+  };
+  const own = createApiHandler(api);
+  const { zoneHttp } = ports.api;
+  return zoneHttp === undefined ? own : withAllZones(own, api, federation, zoneHttp);
 }

@@ -14,6 +14,7 @@ import type {
 } from '../../mesh/index.ts';
 import type { Clock, Dispatcher, Logger, Processing, Random, Result } from '../../runtime/index.ts';
 import type { CallUrl } from '../admission/webhooks/url-client.ts';
+import type { CreateZoneHttp } from '../api/all-zones/zone-http.ts';
 import type { ApiOptions } from '../api/options.ts';
 import type { ContainerDriver } from '../node/containers/driver/container-driver.ts';
 import type { DnsConfig } from '../node/containers/driver/pod-config.ts';
@@ -230,6 +231,8 @@ export interface ApiPorts {
   readonly askUrl?: CallUrl;
   /** Connects to this peer's own API over the network, for clients that come through other zones. */
   readonly enter?: () => Promise<Duplex | undefined>;
+  /** Speaks HTTP for requests across zones. Absent if this peer's API covers only its own zone. */
+  readonly zoneHttp?: CreateZoneHttp;
   /** Makes the scheduled backups. Absent in a zone without its own certificate authority. */
   readonly backups?: (deps: OpenedParts) => BackupWork;
   readonly audit?: ApiOptions['audit'];

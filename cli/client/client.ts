@@ -25,6 +25,8 @@ export interface Request {
   readonly contentType?: string;
   readonly accept?: string;
   readonly timeoutMs?: number;
+  /** Leaves other zones out, whatever the peer's access says. */
+  readonly isOfOwnZone?: boolean;
 }
 
 export interface Client {
@@ -45,6 +47,8 @@ export interface ClientOptions {
   readonly mayMoveOn: boolean;
   /** Prints sentences to standard error, such as the server's warnings or a change of peer. */
   readonly note: (sentence: string) => void;
+  /** Sees every response before its body is read, and may throw. */
+  readonly onResponse?: (response: IncomingMessage) => void;
 }
 
 /** The TLS options, for requests and for WebSockets. */
@@ -54,6 +58,12 @@ export const tlsOf = (peer: PeerAccess): Record<string, unknown> => ({
   ...(peer.key === undefined ? {} : { key: peer.key }),
   ...(peer.serverName === undefined ? {} : { servername: peer.serverName }),
   rejectUnauthorized: !peer.skipVerification,
+});
+
+/** The headers of every request and WebSocket. */
+export const headersOf = ({ token, zones }: PeerAccess): Record<string, string> => ({
+  ...(token !== undefined && { authorization: `Bearer ${token}` }),
+  ...(zones !== undefined && { 'skein-zones': zones }),
 });
 
 /** A failure before any HTTP answer. `mayBeDone` is false when the request surely did not arrive. */
@@ -106,7 +116,8 @@ function send(
       headers: {
         accept: request.accept ?? 'application/json',
         'user-agent': 'skein',
-        ...(peer.token === undefined ? {} : { authorization: `Bearer ${peer.token}` }),
+        ...headersOf(peer),
+        ...(request.isOfOwnZone === true && { 'skein-zones': 'own' }),
         ...(body === undefined
           ? {}
           : {
@@ -264,6 +275,7 @@ export function createClient(options: ClientOptions): Client {
     signal?: AbortSignal,
   ): Promise<IncomingMessage> => {
     const first = await ask(request, signal);
+    options.onResponse?.(first);
     const { location } = first.headers;
     if (first.statusCode !== 307 || location === undefined) return first;
     first.resume();

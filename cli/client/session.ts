@@ -1,17 +1,39 @@
 // The session that most commands need to call a peer: the client, the served kinds, and the namespace.
 
+import type { IncomingMessage } from 'node:http';
 import type { Arguments } from '../shell/flags.ts';
 import type { Client } from './client.ts';
 import { createClient } from './client.ts';
 import { withCredentials } from '../kubeconfig/credential-program.ts';
-import { asFailure, isNotFound, refused } from '../shell/failure.ts';
-import type { CommandFailure } from '../shell/failure.ts';
+import {
+  asFailure,
+  CommandFailure,
+  EXIT,
+  isForbidden,
+  isNotFound,
+  refused,
+} from '../shell/failure.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 import { chooseKubeconfigs, choosePeers, readKubeconfigs } from '../kubeconfig/kubeconfig.ts';
 import type { Resources } from './resources.ts';
 import { discoverResources } from './resources.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import { accessTo, knownZones, silence, zoneNamed } from '../federation/zone-choice.ts';
+import type { ZoneMode } from '../federation/command-zones.ts';
+import {
+  accessTo,
+  ALL_ZONES,
+  ALL_ZONES_SERVER_NAME,
+  knownZones,
+  serverNameOf,
+  silence,
+  zoneOfServerName,
+} from '../federation/zone-choice.ts';
+import {
+  firstReachable,
+  spreadWritesOnly,
+  whyUnreachable,
+  zoneContexts,
+} from '../federation/zone-failover.ts';
 
 export interface Session {
   readonly client: Client;
@@ -19,8 +41,14 @@ export interface Session {
   readonly resources: () => Promise<Resources>;
   /** From --namespace, or from the context. */
   readonly namespace: string;
-  /** With `--zone all`: every zone. */
+  /** With `--zone all`, for commands that ask each zone: every zone. */
   readonly parts?: readonly ZonePart[];
+  /** A client whose peer merges all zones. */
+  readonly merged: () => Client;
+  /** Whether a response so far has covered several zones. */
+  readonly isMerged: () => boolean;
+  /** The exit code for zones that were asked for and are missing from a merged response. */
+  readonly missingCode: () => number;
   readonly close: () => void;
 }
 
@@ -52,65 +80,153 @@ async function locate(peers: readonly PeerAccess[], name: string, note: (message
   }
 }
 
-/** The value of --zone that means every zone. */
-export const ALL_ZONES = 'all';
-
-/** For each zone, a client or the reason why the zone cannot be reached. */
-async function partsOf(
-  client: Client,
-  note: (message: string) => void,
-): Promise<readonly ZonePart[]> {
-  const zones = await knownZones(client);
-  return zones.map((zone) => {
-    const access = accessTo(zone, client.peer());
-    const asked =
-      access === undefined ? client : createClient({ peers: [access], mayMoveOn: false, note });
-    return { zone: zone.metadata.name, client: silence(zone) ?? asked };
-  });
+/** The clients of one session, and what their responses have said about zones. */
+function createClients(terminal: Terminal) {
+  const opened: Client[] = [];
+  const noted = new Set<string>();
+  const seen = { isMerged: false, code: EXIT.done as number };
+  const note = (message: string): void => {
+    // Each request of a command would name a missing zone again.
+    if (message.includes('the result is incomplete') && noted.size === noted.add(message).size)
+      return;
+    terminal.err(`${message}\n`);
+  };
+  const observe = (isAll: boolean, { headers }: IncomingMessage): void => {
+    const [zones, missing] = [headers['skein-zones'], headers['skein-missing-zones']];
+    seen.isMerged ||= zones?.includes(',') === true;
+    if (!isAll) return;
+    if (zones === undefined) {
+      throw refused(
+        'This peer runs a release that cannot merge zones: upgrade it, or use --zone NAME.',
+      );
+    }
+    if (missing !== undefined) {
+      seen.code ||= missing.includes('=unreachable') ? EXIT.unreachable : EXIT.refused;
+    }
+  };
+  const open = (peers: readonly PeerAccess[], mayMoveOn = true): Client => {
+    const isAll = peers[0]!.zones === 'all' || peers[0]!.serverName === ALL_ZONES_SERVER_NAME;
+    const onResponse = (response: IncomingMessage): void => observe(isAll, response);
+    opened.push(createClient({ peers, mayMoveOn, note, onResponse }));
+    return opened.at(-1)!;
+  };
+  return { open, note, seen, close: () => opened.forEach((client) => client.close()) };
 }
 
-/** The client for the named zone. For the given client's own zone, the given client is returned. */
-async function clientFor(
-  zone: string,
-  client: Client,
-  note: (message: string) => void,
-): Promise<Client> {
-  const found = await zoneNamed(client, zone);
-  const failure = silence(found);
-  if (failure !== undefined) throw failure;
-  const access = accessTo(found, client.peer());
-  return access === undefined ? client : createClient({ peers: [access], mayMoveOn: false, note });
+type Clients = ReturnType<typeof createClients>;
+
+/** Where a session enters the federation. */
+interface Entry {
+  /** The peers to ask, the best first. */
+  readonly peers: readonly PeerAccess[];
+  /** The kubeconfig's contexts of each zone. */
+  readonly contexts: ReadonlyMap<string, readonly PeerAccess[]>;
+  /** Set if the peers are of another zone than the current context. */
+  readonly failover?: {
+    readonly lost: string;
+    readonly zone: string;
+    readonly why: CommandFailure;
+  };
 }
 
-/**
- * Finds the kubeconfig and the peer. A peer is contacted only for --zone, or when --peer names a peer that the
- * kubeconfig lacks.
- */
-export async function openSession(
+async function entryOf(
   args: Pick<Arguments, 'text'>,
   terminal: Terminal,
-): Promise<Session> {
-  const note = (message: string): void => terminal.err(`${message}\n`);
+  { open, note }: Clients,
+): Promise<Entry> {
   const file = readKubeconfigs(chooseKubeconfigs(args.text('kubeconfig'), terminal));
   const choice = choosePeers(file, { context: args.text('context'), peer: args.text('peer') });
   const known = await withCredentials(choice.peers, terminal);
   const peers =
     choice.unknownName === undefined ? known : [await locate(known, choice.unknownName, note)];
-  const first = createClient({ peers, mayMoveOn: !choice.isExplicit, note });
-  const zone = args.text('zone');
-  const isOne = zone !== undefined && zone !== ALL_ZONES;
-  const client = isOne ? await clientFor(zone, first, note) : first;
-  const parts = zone === ALL_ZONES ? await partsOf(first, note) : undefined;
+  const contexts = zoneContexts(file.peers, peers[0]!);
+  const lost = zoneOfServerName(peers[0]!.serverName);
+  if (choice.isExplicit || lost === undefined || contexts.size < 2) return { peers, contexts };
+  const own = open(peers);
+  const why = await whyUnreachable(own);
+  if (why === undefined) return { peers: [...new Set([own.peer(), ...peers])], contexts };
+  const found = await firstReachable([...contexts].filter(([zone]) => zone !== lost));
+  if (found === undefined) throw why;
+  note(`Zone ${lost} cannot be reached; asking zone ${found.zone} instead.`);
+  const peer = { ...found.peer, namespace: peers[0]!.namespace };
+  return { peers: [peer], contexts, failover: { lost, zone: found.zone, why } };
+}
+
+/** For each zone, a client or the reason why the zone cannot be reached. */
+async function partsOf(
+  { peers, contexts, failover }: Entry,
+  { open }: Clients,
+): Promise<readonly ZonePart[]> {
+  const first = open(peers);
+  try {
+    const zones = await knownZones(first);
+    return zones.map((zone) => {
+      const { name } = zone.metadata;
+      const isOfAll = first.peer().serverName === ALL_ZONES_SERVER_NAME;
+      const own = isOfAll ? { ...first.peer(), serverName: serverNameOf(name) } : undefined;
+      const access = accessTo(zone, first.peer()) ?? own;
+      return { zone: name, client: silence(zone) ?? (access ? open([access]) : first) };
+    });
+  } catch (error) {
+    // A user of another zone may not list the zones here, but their kubeconfig names them.
+    if (!isForbidden(error) || contexts.size === 0) throw error;
+    return [...contexts].map(([zone, accesses]) => ({
+      zone,
+      client: zone === failover?.lost ? failover.why : open(accesses),
+    }));
+  }
+}
+
+function clientFor(zone: string, parts: readonly ZonePart[]): Client {
+  const { client } = parts.find((part) => part.zone === zone) ?? {};
+  if (client instanceof CommandFailure) throw client;
+  if (client !== undefined) return client;
+  throw refused(`There is no zone ${JSON.stringify(zone)}. \`skein zones\` lists them.`);
+}
+
+/** The session for one zone of a session with `--zone all`. Throws if the zone cannot be reached. */
+export function sessionIn({ parts = [], ...session }: Session, zone: string): Session {
+  const client = clientFor(zone, parts);
   let discovered: Promise<Resources> | undefined;
-  return {
-    client,
-    resources: () => (discovered ??= discoverResources(client)),
-    namespace: args.text('namespace') ?? peers[0]!.namespace,
-    ...(parts !== undefined && { parts }),
-    close: () => {
-      first.close();
-      client.close();
-      for (const part of parts ?? []) if ('close' in part.client) part.client.close();
-    },
-  };
+  const resources = (): Promise<Resources> => (discovered ??= discoverResources(client));
+  return { ...session, client, resources, close: () => undefined };
+}
+
+/**
+ * Finds the kubeconfig and the peer. A peer is contacted only for --zone, for a kubeconfig with several zones, or when
+ * --peer names a peer that the kubeconfig lacks.
+ */
+export async function openSession(
+  args: Pick<Arguments, 'text'>,
+  terminal: Terminal,
+  mode?: ZoneMode,
+): Promise<Session> {
+  const clients = createClients(terminal);
+  try {
+    const entry = await entryOf(args, terminal, clients);
+    const { peers, failover } = entry;
+    const scoped = (zones: PeerAccess['zones']): Client => {
+      const client = clients.open(peers.map((peer) => ({ ...peer, ...(zones && { zones }) })));
+      return failover ? spreadWritesOnly(client, failover.lost, failover.zone) : client;
+    };
+    const zone = args.text('zone');
+    const isMerging = zone === ALL_ZONES && (mode === 'spread' || mode === 'merged');
+    const parts = zone === undefined || isMerging ? undefined : await partsOf(entry, clients);
+    const unnamed = isMerging ? 'all' : mode === 'spread' ? 'spread' : undefined;
+    const client = parts && zone !== ALL_ZONES ? clientFor(zone!, parts) : scoped(unnamed);
+    let discovered: Promise<Resources> | undefined;
+    return {
+      client,
+      resources: () => (discovered ??= discoverResources(client)),
+      namespace: args.text('namespace') ?? peers[0]!.namespace,
+      ...(parts !== undefined && zone === ALL_ZONES && { parts }),
+      merged: () => scoped('all'),
+      isMerged: () => clients.seen.isMerged,
+      missingCode: () => clients.seen.code,
+      close: clients.close,
+    };
+  } catch (error) {
+    clients.close();
+    throw error;
+  }
 }

@@ -1,5 +1,6 @@
 // `skein describe KIND NAME`: the details of objects, with their events.
 
+import type { Client } from '../client/client.ts';
 import type { Command } from '../shell/command.ts';
 import { namespaceFlag, selectorFlag } from '../shell/command.ts';
 import { describeObject } from '../describe/describe-object.ts';
@@ -7,6 +8,12 @@ import { refused } from '../shell/failure.ts';
 import { pathOf, targetsOf } from '../client/resources.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
 import { withQuery } from '../client/watch.ts';
+
+/** A cluster-scoped object has nothing in the spread namespaces of other zones. */
+const withoutSpread = (client: Client): Client =>
+  client.peer().zones === 'spread'
+    ? { ...client, json: (request) => client.json({ ...request, isOfOwnZone: true }) }
+    : client;
 
 /** The most objects that are described at once, since each needs several requests. */
 const OBJECTS_LIMIT = 500;
@@ -24,6 +31,7 @@ export const describeCommand: Command = {
   examples: ['skein describe pod hello-1', 'skein describe node/peer-2'],
   run: async ({ args, terminal, session }) => {
     const { client, resources, namespace } = await session();
+    const ownZone = withoutSpread(client);
     const known = await resources();
     const labelSelector = args.text('selector');
     const within = args.isSet('all-namespaces') === true ? '' : namespace;
@@ -39,7 +47,9 @@ export const describeCommand: Command = {
           throw refused(`More than ${OBJECTS_LIMIT} objects match: select fewer with -l SELECTOR.`);
         }
         if (described++ > 0) terminal.out('\n\n');
-        terminal.out(await describeObject(client, known, resource, object));
+        terminal.out(
+          await describeObject(resource.namespaced ? client : ownZone, known, resource, object),
+        );
       }
     }
     if (described === 0) terminal.err('No resources found\n');

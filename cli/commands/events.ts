@@ -7,6 +7,7 @@ import { wrongUsage } from '../shell/failure.ts';
 import { objectPrinter } from '../output/object-printer.ts';
 import { cellText, createRowPrinter } from '../output/table.ts';
 import { momentOf } from '../logs/requested-logs.ts';
+import { zoneOf } from '../federation/zone-choice.ts';
 import { pastEvents } from '../logs/past-events.ts';
 import type { Resource } from '../client/resources.ts';
 import { pathOf, targetsOf } from '../client/resources.ts';
@@ -54,6 +55,7 @@ function showing(
   { args, terminal }: Invocation,
   resource: Resource,
   isEverywhere: boolean,
+  isMerged: () => boolean,
 ): (events: readonly EventObject[], isList: boolean) => void {
   const format = args.text('output') ?? '';
   if (format !== '') {
@@ -68,21 +70,21 @@ function showing(
   let isHeaderDue = args.isSet('no-headers') !== true;
   return (events) => {
     if (events.length === 0) return;
+    const origin = <T>(zone: T, namespace: T): T[] => [
+      ...(isMerged() ? [zone] : []),
+      ...(isEverywhere ? [namespace] : []),
+    ];
     const rows = events.map((event) => [
+      ...origin(cellText(zoneOf(event)), cellText(event.metadata?.namespace)),
       seenText(event, Date.now()),
       cellText(event.type),
       cellText(event.reason),
       `${event.involvedObject?.kind}/${event.involvedObject?.name}`,
       cellText(event.message?.trim()),
     ]);
-    const lines = isHeaderDue ? [header, ...rows] : rows;
+    const lines = isHeaderDue ? [[...origin('ZONE', 'NAMESPACE'), ...header], ...rows] : rows;
     isHeaderDue = false;
-    const namespaces = [
-      'NAMESPACE',
-      ...events.map(({ metadata }) => cellText(metadata?.namespace)),
-    ];
-    const first = namespaces.slice(namespaces.length - lines.length);
-    terminal.out(printRows(isEverywhere ? lines.map((row, at) => [first[at]!, ...row]) : lines));
+    terminal.out(printRows(lines));
   };
 }
 
@@ -154,10 +156,10 @@ export const eventsCommand: Command = {
     const types = typesOf(args.texts('types'));
     const isWanted = ({ type = '' }: EventObject): boolean =>
       types.length === 0 || types.includes(type);
-    const { client, resources, namespace } = await session();
+    const { client, resources, namespace, isMerged } = await session();
     const isEverywhere = args.isSet('all-namespaces') === true;
     const resource = (await resources()).named('events');
-    const show = showing(invocation, resource, isEverywhere);
+    const show = showing(invocation, resource, isEverywhere, isMerged);
     const path = pathOf(resource, isEverywhere ? '' : namespace);
     const subject = await subjectOf(invocation);
     const query = { fieldSelector: selectorOf(subject) };

@@ -15,7 +15,7 @@ import type { Sorting } from '../output/sorting.ts';
 import { sortingBy } from '../output/sorting.ts';
 import type { Resource } from '../client/resources.ts';
 import { fullName, pathOf } from '../client/resources.ts';
-import { ALL_ZONES } from '../client/session.ts';
+import { ALL_ZONES, inZone, withZoneRemedy } from '../federation/zone-choice.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
 import { watchFrom, withQuery } from '../client/watch.ts';
 import { fileFlags } from './apply.ts';
@@ -48,25 +48,35 @@ const clientOf = ({ client }: Part): Client => {
 
 /** If one of several targets or zones fails, the others are still shown. */
 function softFailure(error: unknown, all: readonly Asked[], { zone }: Part): CommandFailure {
-  const failure = asFailure(error);
-  if (zone !== undefined) return failure;
-  if (failure.exitCode === EXIT.unreachable || all.length === 1) throw failure;
-  return failure;
+  const failure = withZoneRemedy(asFailure(error));
+  const { exitCode, message, status } = failure;
+  if (zone === undefined && (exitCode === EXIT.unreachable || all.length === 1)) throw failure;
+  if (zone === undefined || isNotFound(failure) || message.startsWith('Zone ')) return failure;
+  return new CommandFailure(exitCode, `Zone ${zone}: ${message}`, status);
 }
 
-/** An object that exists in one zone is not reported as missing in the other zones. */
-const missed = (failures: readonly CommandFailure[], isFound: boolean) =>
-  isFound ? failures.filter((failure) => !isNotFound(failure)) : failures.slice(0, 1);
-
-/** The annotation that records the zone in which an object was found, when several zones are queried. */
-const ZONE_ANNOTATION = 'skein.dev/zone';
-
-const inZone = (found: Found, zone: string | undefined): Found => {
-  if (zone === undefined) return found;
-  const { metadata } = found.object;
-  const annotations = { ...metadata?.annotations, [ZONE_ANNOTATION]: zone };
-  return { ...found, object: { ...found.object, metadata: { ...metadata, annotations } } };
-};
+/** Asks all zones at once. An object that exists in one zone is not reported as missing in the other zones. */
+async function askParts<T>(
+  parts: readonly Part[],
+  all: readonly Asked[],
+  failures: CommandFailure[],
+  ask: (client: Client, zone: string | undefined) => Promise<readonly T[]>,
+): Promise<readonly T[]> {
+  const settled = await Promise.allSettled(
+    parts.map(async (part) => ask(clientOf(part), part.zone)),
+  );
+  const failed = settled.flatMap((one, at) =>
+    one.status === 'rejected' ? softFailure(one.reason, all, parts[at]!) : [],
+  );
+  const isFound = failed.length < parts.length;
+  const notFound = isFound ? [] : failed.filter(isNotFound).slice(0, 1);
+  for (const failure of [...failed.filter((one) => !isNotFound(one)), ...notFound]) {
+    const isRepeated =
+      parts.length > 1 && failures.some(({ message }) => message === failure.message);
+    if (!isRepeated) failures.push(failure);
+  }
+  return settled.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
+}
 
 async function printObjects(
   invocation: Invocation,
@@ -77,21 +87,19 @@ async function printObjects(
   const found: Found[] = [];
   const failures: CommandFailure[] = [];
   for (const asked of all) {
-    for (const part of parts) {
-      try {
-        const objects = await objectsOf(clientOf(part), asked, selection);
-        found.push(...objects.map((one) => inZone(one, part.zone)));
-      } catch (error) {
-        failures.push(softFailure(error, all, part));
-      }
-    }
+    const inZones = await askParts(parts, all, failures, async (client, zone) =>
+      (await objectsOf(client, asked, selection)).map((one) =>
+        zone === undefined ? one : { ...one, object: inZone(one.object, zone) },
+      ),
+    );
+    for (const one of inZones) found.push(one);
   }
   const isOne = all.length === 1 && all[0]!.name !== '' && parts.length === 1;
   if (found.length > 0 || !isOne) {
     const ordered = sorting?.sort(found, ({ object }) => object) ?? found;
     invocation.terminal.out(printer.print(ordered, isOne));
   }
-  return parts.length === 1 ? failures : missed(failures, found.length > 0);
+  return failures;
 }
 
 const styleOf = ({ args }: Invocation, isWide: boolean, resource: Resource, several: boolean) => ({
@@ -103,35 +111,24 @@ const styleOf = ({ args }: Invocation, isWide: boolean, resource: Resource, seve
   prefix: several ? fullName(resource, '') : '',
 });
 
-/** Yields the tables as they arrive. If they must be sorted, they are collected first. */
-async function* tablesOf(
-  invocation: Invocation,
+/** Yields the tables as they arrive. */
+function tablesOf(
+  { args }: Invocation,
   client: Client,
   asked: Asked,
   { selection, sorting }: GetRequest,
 ): AsyncGenerator<ServerTable> {
-  if (sorting === undefined) {
-    // Only the namespace and label columns need the object's metadata, which is longer than the row itself.
-    const isNeeded = ['all-namespaces', 'show-labels'].some((flag) => invocation.args.isSet(flag));
-    const includeObject = isNeeded ? undefined : ('None' as const);
-    yield* pagesOf<ServerTable>(client, asked, { ...selection, includeObject }, TABLE_TYPE);
-    return;
-  }
-  const whole = { ...selection, includeObject: 'Object' as const };
-  let first: ServerTable | undefined;
-  const rows: NonNullable<ServerTable['rows']>[number][] = [];
-  for await (const table of pagesOf<ServerTable>(client, asked, whole, TABLE_TYPE)) {
-    first ??= table;
-    rows.push(...(table.rows ?? []));
-  }
-  yield { ...first, rows: sorting.sort(rows, ({ object }) => object) };
+  // Only the namespace and label columns need the object's metadata, which is longer than the row itself.
+  const isNeeded = ['all-namespaces', 'show-labels'].some((flag) => args.isSet(flag));
+  const includeObject = sorting ? 'Object' : isNeeded ? undefined : 'None';
+  return pagesOf<ServerTable>(client, asked, { ...selection, includeObject }, TABLE_TYPE);
 }
 
 async function printTables(
   invocation: Invocation,
   request: GetRequest,
 ): Promise<readonly CommandFailure[]> {
-  const { all, isWide } = request;
+  const { all, isWide, sorting } = request;
   const parts = await partsOf(invocation);
   const kinds = new Set(all.map(({ resource }) => resource));
   const failures: CommandFailure[] = [];
@@ -144,20 +141,25 @@ async function printTables(
       printers.get(resource) ??
       createTablePrinter(styleOf(invocation, isWide, resource, kinds.size > 1));
     printers.set(resource, printer);
-    for (const part of parts) {
-      try {
-        for await (const table of tablesOf(invocation, clientOf(part), asked, request)) {
-          const text = printer.print(withZone(table, part.zone));
-          if (text === '') continue;
-          if (isFirst && printed > 0) invocation.terminal.out('\n');
-          isFirst = false;
-          printed++;
-          invocation.terminal.out(text);
-        }
-      } catch (error) {
-        failures.push(softFailure(error, all, part));
+    const print = (table: ServerTable): void => {
+      const text = printer.print(table);
+      if (text === '') return;
+      if (isFirst && printed > 0) invocation.terminal.out('\n');
+      isFirst = false;
+      printed++;
+      invocation.terminal.out(text);
+    };
+    // Rows that must be sorted, or aligned with those of other zones, are collected first.
+    const tables = await askParts(parts, all, failures, async (client, zone) => {
+      const held: ServerTable[] = [];
+      for await (const table of tablesOf(invocation, client, asked, request)) {
+        if (zone === undefined && sorting === undefined) print(table);
+        else held.push(withZone(table, zone));
       }
-    }
+      return held;
+    });
+    const rows = tables.flatMap((table) => table.rows ?? []);
+    print({ ...tables[0], rows: sorting?.sort(rows, ({ object }) => object) ?? rows });
   }
   if (printed === 0 && failures.length === 0) {
     const where = all.find(({ resource }) => resource.namespaced)?.namespace ?? '';
@@ -165,21 +167,24 @@ async function printTables(
       where === '' ? 'No resources found' : `No resources found in ${where} namespace.`;
     invocation.terminal.err(`${message}\n`);
   }
-  return parts.length === 1 ? failures : missed(failures, printed > 0);
+  return failures;
 }
 
 async function follow(invocation: Invocation, request: GetRequest): Promise<void> {
-  const { client, parts } = await invocation.session();
+  const session = await invocation.session();
+  const client = session.parts === undefined ? session.client : session.merged();
   const { terminal } = invocation;
-  if (parts !== undefined)
-    throw wrongUsage('--watch supports only one zone: use --zone NAME.', 'get');
   const { printer: objects, selection, isWide } = request;
   if (request.all.length !== 1)
     throw wrongUsage('--watch supports only one kind or object.', 'get');
   if (request.sorting !== undefined)
     terminal.err('--watch prints changes as they arrive, unsorted.\n');
   const { resource, name, namespace } = request.all[0]!;
-  const tables = createTablePrinter(styleOf(invocation, isWide, resource, false));
+  // The Tables of a merged watch have a zone column of their own.
+  const tables = createTablePrinter({
+    ...styleOf(invocation, isWide, resource, false),
+    withZone: false,
+  });
   const accept = objects === undefined ? TABLE_TYPE : 'application/json';
   const fieldSelector = name === '' ? selection.fieldSelector : `metadata.name=${name}`;
   const path = pathOf(resource, namespace);
@@ -224,7 +229,6 @@ export const getCommand: Command = {
     'no-headers': { help: 'omit the header line' },
   },
   asksPeer: true,
-  asksAllZones: true,
   examples: [
     'skein get pods -o wide',
     'skein get deploy,svc -A',

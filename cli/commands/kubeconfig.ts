@@ -3,23 +3,12 @@
 import type { Client } from '../client/client.ts';
 import type { Command } from '../shell/command.ts';
 import { kubeconfigText } from '../kubeconfig/kubeconfig-text.ts';
-import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
-import { accessTo, knownZones } from '../federation/zone-choice.ts';
+import { serverOf } from '../kubeconfig/kubeconfig.ts';
+import { knownZones } from '../federation/zone-choice.ts';
+import { federationContexts } from '../federation/zone-contexts.ts';
+import { wrongUsage } from '../shell/failure.ts';
 import type { PeerObject } from './peers.ts';
 import { PEERS_PATH } from './peers.ts';
-
-/** A kubeconfig with a context for each zone, all through the queried peer. Undefined if there is only one zone. */
-async function contextsByZone(client: Client): Promise<string | undefined> {
-  const zones = await knownZones(client);
-  if (zones.length < 2) return undefined;
-  const asked = client.peer();
-  const contexts = zones.map((zone): PeerAccess => ({
-    ...(accessTo(zone, asked) ?? asked),
-    name: zone.metadata.name,
-  }));
-  const here = zones.find((zone) => accessTo(zone, asked) === undefined);
-  return kubeconfigText({ ...asked, name: here?.metadata.name ?? asked.name }, contexts);
-}
 
 async function contextsByPeer(client: Client): Promise<string> {
   const { items } = await client.json<{ readonly items: readonly PeerObject[] }>({
@@ -39,12 +28,28 @@ export const kubeconfigCommand: Command = {
   name: 'kubeconfig',
   summary: 'Print a kubeconfig with a context for each zone, or for each peer if there is one zone',
   usage: '',
-  flags: { peers: { help: 'a context for each peer of the zone, also where there are others' } },
+  flags: {
+    peers: { help: 'a context for each peer of the zone, also where there are others' },
+    server: {
+      value: 'HOST:PORT',
+      help: 'with several zones: one DNS name, of peers in all zones, for every context',
+    },
+  },
   asksPeer: true,
   examples: ['skein kubeconfig > config', 'KUBECONFIG=config kubectl get nodes'],
   run: async ({ args, terminal, session }) => {
     const { client } = await session();
-    const byZone = args.isSet('peers') === true ? undefined : await contextsByZone(client);
-    terminal.out(byZone ?? (await contextsByPeer(client)));
+    const zones = args.isSet('peers') === true ? [] : await knownZones(client);
+    const given = args.text('server');
+    const server = given === undefined ? undefined : serverOf(given);
+    if (given !== undefined && (server === undefined || zones.length < 2)) {
+      const why =
+        server === undefined ? 'is not HOST:PORT' : 'is for the contexts of several zones';
+      throw wrongUsage(`--server ${given} ${why}.`, 'kubeconfig');
+    }
+    if (zones.length < 2) return terminal.out(await contextsByPeer(client));
+    const note = (sentence: string): void => terminal.err(`${sentence}\n`);
+    const { current, contexts } = await federationContexts(client, zones, server, note);
+    terminal.out(kubeconfigText(current, contexts));
   },
 };

@@ -5,6 +5,7 @@ import { namespaceFlag, selectorFlag } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import { amountOf } from '../output/amounts.ts';
 import { formatTable } from '../output/table.ts';
+import { zoneOf } from '../federation/zone-choice.ts';
 import { pathOf } from '../client/resources.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
 import { withQuery } from '../client/watch.ts';
@@ -77,35 +78,36 @@ async function readMetrics(
 async function nodeRows(invocation: Invocation, name: string | undefined): Promise<string[][]> {
   const { args, session } = invocation;
   const metrics = await readMetrics(invocation, 'nodes', name);
-  const { client, resources } = await session();
+  const { client, resources, isMerged } = await session();
   const nodes = await client.json<ApiList>({
     path: pathOf((await resources()).named('nodes'), ''),
   });
   const field = args.isSet('show-capacity') === true ? 'capacity' : 'allocatable';
-  const capacityOf = (node: string): Usage => {
-    const found = nodes.items.find(({ metadata }) => metadata?.name === node);
+  const namesOf = (node: ApiObject): readonly string[] => [
+    ...(isMerged() ? [zoneOf(node)] : []),
+    node.metadata?.name ?? '',
+  ];
+  const capacityOf = (names: readonly string[]): Usage => {
+    const found = nodes.items.find((node) => namesOf(node).join() === names.join());
     return usageOf(found?.status?.[field] as Amounts | undefined);
   };
-  const takers = metrics.map(({ metadata, usage }) => ({
-    names: [metadata?.name ?? ''],
-    usage: usageOf(usage),
-  }));
+  const takers = metrics.map((node) => ({ names: namesOf(node), usage: usageOf(node.usage) }));
   return [
-    ['NAME', 'CPU(cores)', 'CPU(%)', 'MEMORY(bytes)', 'MEMORY(%)'],
-    ...ordered(takers, invocation).map(({ names: [node = ''], usage }) => {
-      const capacity = capacityOf(node);
+    [...(isMerged() ? ['ZONE'] : []), 'NAME', 'CPU(cores)', 'CPU(%)', 'MEMORY(bytes)', 'MEMORY(%)'],
+    ...ordered(takers, invocation).map(({ names, usage }) => {
+      const capacity = capacityOf(names);
       const percentages = [
         shareText(usage.cpu, capacity.cpu),
         shareText(usage.memory, capacity.memory),
       ] as const;
-      return [node, cpuText(usage), percentages[0], memoryText(usage), percentages[1]];
+      return [...names, cpuText(usage), percentages[0], memoryText(usage), percentages[1]];
     }),
   ];
 }
 
 async function podRows(invocation: Invocation, name: string | undefined): Promise<string[][]> {
   const { args, session } = invocation;
-  const { namespace } = await session();
+  const { namespace, isMerged } = await session();
   const isEverywhere = args.isSet('all-namespaces') === true;
   if (isEverywhere && name !== undefined) {
     throw wrongUsage('A name cannot be combined with -A: omit one of them.', NAME);
@@ -113,14 +115,20 @@ async function podRows(invocation: Invocation, name: string | undefined): Promis
   const scope = isEverywhere ? 'pods' : `namespaces/${encodeURIComponent(namespace)}/pods`;
   const withContainers = args.isSet('containers') === true;
   const metrics = await readMetrics(invocation, scope, name);
-  const takers = metrics.flatMap(({ metadata, containers = [] }): readonly UsageRow[] => {
-    const names = [...(isEverywhere ? [metadata?.namespace ?? ''] : []), metadata?.name ?? ''];
+  const takers = metrics.flatMap((pod): readonly UsageRow[] => {
+    const { metadata, containers = [] } = pod;
+    const names = [
+      ...(isMerged() ? [zoneOf(pod)] : []),
+      ...(isEverywhere ? [metadata?.namespace ?? ''] : []),
+      metadata?.name ?? '',
+    ];
     if (!withContainers) {
       return [{ names, usage: sumOf(containers.map(({ usage }) => usageOf(usage))) }];
     }
     return containers.map((one) => ({ names: [...names, one.name], usage: usageOf(one.usage) }));
   });
   const header = [
+    ...(isMerged() ? ['ZONE'] : []),
     ...(isEverywhere ? ['NAMESPACE'] : []),
     ...(withContainers ? ['POD', 'NAME'] : ['NAME']),
   ];

@@ -4,6 +4,7 @@ import type { Client } from '../client/client.ts';
 import type { Resources } from '../client/resources.ts';
 import { pathOf } from '../client/resources.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
+import { zoneOf } from '../federation/zone-choice.ts';
 import { withQuery } from '../client/watch.ts';
 import { conditionsText } from './conditions.ts';
 import type { Description, Line } from './outline.ts';
@@ -37,7 +38,9 @@ export async function nodeDescription(
   const { metadata, spec = {}, status = {} } = node;
   const fieldSelector = `spec.nodeName=${metadata?.name ?? ''}`;
   const path = withQuery(pathOf(resources.named('pods'), ''), { fieldSelector });
-  const { items } = await client.json<ApiList>({ path });
+  const listed = await client.json<ApiList>({ path });
+  // Another zone may have a node of the same name.
+  const items = listed.items.filter((pod) => zoneOf(node) === '' || zoneOf(pod) === zoneOf(node));
   const taints = ((spec['taints'] ?? []) as readonly Taint[]).map(taintText);
   const addresses = (status['addresses'] ?? []) as readonly { type: string; address: string }[];
   const map = (field: string): string =>

@@ -1,9 +1,29 @@
 // `--zone`: calls the API of another zone, or of all zones, through whichever peer responds.
 
 import type { Client } from '../client/client.ts';
-import { isNotFound, refused, unreachablePeer } from '../shell/failure.ts';
-import type { CommandFailure } from '../shell/failure.ts';
+import type { ApiObject } from '../client/watch.ts';
+import { CommandFailure, isForbidden, isNotFound, unreachablePeer } from '../shell/failure.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+
+/** The value of --zone that means every zone, and the name of the context for all zones. */
+export const ALL_ZONES = 'all';
+
+/** The TLS server names by which every peer routes a connection: to all zones, and to one zone. */
+export const ALL_ZONES_SERVER_NAME = 'all-zones.skein.internal';
+export const serverNameOf = (zone: string): string => `${zone}.zone.skein.internal`;
+export const zoneOfServerName = (name = ''): string | undefined =>
+  /^(.+)\.zone\.skein\.internal$/.exec(name)?.[1];
+
+/** The annotation that records the zone in which an object was found, when several zones are queried. */
+const ZONE_ANNOTATION = 'skein.dev/zone';
+
+export const zoneOf = (object: ApiObject | undefined): string =>
+  object?.metadata?.annotations?.[ZONE_ANNOTATION] ?? '';
+
+export function inZone(object: ApiObject, zone: string): ApiObject {
+  const annotations = { ...object.metadata?.annotations, [ZONE_ANNOTATION]: zone };
+  return { ...object, metadata: { ...object.metadata, annotations } };
+}
 
 /** A zone as a peer reports it. */
 export interface KnownZone {
@@ -13,6 +33,8 @@ export interface KnownZone {
     readonly serverName?: string;
     /** The certificate authority of the zone's API, as PEM. */
     readonly apiAuthority?: string;
+    /** The `host:port` addresses for federation links. */
+    readonly addresses?: readonly string[];
   };
   readonly status?: { readonly state?: string; readonly silentSince?: string };
 }
@@ -41,11 +63,14 @@ export function silence({ metadata, status }: KnownZone): CommandFailure | undef
   return unreachablePeer(`Zone ${metadata.name} has been unreachable since ${status.silentSince}.`);
 }
 
-export async function zoneNamed(client: Client, name: string): Promise<KnownZone> {
-  const zones = await knownZones(client);
-  const found = zones.find(({ metadata }) => metadata.name === name);
-  if (found === undefined) {
-    throw refused(`There is no zone ${JSON.stringify(name)}. \`skein zones\` lists them.`);
+/** Adds the remedy if another zone has refused a user of this one. */
+export function withZoneRemedy(failure: CommandFailure): CommandFailure {
+  const [, origin, verb] = /User "zone:([^:"]+):[^"]*" cannot (\w+)/.exec(failure.message) ?? [];
+  if (!isForbidden(failure) || origin === undefined || failure.message.includes('zones allow')) {
+    return failure;
   }
-  return found;
+  const isRead = ['get', 'list', 'watch'].includes(verb!) && !failure.message.includes('"secrets"');
+  const command = `skein zones allow ${origin}${isRead ? '' : ' --admin'}`;
+  const remedy = `To give the administrators of ${origin} access, run in the zone that refused: \`${command}\``;
+  return new CommandFailure(failure.exitCode, `${failure.message}\n  ${remedy}`, failure.status);
 }

@@ -30,6 +30,8 @@ export interface PeerAccess {
   /** A program that provides the certificate or the token when they are needed. */
   readonly program?: CredentialProgram;
   readonly serverName?: string;
+  /** Asks the peer to cover other zones too: all of them, or those of spread namespaces. */
+  readonly zones?: 'all' | 'spread';
   readonly skipVerification: boolean;
   readonly namespace: string;
 }

@@ -19,6 +19,8 @@ export interface LogLine {
   readonly pod: string;
   readonly container: string;
   readonly node: string;
+  /** Only in a search of several zones. */
+  readonly zone?: string;
   readonly text: string;
   /** In base64, if the line is not UTF-8. */
   readonly bytes?: string;

@@ -2,6 +2,7 @@
 
 import type { Client } from '../client/client.ts';
 import type { ApiObject } from '../client/watch.ts';
+import { inZone } from '../federation/zone-choice.ts';
 import { searchLogs } from './log-search.ts';
 import type { LogQuery } from './log-search.ts';
 
@@ -37,10 +38,11 @@ export async function pastEvents<T extends ApiObject>(
   const { lines, notes } = await searchLogs(client, query, undefined);
   // Two peers archive each Event, and a repeated Event is archived again.
   const events = new Map<string, T>();
-  for (const { text, gap } of lines) {
+  for (const { text, gap, zone } of lines) {
     if (gap === true) continue;
     const event = eventIn(text) as T | undefined;
-    if (event !== undefined) events.set(event.metadata?.uid ?? '', event);
+    if (event === undefined) continue;
+    events.set(event.metadata?.uid ?? '', zone === undefined ? event : (inZone(event, zone) as T));
   }
   return { events: [...events.values()], notes };
 }

@@ -62,6 +62,7 @@ import { waitCommand } from '../commands/wait.ts';
 import { whyCommand } from '../commands/why.ts';
 import { zonesCommand } from '../commands/zones.ts';
 import { zonesAcceptCommand } from '../commands/zones-accept.ts';
+import { zonesAllowCommand } from '../commands/zones-allow.ts';
 import { zonesRecoverCommand, zonesRemoveCommand } from '../commands/zones-change.ts';
 import { zonesLateCommand } from '../commands/zones-late.ts';
 import { zonesJoinCommand } from '../commands/zones-join.ts';
@@ -111,6 +112,7 @@ export const commandGroups: CommandGroups = [
     [
       zonesCommand,
       zonesJoinCommand,
+      zonesAllowCommand,
       spreadCommand,
       evacuateCommand,
       zonesOpenCommand,

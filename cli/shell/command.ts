@@ -48,8 +48,6 @@ export interface Command {
   readonly flags: FlagDefinitions;
   /** Commands that ask a peer accept --peer, --kubeconfig and --context. */
   readonly asksPeer: boolean;
-  /** Whether the command accepts `--zone all`. */
-  readonly asksAllZones?: boolean;
   readonly examples?: readonly string[];
   /** Returns the exit code, or nothing for success. Throws failures. */
   readonly run: (invocation: Invocation) => Promise<number | void>;
@@ -60,7 +58,7 @@ export const peerFlags: FlagDefinitions = {
   peer: { value: 'URL', help: 'ask this peer: HOST:PORT, https://HOST:PORT or its name' },
   kubeconfig: { value: 'FILE', help: 'the file that says where peers are and who you are' },
   context: { value: 'NAME', help: 'the context of that file' },
-  zone: { value: 'ZONE', help: 'ask that zone, through this peer; `get` takes `all`' },
+  zone: { value: 'ZONE', help: 'ask that zone, through this peer; commands that read take `all`' },
 };
 
 export const namespaceFlag: FlagDefinitions = {

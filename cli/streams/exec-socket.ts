@@ -1,7 +1,7 @@
 // Runs a command in a container over a WebSocket: the first byte of each message names the stream.
 
 import { WebSocket } from 'ws';
-import { tlsOf } from '../client/client.ts';
+import { headersOf, tlsOf } from '../client/client.ts';
 import type { CommandFailure } from '../shell/failure.ts';
 import { EXIT, refused, unreachablePeer } from '../shell/failure.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
@@ -83,7 +83,7 @@ function passOn(socket: WebSocket, stream: NodeJS.WritableStream, bytes: Uint8Ar
 /** Runs until the command ends; resolves with its exit code. */
 export function runExec(peer: PeerAccess, path: string, streams: ExecStreams): Promise<number> {
   const url = `${peer.server.replace(/^http/, 'ws')}${path}`;
-  const headers = peer.token === undefined ? {} : { authorization: `Bearer ${peer.token}` };
+  const headers = headersOf(peer);
   const socket = new WebSocket(url, [PROTOCOL], {
     ...tlsOf(peer),
     headers,

@@ -2,7 +2,7 @@
 
 import type { Socket } from 'node:net';
 import { WebSocket } from 'ws';
-import { tlsOf } from '../client/client.ts';
+import { headersOf, tlsOf } from '../client/client.ts';
 import { refusalOf } from './exec-socket.ts';
 import type { CommandFailure } from '../shell/failure.ts';
 import { unreachablePeer } from '../shell/failure.ts';
@@ -22,7 +22,7 @@ export function joinPort(
   path: string,
   local: Socket,
 ): Promise<string | undefined> {
-  const headers = peer.token === undefined ? {} : { authorization: `Bearer ${peer.token}` };
+  const headers = headersOf(peer);
   const socket = new WebSocket(`${peer.server.replace(/^http/, 'ws')}${path}`, [PROTOCOL], {
     ...tlsOf(peer),
     headers,

@@ -9,27 +9,21 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import type { Clock, Logger } from '../../../runtime/index.ts';
-import { asSkeinError, packageText, SkeinError } from '../../../runtime/index.ts';
+import { packageText, SkeinError } from '../../../runtime/index.ts';
 import type { ApiHandler } from '../api-server.ts';
-import { refusal } from '../request/api-request.ts';
 import { StatusError } from '../status.ts';
 import { warningHeader } from '../reads/revisions.ts';
 import { acceptedAuthorities, createCertificateReader } from './client-certificate.ts';
 import type { ClientAuthorities } from './client-certificate.ts';
 import { createDashboardPages } from './dashboard-pages.ts';
-import { createHttpProxy } from './http-proxy.ts';
-import { createStreamUpgrade } from './stream-upgrade.ts';
 import { proxyToZones } from './zone-proxy.ts';
 import type { OtherZones } from './zone-proxy.ts';
 import type { KubeletListener } from './kubelet-listener.ts';
 import { createRequestReader } from './request-reader.ts';
 import type { ReadRequest } from './request-reader.ts';
 import { HTTP2_LIMITS, limitStream, trackSessions } from './http2-sessions.ts';
-import { createSendBudget, isRefusal } from './send-budget.ts';
-import { writeResponse } from './response-writer.ts';
-import type { ServerMessage } from './server-message.ts';
+import { createRequestServer } from './request-server.ts';
 import { isHttp2, serverMessage } from './server-message.ts';
-import { createWatchOutbox } from './watch-outbox.ts';
 
 const CONNECTIONS_LIMIT = 10_000;
 const HEADER_LIMIT_BYTES = 32 * 1024;
@@ -193,39 +187,12 @@ const markingKubelet =
 
 /** Opens the socket. Throws `unavailable` when the address cannot be used, and `invalid` for bad certificates. */
 export async function startHttpsServer(options: ApiServerOptions): Promise<ApiServer> {
-  const { gateway, log, clock } = options;
+  const { log, clock } = options;
   let { tls } = options;
   const certificates = createCertificateReader(() => tls);
   const readRequest = markingKubelet(createRequestReader(clock, certificates.user), options);
-  const stops = new Set<() => void>();
   const pages = createDashboardPages(packageText);
-  const proxy = createHttpProxy(clock);
-  const budget = createSendBudget(options.memoryBytes);
-  const sending = { clock, budget, outbox: createWatchOutbox(clock, budget) };
-
-  const serve = async (message: ServerMessage): Promise<void> => {
-    const { request, response } = message;
-    const track = (stop: () => void): void => {
-      stops.add(stop);
-      response.once('close', () => stops.delete(stop));
-    };
-    if (isHttp2(message)) limitStream(response, STALL_TIMEOUT_MS);
-    const warning = options.warningFor?.(certificates.issuer(request.socket as TLSSocket) ?? '');
-    if (warning !== undefined) response.setHeader('warning', warningHeader(warning));
-    const asked = readRequest(request);
-    const handled =
-      (asked.kubeletOf === undefined ? pages(asked) : undefined) ?? (await gateway.handle(asked));
-    const isPassedOn = handled.type === 'proxy';
-    const result = isPassedOn ? await proxy.forward(message, handled.target) : handled;
-    if (isPassedOn) handled.ended?.(result?.status ?? response.statusCode);
-    if (result === undefined) return;
-    // Does not wait for the rest of a body that was not needed.
-    if (!request.complete && !isHttp2(message)) response.setHeader('connection', 'close');
-    await writeResponse(message, result, sending, track).catch((error: unknown) => {
-      if (!isRefusal(error)) throw error;
-      return writeResponse(message, refusal(error.status), sending, track);
-    });
-  };
+  const { serve, upgrade, endStreams } = createRequestServer({ ...options, readRequest, pages });
 
   let server: BothServer;
   try {
@@ -246,12 +213,12 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
   const endProxied =
     zones && proxyToZones(server, { zones, clock, log, helloMs: HANDSHAKE_TIMEOUT_MS });
   server.on('request', (request, response) => {
-    serve(serverMessage(request, response)).catch((error: unknown) => {
-      log.error('failed to send a response', { why: asSkeinError(error).message });
-      response.destroy();
-    });
+    const message = serverMessage(request, response);
+    if (isHttp2(message)) limitStream(message.response, STALL_TIMEOUT_MS);
+    const warning = options.warningFor?.(certificates.issuer(request.socket as TLSSocket) ?? '');
+    if (warning !== undefined) response.setHeader('warning', warningHeader(warning));
+    serve(message);
   });
-  const upgrade = createStreamUpgrade({ gateway, proxy, clock, log, readRequest });
   server.on('upgrade', (message, socket, head) => upgrade.accept(message, socket, head));
   await listen(server, options.host, options.port);
   server.on('error', (error) => log.error('the API socket failed', { why: error.message }));
@@ -272,7 +239,7 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
     close: async (graceMs) => {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       options.kubelet?.listener.close();
-      for (const stop of stops) stop();
+      endStreams();
       upgrade.close();
       connections.close();
       const timer = clock.setTimer(graceMs, () => {

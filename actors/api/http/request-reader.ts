@@ -4,6 +4,8 @@ import type { IncomingMessage } from 'node:http';
 import type { Http2ServerRequest } from 'node:http2';
 import type { TLSSocket } from 'node:tls';
 import type { Clock } from '../../../runtime/index.ts';
+import { ALL_ZONES_SERVER_NAME } from '../../objects/federation/server-names.ts';
+import { ZONES_HEADER } from '../all-zones/zone-scope.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 import { BODY_LIMIT_BYTES } from '../request/body.ts';
 import { badRequest, requestTimeout, tooLarge } from '../status.ts';
@@ -83,6 +85,8 @@ export const createRequestReader =
       if (!name.startsWith(':')) headers[name] = single(value);
     }
     headers['host'] ??= single(message.headers[':authority']);
+    const { servername } = message.socket as TLSSocket & { readonly servername?: unknown };
+    if (servername === ALL_ZONES_SERVER_NAME) headers[ZONES_HEADER] = 'all';
     return {
       method: message.method ?? 'GET',
       path: mark < 0 ? target : target.slice(0, mark),

@@ -14,6 +14,7 @@ import {
 } from '../../promql/query-budget.ts';
 import { OverloadError, QueryError } from '../../promql/query-error.ts';
 import { parseSelectors } from '../../promql/syntax/parser.ts';
+import { answerZoneSeries, ZONE_SERIES } from '../all-zones/series-protocol.ts';
 import type { ApiOptions } from '../options.ts';
 import { tenantOf } from '../flow/tenant.ts';
 import { createQuerySlots, type TakeSlot } from '../query-slots.ts';
@@ -70,11 +71,11 @@ function failure(status: 400 | 413 | 429, error: string): ApiResponse {
 
 /** Runs a query in a slot and within a budget. The budget stays open until the result is sent. */
 async function limited(
-  { source, options: { clock }, charged }: Asked,
+  { source, options: { clock, series = source }, charged }: Asked,
   run: (budget: QueryBudget) => Promise<Iterator<Uint8Array>>,
 ): Promise<ApiResponse> {
-  const takeSlot = slotsOf.get(source) ?? createQuerySlots({ ...SLOTS, clock });
-  slotsOf.set(source, takeSlot);
+  const takeSlot = slotsOf.get(series) ?? createQuerySlots({ ...SLOTS, clock });
+  slotsOf.set(series, takeSlot);
   const slot = await takeSlot(charged);
   if (!slot.ok) throw new OverloadError(slot.error.message);
   const budget = source.openBudget(EVALUATION_WORK_LIMIT, charged);
@@ -259,24 +260,33 @@ async function answerAt(asked: Asked, path: string): Promise<ApiResponse> {
   return answers[endpoint]!(asked);
 }
 
-/** Serves a path below /prometheus. Any user may query, and sees only what their other rights let them read. */
+/**
+ * Serves a path below /prometheus. Any user may query, and sees only what their other rights let them read. `zones` is
+ * a source of several zones, each of which applies the user's rights itself.
+ */
 export async function answerPrometheus(
   options: ApiOptions,
   request: ApiRequest,
   path: string,
   user: User,
+  zones?: LeafSource,
 ): Promise<ApiResponse> {
-  const { series: source, objects, authorization, clock } = options;
+  const { objects, authorization, clock } = options;
+  const source = zones ?? options.series;
   if (source === undefined) throw noSuchPath();
   if (!['GET', 'HEAD', 'POST'].includes(request.method)) throw methodNotAllowed();
   if (request.body.length > FORM_LIMIT_BYTES) {
     return failure(413, `the form is too large, the limit is ${FORM_LIMIT_BYTES / 1024} KiB`);
   }
-  const readable = readableSeries(objects.view, authorization.authorize, user);
+  const readable = zones ? [[]] : readableSeries(objects.view, authorization.authorize, user);
   const form = formOfQuery(request);
   const charged = tenantOf(user.name);
   const asked = { options, source, user, charged, form, readable, nowMs: clock.wallMs() };
   try {
+    if (request.isFromZone === true && path === PROMETHEUS_ROOT + ZONE_SERIES) {
+      const bytes = await answerZoneSeries(source, readable, charged, request.body);
+      return { type: 'bytes', status: 200, headers: {}, bytes };
+    }
     return await answerAt(asked, path.slice(PROMETHEUS_ROOT.length));
   } catch (error) {
     if (!(error instanceof QueryError)) throw error;

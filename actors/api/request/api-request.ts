@@ -50,6 +50,8 @@ export interface ApiRequest {
   readonly from?: string | undefined;
   /** The name of this peer's node, if the request came to its kubelet port. */
   readonly kubeletOf?: string;
+  /** Set for one zone's part of a request across zones. */
+  readonly isFromZone?: true;
   /** The zone that forwarded the request, if any. */
   readonly remoteOrigin?: RemoteOrigin;
 }

@@ -10,7 +10,7 @@ import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import { charterKey, charterOf, ownZone, ownZoneKey } from '../../objects/federation/charter.ts';
 import { apiAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
 import { connectToZone } from '../../objects/federation/cross-zone-connection.ts';
-import { serverNameOf } from '../../objects/federation/server-names.ts';
+import { ALL_ZONES_SERVER_NAME, serverNameOf } from '../../objects/federation/server-names.ts';
 
 /** Clients wait 10 s for the TLS handshake, which follows this connection. */
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -24,10 +24,10 @@ export function remoteAuthorities(view: Pick<StoreView, 'get'>): ReadonlyMap<str
   return new Map(others.map(([zone, { apiAuthority }]) => [zone, apiAuthority]));
 }
 
-/** The names of this zone's API for certificates: its cluster IP, and the name that other zones use. */
+/** The names of this zone's API for certificates: its cluster IP, and its names in a federation. */
 export function zoneHosts(view: Pick<StoreView, 'get'>): readonly string[] {
   const self = ownZone(view);
-  const names = self === undefined ? [] : [serverNameOf(self)];
+  const names = self === undefined ? [] : [serverNameOf(self), ALL_ZONES_SERVER_NAME];
   return [apiAddressOf(networkOf(view)), ...names];
 }
 

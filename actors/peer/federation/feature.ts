@@ -1,5 +1,6 @@
 // The federation feature: links to other zones, the charter, mirroring of shared namespaces, and replica distribution.
 
+import { createUserEntrance } from '../../api/all-zones/user-connections.ts';
 import { serveRemoteWrites } from '../../api/federation/remote-writes.ts';
 import { routeRemoteConnections } from '../../node/routing/federation/remote-connections.ts';
 import { createPolicyEvaluator } from '../../node/routing/policies/policy-evaluator.ts';
@@ -44,16 +45,19 @@ export const federationFeature: Feature = {
     const evaluator = access?.policyEvaluator ?? createPolicyEvaluator(objects.view, node);
     const pods = { view: objects.view, mesh, streams, policyEvaluator: evaluator };
     const service = routeRemoteConnections({ node, records: store.view, ...pods, clock, random });
+    const users = createUserEntrance(federation);
     const closers = [
-      acceptCrossZoneConnections(federation, {
+      acceptCrossZoneConnections(users.links, {
         service,
         ...(api.enter !== undefined && { api: api.enter }),
       }),
       answerOffers({ federation, offerHere: createOffers({ ...parts, clock }) }),
     ];
     return {
-      onApi: (server) =>
-        void closers.push(serveRemoteWrites(federation, server, log.child({ part: 'gateway' }))),
+      onApi: (server) => {
+        closers.push(serveRemoteWrites(federation, server, log.child({ part: 'gateway' })));
+        if (api.zoneHttp !== undefined) closers.push(users.open(api.zoneHttp(server)));
+      },
       prepareStop: () => closers.forEach((close) => close()),
     };
   },

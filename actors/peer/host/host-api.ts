@@ -3,6 +3,7 @@
 import { startHttpsServer } from '../../api/http/https-server.ts';
 import type { ApiServer, TlsMaterial } from '../../api/http/https-server.ts';
 import type { KubeletListener } from '../../api/http/kubelet-listener.ts';
+import { zoneHttpAdapter } from '../../api/http/zone-http-adapter.ts';
 import { frontProxyKeys } from '../../zone/pki/front-proxy/front-proxy-keys.ts';
 import { ageingWarning, trustedApis } from '../../zone/pki/rotation/rotation.ts';
 import { createNotificationSender } from '../../zone/health/receivers/send-notification.ts';
@@ -29,12 +30,17 @@ export const machineApi = ({
   api,
   audit,
   clock,
-}: Prepared): Pick<ApiPorts, 'acme' | 'audit' | 'enter' | 'frontProxyKeys' | 'notifyReceiver'> => ({
+  options,
+}: Prepared): Pick<
+  ApiPorts,
+  'acme' | 'audit' | 'enter' | 'frontProxyKeys' | 'notifyReceiver' | 'zoneHttp'
+> => ({
   acme: createHttpsAcmeClient(clock),
   audit,
   enter: () => enterApi(api),
   frontProxyKeys,
   notifyReceiver: createNotificationSender(clock),
+  zoneHttp: zoneHttpAdapter(clock, options.log.child({ part: 'api' })),
 });
 
 export const serveApi = (

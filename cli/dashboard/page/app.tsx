@@ -12,7 +12,7 @@ import { LogsPage } from './logs.tsx';
 import { Geese } from './marks.tsx';
 import { NowPage } from './now.tsx';
 import { ObjectPage } from './object.tsx';
-import { Heading } from './parts.tsx';
+import { Heading, Words } from './parts.tsx';
 import { isLocal, keepToken, token } from './session.ts';
 import { SignIn } from './sign-in.tsx';
 import { WorkloadPage } from './workload.tsx';
@@ -99,6 +99,11 @@ function Frame({ cluster }: { cluster: Cluster }): VNode {
           No peer responds.{cluster.isKnown.value && ' The data shown may be stale.'} Retrying…
         </p>
       )}
+      {cluster.missingZones.value.map((text) => (
+        <p key={text} class="lost" role="status">
+          Pods are missing here, because <Words text={text} />.
+        </p>
+      ))}
       <main>
         <Page cluster={cluster} />
       </main>

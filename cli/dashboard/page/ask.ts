@@ -17,6 +17,8 @@ export interface ApiRequest {
   readonly type?: string;
   readonly accept?: string;
   readonly signal?: AbortSignal;
+  /** Gets the warnings about zones that the response lacks. */
+  readonly onMissing?: (warnings: readonly string[]) => void;
 }
 
 /** A refused WebSocket closes with this code plus the HTTP status. */
@@ -24,7 +26,7 @@ const REFUSED_BASE = 4_000;
 
 async function send(path: string, request: ApiRequest): Promise<Response> {
   const { method = 'GET', body, type = 'application/json', accept = 'application/json' } = request;
-  const headers: Record<string, string> = { accept };
+  const headers: Record<string, string> = { accept, 'skein-zones': 'spread' };
   if (token.value !== '') headers['authorization'] = `Bearer ${token.value}`;
   if (body !== undefined) headers['content-type'] = type;
   const response = await fetch(path, {
@@ -36,6 +38,10 @@ async function send(path: string, request: ApiRequest): Promise<Response> {
   }).catch((error: unknown) => {
     throw new Refused(0, error instanceof Error ? error.message : 'no response');
   });
+  const warnings = (response.headers.get('warning') ?? '').matchAll(
+    /"the result is incomplete: ([^"]*)/g,
+  );
+  request.onMissing?.([...warnings].map(([, text = '']) => text));
   if (response.ok) return response;
   const errorBody = (await response.json().catch(() => ({}))) as { readonly message?: string };
   throw new Refused(

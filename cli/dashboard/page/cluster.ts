@@ -19,6 +19,8 @@ import type {
 } from '../objects.ts';
 import type { Workload } from '../workloads.ts';
 import { workloadsOf } from '../workloads.ts';
+import type { ShownZone, ZoneObject } from '../zones.ts';
+import { shownZones, zoneOf } from '../zones.ts';
 import { ask, Refused } from './ask.ts';
 import type { LiveState } from './live.ts';
 import { follow, poll } from './live.ts';
@@ -39,6 +41,9 @@ export interface Cluster {
   readonly nowMs: ReadonlySignal<number>;
   readonly workloads: ReadonlySignal<readonly Workload[]>;
   readonly machines: ReadonlySignal<readonly Machine[]>;
+  readonly zones: ReadonlySignal<readonly ShownZone[]>;
+  /** A sentence for each zone whose pods are not shown. */
+  readonly missingZones: ReadonlySignal<readonly string[]>;
   readonly findings: ReadonlySignal<readonly Finding[]>;
   readonly verdict: ReadonlySignal<Verdict>;
   readonly changes: ReadonlySignal<readonly Change[]>;
@@ -106,6 +111,12 @@ export function openCluster(person: Person, stopped: AbortSignal): Cluster {
   };
   const events = follow<ClusterEvent>(`${core}/events`, stopped);
   const nodes = follow<Node>('/api/v1/nodes', stopped);
+  const zoneList = poll<{ readonly items: readonly ZoneObject[] }>(
+    '/apis/skein.dev/v1/zones',
+    PEERS_MS,
+    stopped,
+  );
+  const zones = computed(() => shownZones(zoneList.value.value?.items ?? []));
   const peers = poll<{ readonly items: readonly Peer[] }>(
     '/apis/skein.dev/v1/peers',
     PEERS_MS,
@@ -136,7 +147,10 @@ export function openCluster(person: Person, stopped: AbortSignal): Cluster {
   });
   const podsOn = computed(() => {
     const counts = new Map<string, number>();
-    for (const { spec, status } of pods.value.value.values()) {
+    const here = zones.value.find(({ isHere }) => isHere)?.name;
+    for (const pod of pods.value.value.values()) {
+      if (here !== undefined && (zoneOf(pod) ?? here) !== here) continue;
+      const { spec, status } = pod;
       const isThere = status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
       const node = spec?.nodeName ?? '';
       if (isThere) counts.set(node, (counts.get(node) ?? 0) + 1);
@@ -168,6 +182,8 @@ export function openCluster(person: Person, stopped: AbortSignal): Cluster {
     nowMs,
     workloads,
     machines,
+    zones,
+    missingZones: pods.missing,
     findings,
     verdict: computed(() =>
       state.value === 'refused'

@@ -19,6 +19,8 @@ export interface Live<T> {
 export interface Followed<T> extends Live<ReadonlyMap<string, T>> {
   /** Whether the API has sent or refused the list. Until then, an empty list means nothing. */
   readonly isKnown: ReadonlySignal<boolean>;
+  /** A sentence for each zone that the list lacks. */
+  readonly missing: ReadonlySignal<readonly string[]>;
 }
 
 interface List<T> {
@@ -66,6 +68,7 @@ function awake(stopped: AbortSignal): AbortSignal {
 export function follow<T extends AnyObject>(path: string, stopped: AbortSignal): Followed<T> {
   const value = signal<ReadonlyMap<string, T>>(new Map());
   const isKnown = signal(false);
+  const missing = signal<readonly string[]>([]);
   const state = signal<LiveState>('asking');
   let next: Map<string, T> | undefined;
   const change = (): Map<string, T> => {
@@ -83,7 +86,10 @@ export function follow<T extends AnyObject>(path: string, stopped: AbortSignal):
   let version: string | undefined;
   const read = async (signal: AbortSignal): Promise<void> => {
     if (version === undefined) {
-      const list = await ask<List<T>>(path, { signal });
+      const list = await ask<List<T>>(path, {
+        signal,
+        onMissing: (texts) => (missing.value = texts),
+      });
       const all = change();
       all.clear();
       for (const one of list.items) all.set(keyOf(one), one);
@@ -126,7 +132,7 @@ export function follow<T extends AnyObject>(path: string, stopped: AbortSignal):
     }
   };
   void run();
-  return { value, state, isKnown };
+  return { value, state, isKnown, missing };
 }
 
 /** Polls while the page is visible. */

@@ -55,7 +55,7 @@ export function Machines({ cluster }: { cluster: Cluster }): VNode | null {
   const shown = isWhole ? machines : machines.slice(0, TILES_LIMIT);
   return (
     <section aria-labelledby="machines">
-      <h2 id="machines">Machines</h2>
+      <h2 id="machines">Machines{cluster.zones.value.length > 0 && ' of this zone'}</h2>
       <ul class="machines">
         {shown.map((machine) => (
           <Tile key={machine.name} machine={machine} />

@@ -10,6 +10,7 @@ import { FindingCard } from './finding.tsx';
 import { Machines } from './machines.tsx';
 import { HealthMark } from './marks.tsx';
 import { Ago, Heading, Words } from './parts.tsx';
+import { Zones } from './zones.tsx';
 
 /** Further cards are shown on request. */
 const CARDS_LIMIT = 20;
@@ -102,6 +103,7 @@ export function NowPage({ cluster }: { cluster: Cluster }): VNode {
         </div>
       </section>
       <Findings cluster={cluster} />
+      <Zones cluster={cluster} />
       <Machines cluster={cluster} />
       <Changes cluster={cluster} />
     </>

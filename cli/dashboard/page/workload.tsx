@@ -8,6 +8,7 @@ import { asSentence } from '../health.ts';
 import { logsLink, objectLink } from '../route.ts';
 import type { Workload } from '../workloads.ts';
 import { stateText } from '../workloads.ts';
+import { zoneOf } from '../zones.ts';
 import type { Cluster } from './cluster.ts';
 import { ActionButtons } from './action-buttons.tsx';
 import { FindingCard } from './finding.tsx';
@@ -30,6 +31,7 @@ function Pods({ workload, nowMs }: { workload: Workload; nowMs: number }): VNode
               <p class="soft">
                 {state.word}
                 {(pod.spec?.nodeName ?? '') !== '' && ` on ${pod.spec?.nodeName}`}
+                {zoneOf(pod) !== undefined && ` in zone ${zoneOf(pod)}`}
                 {pod.status?.startTime !== undefined && (
                   <>
                     {', started '}

@@ -6,8 +6,8 @@ import { labelBytes } from '../../../promql/query-budget.ts';
 import type { QueryBudget } from '../../../promql/query-budget.ts';
 import { OverloadError, QueryError } from '../../../promql/query-error.ts';
 import type { LocalQueryEngine } from './local-results.ts';
-import { sentSeries, seriesQuery } from './query-messages.ts';
-import type { SeriesResponse, SeriesQuery } from './query-messages.ts';
+import { sentSeries, seriesQuery } from '../../../promql/query-messages.ts';
+import type { SeriesResponse, SeriesQuery } from '../../../promql/query-messages.ts';
 
 /** The approximate size of a message. */
 const MESSAGE_BYTES = 256 * 1024;

@@ -15,8 +15,8 @@ import { createQueryPool } from '../../../promql/query-pool.ts';
 import { OverloadError, QueryError } from '../../../promql/query-error.ts';
 import { tooManySeries, tooManyValues } from './local-results.ts';
 import type { LocalQueryEngine } from './local-results.ts';
-import { receivedSeries, seriesResponse, seriesHeader } from './query-messages.ts';
-import type { SeriesResponse, SeriesQuery } from './query-messages.ts';
+import { receivedSeries, seriesResponse, seriesHeader } from '../../../promql/query-messages.ts';
+import type { SeriesResponse, SeriesQuery } from '../../../promql/query-messages.ts';
 import { responsesTo, serve } from './series-server.ts';
 
 const PROTOCOL = '/skein/series/1';

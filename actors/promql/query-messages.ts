@@ -3,9 +3,9 @@
 //   a query --> results, a few series at a time --> `end`, or `refused` with advice for the caller
 
 import { z } from 'zod';
-import { FOLDS } from '../../../promql/leaf.ts';
-import type { LeafFunction, LeafSeries } from '../../../promql/leaf.ts';
-import { rangeFunctions } from '../../../promql/range-functions.ts';
+import { FOLDS } from './leaf.ts';
+import type { LeafFunction, LeafSeries } from './leaf.ts';
+import { rangeFunctions } from './range-functions.ts';
 
 const matcher = z.object({
   label: z.string(),

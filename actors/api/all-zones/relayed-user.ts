@@ -1,0 +1,22 @@
+// The rights of an administrator whose request comes through a zone other than their own. Pure.
+//
+// Zone paris' administrator is `zone:paris:admin` in office, and office forwards the request as
+// `zone:office:zone:paris:admin`. Only office vouches for that, so the request gets what the administrators of both
+// paris and office may do here. A zone gains nothing by naming another zone's administrator.
+
+import type { User } from '../request/api-request.ts';
+
+const MASTERS = 'system:masters';
+const RELAYED = /^zone:([^:]+):zone:([^:]+):/;
+
+/** The user, with the group of the relaying zone's administrators if `isAllowed` holds for their own zone's. */
+export function withRelayRights(user: User, self: string, isAllowed: (as: User) => boolean): User {
+  const [, relay, origin] = RELAYED.exec(user.name) ?? [];
+  if (relay === undefined || !user.groups.includes(`zone:${relay}:zone:${origin}:${MASTERS}`)) {
+    return user;
+  }
+  const groups = [origin === self ? MASTERS : `zone:${origin}:${MASTERS}`];
+  return isAllowed({ name: user.name, groups })
+    ? { ...user, groups: [...user.groups, `zone:${relay}:${MASTERS}`] }
+    : user;
+}
