@@ -82,6 +82,8 @@ function reasonOf(error: NodeJS.ErrnoException, peer: PeerAccess): string {
   if (code === 'ECONNREFUSED') return 'connection refused';
   if (code === 'ENOTFOUND') return 'its name cannot be resolved';
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return 'no route to host';
+  // A peer answers with this TLS alert when it cannot pass the connection on to another zone.
+  if (message.includes('alert internal error')) return 'that peer cannot reach the zone';
   if (CERTIFICATE_CODES.test(code)) {
     return (
       `its certificate is not trusted (${message}); the kubeconfig may belong to another cluster, ` +

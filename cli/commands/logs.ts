@@ -141,11 +141,15 @@ async function podsOrPast(
     return await findPods(session, target, args.text('selector'));
   } catch (error) {
     const isPast = args.isSet('follow') !== true && args.isSet('previous') !== true;
-    if (!isNotFound(error) || !isPast) throw error;
+    // While a zone is unreachable, it is unknown whether the pod exists, but its retained logs may be elsewhere.
+    const isUnknown = error instanceof CommandFailure && error.status?.code === 503;
+    if (!(isNotFound(error) || isUnknown) || !isPast) throw error;
     // A peer of an older version cannot search archived logs.
     const found = await printFound(invocation, session).catch(() => 0);
     if (found === 0) throw error;
-    terminal.err(`${target} no longer exists; these are its retained logs.\n`);
+    terminal.err(
+      `${target} ${isUnknown ? 'was not found' : 'no longer exists'}; these are its retained logs.\n`,
+    );
     return undefined;
   }
 }

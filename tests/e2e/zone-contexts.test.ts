@@ -1,4 +1,4 @@
-// One address for all zones: kubectl contexts and `skein --zone`, through a peer that forwards the connection.
+// The contexts of a federation with real peers and kubectl, and `skein --zone` through a peer that forwards it.
 
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -37,13 +37,13 @@ describe('two zones at one address', function () {
   it('have a context each, and rights where somebody has given them', async () => {
     const printed = await eventually(
       () => skein(['kubeconfig']),
-      ({ out }) => out.includes('tls-server-name: office.zone.skein.internal'),
+      ({ out }) => out.includes('name: all@office'),
     );
     writeFileSync(join(home.path, 'config'), printed.out, { mode: 0o600 });
     assert.equal((await kubectl(['config', 'current-context'])).out, 'paris\n');
     assert.match((await kubectl(['get', 'nodes'])).out, /^ada /m);
     const servers = new Set([...printed.out.matchAll(/server: (.*)/g)].map(([, url]) => url));
-    assert.deepEqual([...servers], [peers.apiOf('ada')]);
+    assert.deepEqual([...servers], [peers.apiOf('bob'), peers.apiOf('ada')]);
 
     const there = ['--context', 'office', 'get', 'nodes'];
     const refused = await eventually(
@@ -110,6 +110,13 @@ describe('two zones at one address', function () {
     const [, zone] = /"skein.dev\/zone": "(\w+)"/.exec(found.out)!;
     const words = ['exec', '-n', 'shop', pod!, '--zone', zone!, '--', 'node', '-p', '6*7'];
     assert.equal((await skein(words)).out, '42\n');
+    // One of these peers is not in the pod's zone.
+    const inPod = ['exec', '-n', 'shop', 'deploy/hello', '--', 'node', '-p', '6*7'];
+    for (const name of ['ada', 'bob']) assert.equal((await peers.skein(name, inPod)).out, '42\n');
+    for (const context of ['all', 'all@office']) {
+      const ran = await kubectl(['--context', context, ...inPod]);
+      assert.equal(ran.out, '42\n', ran.err);
+    }
   });
 
   it('still have a context for each peer when that is asked for', async () => {

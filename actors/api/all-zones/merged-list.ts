@@ -54,7 +54,7 @@ export const currentStamp = (exchange: ZonesExchange): string =>
 /** The parameters of a watch, which a list must not have. */
 const NO_WATCH = { watch: '', sendInitialEvents: '', allowWatchBookmarks: '', timeoutSeconds: '' };
 
-async function readSource(
+export async function readSource(
   exchange: ListExchange,
   { zone, namespace }: Omit<ListSource, 'revision'>,
   limit: number,

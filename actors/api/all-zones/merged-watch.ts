@@ -10,18 +10,19 @@ import type { ApiEvent, ApiResponse, EventSink } from '../request/api-request.ts
 import type { JsonObject } from '../request/json-object.ts';
 import { flag } from '../request/parameters.ts';
 import { expired } from '../status.ts';
-import { CHANGED, currentStamp, wholeList, zonesOfList } from './merged-list.ts';
+import { CHANGED, currentStamp, readSource, wholeList, zonesOfList } from './merged-list.ts';
 import type { ListExchange, MergedPage } from './merged-list.ts';
 import { ownVersion, parsePosition, printPosition, revisionIn } from './merged-version.ts';
 import type { ListPosition } from './merged-version.ts';
 import { zoneHeaders } from './missing-zones.ts';
-import { parseObject } from './zone-client.ts';
+import { isSuccess, parseObject } from './zone-client.ts';
 import {
   collectionPath,
   entriesOf,
   headOf,
   isTable,
   metadataOf,
+  mirroredIn,
   shownEntries,
   withMetadata,
   zoneRequest,
@@ -118,6 +119,39 @@ function mergedEvent(
   return { type: type as ApiEvent['type'], object: shown };
 }
 
+/**
+ * Another zone's object with the name of a deleted one. Informers know objects by name, and would lose both. Throws if
+ * a zone does not answer.
+ */
+async function namesakeOf(
+  exchange: ListExchange,
+  { sources }: ListPosition,
+  at: number,
+  event: JsonObject,
+): Promise<JsonObject | undefined> {
+  const deleted = isTable(event) ? entriesOf(event)[0]?.['object'] : event;
+  const { name, namespace = '', generateName } = metadataOf(deleted);
+  const isUnique = generateName !== undefined || exchange.kind === 'Event';
+  if (isUnique || mirroredIn(exchange, deleted) !== undefined) return undefined;
+  const selectors = [exchange.request.query.get('fieldSelector'), `metadata.name=${String(name)}`];
+  const query = { fieldSelector: selectors.filter(Boolean).join(',') };
+  const others = sources.filter(
+    (one, index) => index !== at && ['', namespace].includes(one.namespace),
+  );
+  const found = others.map(async (source) => {
+    const answer = await readSource(
+      exchange,
+      { ...source, namespace: String(namespace) },
+      1,
+      query,
+    );
+    if (!isSuccess(answer)) throw refusalOf(exchange.client, answer);
+    const entries = shownEntries(exchange, sources, source, answer.body);
+    return entries.map((entry) => eventObject(headOf(answer.body), entry));
+  });
+  return (await Promise.all(found)).flat()[0];
+}
+
 interface WatchPlan {
   readonly position: ListPosition;
   readonly initial: Iterable<ApiEvent>;
@@ -141,25 +175,36 @@ function startWatch(
     for (const stream of streams) stream.destroy();
     sink.end();
   };
-  const expire = (): void => {
-    if (isOpen) sink.event({ type: 'ERROR', object: expired(CHANGED).status });
+  const expire = (why = CHANGED): void => {
+    if (isOpen) sink.event({ type: 'ERROR', object: expired(why).status });
     close();
   };
-  const send = ({ type, object }: ApiEvent, from = { ...position, sources }): void => {
+  const send = ({ type, object }: ApiEvent): void => {
+    const from = { ...position, sources };
     if (isOpen && !sink.event({ type, object: atPosition(object as JsonObject, from) })) close();
   };
+  const pass = async (lines: readonly string[], at: number): Promise<void> => {
+    for (const line of lines) {
+      const { type, object } = parseObject(line) ?? {};
+      const revision = revisionIn(metadataOf(object)['resourceVersion']);
+      const isKnown = type === 'BOOKMARK' || CHANGES.includes(type);
+      if (!isKnown || !isObject(object) || revision === '') throw new Error('no event');
+      const event = mergedEvent(exchange, position, at, { type, object });
+      const namesake =
+        event?.type === 'DELETED' && (await namesakeOf(exchange, position, at, object));
+      sources[at] = { ...sources[at]!, revision };
+      if (event !== undefined) send(event);
+      if (namesake) send({ type: 'ADDED', object: namesake });
+    }
+    await sink.ready();
+  };
+  // Sources take turns, so that a namesake is never sent after its own deletion.
+  let turn = Promise.resolve();
   const follow = async (stream: Readable, at: number): Promise<void> => {
-    for await (const lines of linesIn(stream)) {
-      for (const line of lines) {
-        const { type, object } = parseObject(line) ?? {};
-        const revision = revisionIn(metadataOf(object)['resourceVersion']);
-        const isKnown = type === 'BOOKMARK' || CHANGES.includes(type);
-        if (!isKnown || !isObject(object) || revision === '') return expire();
-        sources[at] = { ...sources[at]!, revision };
-        const event = mergedEvent(exchange, position, at, { type, object });
-        if (event !== undefined) send(event);
-      }
-      await sink.ready();
+    try {
+      for await (const lines of linesIn(stream)) await (turn = turn.then(() => pass(lines, at)));
+    } catch {
+      expire(`the watch in zone ${sources[at]!.zone} was interrupted: list again`);
     }
   };
   const run = async (): Promise<void> => {
@@ -178,12 +223,11 @@ function startWatch(
   const mayRecover = position.missing.some(
     ({ zone, reason }) => ['unreachable', 'failed'].includes(reason) && client.isReachable(zone),
   );
-  const retry = mayRecover ? ports.clock.setTimer(FAILED_ZONE_RETRY_MS, expire) : undefined;
+  const retry = mayRecover ? ports.clock.setTimer(FAILED_ZONE_RETRY_MS, () => expire()) : undefined;
   const stopChanges = ports.onChange(check);
   check();
   void run()
     .catch(() => undefined)
-    .then(check)
     .finally(close);
   return close;
 }

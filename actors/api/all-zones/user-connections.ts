@@ -13,7 +13,7 @@ import type { User } from '../request/api-request.ts';
 import type { ZoneHttp } from './zone-http.ts';
 
 /** A zone that has not accepted the connection by then is left out, so that it does not delay the other zones. */
-const CONNECT_TIMEOUT_MS = 1_500;
+const CONNECT_TIMEOUT_MS = 1_800;
 /** The most connections that one peer serves for the users of one other zone. */
 const CONNECTIONS_LIMIT = 2_000;
 const GROUPS_LIMIT = 1_000;

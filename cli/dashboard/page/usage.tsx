@@ -24,7 +24,7 @@ export function useUsage(): Known {
       const [cpu, memory] = usagePaths(Date.now()).map((path) =>
         ask<RangeAnswer>(path, { signal }).then(podValues),
       );
-      setKnown([await cpu!, await memory!]);
+      setKnown(await Promise.all([cpu!, memory!]));
     };
     const pollAgain = (): void => void poll().catch(() => undefined);
     pollAgain();
