@@ -11,13 +11,14 @@ import { parsePosition, printPosition, revisionIn, SOURCES_LIMIT } from './merge
 import type { ListPosition, ListSource } from './merged-version.ts';
 import { missingOf, missingText, zoneHeaders } from './missing-zones.ts';
 import type { MissingZone } from './missing-zones.ts';
-import { isSuccess } from './zone-client.ts';
+import { isSuccess, textIn } from './zone-client.ts';
 import type { ZoneAnswer } from './zone-client.ts';
 import {
   collectionPath,
   headOf,
   isTable,
   metadataOf,
+  servingHome,
   shownEntries,
   zoneRequest,
 } from './zone-objects.ts';
@@ -89,7 +90,7 @@ async function readZone(
   );
 }
 
-const tokenOf = ({ body }: ZoneAnswer): string => String(metadataOf(body)['continue'] ?? '');
+const tokenOf = ({ body }: ZoneAnswer): string => textIn(metadataOf(body)['continue']);
 
 /** Where the list continues after a page of source `at`; undefined at its end. */
 function after(sources: readonly ListSource[], at: number, token: string): ListPosition['next'] {
@@ -101,7 +102,9 @@ async function firstPage(exchange: ListExchange, limit: number): Promise<MergedP
   const stamp = currentStamp(exchange);
   const partly: MissingZone[] = [];
   const asked = zonesOfList(exchange).map((zone) => readZone(exchange, zone, limit, partly));
-  const answers = (await Promise.all(asked)).flat();
+  const every = (await Promise.all(asked)).flat();
+  const atHome = every.find((answer) => answer.zone === servingHome(exchange) && isSuccess(answer));
+  const answers = atHome === undefined ? every : [atHome];
   const found = answers.filter(isSuccess);
   // An invalid selector is invalid in every zone.
   const isInvalid = answers.some(

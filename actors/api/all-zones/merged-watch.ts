@@ -15,7 +15,7 @@ import type { ListExchange, MergedPage } from './merged-list.ts';
 import { ownVersion, parsePosition, printPosition, revisionIn } from './merged-version.ts';
 import type { ListPosition } from './merged-version.ts';
 import { zoneHeaders } from './missing-zones.ts';
-import { isSuccess, parseObject } from './zone-client.ts';
+import { isSuccess, parseObject, textIn } from './zone-client.ts';
 import {
   collectionPath,
   entriesOf,
@@ -46,7 +46,7 @@ export interface WatchPorts {
 /** The object or Table of an event, with the version from which the client can resume. */
 function atPosition(object: JsonObject, position: ListPosition): JsonObject {
   const stamped = (one: unknown): JsonObject => {
-    const revision = ownVersion(String(metadataOf(one)['resourceVersion'] ?? ''));
+    const revision = ownVersion(textIn(metadataOf(one)['resourceVersion']));
     return withMetadata(one, { resourceVersion: printPosition(position, revision) });
   };
   if (!isTable(object)) return stamped(object);
@@ -59,7 +59,7 @@ function atPosition(object: JsonObject, position: ListPosition): JsonObject {
 /** An entry of a list as the object of an event. */
 function eventObject(head: JsonObject, entry: JsonObject): JsonObject {
   if (isTable(head)) return { ...head, metadata: {}, rows: [entry] };
-  const kind = String(head['kind']).replace(/List$/, '');
+  const kind = textIn(head['kind']).replace(/List$/, '');
   return { kind, apiVersion: head['apiVersion'], ...entry };
 }
 
@@ -133,7 +133,7 @@ async function namesakeOf(
   const { name, namespace = '', generateName } = metadataOf(deleted);
   const isUnique = generateName !== undefined || exchange.kind === 'Event';
   if (isUnique || mirroredIn(exchange, deleted) !== undefined) return undefined;
-  const selectors = [exchange.request.query.get('fieldSelector'), `metadata.name=${String(name)}`];
+  const selectors = [exchange.request.query.get('fieldSelector'), `metadata.name=${textIn(name)}`];
   const query = { fieldSelector: selectors.filter(Boolean).join(',') };
   const others = sources.filter(
     (one, index) => index !== at && ['', namespace].includes(one.namespace),
@@ -141,7 +141,7 @@ async function namesakeOf(
   const found = others.map(async (source) => {
     const answer = await readSource(
       exchange,
-      { ...source, namespace: String(namespace) },
+      { ...source, namespace: textIn(namespace) },
       1,
       query,
     );

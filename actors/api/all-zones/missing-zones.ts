@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { warningHeader } from '../reads/revisions.ts';
 import type { Headers } from '../request/api-request.ts';
+import { textIn } from './zone-client.ts';
 import type { ZoneAnswer, ZoneClient } from './zone-client.ts';
 import { ZONES_HEADER } from './zone-scope.ts';
 
@@ -23,7 +24,7 @@ export type MissingZone = z.infer<typeof missingZoneSchema>;
 export function missingOf({ zone, status, body, problem }: ZoneAnswer): MissingZone {
   if (problem !== undefined) return { zone, reason: problem };
   if (status === 401 || status === 403) return { zone, reason: 'refused' };
-  const detail = String(body['message'] ?? status).slice(0, WARNING_LENGTH_LIMIT);
+  const detail = (textIn(body['message']) || `status ${status}`).slice(0, WARNING_LENGTH_LIMIT);
   return { zone, reason: 'failed', detail };
 }
 

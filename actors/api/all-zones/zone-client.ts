@@ -77,6 +77,9 @@ export function parseObject(text: string): JsonObject | undefined {
   }
 }
 
+/** A text that a zone has sent; empty if the value is something else. */
+export const textIn = (value: unknown): string => (typeof value === 'string' ? value : '');
+
 function withBody(answer: ZoneAnswer, bytes: Buffer): ZoneAnswer {
   const body = parseObject(bytes.toString());
   if (body !== undefined) return { ...answer, body };

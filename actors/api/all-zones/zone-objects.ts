@@ -8,6 +8,7 @@ import type { ApiRequest } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { ResourceRoute } from '../request/route.ts';
 import type { ListSource } from './merged-version.ts';
+import { textIn } from './zone-client.ts';
 import type { ZoneClient } from './zone-client.ts';
 import type { ZoneRequest } from './zone-http.ts';
 import { shownZone, spreadOf } from './zone-scope.ts';
@@ -73,6 +74,12 @@ export function zoneRequest(
   return { target: query.size === 0 ? path : `${path}?${query.toString()}`, headers: { accept } };
 }
 
+/** The home zone, if it serves the request's kind to all zones of the namespace, as it does for custom resources. */
+export const servingHome = ({ client, kind, route }: ZonesExchange): string | undefined =>
+  kind === 'unknown' || (kind !== 'computed' && isCustom(kind))
+    ? spreadOf(client.view, route.namespace)?.home
+    : undefined;
+
 /** The zones in which this object is one and the same; undefined if it belongs to a single zone. */
 export function mirroredIn(
   { client, kind }: ZonesExchange,
@@ -81,10 +88,9 @@ export function mirroredIn(
   const { deletionTimestamp: _ending, ...metadata } = metadataOf(object);
   const spread = spreadOf(
     client.view,
-    String(metadata[kind === 'Namespace' ? 'name' : 'namespace']),
+    textIn(metadata[kind === 'Namespace' ? 'name' : 'namespace']),
   );
   if (spread === undefined || kind === 'computed') return undefined;
-  // The home zone serves the custom resources of a spread namespace to all its zones.
   if (kind === 'unknown' || isCustom(kind)) return spread;
   const { ownerReferences: owners, managedFields: fields } = metadata;
   const isWellFormed = [owners ?? [], fields ?? []].every(

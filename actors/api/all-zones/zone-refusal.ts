@@ -1,10 +1,11 @@
 // Turns the unsuccessful answers of zones into the error for the client. Pure.
 
+import { isObject } from '../../../runtime/index.ts';
 import { StatusError, unavailable } from '../status.ts';
 import type { StatusDetails } from '../status.ts';
 import { missingOf, missingText } from './missing-zones.ts';
+import { textIn } from './zone-client.ts';
 import type { ZoneAnswer, ZoneClient } from './zone-client.ts';
-import { isObject } from '../../../runtime/index.ts';
 
 /** This zone's error is unchanged. Another zone's error names that zone, and the remedy if it refused. */
 export function refusalOf(client: ZoneClient, answer: ZoneAnswer): StatusError {
@@ -12,12 +13,12 @@ export function refusalOf(client: ZoneClient, answer: ZoneAnswer): StatusError {
   if (problem !== undefined) return unavailable(missingText(missingOf(answer), client));
   const isOwn = zone === client.view.self;
   const remedy = status === 403 ? missingText(missingOf(answer), client) : `in zone ${zone}`;
-  const message = `${String(body['message'] ?? status)}${isOwn ? '' : ` (${remedy})`}`;
+  const message = `${textIn(body['message']) || status}${isOwn ? '' : ` (${remedy})`}`;
   const { causes, ...details } = isObject(body['details']) ? body['details'] : {};
   const listed = Array.isArray(causes) && { causes: causes.filter(isObject) };
   // A 401 of another zone would make the client discard credentials that are valid here.
   const isError = status >= 400 && status < 600 && (isOwn || status !== 401);
-  const reason = String(body['reason'] ?? '');
+  const reason = textIn(body['reason']);
   const about = { ...details, ...listed } as StatusDetails;
   return new StatusError(isError ? status : 502, reason, message, about);
 }

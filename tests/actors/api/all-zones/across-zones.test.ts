@@ -107,7 +107,7 @@ describe('the API across zones', () => {
       await until('the request for office', () => isAsked);
       // Time passes only once the other zones have accepted their connections.
       await ask(`${PODS}/web-aws`, { 'skein-zones': 'spread' });
-      zones.aws.clock.advance(1_999);
+      await zones.aws.clock.advance(1_999);
       assert.deepEqual(places(await asked), ['aws/web-aws', 'paris/web-paris']);
       assert.equal(missing(await asked), 'office=unreachable');
     });

@@ -135,7 +135,7 @@ async function startZone(
   const createHttp = zoneHttpAdapter(createSystemClock(), fixture.log);
   const across = withAllZones(gateway, fixture.options, federation, createHttp);
   const entrance = createUserEntrance(federation);
-  const services = { service: async () => undefined };
+  const services = { service: async () => undefined, describePod: () => undefined };
   acceptCrossZoneConnections(entrance.links, services);
   entrance.open(createHttp(across));
   return { ...fixture, across, downgrade: () => acceptCrossZoneConnections(federation, services) };
