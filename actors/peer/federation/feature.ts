@@ -1,5 +1,6 @@
 // The federation feature: links to other zones, the charter, mirroring of shared namespaces, and replica distribution.
 
+import { createUserEntrance } from '../../api/all-zones/user-connections.ts';
 import { serveCustomKinds } from '../../api/federation/custom-server.ts';
 import { serveRemoteWrites } from '../../api/federation/remote-writes.ts';
 import { dialDatagrams } from '../../node/containers/streams/dial-datagrams.ts';
@@ -47,8 +48,9 @@ export const federationFeature: Feature = {
     const { clock, random, log, api } = ports;
     const { store, objects, mesh, federation } = parts;
     const pods = { node, records: store.view, view: objects.view, mesh, streams, clock, random };
+    const users = createUserEntrance(federation);
     const closers = [
-      acceptCrossZoneConnections(federation, {
+      acceptCrossZoneConnections(users.links, {
         ...remoteConnectionHandlers({ ...pods, dial, dialDatagrams }),
         ...(api.enter !== undefined && { api: api.enter }),
       }),
@@ -59,11 +61,13 @@ export const federationFeature: Feature = {
       }),
     ];
     return {
-      onApi: (server) =>
-        void closers.push(
+      onApi: (server) => {
+        closers.push(
           serveRemoteWrites(federation, server, log.child({ part: 'gateway' })),
           serveCustomKinds(federation, server, objects.view.kinds),
-        ),
+        );
+        if (api.zoneHttp !== undefined) closers.push(users.open(api.zoneHttp(server)));
+      },
       prepareStop: () => closers.forEach((close) => close()),
     };
   },
