@@ -2,6 +2,7 @@
 
 import { hasLevelFeature } from '../../consensus/index.ts';
 import { withAllZones } from '../api/all-zones/all-zones-api.ts';
+import { withRelayedUsers } from '../api/all-zones/relayed-user.ts';
 import { createApiHandler } from '../api/api-server.ts';
 import type { ApiHandler } from '../api/api-server.ts';
 import type { ExtraResources } from '../api/extra-resources.ts';
@@ -42,7 +43,7 @@ export function createPeerApi(
     readKubeletPage: measuring.readKubeletPage,
     onAnswered: requests.record,
   };
-  const own = createApiHandler(api);
+  const own = withRelayedUsers(createApiHandler(api), api);
   const { zoneHttp } = ports.api;
   return zoneHttp === undefined ? own : withAllZones(own, api, federation, zoneHttp);
 }

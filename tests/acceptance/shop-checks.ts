@@ -16,7 +16,11 @@ const DATABASE_ZONE: Zone = 'paris';
 export async function equipLaptop(site: Site): Promise<void> {
   const clients = await clientsOf('1.36');
   if (typeof clients === 'string') assert.fail(clients);
-  const env = { KUBECTL: clients.kubectl, HELM: clients.helm!, FROM: `${site.machine('paris').root}/root` };
+  const env = {
+    KUBECTL: clients.kubectl,
+    HELM: clients.helm!,
+    FROM: `${site.machine('paris').root}/root`,
+  };
   // The authority validates at a zone that does not order the certificate.
   const script = `mkdir bin .kube examples; ln -s "$KUBECTL" "$HELM" bin
     cp "$FROM/kubeconfig" .kube/config; cp -r "$FROM/examples/shop" examples
@@ -60,12 +64,20 @@ async function shows({ site, zone }: Viewpoint, script: string, expected: RegExp
 
 async function checkWeb(from: Viewpoint): Promise<void> {
   const address = addressOf(ZONES.indexOf(from.zone));
-  await shows(from, `curl -fsS -m 5 --connect-to ::${address}: https://${SITE_NAME}/`, /Welcome to nginx/);
+  await shows(
+    from,
+    `curl -fsS -m 5 --connect-to ::${address}: https://${SITE_NAME}/`,
+    /Welcome to nginx/,
+  );
   // The Deployment counts exactly the pods that are ready in any zone.
   const counts = `k get deploy web -o jsonpath='{.status.readyReplicas} '
     k --context all get pods -l app=web 2>/dev/null | grep -c '1/1 *Running'`;
   await shows(from, counts, /^([2-9]) \1\n$/);
-  await shows(from, `k get hpa web -o jsonpath='{.status.currentMetrics[0].resource.current}'`, /averageUtilization/);
+  await shows(
+    from,
+    `k get hpa web -o jsonpath='{.status.currentMetrics[0].resource.current}'`,
+    /averageUtilization/,
+  );
   if (from.off !== undefined) return;
   const budget = `k get deploy web -o jsonpath='{.status.readyReplicas} '
     k get pdb web -o jsonpath='{.status.currentHealthy}'`;
@@ -87,8 +99,12 @@ async function checkDiagnosis({ site, zone, off }: Viewpoint): Promise<void> {
   const isRight = (output: string): boolean =>
     off === undefined
       ? !/unreachable/.test(output)
-      : new RegExp(`${off}.*unreachable`).test(output) && /StatefulSet/i.test(output) === (off === DATABASE_ZONE);
-  await eventually(() => site.machine(zone).tryRun('skein doctor'), ({ output }) => isRight(output));
+      : new RegExp(`${off}.*unreachable`).test(output) &&
+        /StatefulSet/i.test(output) === (off === DATABASE_ZONE);
+  await eventually(
+    () => site.machine(zone).tryRun('skein doctor'),
+    ({ output }) => isRight(output),
+  );
 }
 
 let lastDiscount = 50;
@@ -98,17 +114,29 @@ async function checkUpgrade(from: Viewpoint, zones: readonly Zone[]): Promise<vo
   const { site, zone, off } = from;
   const discount = ++lastDiscount;
   const hooks = off === DATABASE_ZONE ? '--no-hooks' : '';
-  await shows(from, 'k annotate placement placement --overwrite --dry-run=server checked=yes', /annotated/);
+  await shows(
+    from,
+    'k annotate placement placement --overwrite --dry-run=server checked=yes',
+    /annotated/,
+  );
   const upgrade = `helm upgrade shop examples/shop -n shop --kube-context ${zone} --set discount=${discount} ${hooks}`;
   const { code, output } = await site.onLaptop(upgrade);
   assert.equal(code, 0, `${upgrade}\n${output}`);
   for (const other of zones) {
-    await shows({ ...from, zone: other }, 'k get coupon welcome', new RegExp(`^welcome +${discount}$`, 'm'));
+    await shows(
+      { ...from, zone: other },
+      'k get coupon welcome',
+      new RegExp(`^welcome +${discount}$`, 'm'),
+    );
   }
 }
 
 /** Checks the shop from each zone that is on, and upgrades the chart from each of `upgrading`. */
-export async function checkShop(site: Site, off?: Zone, upgrading: readonly Zone[] = ZONES): Promise<void> {
+export async function checkShop(
+  site: Site,
+  off?: Zone,
+  upgrading: readonly Zone[] = ZONES,
+): Promise<void> {
   const zones = ZONES.filter((zone) => zone !== off);
   for (const zone of zones) {
     const from = { site, zone, off };

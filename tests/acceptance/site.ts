@@ -62,7 +62,11 @@ export async function startSite(names: readonly string[], files: readonly string
   const laptopHome = join(directory, 'laptop');
   mkdirSync(laptopHome);
   const network = await startNetwork(laptopHome);
-  const onLaptop = { inside: network.inside, cwd: laptopHome, env: { HOME: laptopHome, PATH: `${laptopHome}/bin:${process.env['PATH']}` } };
+  const onLaptop = {
+    inside: network.inside,
+    cwd: laptopHome,
+    env: { HOME: laptopHome, PATH: `${laptopHome}/bin:${process.env['PATH']}` },
+  };
   await shell(MAKE_CERTIFICATE, onLaptop);
   const servers = createServers(network.inside, laptopHome, debian.repository, images);
 

@@ -9,7 +9,8 @@ import { compareOutput, stepsOf } from './tutorial-page.ts';
 import { eventually } from '../until.ts';
 
 /** Read-only commands. A user repeats them until they show what the page shows. */
-const READ_ONLY = /^curl |^skein (get|why|logs) |^kubectl .*\b(get|logs) |^skein (zones|upgrade|doctor)$|'select /;
+const READ_ONLY =
+  /^curl |^skein (get|why|logs) |^kubectl .*\b(get|logs) |^skein (zones|upgrade|doctor)$|'select /;
 
 export const readTutorial = (name: string): string =>
   readFileSync(`docs/tutorials/${name}.md`, 'utf8');

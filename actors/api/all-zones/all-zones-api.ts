@@ -10,17 +10,13 @@ import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import { createTokenReview } from '../accounts/token-review.ts';
 import type { ApiHandler, UpgradeOutcome } from '../api-server.ts';
 import { authenticate, isAnonymous } from '../authentication.ts';
-import { attributesOf } from '../authorization/attributes.ts';
-import type { Attributes } from '../authorization/attributes.ts';
 import { impersonated } from '../authorization/impersonation.ts';
 import { inAskedForm } from '../content-negotiation.ts';
 import { refuseForeignSite } from '../cross-site-requests.ts';
 import { extraGroupVersion } from '../extra-resources.ts';
 import type { ApiOptions } from '../options.ts';
-import { isPrometheusPath } from '../prometheus/prometheus-path.ts';
 import { refusal } from '../request/api-request.ts';
 import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
-import { parseRoute } from '../request/route.ts';
 import type { ResourceRoute, Route } from '../request/route.ts';
 import { reviewOf } from '../reviews/review-table.ts';
 import { badRequest, fromSkeinError, StatusError } from '../status.ts';
@@ -30,7 +26,7 @@ import type { ListExchange } from './merged-list.ts';
 import { mergedLogs } from './merged-logs.ts';
 import { mergedWatch } from './merged-watch.ts';
 import type { WatchPorts } from './merged-watch.ts';
-import { withRelayRights } from './relayed-user.ts';
+import { isLogSearch, validRoute } from './request-access.ts';
 import { routedRequest, streamTarget } from './routed-request.ts';
 import { zoneClients } from './zone-client.ts';
 import type { ZoneClient, ZoneClientPorts } from './zone-client.ts';
@@ -42,32 +38,6 @@ const QUERIES = /^\/prometheus\/api\/v1\/(query|query_range|series|labels|metada
 const OF_ONE_ZONE = /^\/prometheus\/(federate|api\/v1\/(alerts|rules))$/;
 /** The resources of skein.dev whose content is about the whole federation. */
 const FEDERATION_WIDE: readonly string[] = ['zones', 'evacuations'];
-
-const isLogSearch = (route: Route): boolean =>
-  route.type === 'resource' &&
-  route.group === SKEIN_GROUP &&
-  route.plural === 'logs' &&
-  route.verb === 'list';
-
-/** The route, unless it is invalid; this zone's API reports that. */
-function validRoute({ method, path, query }: ApiRequest): Route | undefined {
-  try {
-    return parseRoute(method, path, query);
-  } catch {
-    return undefined;
-  }
-}
-
-/** The right that a request uses. Anybody may query logs and metrics, and gets what these rights allow. */
-function accessOf(route: Route, { method, query }: ApiRequest): Attributes {
-  const pods = { type: 'resource', verb: 'get', resource: 'pods', name: '' } as const;
-  if (route.type === 'path' && isPrometheusPath(route.path)) {
-    return { ...pods, group: 'metrics.k8s.io', subresource: '', namespace: '' };
-  }
-  return isLogSearch(route)
-    ? { ...pods, group: '', subresource: 'log', namespace: query.get('namespace') ?? '' }
-    : attributesOf(route, method, query);
-}
 
 function exchangeOf(
   { objects, extras }: ApiOptions,
@@ -169,16 +139,6 @@ export function withAllZones(
     },
   };
 
-  const relayed = (request: ApiRequest): ApiRequest => {
-    const { certificateUser: user } = request;
-    if (user?.name.startsWith('zone:') !== true) return request;
-    const certificateUser = withRelayRights(user, ownZone(store.view) ?? '', (as) => {
-      const route = validRoute(request);
-      return !!route && authorization.authorize(as, accessOf(route, request)).allowed;
-    });
-    return { ...request, certificateUser };
-  };
-
   /** Undefined if the request is not authenticated; this zone's API then refuses and audits it. */
   const userOf = async (request: ApiRequest): Promise<User | undefined> => {
     try {
@@ -197,7 +157,7 @@ export function withAllZones(
     if (Object.keys(charter.zones).length < 2) return undefined;
     const [route, user] = [validRoute(request), await userOf(request)];
     if (route === undefined || user === undefined) return undefined;
-    const client = clientFor({ scope, self, charter }, request, user);
+    const client = clientFor({ scope, self, charter, records: store.view }, request, user);
     return answerAcross(options, ports, { client, request, route }).catch((error: unknown) =>
       refused(options, error),
     );
@@ -205,10 +165,10 @@ export function withAllZones(
 
   const handler: ApiHandler = {
     counters: own.counters,
-    handle: (request) => (scopeOf(request) ? handleScoped(request) : own.handle(relayed(request))),
+    handle: (request) => (scopeOf(request) ? handleScoped(request) : own.handle(request)),
     upgrade: async (request) => {
       const response = await across(request);
-      if (response === undefined) return own.upgrade(relayed(request));
+      if (response === undefined) return own.upgrade(request);
       try {
         return upgradeOf(request, response);
       } catch (error) {

@@ -18,7 +18,6 @@ import {
   headOf,
   isTable,
   metadataOf,
-  servingHome,
   shownEntries,
   zoneRequest,
 } from './zone-objects.ts';
@@ -102,9 +101,7 @@ async function firstPage(exchange: ListExchange, limit: number): Promise<MergedP
   const stamp = currentStamp(exchange);
   const partly: MissingZone[] = [];
   const asked = zonesOfList(exchange).map((zone) => readZone(exchange, zone, limit, partly));
-  const every = (await Promise.all(asked)).flat();
-  const atHome = every.find((answer) => answer.zone === servingHome(exchange) && isSuccess(answer));
-  const answers = atHome === undefined ? every : [atHome];
+  const answers = (await Promise.all(asked)).flat();
   const found = answers.filter(isSuccess);
   // An invalid selector is invalid in every zone.
   const isInvalid = answers.some(

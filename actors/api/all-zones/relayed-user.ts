@@ -1,16 +1,20 @@
-// The rights of an administrator whose request comes through a zone other than their own. Pure.
+// The rights of an administrator whose request comes through a zone other than their own.
 //
 // Zone paris' administrator is `zone:paris:admin` in office, and office forwards the request as
 // `zone:office:zone:paris:admin`. Only office vouches for that, so the request gets what the administrators of both
 // paris and office may do here. A zone gains nothing by naming another zone's administrator.
 
-import type { User } from '../request/api-request.ts';
+import { ownZone } from '../../objects/federation/charter.ts';
+import type { ApiHandler } from '../api-server.ts';
+import type { ApiOptions } from '../options.ts';
+import type { ApiRequest, User } from '../request/api-request.ts';
+import { accessOf, validRoute } from './request-access.ts';
 
 const MASTERS = 'system:masters';
 const RELAYED = /^zone:([^:]+):zone:([^:]+):/;
 
 /** The user, with the group of the relaying zone's administrators if `isAllowed` holds for their own zone's. */
-export function withRelayRights(user: User, self: string, isAllowed: (as: User) => boolean): User {
+function withRelayRights(user: User, self: string, isAllowed: (as: User) => boolean): User {
   const [, relay, origin] = RELAYED.exec(user.name) ?? [];
   if (relay === undefined || !user.groups.includes(`zone:${relay}:zone:${origin}:${MASTERS}`)) {
     return user;
@@ -19,4 +23,24 @@ export function withRelayRights(user: User, self: string, isAllowed: (as: User) 
   return isAllowed({ name: user.name, groups })
     ? { ...user, groups: [...user.groups, `zone:${relay}:${MASTERS}`] }
     : user;
+}
+
+export function withRelayedUsers(
+  own: ApiHandler,
+  { store, authorization }: ApiOptions,
+): ApiHandler {
+  const relayed = (request: ApiRequest): ApiRequest => {
+    const { certificateUser: user } = request;
+    if (user?.name.startsWith('zone:') !== true) return request;
+    const certificateUser = withRelayRights(user, ownZone(store.view) ?? '', (as) => {
+      const route = validRoute(request);
+      return !!route && authorization.authorize(as, accessOf(route, request)).allowed;
+    });
+    return { ...request, certificateUser };
+  };
+  return {
+    counters: own.counters,
+    handle: (request) => own.handle(relayed(request)),
+    upgrade: (request) => own.upgrade(relayed(request)),
+  };
 }

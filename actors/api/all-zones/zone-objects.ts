@@ -1,9 +1,10 @@
 // Prepares a zone's objects and Tables for a merged response: each names its zone, and mirrors are left out. Pure.
 
 import { isObject } from '../../../runtime/index.ts';
-import { isCustom } from '../../kinds/kinds.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
-import { isMirrorable } from '../../objects/federation/mirrored-kinds.ts';
+import { isMirrorable, isOptionalKind } from '../../objects/federation/mirrored-kinds.ts';
+import { kindsAgreedBy } from '../../objects/federation/optional-kinds.ts';
+import { userDefinedKind } from '../federation/custom-holder.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { ResourceRoute } from '../request/route.ts';
@@ -74,30 +75,29 @@ export function zoneRequest(
   return { target: query.size === 0 ? path : `${path}?${query.toString()}`, headers: { accept } };
 }
 
-/** The home zone, if it serves the request's kind to all zones of the namespace, as it does for custom resources. */
-export const servingHome = ({ client, kind, route }: ZonesExchange): string | undefined =>
-  kind === 'unknown' || (kind !== 'computed' && isCustom(kind))
-    ? spreadOf(client.view, route.namespace)?.home
-    : undefined;
-
 /** The zones in which this object is one and the same; undefined if it belongs to a single zone. */
 export function mirroredIn(
-  { client, kind }: ZonesExchange,
+  { client, kind: served, route }: ZonesExchange,
   object: unknown,
 ): SpreadZones | undefined {
   const { deletionTimestamp: _ending, ...metadata } = metadataOf(object);
-  const spread = spreadOf(
-    client.view,
-    textIn(metadata[kind === 'Namespace' ? 'name' : 'namespace']),
+  const kind = served === 'unknown' ? userDefinedKind(route) : served;
+  const namespace = textIn(metadata[kind === 'Namespace' ? 'name' : 'namespace']);
+  const spread = spreadOf(client.view, namespace);
+  if (spread === undefined || kind === undefined || kind === 'computed') return undefined;
+  const { home } = spread;
+  const zones = spread.zones.filter(
+    (zone) =>
+      !isOptionalKind(kind) ||
+      kindsAgreedBy(client.view.records, namespace, [home, zone]).includes(kind),
   );
-  if (spread === undefined || kind === 'computed') return undefined;
-  if (kind === 'unknown' || isCustom(kind)) return spread;
+  if (isOptionalKind(kind) && zones.length < 2) return undefined;
   const { ownerReferences: owners, managedFields: fields } = metadata;
   const isWellFormed = [owners ?? [], fields ?? []].every(
     (list) => Array.isArray(list) && list.every(isObject),
   );
   const living = { ...(object as JsonObject), metadata } as KubernetesObject;
-  return isWellFormed && isMirrorable(kind, living) ? spread : undefined;
+  return isWellFormed && isMirrorable(kind, living) ? { home, zones } : undefined;
 }
 
 function isShown(

@@ -1,6 +1,7 @@
 // Which zones a request covers: the header that asks for other zones, and the zones that have a namespace. Pure.
 
 import { createHash } from 'node:crypto';
+import type { StoreView } from '../../../consensus/index.ts';
 import type { Charter } from '../../objects/federation/charter.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 
@@ -20,6 +21,7 @@ export interface FederationView {
   readonly scope: ZoneScope;
   readonly self: string;
   readonly charter: Charter;
+  readonly records: Pick<StoreView, 'get'>;
 }
 
 export interface SpreadZones {

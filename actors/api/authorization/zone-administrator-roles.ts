@@ -1,7 +1,7 @@
 // What the administrators of other zones may do in a spread namespace, beyond what RBAC gives them.
 //
 // The role `admin` covers neither endpoints nor custom resources, so a chart with those could be installed only in one
-// zone. And RBAC does not recognise an administrator whose request a third zone has forwarded.
+// zone.
 
 import type { PolicyRule } from 'kubernetes-types/rbac/v1.d.ts';
 import type { ServedKinds } from '../../kinds/served-kinds.ts';
@@ -12,8 +12,6 @@ import {
 } from '../../objects/federation/zone-administrators.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { RbacIndex } from './rbac-index.ts';
-
-const ADMIN = { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'admin' };
 
 const optionalRules = ({ ids, stored }: ServedKinds): readonly PolicyRule[] =>
   ids.filter(isOptionalKind).flatMap((kind) => {
@@ -32,7 +30,7 @@ export function withZoneAdministrators(
       yield* index.rolesOf(user, namespace);
       if (!user.name.startsWith('zone:') || !isBoundAdministrator(view, namespace, user)) return;
       yield {
-        rules: [...(index.rulesOf(ADMIN, '') ?? []), ...optionalRules(view.kinds())],
+        rules: optionalRules(view.kinds()),
         because: () => `RoleBinding "${ADMINISTRATORS_BINDING}/${namespace}"`,
       };
     },

@@ -39,7 +39,9 @@ export async function holderOf(
   const { namespace, name, group, version, plural } = route;
   const kind = userDefinedKind(route);
   const isForwarded = request.remoteOrigin !== undefined || request.forwardedBy !== undefined;
-  if (kind === undefined || isForwarded || !isPerson(user)) return undefined;
+  // A read across zones asks each zone for its own objects.
+  const isPart = request.isFromZone === true && request.method === 'GET';
+  if (kind === undefined || isForwarded || isPart || !isPerson(user)) return undefined;
   const served = view.kinds().at(group, version, plural);
   if (served !== undefined && served.id !== kind) return undefined;
   const zones = forwardingZones(store.view, namespace);

@@ -135,3 +135,9 @@ export function sharingOf(view: Records, namespace: string): Sharing | undefined
   if (!among.includes(self) && shared.home !== self) return undefined;
   return { ...shared, self, isHome: shared.home === self, among };
 }
+
+/** Whether this zone and `zone` both have the namespace. Zones tell each other about no other namespace. */
+export function isSharedWith(view: Records, namespace: string, zone: string): boolean {
+  const sharing = sharingOf(view, namespace);
+  return sharing !== undefined && (sharing.home === zone || sharing.among.includes(zone));
+}

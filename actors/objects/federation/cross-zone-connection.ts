@@ -5,12 +5,10 @@
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
-import type { StoreView } from '../../../consensus/index.ts';
 import { joinStreams, requestFromZone, respondToZone } from '../../../mesh/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
 import { asSkeinError, failed, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
-import { sharingOf } from './charter.ts';
 import { labelsSchema, podDescriptionSchema, REPORTED_LIMIT } from './endpoint-reports.ts';
 import type { PodDescription } from './endpoint-reports.ts';
 
@@ -57,16 +55,6 @@ const crossZoneTargetSchema = z.discriminatedUnion('to', [
   z.object({ to: z.literal('pod-description'), namespace: name, pod: name }),
 ]);
 export type CrossZoneTarget = z.input<typeof crossZoneTargetSchema>;
-
-/** Whether this zone and `zone` both have the namespace. Zones connect to, and speak about, no other namespace. */
-export function isSharedWithZone(
-  records: Pick<StoreView, 'get'>,
-  namespace: string,
-  zone: string,
-): boolean {
-  const sharing = sharingOf(records, namespace);
-  return sharing !== undefined && (sharing.home === zone || sharing.among.includes(zone));
-}
 
 const DESCRIPTION_TIMEOUT_MS = 3_000;
 

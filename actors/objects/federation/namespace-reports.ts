@@ -11,7 +11,7 @@ import { z } from 'zod';
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { KeyValue, Store, StoreView } from '../../../consensus/index.ts';
 import { watchAlways } from '../store/resumable-watch.ts';
-import { ALL_COUNTS_PREFIX, countsPrefix } from './zone-records.ts';
+import { ALL_COUNTS_PREFIX, countsPrefix, readReport } from './zone-records.ts';
 
 const REPORTS_RESOURCE = 'reports';
 
@@ -32,20 +32,13 @@ export function namespaceReport<T>(name: string, schema: z.ZodType<T>): Namespac
   const pattern = new RegExp(`^${countsPrefix('[^/]+')}([^/]+)/${REPORTS_RESOURCE}/${name}$`);
   const key: NamespaceReport<T>['key'] = (zone, namespace) =>
     `${countsPrefix(zone)}${namespace}/${REPORTS_RESOURCE}/${name}`;
-  const parse = (value: string): T | undefined => {
-    try {
-      return schema.safeParse(JSON.parse(value)).data;
-    } catch {
-      return undefined;
-    }
-  };
   return {
     key,
     namespaceOf: (at) => pattern.exec(at)?.[1],
     read: (records, zone, namespace) => {
       const kv = records.get(key(zone, namespace));
       if (kv === undefined) return undefined;
-      if (!parsed.has(kv)) parsed.set(kv, parse(kv.value));
+      if (!parsed.has(kv)) parsed.set(kv, readReport(records, kv.key, schema));
       return parsed.get(kv);
     },
   };

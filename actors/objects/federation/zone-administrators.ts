@@ -22,23 +22,10 @@ function isBound(view: Bindings, namespace: string, kind: 'User' | 'Group', name
 export const isZoneAdministrator = (view: Bindings, namespace: string, zone: string): boolean =>
   isBound(view, namespace, 'Group', administratorsOf(zone));
 
-/**
- * Whether the user is bound, under their own name or under the name that a forwarding zone gives them. That zone's word
- * counts only if its own administrators are bound, so it gains nothing by lying.
- */
-export function isBoundAdministrator(
+export const isBoundAdministrator = (
   view: Bindings,
   namespace: string,
   { name, groups }: Pick<Requester, 'name' | 'groups'>,
-): boolean {
-  const counts = (kind: 'User' | 'Group', subject: string): boolean => {
-    if (isBound(view, namespace, kind, subject)) return true;
-    const [, via, forwarded] = /^zone:([^:]+):(zone:.+)$/.exec(subject) ?? [];
-    return (
-      via !== undefined &&
-      isZoneAdministrator(view, namespace, via) &&
-      isBound(view, namespace, kind, forwarded!)
-    );
-  };
-  return counts('User', name) || groups.some((group) => counts('Group', group));
-}
+): boolean =>
+  isBound(view, namespace, 'User', name) ||
+  groups.some((group) => isBound(view, namespace, 'Group', group));

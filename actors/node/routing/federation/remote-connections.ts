@@ -5,7 +5,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
 import type { Clock, Random, Result } from '../../../../runtime/index.ts';
 import { shuffled } from '../../../../runtime/index.ts';
-import { isSharedWithZone } from '../../../objects/federation/cross-zone-connection.ts';
+import { isSharedWith } from '../../../objects/federation/charter.ts';
 import type {
   CrossZoneHandlers,
   EndpointTarget,
@@ -124,7 +124,7 @@ function routeRemoteConnections(options: RemoteConnectionOptions): CrossZoneHand
   const trackFlow = createFlowTracker(clock);
   return async (zone, target): Promise<Duplex | undefined> => {
     const { namespace, protocol } = target;
-    if (!isSharedWithZone(records, namespace, zone)) return undefined;
+    if (!isSharedWith(records, namespace, zone)) return undefined;
     let chosen: Endpoint | undefined;
     const connect = (endpoint: Endpoint): Promise<Result<Duplex>> =>
       dialEndpoint(options, (chosen = endpoint), protocol);
@@ -145,6 +145,6 @@ export const remoteConnectionHandlers = (
   service: routeRemoteConnections(options),
   describePod: (zone, namespace, name) => {
     const pod = options.view.get('Pod', namespace, name);
-    return pod && isSharedWithZone(options.records, namespace, zone) ? describePod(pod) : undefined;
+    return pod && isSharedWith(options.records, namespace, zone) ? describePod(pod) : undefined;
   },
 });

@@ -2,7 +2,7 @@
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { isSharedWithZone } from '../../../objects/federation/cross-zone-connection.ts';
+import { isSharedWith } from '../../../objects/federation/charter.ts';
 import type { ClientIdentity } from '../../../objects/federation/cross-zone-connection.ts';
 import { describePod } from '../../../objects/federation/endpoint-reports.ts';
 import type { PodDescription } from '../../../objects/federation/endpoint-reports.ts';
@@ -41,7 +41,7 @@ export function remotePodEnd(
 export function identityOfPod(records: Records, zone: string, pod: Stored<'Pod'>): ClientIdentity {
   const { namespace = '' } = pod.metadata ?? {};
   const { labels } = describePod(pod);
-  return labels !== undefined && isSharedWithZone(records, namespace, zone)
+  return labels !== undefined && isSharedWith(records, namespace, zone)
     ? { type: 'pod', namespace, labels }
     : { type: 'foreign-pod' };
 }
@@ -55,7 +55,7 @@ export function remoteClientEnd(
 ): ConnectionEnd {
   const network = networkOf(records);
   const remote = remoteEnd(network);
-  if (identity?.type === 'pod' && isSharedWithZone(records, identity.namespace, zone)) {
+  if (identity?.type === 'pod' && isSharedWith(records, identity.namespace, zone)) {
     const description = { labels: identity.labels, declared: [] };
     return remotePodEnd(view, network, identity.namespace, description);
   }

@@ -1,6 +1,8 @@
-// The conditions of a Placement about objects that stay in one zone, and about loaded images. Pure.
+// The conditions of a Placement about objects that stay in one zone, images, and inactive values. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { inactiveValues } from '../../../kinds/skein/placement-confirmation.ts';
 import { sharingOf } from '../../../objects/federation/charter.ts';
 import { localReport } from '../../../objects/federation/local-objects.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
@@ -80,4 +82,11 @@ export function imagesCondition(
   const { name, zone } = used.get(ignored.name)!;
   const message = `${zone} and ${ignored.zone} have loaded different images as ${name}, and all zones run that of ${zone}: unload one of them, or use a new tag`;
   return { status: 'False', reason: 'Diverged', message };
+}
+
+/** Undefined if Skein acts on all values of the Placement. */
+export function activeCondition(placement: Stored<'Placement'>): PlacementCondition | undefined {
+  const inactive = inactiveValues(placement);
+  const message = inactive.map((value) => value.message).join('; ');
+  return inactive[0] && { status: 'False', reason: inactive[0].reason, message };
 }

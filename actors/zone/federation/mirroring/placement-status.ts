@@ -11,13 +11,14 @@ import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
+import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { watchReports } from '../../../objects/federation/namespace-reports.ts';
-import { failoverStateOf, failoverStatesPrefix } from '../../../objects/federation/zone-records.ts';
+import { failoverStatesPrefix } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import type { MirrorConflict, NameList } from './mirror-conflict.ts';
 import { conflictOf, conflictsPrefix, listed, needsKey, needsPrefix } from './mirror-conflict.ts';
-import { imagesCondition, spreadCondition } from './placement-conditions.ts';
+import { activeCondition, imagesCondition, spreadCondition } from './placement-conditions.ts';
 import { spreadOf } from './spreading.ts';
 import { volumeCondition } from './volume-status.ts';
 
@@ -73,7 +74,7 @@ function verdictOn(
   const sharing = sharingOf(records, namespace);
   const { home = ownZone(records) ?? 'this zone', among = [], leaving = [] } = sharing ?? {};
   const others = among.filter((zone) => zone !== home);
-  const unreachable = others.filter((zone) => failoverStateOf(records, zone)?.state === 'silent');
+  const unreachable = others.filter((zone) => isZoneLost(records, zone));
   if (unreachable.length > 0) {
     const message = `${unreachable.join(', ')} is unreachable or has no quorum: \`skein doctor\` says what has stopped`;
     return { reason: 'ZoneUnreachable', message };
@@ -118,6 +119,7 @@ function reconcile(view: ObjectView, records: StoreView, key: string, nowMs: num
   const others = {
     Volumes: volumeCondition(view, records, namespace),
     Spread: spreadCondition(records, namespace),
+    Active: activeCondition(placement),
     Images: imagesCondition(view, records, namespace),
   };
   const conditions = Object.entries(others).reduce(

@@ -11,17 +11,11 @@ import {
   namespaceOf,
   canBeMirrored,
 } from '../../../objects/federation/mirrored-kinds.ts';
-import { charterOf, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterOf, isSharedWith, sharingOf } from '../../../objects/federation/charter.ts';
 import { countsPrefix, distributionPrefix } from '../../../objects/federation/zone-records.ts';
 import { conflictKey, needsKey } from './mirror-conflict.ts';
 
 type Records = Pick<StoreView, 'get'>;
-
-/** Whether both this zone and `zone` have the namespace. */
-export function isSharedWith(view: Records, namespace: string, zone: string): boolean {
-  const sharing = sharingOf(view, namespace);
-  return sharing !== undefined && (sharing.home === zone || sharing.among.includes(zone));
-}
 
 /** The terms of the namespaces that both zones have. */
 export function sharedWith(view: Records, zone: string): ReadonlyMap<string, number> {

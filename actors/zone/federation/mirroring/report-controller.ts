@@ -1,7 +1,7 @@
 // Writes this zone's reports on each spread namespace: the kinds that it mirrors, what stays here, and loaded images.
 
 import { hasLevelFeature, levelKey, prefixEnd } from '../../../../consensus/index.ts';
-import type { Operation, Store, StoreView } from '../../../../consensus/index.ts';
+import type { Store, StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { charterKey, charterOf, sharingOf } from '../../../objects/federation/charter.ts';
@@ -16,7 +16,7 @@ import {
   reportedRegistries,
   WORKLOAD_KINDS,
 } from '../../../objects/federation/spread-images.ts';
-import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
+import { ALL_COUNTS_PREFIX, updateRecord } from '../../../objects/federation/zone-records.ts';
 import { imageSettings, imageSettingsKey } from '../../../objects/images/image-settings.ts';
 import { LOADED_PREFIX } from '../../../objects/images/loaded-images.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
@@ -57,12 +57,13 @@ function reconcile(view: ObjectView, records: StoreView, namespace: string): Pla
           [registriesReport, reportedRegistries(view, records, namespace)],
         ] as const)),
   ];
-  const success = reports.flatMap(([report, content]): readonly Operation[] => {
-    const key = report.key(self, namespace);
-    const value = Object.keys(content).length === 0 ? undefined : JSON.stringify(content);
-    if (value === records.get(key)?.value) return [];
-    return [value === undefined ? { type: 'delete', key } : { type: 'put', key, value }];
-  });
+  const success = reports.flatMap(([report, content]) =>
+    updateRecord(
+      records,
+      report.key(self, namespace),
+      Object.keys(content).length === 0 ? undefined : content,
+    ),
+  );
   return success.length === 0 ? NO_PLAN : { writes: [], also: { compare: [], success } };
 }
 

@@ -4,7 +4,12 @@
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import {
+  charterOf,
+  ownZone,
+  isSharedWith,
+  sharingOf,
+} from '../../../objects/federation/charter.ts';
 import { syncedNamespacesPrefix } from '../../../objects/federation/home-zone.ts';
 import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
 import { ALL_COUNTS_PREFIX, distributionPrefix } from '../../../objects/federation/zone-records.ts';
@@ -12,7 +17,7 @@ import type { Change } from './change-stream.ts';
 import { acceptedPrefix, conflictsPrefix, needsPrefix } from './mirror-conflict.ts';
 import { syncedNamespacesOf } from './stream-cursor.ts';
 import { takenPrefix } from './former-home.ts';
-import { isSharedWith, rangeOf } from './published-keys.ts';
+import { rangeOf } from './published-keys.ts';
 
 /** Key prefixes whose next path segment is a namespace. */
 const BY_NAMESPACE = [distributionPrefix, takenPrefix, acceptedPrefix];

@@ -13,7 +13,7 @@ import type { KindId } from '../../../kinds/kinds.ts';
 import { isOptionalKind } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsAgreedBy } from '../../../objects/federation/optional-kinds.ts';
 import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
-import { ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { ownZone, isSharedWith, sharingOf } from '../../../objects/federation/charter.ts';
 import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
 import { compare } from './comparison.ts';
 import type { Comparison, Listed } from './comparison.ts';
@@ -33,7 +33,7 @@ import { findUnreplicatedWrites } from './unreplicated-writes.ts';
 import { openReplays, replay, yieldedCreations } from './write-replay.ts';
 import type { ReplayWrite } from './write-replay.ts';
 import { altersObject } from './rollback.ts';
-import { isSharedWith, publishedNamespace, rangeOf } from './published-keys.ts';
+import { publishedNamespace, rangeOf } from './published-keys.ts';
 import type { MirrorWriterDependencies } from './mirror-writer.ts';
 import { createMirrorWriter } from './mirror-writer.ts';
 

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { withAllZones } from '../../../../actors/api/all-zones/all-zones-api.ts';
+import { withRelayedUsers } from '../../../../actors/api/all-zones/relayed-user.ts';
 import { createUserEntrance } from '../../../../actors/api/all-zones/user-connections.ts';
 import type { ApiHandler } from '../../../../actors/api/api-server.ts';
 import type { ExtraResource } from '../../../../actors/api/extra-resources.ts';
@@ -133,7 +134,12 @@ async function startZone(
         : fixture.gateway.handle(asked),
   };
   const createHttp = zoneHttpAdapter(createSystemClock(), fixture.log);
-  const across = withAllZones(gateway, fixture.options, federation, createHttp);
+  const across = withAllZones(
+    withRelayedUsers(gateway, fixture.options),
+    fixture.options,
+    federation,
+    createHttp,
+  );
   const entrance = createUserEntrance(federation);
   const services = { service: async () => undefined, describePod: () => undefined };
   acceptCrossZoneConnections(entrance.links, services);
