@@ -29,7 +29,10 @@ const WAN = { latencyMinMs: 20, latencyMaxMs: 40 };
 export async function raiseZones(
   seed: number,
   sizes: Readonly<Record<string, number>>,
-  options: Pick<ClusterOptions, 'notifyReceiver'> = {},
+  {
+    level = NEWEST_LEVEL,
+    ...options
+  }: Pick<ClusterOptions, 'notifyReceiver'> & { readonly level?: number } = {},
 ): Promise<TiedZones> {
   const simulation = createSimulation(seed);
   const guests = createSimulatedNetwork(simulation);
@@ -66,7 +69,7 @@ export async function raiseZones(
     const leader = () =>
       cluster.up().find(({ life }) => life.peer.store.status().role === 'leader')?.life.peer;
     const success = [
-      put(levelKey, String(NEWEST_LEVEL)),
+      put(levelKey, String(level)),
       put(charterKey, JSON.stringify(charter)),
       put(ownZoneKey, name),
     ];

@@ -6,6 +6,7 @@ import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { writeResponse } from '../../api/federation/write-protocol.ts';
 import type { ForwardedWriteRequest } from '../../api/federation/write-protocol.ts';
+import type { Status } from '../../api/status.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import type { ReplayedWrite, ReplayWrite } from '../../zone/federation/mirroring/write-replay.ts';
 
@@ -54,7 +55,8 @@ export const createWriteReplayer =
     if (!answered.ok) return answered;
     const { status, body } = answered.value;
     if (status < 300) return ok((JSON.parse(body) as KubernetesObject).metadata?.uid ?? '');
-    const { message = `status ${status}` } = JSON.parse(body) as { readonly message?: string };
-    const code = status >= 500 || status === 429 ? 'unavailable' : 'conflict';
+    const { message = `status ${status}`, reason } = JSON.parse(body) as Partial<Status>;
+    const isTransient = status >= 500 || status === 429;
+    const code = isTransient ? 'unavailable' : reason === 'Conflict' ? 'conflict' : 'forbidden';
     return failed(new SkeinError(code, `${write.home} refused it: ${message}`));
   };

@@ -158,10 +158,12 @@ describe('a custom kind that zones opt in to', () => {
     assert.deepEqual(warnings, []);
     await shop.send('office', 'PATCH', `${COUPONS}/spring`, { spec: { percent: 5 } });
     await shop.send('london', 'PATCH', `${COUPONS}/spring/status`, { status: { by: 'london' } });
-    await shop.send('paris', 'PATCH', `${COUPONS}/spring/status`, { status: { by: 'paris' } });
+    await shop.send('paris', 'PATCH', `${COUPONS}/spring/status`, { status: { atHome: true } });
     await shop.zones.pass(2_000);
     const { body } = await shop.send('london', 'GET', `${COUPONS}/spring`);
     assert.deepEqual([body.spec, body.status], [{ percent: 5 }, { by: 'london' }]);
+    const ofStatus = body.metadata.managedFields.filter((entry: object) => 'subresource' in entry);
+    assert.doesNotMatch(JSON.stringify(ofStatus), /f:atHome/);
     assert.deepEqual(stored(shop), [2, 2, 0]);
   });
 

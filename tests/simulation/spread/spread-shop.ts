@@ -25,7 +25,7 @@ export type SpreadShop = Awaited<ReturnType<typeof spreadShop>>;
 
 /** The zones in `outdated` stay at format level 2. */
 export async function spreadShop(seed: number, outdated: readonly string[] = []) {
-  const zones = await raiseZones(seed, { paris: 1, london: 1, office: 1 });
+  const zones = await raiseZones(seed, { paris: 1, london: 1, office: 1 }, { level: 2 });
   const peer = (zone: string) => zones.of(zone).up()[0]!.life.peer;
   const view = (zone: string) => peer(zone).objects.view;
   const records = (zone: string) => peer(zone).store.view;

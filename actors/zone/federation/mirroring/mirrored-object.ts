@@ -55,6 +55,16 @@ function metadataOf(original: ObjectMeta, here: ObjectMeta): ObjectMeta {
   ) as ObjectMeta;
 }
 
+/** Each zone writes its own status, so it keeps its own record of who has written it. */
+function withOwnStatusManagers(metadata: ObjectMeta, here: ObjectMeta = {}): ObjectMeta {
+  const { managedFields: theirs = [], ...rest } = metadata;
+  const managedFields = [
+    ...theirs.filter(({ subresource }) => subresource !== 'status'),
+    ...(here.managedFields ?? []).filter(({ subresource }) => subresource === 'status'),
+  ];
+  return managedFields.length === 0 ? rest : { ...rest, managedFields };
+}
+
 /** Each zone allocates its own addresses and ports. A headless Service is headless in every zone. */
 function serviceSpec(original: ServiceSpec, here: ServiceSpec | undefined): ServiceSpec {
   const {
@@ -153,7 +163,7 @@ export function mirrorOf(
   const retained = here === undefined && finalizers !== undefined ? { finalizers } : {};
   return {
     ...object,
-    metadata: { ...metadata, ...retained },
+    metadata: { ...withOwnStatusManagers(metadata, here?.metadata), ...retained },
     ...(own === undefined ? {} : { status: own }),
   };
 }

@@ -163,7 +163,7 @@ export async function mirrorZone(
     }
     for (const one of openReplays(objects.view, records, namespace, zone)) {
       const outcome = await replay(one, deps.writeLate);
-      if (outcome.length === 0) break;
+      if (outcome === undefined) break;
       await writeHere(outcome);
     }
     if (needsList(namespace)) askAgain(namespace);

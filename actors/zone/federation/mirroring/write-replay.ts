@@ -43,7 +43,7 @@ export interface ReplayedWrite {
 
 /**
  * Sends a write to a home zone, and resolves with the object's uid there. Errors: unavailable and timeout are transient;
- * any other is the reason for refusal.
+ * conflict, if the precondition failed; any other is the reason for refusal.
  */
 export type ReplayWrite = (write: ReplayedWrite) => Promise<Result<string>>;
 
@@ -106,8 +106,11 @@ export const yieldedCreations = (
     return holdsData ? [why] : [why, adopted(replay, theirs.uid)];
   });
 
-/** Resolves with the records to write; none if the write should be tried again later. */
-export async function replay(one: Replay, write: ReplayWrite): Promise<readonly Change[]> {
+/** Resolves with the records to write: none to try this write again later, and undefined if the home zone is away. */
+export async function replay(
+  one: Replay,
+  write: ReplayWrite,
+): Promise<readonly Change[] | undefined> {
   const { view, key, edit } = one;
   const planned = edit.isNew === true ? planCreation(one) : planChange(one);
   if (typeof planned === 'string') return [settled(one, planned)];
@@ -116,7 +119,10 @@ export async function replay(one: Replay, write: ReplayWrite): Promise<readonly 
   const version = planned.object?.apiVersion?.split('/').at(-1) ?? stored.version;
   const done = await write({ home: edit.home, key, names: { ...stored, version }, ...planned });
   if (done.ok) return [settled(one), ...(edit.isNew === true ? [adopted(one, done.value)] : [])];
-  return TRANSIENT_ERRORS.includes(done.error.code) ? [] : [settled(one, done.error.message)];
+  const { code, message } = done.error;
+  if (TRANSIENT_ERRORS.includes(code)) return undefined;
+  // Perhaps only the status has changed. The mirror will show that.
+  return code === 'conflict' ? [] : [settled(one, message)];
 }
 
 /** The write to send, or why there is none. */
