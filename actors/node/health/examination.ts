@@ -25,7 +25,6 @@ import { doctorProtocol } from './doctor-actor.ts';
 import type { DoctorMessage } from './doctor-actor.ts';
 import { extensionServers } from './extension-servers.ts';
 import type { ExtensionServer } from './extension-servers.ts';
-import type { Finding } from './finding.ts';
 import { readPeerReport } from './peer-report.ts';
 import type { PeerReport } from './peer-report.ts';
 import { sandboxFailures } from './sandbox-failures.ts';
@@ -58,6 +57,15 @@ interface PendingRollback {
   readonly zone: string;
 }
 
+/** A finding that concerns no peer of this zone. */
+export interface FederationProblem {
+  readonly check: string;
+  readonly severity: 'fault' | 'note';
+  readonly about?: string;
+  readonly sentence: string;
+  readonly remedy?: string;
+}
+
 /** The data for all checks. */
 export interface Examination {
   /** The peers that answered, sorted by name. */
@@ -75,7 +83,7 @@ export interface Examination {
   /** Zone failures for which another zone has too little capacity. */
   readonly losses?: readonly FailoverShortfall[] | undefined;
   /** Findings about other zones, and about Placements. */
-  readonly federation?: readonly Finding[] | undefined;
+  readonly federation?: readonly FederationProblem[] | undefined;
   readonly rollbacks?: readonly PendingRollback[] | undefined;
   /** Machines that should serve Ingresses and do not. */
   readonly closedNodes?: readonly ClosedNode[];
@@ -147,7 +155,7 @@ export interface ExaminationDependencies {
   readonly register?: RaftMembership;
   readonly backup?: () => BackupProblem | undefined;
   readonly losses?: () => readonly FailoverShortfall[];
-  readonly federation?: () => readonly Finding[];
+  readonly federation?: () => readonly FederationProblem[];
   readonly rollbacks?: () => readonly PendingRollback[];
   readonly proxy?: () => ProxyReport;
 }

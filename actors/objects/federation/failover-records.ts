@@ -34,3 +34,17 @@ function absenceOf(view: Records, zone: string, order: string): Absence | undefi
   if (entry.isDrained === true) return { state: 'drained', covered: 1 };
   return failedOver === 0 ? undefined : { state: 'returning', covered: failedOver };
 }
+
+/** A lost zone, as alerts and the doctor describe it. */
+export interface ZoneOutage {
+  readonly zone: string;
+  /** When the zone failed over; undefined if it has not yet. */
+  readonly sinceMs: number | undefined;
+  /** False for a witness or an evacuated zone with which nothing stopped. */
+  readonly isCritical: boolean;
+  /** What happened to the zone. */
+  readonly title: string;
+  /** What stopped with it. */
+  readonly effect: string;
+  readonly remedy: string;
+}

@@ -3,7 +3,7 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../mesh/index.ts';
 import { inactiveValues } from '../../kinds/skein/placement-confirmation.ts';
-import type { Finding } from '../../node/health/finding.ts';
+import type { FederationProblem } from '../../node/health/examination.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import {
   isRemoved,
@@ -20,13 +20,12 @@ export function federationFindings(
   records: Pick<StoreView, 'get'>,
   zones: readonly ZoneObservation[],
   monotonicMs: number,
-): readonly Finding[] {
-  const fault = { check: 'zone unreachable', severity: 'fault', peers: [] } as const;
+): readonly FederationProblem[] {
+  const fault = { check: 'zone unreachable', severity: 'fault' } as const;
   const inactive = view.list('Placement').flatMap((placement) =>
-    inactiveValues(placement).map(({ message }): Finding => ({
+    inactiveValues(placement).map(({ message }): FederationProblem => ({
       check: 'zones',
       severity: 'note',
-      peers: [],
       sentence: `in the Placement of ${placement.metadata?.namespace}, ${message}`,
     })),
   );

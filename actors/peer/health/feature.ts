@@ -3,6 +3,8 @@
 import type { ApiCounters } from '../../api/options.ts';
 import { doctorActor, doctorProtocol } from '../../node/health/doctor-actor.ts';
 import type { SurveyMachine } from '../../node/health/machine-survey.ts';
+import { zoneOutages } from '../../zone/federation/distribution/zone-outages.ts';
+import { whileFederated } from '../../zone/federation/while-federated.ts';
 import { alertDuties, alertRules } from '../../zone/health/alert-duties.ts';
 import { zoneAlertsDuty } from '../../zone/health/zone-alerts-actor.ts';
 import type { Feature, RunningPeer } from '../feature.ts';
@@ -26,7 +28,14 @@ export const healthFeature: Feature = {
             parts.objects,
             alertWork(parts, api.notifyReceiver, readLog, clock),
           ),
-          zoneAlertsDuty(parts),
+          zoneAlertsDuty(
+            {
+              ...parts,
+              outages: () =>
+                zoneOutages(parts.objects.view, parts.store.view, parts.federation.zones()),
+            },
+            whileFederated(parts.store),
+          ),
         ],
   recordRules: () => alertRules,
   start: (peer) => {

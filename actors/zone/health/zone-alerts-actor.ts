@@ -12,13 +12,11 @@ import type {
   ZoneQueryPorts,
   ZoneResponses,
 } from '../../objects/federation/zone-queries.ts';
+import type { ZoneOutage } from '../../objects/federation/failover-records.ts';
 import type { Objects, ObjectView } from '../../objects/objects.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import type { DutyDefinition, Fence } from '../duties/duty.ts';
+import type { DutyDefinition, DutyNeed, Fence } from '../duties/duty.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
-import { zoneOutages } from '../federation/distribution/zone-outages.ts';
-import type { ZoneOutage } from '../federation/distribution/zone-outages.ts';
-import { whileFederated } from '../federation/while-federated.ts';
 import { alertOf, firingIn, firingKey, idOf } from './alert.ts';
 
 export const ZONE_ALERTS_DUTY = 'zone-alerts';
@@ -45,6 +43,7 @@ export const alertReport = (
 interface ZoneAlertDependencies extends Pick<ZoneQueryPorts, 'federation'> {
   readonly store: Store;
   readonly objects: Pick<Objects, 'view'>;
+  readonly outages: () => readonly ZoneOutage[];
 }
 
 interface ZoneAlertArguments extends ZoneAlertDependencies {
@@ -65,9 +64,9 @@ type ZoneAlertMessage =
 
 const CHECK: ZoneAlertMessage = { type: 'check' };
 
-function outagesOf({ objects, store, federation }: ZoneAlertState) {
+function outagesOf({ objects, store, outages: read }: ZoneAlertState) {
   const { hasReceiver, alertsAbout } = alertReport(objects.view, store.view);
-  const outages = hasReceiver ? zoneOutages(objects.view, store.view, federation.zones()) : [];
+  const outages = hasReceiver ? read() : [];
   return { outages, alertsAbout, fresh: outages.filter(({ zone }) => !alertsAbout.includes(zone)) };
 }
 
@@ -157,11 +156,11 @@ const zoneAlertsActor: Actor<ZoneAlertMessage, ZoneAlertState, ZoneAlertArgument
   },
 };
 
-export const zoneAlertsDuty = (deps: ZoneAlertDependencies): DutyDefinition => ({
+export const zoneAlertsDuty = (deps: ZoneAlertDependencies, need: DutyNeed): DutyDefinition => ({
   name: ZONE_ALERTS_DUTY,
   writes: {},
   levelFeature: 'zone-reports',
-  need: whileFederated(deps.store),
+  need,
   spawn: (spawn, fence) =>
     spawn(workName(ZONE_ALERTS_DUTY, fence), zoneAlertsActor, { ...deps, fence }, WORK_SUPERVISION),
 });

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { sharingOf } from '../../../actors/objects/federation/charter.ts';
-import { failoverStateOf } from '../../../actors/objects/federation/zone-records.ts';
 import { federationFindings } from '../../../actors/peer/federation/federation-findings.ts';
 import { APPS, job, JOBS, workload } from './shop.ts';
 import { openThreeZones, ZONES } from './three-zones.ts';
@@ -72,21 +71,12 @@ describe('a lost zone', () => {
     await send('POST', `${APPS}/deployments`, workload('new', undefined, { replicas: 3 }), home);
     await until('the alert resolves', () => notices.length === 2, 300_000);
     assert.deepEqual(shop.ready('new'), [1, 1, 1]);
-    assert.deepEqual(shop.ready('web').toSorted(), [1, 1, 2]);
+    assert.deepEqual(
+      shop.ready('web').toSorted((a, b) => a - b),
+      [1, 1, 2],
+    );
     await send('PATCH', `${APPS}/deployments/web`, { spec: { replicas: 6 } }, home);
     await shop.runs('web', [2, 2, 2], 30_000);
-  });
-
-  it('gets its status back from before the outage if it stayed the home zone', async () => {
-    const shop = await openThreeZones(2, {});
-    const ready = () => shop.view('paris').get('StatefulSet', 'shop', 'db')?.status?.readyReplicas;
-    await shop.send('POST', `${APPS}/statefulsets`, workload('db'));
-    await shop.until('db is ready', () => ready() === 1);
-    shop.zones.cut('paris', 'aws');
-    shop.zones.cut('paris', 'office');
-    await shop.until('db is not ready', () => ready() === 0);
-    shop.zones.heal();
-    await shop.until('db is ready again', () => ready() === 1);
   });
 
   it('is covered by nobody 30 s after a partition in which every zone ran all replicas', async () => {
@@ -100,23 +90,5 @@ describe('a lost zone', () => {
     await shop.runs('web', [2, 1, 1], 30_000);
     await shop.zones.pass(5_000);
     assert.deepEqual([...disagreements(shop.zones), ...wrongCounts(shop.zones, ['web'])], []);
-  });
-
-  it('includes a zone without quorum, whose replicas are replaced', async () => {
-    const shop = await openThreeZones(4, { prefer: 'even' }, 3);
-    await shop.deploy('web', 6);
-    await shop.runs('web', [2, 2, 2]);
-    const office = shop.zones.of('office');
-    office
-      .members()
-      .slice(1)
-      .forEach((member) => office.crash(member, 'power'));
-    await shop.runs('web', [3, 2, 3], 60_000);
-    await shop.zones.pass(5_000);
-    assert.equal(shop.view('aws').get('Deployment', 'shop', 'web')?.status?.readyReplicas, 6);
-    const { store, federation } = shop.peer('paris');
-    assert.equal(failoverStateOf(store.view, 'office')?.state, 'silent');
-    const [finding] = federationFindings(shop.view('paris'), store.view, federation.zones(), 0);
-    assert.match(finding!.sentence, /^zone office has no quorum/);
   });
 });

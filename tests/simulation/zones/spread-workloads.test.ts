@@ -1,15 +1,7 @@
-// Disruption budgets, autoscaling, prices and rebalancing in a namespace that is spread over three zones.
+// Disruption budgets, autoscaling and evacuation in a namespace that is spread over three zones.
 
 import assert from 'node:assert/strict';
-import { distributionOf } from '../../../actors/objects/federation/zone-records.ts';
-import { openThreeZones, ZONES } from './three-zones.ts';
-
-const BUDGETS = '/apis/policy/v1/namespaces/shop/poddisruptionbudgets';
-const WEB = { resource: 'deployments', namespace: 'shop', name: 'web' } as const;
-const budget = (spec: object) => ({
-  metadata: { name: 'web' },
-  spec: { selector: { matchLabels: { app: 'web' } }, ...spec },
-});
+import { budget, BUDGETS, openThreeZones, ZONES } from './three-zones.ts';
 
 describe('a Deployment in three zones', () => {
   it('keeps its disruption budget when all zones evict at once, and while a zone is unreachable', async () => {
@@ -70,45 +62,5 @@ describe('a Deployment in three zones', () => {
     await shop.runs('web', [0, 2, 1]);
     await shop.evacuate('office');
     await shop.runs('web', [1, 0, 2]);
-  });
-
-  it('moves one replica at a time when prices change, within its disruption budget', async () => {
-    const shop = await openThreeZones(3, { rebalance: 'slowly' });
-    await shop.setPrices({ aws: 0.3, office: 0.02, paris: 0.1 });
-    await shop.deploy('web', 3);
-    await shop.send('POST', BUDGETS, budget({ maxUnavailable: 0 }));
-    await shop.runs('web', [0, 2, 1]);
-    const price = () => distributionOf(shop.peer('paris').store.view, WEB)!.prices!['office']!;
-    const before = price();
-    await shop.setPrices({ office: 9 });
-    await shop.until('the price is current', () => price() > before * 100, 15_000);
-    const why = await shop.send(
-      'GET',
-      '/apis/skein.dev/v1/namespaces/shop/explanations/deployments.web',
-    );
-    assert.ok(
-      JSON.stringify(why.body).includes(
-        `3 replicas in 2 zones, for ${Number((price() * 2).toPrecision(2))}`,
-      ),
-      JSON.stringify(why.body),
-    );
-    await shop.zones.pass(70_000);
-    assert.deepEqual(shop.ready('web'), [0, 2, 1]);
-
-    await shop.send('PATCH', `${BUDGETS}/web`, { spec: { maxUnavailable: 1 } });
-    const totals = new Set<number>();
-    await shop.until(
-      'the office is empty',
-      () => {
-        totals.add(shop.ready('web').reduce((a, b) => a + b));
-        return shop.ready('web').join() === '1,0,2';
-      },
-      400_000,
-    );
-    assert.deepEqual([...totals].sort(), [3, 4]);
-    await shop.zones.pass(20_000);
-    const revision = shop.peer('aws').store.view.revision();
-    await shop.zones.pass(70_000);
-    assert.equal(shop.peer('aws').store.view.revision(), revision);
   });
 });

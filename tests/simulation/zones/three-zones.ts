@@ -13,6 +13,12 @@ import { APPS, PLACEMENTS, workload } from './shop.ts';
 
 export const ZONES = ['aws', 'office', 'paris'];
 
+export const BUDGETS = '/apis/policy/v1/namespaces/shop/poddisruptionbudgets';
+export const budget = (spec: object) => ({
+  metadata: { name: 'web' },
+  spec: { selector: { matchLabels: { app: 'web' } }, ...spec },
+});
+
 export async function openThreeZones(seed: number, spec: object, officePeers = 1) {
   const notices: { readonly by: string; readonly notice: AlertNotification }[] = [];
   const zones = await raiseZones(

@@ -11,7 +11,8 @@ export const zoneLossCheck: Check = ({ losses = [] }) =>
     remedy: `add machines in ${other}, or run fewer replicas; skein evacuate ${zone} --plan shows which ones`,
   }));
 
-export const federationCheck: Check = ({ federation = [] }) => federation;
+export const federationCheck: Check = ({ federation = [] }) =>
+  federation.map((problem) => ({ ...problem, peers: [] }));
 
 export const rollbackCheck: Check = ({ rollbacks = [] }) =>
   rollbacks.map(({ namespace, home, zone }) => ({

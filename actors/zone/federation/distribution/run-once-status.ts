@@ -153,7 +153,7 @@ function reconcile(view: ObjectView, records: Records, path: string, nowMs: numb
   const named = isMirror ? workload : annotated(workload, zone);
   const object = sameJson(status, known) ? named : { ...named, status };
   return plan(
-    object === workload ? [] : [{ type: 'update', kind, object } as ObjectWrite],
+    object === workload ? [] : [{ type: 'update', kind, object }],
     isMirror && zone === self ? object : undefined,
     saved && { ...workload, status: saved },
   );

@@ -3,6 +3,7 @@
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../../mesh/index.ts';
 import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
+import type { ZoneOutage } from '../../../objects/federation/failover-records.ts';
 import { failoverStateOf } from '../../../objects/federation/zone-records.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { stoppingWith } from './stopping-workloads.ts';
@@ -11,19 +12,6 @@ type Records = Pick<StoreView, 'get'>;
 
 /** The most workloads that a description names. */
 const NAMED_LIMIT = 20;
-
-export interface ZoneOutage {
-  readonly zone: string;
-  /** When the zone failed over; undefined if it has not yet. */
-  readonly sinceMs: number | undefined;
-  /** False for a witness or an evacuated zone with which nothing stopped. */
-  readonly isCritical: boolean;
-  /** What happened to the zone. */
-  readonly title: string;
-  /** What stopped with it. */
-  readonly effect: string;
-  readonly remedy: string;
-}
 
 /** Whether the other zones have removed this zone: it has learned so, or they refuse its links. */
 export function isRemoved(records: Records, zones: readonly ZoneObservation[]): boolean {

@@ -3,6 +3,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import * as fc from 'fast-check';
 import type { Offer, Tranche } from '../../../../../actors/objects/federation/capacity-offers.ts';
+import { bestMove } from '../../../../../actors/zone/federation/distribution/zone-rebalancing.ts';
 import { decideDistribution } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
 import type { DistributionRequest } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
 
@@ -46,6 +47,22 @@ describe('the selection of capacity offers', () => {
     deepEqual(copies, { aws: 0, office: 11, paris: 9 });
     deepEqual(standIns, { office: { aws: 1, paris: 10 }, paris: { aws: 1, office: 8 } });
     deepEqual(prices, { aws: 0.031, office: 0, paris: 0.009 });
+  });
+
+  it('moves a running replica only if that saves a tenth and keeps atLeast', () => {
+    const moveAt = (price: number, copies: Record<string, number>) =>
+      bestMove(
+        copies,
+        wish(3, {
+          office: offer([[9, price]], [[2, price]]),
+          paris: offer([[9, 1]], [[1, 1]]),
+          aws: offer([[9, 3]]),
+        }),
+      );
+    deepEqual(moveAt(1.05, { aws: 0, office: 2, paris: 1 }), undefined);
+    deepEqual(moveAt(2, { aws: 0, office: 2, paris: 1 }), { from: 'office', to: 'paris' });
+    deepEqual(moveAt(2, { aws: 0, office: 1, paris: 2 }), undefined);
+    deepEqual(moveAt(9, { aws: 0, office: 1, paris: 2 }), { from: 'office', to: 'aws' });
   });
 
   it('removes replicas where they cost most, and keeps a second zone', () => {
