@@ -53,9 +53,10 @@ interface Viewpoint {
   readonly off: Zone | undefined;
 }
 
-/** Waits until the script succeeds on the laptop with such output. `k` is kubectl in the zone's context. */
+/** Waits until the script succeeds on the laptop with such output. `k` is kubectl for the zone, and `all` for all zones through it. */
 async function shows({ site, zone }: Viewpoint, script: string, expected: RegExp): Promise<void> {
-  const prelude = `k() { kubectl --context ${zone} -n shop --request-timeout 20s "$@"; }`;
+  const prelude = `k() { kubectl --context ${zone} -n shop --request-timeout 20s "$@"; }
+    all() { k --context ${zone === ZONES[0] ? 'all' : `all@${zone}`} "$@"; }`;
   await eventually(
     async () => ({ zone, script, ...(await site.onLaptop(`${prelude}\n${script}`)) }),
     ({ code, output }) => code === 0 && expected.test(output),
@@ -71,7 +72,7 @@ async function checkWeb(from: Viewpoint): Promise<void> {
   );
   // The Deployment counts exactly the pods that are ready in any zone.
   const counts = `k get deploy web -o jsonpath='{.status.readyReplicas} '
-    k --context all get pods -l app=web 2>/dev/null | grep -c '1/1 *Running'`;
+    all get pods -l app=web 2>/dev/null | grep -c '1/1 *Running'`;
   await shows(from, counts, /^([2-9]) \1\n$/);
   await shows(
     from,
@@ -91,7 +92,7 @@ async function checkDatabase(from: Viewpoint): Promise<void> {
   await shows(from, 'k get sts db', /^db +1\/1 /m);
   for (const host of ['db', 'db-0.db']) await shows(from, query('client', host), /^0\n$/);
   await shows(from, `! ${query('stranger', 'db')}`, /psql: error: connection to server at "db"/);
-  await shows(from, 'k --context all logs sts/db', /ready to accept connections/);
+  await shows(from, 'all logs sts/db', /ready to accept connections/);
   await shows(from, `k get cronjob report -o jsonpath='{.status.lastSuccessfulTime}'`, /^\d{4}-/);
 }
 

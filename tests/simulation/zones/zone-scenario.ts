@@ -113,6 +113,8 @@ export async function runZones(options: ZonesOptions): Promise<ZonesRun> {
   const stopWatching = watchRecovery(zones, DEPLOYMENTS, judge);
   await zones.pass(30_000);
   clients.stop();
+  // The last writes may still be on their way to the other zones.
+  await zones.pass(2_000);
 
   const healedAtMs = simulation.nowMs();
   let left: readonly string[] = [];

@@ -17,11 +17,13 @@ import {
 } from '../../../objects/federation/mirrored-kinds.ts';
 import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import {
+  formatOrigin,
   originsPrefix,
   readOrigin,
   runsElsewhere,
 } from '../../../objects/federation/mirror-origins.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
+import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import type { Change } from './change-stream.ts';
 import { takenChange } from './former-home.ts';
 import type { FormerHome } from './former-home.ts';
@@ -37,6 +39,8 @@ export interface MirrorRemoval {
   readonly kept: readonly string[];
   /** Keys whose origin records outlived their objects. */
   readonly orphaned: readonly string[];
+  /** New origin records for workloads that run in a third zone, which is not the zone that published them. */
+  readonly corrected: readonly Change[];
   /** The namespaces whose home zone is now this zone, each with its previous home zone. */
   readonly taken: ReadonlyMap<string, FormerHome>;
 }
@@ -51,6 +55,7 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
   const ending: string[] = [];
   const retained: string[] = [];
   const orphaned: string[] = [];
+  const corrected: Change[] = [];
   const taken = new Map<string, { zone: string; kinds: Set<KindId> }>();
   const { kvs } = records.range(originsPrefix, prefixEnd(originsPrefix));
   for (const { key: at } of kvs) {
@@ -74,7 +79,12 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
     }
     const isRunThere = RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true;
     // Do not start a workload that another zone may still be running.
-    if (sharing?.isHome === true && isRunThere && Object.hasOwn(zones, origin.home)) continue;
+    if (sharing?.isHome === true && isRunThere) {
+      const home = runningZone(records, key.kind, object) ?? origin.home;
+      if (home !== origin.home)
+        corrected.push({ key: at, revision: 0, value: formatOrigin({ ...origin, home }) });
+      if (Object.hasOwn(zones, home)) continue;
+    }
     const isOurs =
       sharing?.isHome === true ||
       ownsNamespace(view, records, namespaceOf(key)) ||
@@ -87,7 +97,7 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
         : key.kind === 'PersistentVolumeClaim' && isBound(object as PersistentVolumeClaim);
     (isOurs || wasHere || hasData ? retained : ending).push(storeKey);
   }
-  return { ending, kept: retained, orphaned, taken };
+  return { ending, kept: retained, orphaned, corrected, taken };
 }
 
 /** Whether this zone still mirrors the object's kind. It may have opted out. */
@@ -108,11 +118,12 @@ const isBound = (claim: PersistentVolumeClaim | undefined): boolean =>
 
 export async function leaveNamespaces(deps: MirrorWriterDependencies): Promise<void> {
   const { objects, store } = deps;
-  const { ending, kept, orphaned, taken } = planRemoval(objects.view, store.view);
+  const { ending, kept, orphaned, corrected, taken } = planRemoval(objects.view, store.view);
   const gone = (key: string): Change => ({ key, revision: 0 });
   const changes = [
     // Record the takeover first: it cannot be derived once the origin records are gone.
     ...[...taken].map(([namespace, former]) => takenChange(store.view, namespace, former)),
+    ...corrected,
     ...ending.map(gone),
     ...[...kept, ...orphaned].map((key) => gone(originsPrefix + key)),
     ...staleRecords(objects.view, store.view),

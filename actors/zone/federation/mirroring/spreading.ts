@@ -16,7 +16,8 @@ import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
 import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import type { Charter, SharedNamespace } from '../../../objects/federation/charter.ts';
 import { chosenZones } from '../../../objects/federation/claim-zones.ts';
-import { readOrigin, runsElsewhere } from '../../../objects/federation/mirror-origins.ts';
+import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
 import type { VolumeReport } from '../../../objects/federation/volume-reports.ts';
 import { countsPrefix } from '../../../objects/federation/zone-records.ts';
@@ -85,12 +86,9 @@ const runsOnceIn = (
 ): boolean =>
   [...RUNS_ONCE].some((kind) =>
     view.list(kind, namespace).some((object) => {
-      const key = { kind, namespace, name: object.metadata?.name ?? '' };
       const isFinished = kind === 'Job' && isJobFinished(object as Job);
       return (
-        !isFinished &&
-        runsElsewhere(records, key) &&
-        readOrigin(records, storeKey(key))?.home === zone
+        !isFinished && zone !== ownZone(records) && runningZone(records, kind, object) === zone
       );
     }),
   );

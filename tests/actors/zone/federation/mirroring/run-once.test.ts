@@ -3,6 +3,8 @@
 import assert from 'node:assert/strict';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
 import { mirroringDuty } from '../../../../../actors/zone/federation/mirroring/mirroring-actor.ts';
+import { controllerDuty } from '../../../../../actors/zone/duties/controller-actor.ts';
+import { runOnceStatusController } from '../../../../../actors/zone/federation/distribution/run-once-status.ts';
 import { replicationDuties } from '../../../../../actors/zone/replication/replication-duties.ts';
 import { NO_USAGE } from '../../replication/cluster.ts';
 import { createTiedClusters, SHOP } from './federated-clusters.ts';
@@ -24,8 +26,9 @@ describe('a StatefulSet of a shared namespace', () => {
     zones.at(zone).get('StatefulSet', 'db')?.status;
 
   beforeEach(async () => {
-    zones = await createTiedClusters(1, ['paris', 'office'], (parts) => [
+    zones = await createTiedClusters(1, ['paris', 'office', 'aws'], (parts) => [
       mirroringDuty(parts),
+      controllerDuty(runOnceStatusController(parts.store), parts.objects),
       ...replicationDuties(parts.store, parts.objects, NO_USAGE, () => undefined),
     ]);
     await zones.at('paris').create('Namespace', SHOP);
@@ -51,4 +54,24 @@ describe('a StatefulSet of a shared namespace', () => {
     zones.share({ home: 'office' }, [SHOP], ['office']);
     await zones.until('it runs here', () => pods('office') === 1);
   });
+
+  for (const [removed, started] of [
+    ['office', 0],
+    ['paris', 1],
+  ] as const) {
+    it(`has ${started} pods in the third home zone once ${removed} is removed`, async () => {
+      for (const home of ['office', 'aws']) {
+        await zones.run(3_000);
+        zones.share({ home });
+      }
+      await zones.run(3_000);
+      zones.share(
+        { home: 'aws' },
+        [SHOP],
+        ['aws', 'office', 'paris'].filter((zone) => zone !== removed),
+      );
+      await zones.run(3_000);
+      assert.equal(pods('aws'), started);
+    });
+  }
 });
