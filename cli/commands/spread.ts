@@ -178,8 +178,10 @@ export const spreadCommand: Command = {
     }
     const placement = await answered(client, path, placed);
     terminal.out(spreadText(namespace, placement));
-    const volumes = placement.status?.conditions?.find(({ type }) => type === 'Volumes');
-    if (volumes !== undefined) terminal.err(`Warning: ${volumes.message}\n`);
+    for (const { type, status, message } of placement.status?.conditions ?? []) {
+      const isWarning = type === 'Volumes' || (type !== 'Ready' && status === 'False');
+      if (isWarning) terminal.err(`Warning: ${message}\n`);
+    }
     return EXIT.done;
   },
 };

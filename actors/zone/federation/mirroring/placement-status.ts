@@ -1,4 +1,4 @@
-// Maintains the status of each Placement whose home zone is this zone: which zones mirror it, and their conflicts.
+// Maintains the status of Placements: which zones mirror the namespace, their conflicts, and which of them are lost.
 
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
@@ -21,6 +21,8 @@ import { conflictOf, conflictsPrefix, listed, needsKey, needsPrefix } from './mi
 import { activeCondition, imagesCondition, spreadCondition } from './placement-conditions.ts';
 import { spreadOf } from './spreading.ts';
 import { volumeCondition } from './volume-status.ts';
+
+const HOME_UNREACHABLE = 'HomeUnreachable';
 
 interface PlacementVerdict {
   readonly reason: string;
@@ -74,10 +76,9 @@ function verdictOn(
   const sharing = sharingOf(records, namespace);
   const { home = ownZone(records) ?? 'this zone', among = [], leaving = [] } = sharing ?? {};
   const others = among.filter((zone) => zone !== home);
-  const unreachable = others.filter((zone) => isZoneLost(records, zone));
-  if (unreachable.length > 0) {
-    const message = `${unreachable.join(', ')} is unreachable or has no quorum: \`skein doctor\` says what has stopped`;
-    return { reason: 'ZoneUnreachable', message };
+  if (sharing?.isHome === false && isZoneLost(records, home)) {
+    const message = `the home zone ${home} is unreachable or has no quorum, so the namespace cannot be changed: \`skein doctor\` says what has stopped`;
+    return { reason: HOME_UNREACHABLE, message };
   }
   for (const zone of others) {
     const finding = conflictOf(records, zone, namespace);
@@ -95,15 +96,30 @@ function verdictOn(
   if (spreadOf(view, records, namespace).type !== 'done') {
     return { reason: 'Pending', message: 'the zones have not agreed on it yet' };
   }
+  const lost = others.filter((zone) => zone !== sharing?.self && isZoneLost(records, zone));
+  if (lost.length > 0) {
+    const message = `unreachable or without a quorum: ${lost.join(', ')}. \`skein doctor\` says what has stopped`;
+    return { reason: 'ZoneUnreachable', message };
+  }
   return others.length === 0
     ? `written in ${home} alone`
     : `written in ${home}, followed by ${others.join(', ')}`;
 }
 
+/** Another zone steps in while the home zone is lost, and takes that back: an unchanged status is not mirrored again. */
+function isWrittenHere(records: StoreView, { metadata, status }: Stored<'Placement'>): boolean {
+  const sharing = sharingOf(records, metadata?.namespace ?? '');
+  return (
+    sharing?.isHome !== false ||
+    isZoneLost(records, sharing.home) ||
+    status?.conditions?.some(({ reason }) => reason === HOME_UNREACHABLE) === true
+  );
+}
+
 function reconcile(view: ObjectView, records: StoreView, key: string, nowMs: number): Plan {
   const { namespace } = parseWorkKey(key);
   const placement = view.get('Placement', namespace, PLACEMENT_NAME);
-  if (placement === undefined || sharingOf(records, namespace)?.isHome === false) return NO_PLAN;
+  if (placement === undefined || !isWrittenHere(records, placement)) return NO_PLAN;
   const verdict = verdictOn(view, records, placement);
   const { generation: observedGeneration = 1 } = placement.metadata ?? {};
   const isReady = typeof verdict === 'string';
