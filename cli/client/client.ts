@@ -284,10 +284,13 @@ export function createClient(options: ClientOptions): Client {
     return askThere(request, location, signal);
   };
 
+  const warned = new Set<string>();
   const open = async (request: Request, signal?: AbortSignal): Promise<IncomingMessage> => {
     const response = await requestStream(request, signal);
-    const header = response.headers['warning'];
-    for (const message of warningsOf(header)) options.note(`Warning: ${message}`);
+    for (const message of warningsOf(response.headers['warning'])) {
+      if (!warned.has(message)) options.note(`Warning: ${message}`);
+      warned.add(message);
+    }
     const code = response.statusCode ?? 0;
     if (code >= 200 && code < 300) return response;
     throw refusal(code, await readText(response), order[0]!);

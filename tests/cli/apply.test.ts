@@ -259,6 +259,11 @@ describe('skein apply', () => {
       /^Warning: spec\.containers\[0\]\.resources\.limits\[memory\]: fractional byte value "512m" is invalid, must be an integer$/m,
     );
   });
+
+  it('prints a warning once, although several responses carry it', async () => {
+    const ran = await apply(text({ apiVersion: 'v1', kind: 'Endpoints', metadata: { name: 'e' } }));
+    assert.match(ran.err, /^Warning: v1 Endpoints is deprecated[^\n]*\n$/);
+  });
 });
 
 describe('taking over from client-side apply', () => {

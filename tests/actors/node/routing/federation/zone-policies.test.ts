@@ -176,7 +176,8 @@ describe('network policies across zones', () => {
         { namespace: 'shop', name: 'db-0' },
         { from, port: null },
       ];
-      const explained = await explainZoneConnection(zone, pod, asked, () => true);
+      const deps = { ...zone, federation: zone.links };
+      const explained = await explainZoneConnection(deps, pod, asked, () => true);
       return 'code' in explained ? explained.code : explained.text;
     };
     const { paris, office } = zones;
