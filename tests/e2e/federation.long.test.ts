@@ -15,6 +15,8 @@ describe('zones with default flags, in trouble', function () {
   it('report a join without a link as failed, and succeed when it is repeated', () =>
     runScenario('blocked'));
 
+  it('let a reinstalled zone join under its name', () => runScenario('reinstalled'));
+
   it('repair the wildcard addresses and the RoleBinding of release 0.2.0', async () =>
     runScenario('upgrade', await releasedProgram('0.2.0')));
 

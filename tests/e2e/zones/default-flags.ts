@@ -181,7 +181,19 @@ async function blocked(start: Start): Promise<void> {
   assert.equal((await zoneAt(paris, 'office')).status.state, 'open');
 }
 
-const scenarios = { nat, failover, upgrade, mixed, blocked };
+/** A zone loses its data, and a new cluster takes its name by following the error's advice. */
+async function reinstalled(start: Start): Promise<void> {
+  const paris = await start('b', ['--zone=paris']);
+  const joinAt = async (place: Place): Promise<NatPeer> =>
+    start(place, joining(PUBLIC_ADDRESS.b), await tokenFor(paris, 'office'));
+  await (await joinAt('a')).stop();
+  await assert.rejects(joinAt('d'), /skein zones remove office/);
+  await must(paris, 'zones', 'remove', 'office');
+  await joinAt('d');
+  await untilPublished(paris, 'office', PUBLIC_ADDRESS.d);
+}
+
+const scenarios = { nat, failover, upgrade, mixed, blocked, reinstalled };
 export type Scenario = keyof typeof scenarios;
 
 async function main(scenario: Scenario, released: string): Promise<void> {

@@ -84,3 +84,40 @@ describe('a Deployment that is rebalanced', () => {
     assert.equal(shop.peer('aws').store.view.revision(), revision);
   });
 });
+
+describe('rebalancing within a zone', () => {
+  it('keeps the disruption budget of all zones, and waits while one is lost', async () => {
+    const shop = await openThreeZones(5, { prefer: 'even' }, 3);
+    const office = shop.view('office');
+    const nodes = office.list('Node').map(({ metadata }) => metadata!.name!);
+    const cordon = async (unschedulable: boolean): Promise<void> => {
+      for (const node of nodes.slice(1)) {
+        await shop.send('PATCH', `/api/v1/nodes/${node}`, { spec: { unschedulable } }, 'office');
+      }
+    };
+    const usedNodes = (): number =>
+      new Set(shop.pods('office', 'web').map(({ spec }) => spec?.nodeName)).size;
+    await cordon(true);
+    await shop.deploy('web', 9);
+    await shop.send('POST', BUDGETS, budget({ maxUnavailable: 1 }));
+    await shop.runs('web', [3, 3, 3]);
+    await cordon(false);
+    await shop.zones.pass(65_000);
+
+    shop.zones.cut('paris', 'aws');
+    shop.zones.cut('paris', 'office');
+    await shop.send('POST', '/apis/skein.dev/v1/rebalances', { spec: { enabled: true } }, 'office');
+    await shop.zones.pass(22_000);
+    assert.equal(usedNodes(), 1);
+
+    shop.zones.heal();
+    let fewest = 9;
+    const isBalanced = (): boolean => {
+      const total = shop.ready('web').reduce((a, b) => a + b);
+      fewest = Math.min(fewest, total);
+      return usedNodes() === 3;
+    };
+    await shop.until('each node has a pod', isBalanced, 400_000);
+    assert.equal(fewest, 8);
+  });
+});

@@ -59,10 +59,12 @@ export function isCalm(view: ObjectView, { kind, object }: Owner): boolean {
   const isWhole = isCounted && replicas === wanted && readyReplicas === wanted;
   if (!isWhole || (kind === 'Deployment' && status?.updatedReplicas !== wanted)) return false;
   const uid = metadata?.uid ?? '';
-  const sets = kind === 'Deployment' ? view.listOwnedBy('ReplicaSet', uid) : [{ metadata }];
-  // A status may be stale, so the pods themselves decide.
-  const pods = sets.flatMap((set) => view.listOwnedBy('Pod', set.metadata?.uid ?? ''));
-  return pods.length === wanted && pods.every(isPodActive);
+  const sets = kind === 'Deployment' ? view.listOwnedBy('ReplicaSet', uid) : [{ metadata, spec }];
+  // A status may be stale, so the pods themselves decide. In a spread namespace, the sets hold only this zone's share.
+  return sets.every((set) => {
+    const pods = view.listOwnedBy('Pod', set.metadata?.uid ?? '');
+    return pods.length === (set.spec?.replicas ?? 1) && pods.every(isPodActive);
+  });
 }
 
 /** Whether the pod may be moved now. */

@@ -6,14 +6,13 @@
 
 import type { Store } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
-import { shuffled } from '../../../../runtime/index.ts';
+import { failed, shuffled, SkeinError } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { disrupted } from '../../../kinds/pod/disruption.ts';
 import type { ZoneQueryPorts } from '../../../objects/federation/zone-queries.ts';
 import { checkBudget } from '../../../objects/replication/disruption-budget.ts';
 import type { BudgetVerdict } from '../../../objects/replication/disruption-budget.ts';
 import { needsReservation, reserveEviction } from '../../../objects/replication/spread-budget.ts';
-import { failed, SkeinError } from '../../../../runtime/index.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import type { Note } from '../../duties/controller.ts';
