@@ -132,6 +132,15 @@ export const PARTS: readonly Part[] = [
       'consensus/replica/full-tmpfs',
       'containerd/*',
       'external/*',
+      // These need no root, but would take `npm test` over its ten minutes.
+      'simulation/shared-work',
+      'simulation/large-pods',
+      'simulation/noisy-namespace',
+      'simulation/set-clocks',
+      'simulation/long-absence',
+      'simulation/federation-links',
+      'simulation/spread/*',
+      'simulation/zones/spread-workloads',
     ],
   },
   {
