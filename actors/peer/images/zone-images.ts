@@ -11,10 +11,10 @@ import { allSpreadImages } from '../../objects/federation/spread-images.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 
-type Parts = Pick<OpenedParts, 'store' | 'objects' | 'mesh' | 'federation'>;
+type Dependencies = Pick<OpenedParts, 'store' | 'objects' | 'mesh' | 'federation'>;
 
 /** The other zones of the namespaces that use this blob, those that loaded it first. */
-function zonesWith({ store, objects }: Parts, digest: string): readonly string[] {
+function zonesWith({ store, objects }: Dependencies, digest: string): readonly string[] {
   const images = allSpreadImages(objects.view, store.view).filter(({ blobs }) =>
     blobs.some((blob) => blob.digest === digest),
   );
@@ -29,29 +29,29 @@ function zonesWith({ store, objects }: Parts, digest: string): readonly string[]
 
 /** Any peer may get the request, also one without images. Returns a function that stops serving. */
 export const serveImagesToZones = (
-  parts: Parts,
+  deps: Dependencies,
   images: SharedImages | undefined,
   clock: Clock,
 ): (() => void) =>
-  serveZoneBlobs(parts.federation, async (zone, { digest, offset }) => {
-    if (!zonesWith(parts, digest).includes(zone)) {
+  serveZoneBlobs(deps.federation, async (zone, { digest, offset }) => {
+    if (!zonesWith(deps, digest).includes(zone)) {
       return failed(new SkeinError('forbidden', `no namespace of zone ${zone} uses ${digest}`));
     }
     const here = await images?.loadedBlobs.open(digest, offset);
-    return here?.ok === true ? here : requestLoadedBlob(parts.mesh, clock, digest, offset);
+    return here?.ok === true ? here : requestLoadedBlob(deps.mesh, clock, digest, offset);
   });
 
 /** Asks this zone's peers for a blob of a loaded image, and then other zones. */
 export async function fetchLoadedBlob(
-  parts: Parts,
+  deps: Dependencies,
   clock: Clock,
   digest: string,
   offset: number,
 ): Promise<Result<OpenBlob>> {
-  let given = await requestLoadedBlob(parts.mesh, clock, digest, offset);
-  for (const zone of zonesWith(parts, digest)) {
+  let given = await requestLoadedBlob(deps.mesh, clock, digest, offset);
+  for (const zone of zonesWith(deps, digest)) {
     if (given.ok) break;
-    given = await requestZoneBlob(parts.federation, clock, zone, { digest, offset });
+    given = await requestZoneBlob(deps.federation, clock, zone, { digest, offset });
   }
   return given;
 }
