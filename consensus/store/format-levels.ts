@@ -62,6 +62,10 @@ export const LEVELS = [
         'Zones report run-once workloads and disruption budgets to each other, and alert about lost zones.',
       'host-claims': 'The zone records who first claimed each Ingress host and path.',
       'duty-lease-change': 'The holder of a duty may move its lock to a longer or shorter lease.',
+      'geo-volumes':
+        'Volumes of the class geo-replicated exist, and replicate to a standby zone that can take over.',
+      'global-dns': 'Zones publish public endpoints, and serve delegated domains as name servers.',
+      'jobs-anywhere': 'The home zone may assign Jobs to other zones.',
     },
   },
 ] as const;

@@ -1,0 +1,62 @@
+// The PersistentVolumes of the class geo-replicated. Each is on one node, and has the same name in every zone. Pure.
+
+import type { ObjectReference, PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
+import { LOCAL_FINALIZER, PROVISIONED_BY, VOLUME_PROTECTION } from './volume-claims.ts';
+
+export const GEO_CLASS = 'geo-replicated';
+export const GEO_PROVISIONER = 'skein.dev/geo-replicated';
+/** The label of a Node whose machine supports these volumes. Its value is `true`. */
+export const GEO_CAPABLE = 'skein.dev/geo-replicated';
+
+const HOSTNAME = 'kubernetes.io/hostname';
+
+export const isGeoVolume = ({ metadata }: Readonly<PersistentVolume>): boolean =>
+  metadata?.annotations?.[PROVISIONED_BY] === GEO_PROVISIONER;
+
+/** Undefined for a volume of another provisioner. */
+export const nodeOfGeoVolume = (volume: Readonly<PersistentVolume>): string | undefined =>
+  isGeoVolume(volume)
+    ? volume.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
+    : undefined;
+
+/** The disk space that a volume takes: its claim's size, and spare space for snapshots and metadata. */
+export const reservedBytes = (claimBytes: number): number => Math.ceil(claimBytes * 1.5);
+
+export interface GeoVolumeFields {
+  readonly id: string;
+  readonly node: string;
+  /** A quantity. */
+  readonly storage: string;
+  readonly className: string;
+  readonly accessModes: readonly string[];
+  readonly reclaimPolicy: string;
+  /** Without a uid, the volume is reserved for a claim that may not exist yet, as on a standby. */
+  readonly claimRef: ObjectReference;
+}
+
+export const geoVolume = (fields: GeoVolumeFields): PersistentVolume => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolume',
+  metadata: {
+    name: fields.id,
+    annotations: { [PROVISIONED_BY]: GEO_PROVISIONER },
+    finalizers: [VOLUME_PROTECTION, LOCAL_FINALIZER],
+  },
+  spec: {
+    capacity: { storage: fields.storage },
+    accessModes: [...fields.accessModes],
+    persistentVolumeReclaimPolicy: fields.reclaimPolicy,
+    storageClassName: fields.className,
+    volumeMode: 'Filesystem',
+    // The attacher supplies the real path, which depends on the peer's data directory and on the term.
+    local: { path: `/skein/geo-replicated/${fields.id}` },
+    claimRef: fields.claimRef,
+    nodeAffinity: {
+      required: {
+        nodeSelectorTerms: [
+          { matchExpressions: [{ key: HOSTNAME, operator: 'In', values: [fields.node] }] },
+        ],
+      },
+    },
+  },
+});
