@@ -91,6 +91,8 @@ export const adapters: readonly string[] = [
   // Volume replicas, which back kernel block devices.
   'actors/node/storage/drbd/replica-files.ts',
   'actors/node/storage/drbd/drbd-devices.ts',
+  // The Btrfs file systems of geo-replicated volumes.
+  'actors/node/storage/btrfs/',
   // Storage drivers, reached through their sockets, and the directories that they share with a node.
   'actors/node/storage/iscsi/iscsi-records.ts',
   'actors/node/storage/iscsi/iscsi-sessions.ts',

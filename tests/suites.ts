@@ -91,6 +91,7 @@ export const PARTS: readonly Part[] = [
       'actors/node/containers/cri-container-driver',
       'actors/node/containers/systemd-groups',
       'actors/node/storage/drbd/drbd-devices',
+      'actors/node/storage/btrfs/btrfs-store',
       'e2e/*',
       'actors/node/containers/cri-faults',
       'actors/node/containers/cri-image-volumes',

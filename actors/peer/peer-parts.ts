@@ -20,6 +20,7 @@ import type { OpenedNftables } from '../node/routing/nftables/open-nftables.ts';
 import type { WorkingPodNetwork } from '../node/routing/pod-network/open-pod-network.ts';
 import type { PolicyEvaluator } from '../node/routing/policies/policy-evaluator.ts';
 import type { RunningPods } from '../node/routing/policies/running-pods.ts';
+import type { GeoVolumes } from '../node/storage/geo/geo-attacher.ts';
 import type { CharterClient } from '../objects/federation/charter.ts';
 import type { Objects } from '../objects/objects.ts';
 import type { SecretKeyring } from '../zone/pki/secret-key-distribution.ts';
@@ -54,6 +55,8 @@ export interface NodeParts extends NodeRegistration {
   readonly images: SharedImages | undefined;
   readonly disk: VolumeDisk;
   readonly volumes: NodeVolumes;
+  /** Undefined if the machine has no snapshot store. */
+  readonly geoVolumes: GeoVolumes | undefined;
   /** Removes this machine's volume replicas, once another machine has their data. */
   readonly evacuateReplicas: () => Promise<Result<void>>;
   readonly devices: NodeDevices | undefined;

@@ -30,6 +30,7 @@ import type { Signers } from '../node/containers/volumes/pod-certificates.ts';
 import type { VolumeDisk } from '../node/containers/volumes/volume-disk.ts';
 import type { IscsiDisks } from '../node/storage/iscsi/iscsi-disk.ts';
 import type { VolumeMounts } from '../node/containers/volumes/volume-mounts.ts';
+import type { SnapshotStore } from '../objects/storage/snapshot-store.ts';
 import type { ReplicaDevices } from '../node/storage/drbd/replica-devices.ts';
 import type { MachineSurvey } from '../node/health/machine-survey.ts';
 import type { LogArchive } from '../node/logs/log-archive.ts';
@@ -153,6 +154,8 @@ export interface PodPorts {
   readonly iscsiDisks?: IscsiDisks;
   /** The DRBD devices of replicated volumes. Absent without a real machine. */
   readonly replicaDevices?: ReplicaDevices;
+  /** The file systems of geo-replicated volumes. Absent in most simulations. */
+  readonly snapshotStore?: SnapshotStore;
   /** The CSI drivers on this machine. Absent if the peer does not look for any. */
   readonly openStorageDrivers?: () => CsiDirectory;
   /** The machine's present DNS configuration. If absent, it is not known, and pods get what their engine chooses. */

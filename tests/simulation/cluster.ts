@@ -162,6 +162,8 @@ export interface ClusterOptions {
   readonly backups?: (member: Member, life: Life) => PeerPorts['api']['backups'];
   /** Gives each machine a storage driver; default: there is none. */
   readonly storage?: SimulatedStorage;
+  /** Gives each peer its machine's snapshot store, and so the zone the class geo-replicated. Default: false. */
+  readonly geoVolumes?: boolean;
   /** Receives what a peer sends to alert receivers. */
   readonly notifyReceiver?: (member: Member) => PeerPorts['api']['notifyReceiver'];
 }
@@ -220,6 +222,7 @@ export function createCluster(options: ClusterOptions): Cluster {
     life.driver?.crash();
     if (how === 'power') {
       options.storage?.cutPower(member.name);
+      machine.snapshots.cutPower();
       network.vanish(member.name);
       guests?.vanish(member.name);
       machine.containers.reboot();
@@ -268,6 +271,7 @@ export function createCluster(options: ClusterOptions): Cluster {
         Math.max(0, ...engineListeners.map((told) => told(member, call, moment) ?? 0)),
       backups: options.backups?.(member, life),
       storage: options.storage,
+      geoVolumes: options.geoVolumes === true,
       notifyReceiver: options.notifyReceiver?.(member),
     });
     host.schedule(0, () => {
@@ -397,11 +401,13 @@ function portsOf(
     onEngine,
     backups,
     storage,
+    geoVolumes,
     notifyReceiver,
   }: Pick<PeerPorts, 'onFailure'> &
     Pick<EngineWatch, 'onEngine'> & {
       readonly backups: PeerPorts['api']['backups'];
       readonly storage: SimulatedStorage | undefined;
+      readonly geoVolumes: boolean;
       readonly notifyReceiver: PeerPorts['api']['notifyReceiver'];
     },
 ): PeerPorts {
@@ -453,6 +459,10 @@ function portsOf(
       },
       createVolumeDisk: () => machine.volumes.disk(),
       createProber: createSimulatedProber,
+      ...(geoVolumes && {
+        snapshotStore: machine.snapshots.store(host.clock),
+        attachedVolumes: machine.attachedVolumes,
+      }),
       ...storage?.ports(name, host),
     },
     services: {

@@ -193,7 +193,7 @@ function volumeProblems(cluster: Cluster, view: ObjectView): readonly string[] {
   for (const { name, machine } of cluster.members()) {
     const own = volumes.filter((volume) => nodeOfLocalVolume(volume) === name);
     const said = own.map(({ metadata }) => metadata?.name ?? '').sort();
-    const found = [...machine.volumes.claims()].sort();
+    const found = [...machine.volumes.claims(), ...machine.snapshots.volumes()].sort();
     if (said.join() !== found.join()) {
       problems.push(`${name} has the volumes [${found.join()}], the store says [${said.join()}]`);
     }

@@ -12,6 +12,10 @@ import type { AddressBook } from '../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import type { Clock, SeededRandom } from '../../runtime/index.ts';
 import { createSimulatedContainerHost } from './simulated-container-driver.ts';
+import type { AttachmentRecord } from '../../actors/node/containers/volumes/attached-volumes.ts';
+import type { MachineRecords } from '../../actors/node/containers/machine-records.ts';
+import { createSimulatedSnapshotHost } from './simulated-snapshot-store.ts';
+import type { SimulatedSnapshotHost } from './simulated-snapshot-store.ts';
 import { createSimulatedVolumeHost } from './simulated-volume-disk.ts';
 import type { SimulatedVolumeHost } from './simulated-volume-disk.ts';
 import type {
@@ -27,6 +31,9 @@ export interface SimulatedMachine {
   readonly disk: SimulatedDisk;
   readonly containers: SimulatedContainerHost;
   readonly volumes: SimulatedVolumeHost;
+  /** The geo-replicated volumes. Peers use them only in a cluster with the option `geoVolumes`. */
+  readonly snapshots: SimulatedSnapshotHost;
+  readonly attachedVolumes: MachineRecords<AttachmentRecord>;
   readonly readState: ReadMachineState;
   readonly addressBook: AddressBook;
   /** The listener for one run of a peer. All ports are free at its start. */
@@ -54,8 +61,17 @@ export function createSimulatedMachine(options: SimulatedMachineOptions): Simula
     addressPrefix,
     told,
   });
+  let attached: readonly AttachmentRecord[] = [];
   return {
     name,
+    snapshots: createSimulatedSnapshotHost(`${name}/${addressPrefix}`),
+    attachedVolumes: {
+      read: () => Promise.resolve(ok(attached)),
+      write: (records) => {
+        attached = structuredClone(records);
+        return Promise.resolve(ok(undefined));
+      },
+    },
     volumes: createSimulatedVolumeHost(),
     disk,
     containers,

@@ -4,9 +4,15 @@
 import type { Pod, Volume } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { SINGLE_WRITER } from '../../kinds/pod/single-writer.ts';
+import { GEO_PROVISIONER, isGeoVolume } from '../storage/geo-volumes.ts';
 import { isReplicated } from '../storage/replicated-volumes.ts';
 import { isForManyNodes } from '../storage/volume-holders.ts';
-import { LOCAL_PROVISIONER, NO_PROVISIONER, storageClassOf } from '../storage/volume-claims.ts';
+import {
+  isNodeProvisioner,
+  LOCAL_PROVISIONER,
+  NO_PROVISIONER,
+  storageClassOf,
+} from '../storage/volume-claims.ts';
 import type { Admission, PodAdmissionContext } from './pod-admission.ts';
 
 /** Whether several machines can reach the volume, unlike a directory on one machine. */
@@ -27,7 +33,7 @@ function isSingle(
   if (volume !== undefined) return isNetworkVolume(volume);
   const className = storageClassOf(claim);
   const { provisioner = LOCAL_PROVISIONER } = view.get('StorageClass', '', className) ?? {};
-  if (provisioner !== NO_PROVISIONER) return provisioner !== LOCAL_PROVISIONER;
+  if (provisioner !== NO_PROVISIONER) return !isNodeProvisioner(provisioner);
   // The claim will be bound to a pre-provisioned volume, usually a disk of a single machine.
   return view
     .list('PersistentVolume')
@@ -41,10 +47,26 @@ export const writesToMovableVolume = (
 ): boolean =>
   (pod.spec?.volumes ?? []).some((one) => isSingle(view, pod.metadata?.namespace ?? '', one));
 
+/** Whether the pod writes to a geo-replicated volume, which stays on its node but which another zone can take over. */
+export const writesToGeoVolume = (view: PodAdmissionContext['view'], pod: Readonly<Pod>): boolean =>
+  (pod.spec?.volumes ?? []).some(({ persistentVolumeClaim: source }) => {
+    if (source === undefined || source.readOnly === true) return false;
+    const claim = view.get(
+      'PersistentVolumeClaim',
+      pod.metadata?.namespace ?? '',
+      source.claimName,
+    );
+    if (claim === undefined) return false;
+    const volume = view.get('PersistentVolume', '', claim.spec?.volumeName ?? '');
+    if (volume !== undefined) return isGeoVolume(volume);
+    return view.get('StorageClass', '', storageClassOf(claim))?.provisioner === GEO_PROVISIONER;
+  });
+
 /** Marks the pod as a single writer if its volumes require it. An explicit setting on the pod is left unchanged. */
 export const withWriterMark: Admission = (pod, { view }) => {
   const { annotations } = pod.metadata ?? {};
-  if (annotations?.[SINGLE_WRITER] !== undefined || !writesToMovableVolume(view, pod)) return pod;
+  if (annotations?.[SINGLE_WRITER] !== undefined) return pod;
+  if (!writesToMovableVolume(view, pod) && !writesToGeoVolume(view, pod)) return pod;
   return {
     ...pod,
     metadata: { ...pod.metadata, annotations: { ...annotations, [SINGLE_WRITER]: 'true' } },

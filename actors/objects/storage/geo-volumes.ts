@@ -1,13 +1,29 @@
 // The PersistentVolumes of the class geo-replicated. Each is on one node, and has the same name in every zone. Pure.
 
-import type { ObjectReference, PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
-import { LOCAL_FINALIZER, PROVISIONED_BY, VOLUME_PROTECTION } from './volume-claims.ts';
+import type {
+  Node,
+  ObjectReference,
+  PersistentVolume,
+  PersistentVolumeClaim,
+} from 'kubernetes-types/core/v1.d.ts';
+import {
+  GEO_PROVISIONER,
+  isBoundTo,
+  LOCAL_FINALIZER,
+  PROVISIONED_BY,
+  VOLUME_PROTECTION,
+} from './volume-claims.ts';
 
 export const GEO_CLASS = 'geo-replicated';
-export const GEO_PROVISIONER = 'skein.dev/geo-replicated';
+export { GEO_PROVISIONER };
 /** The label of a Node whose machine supports these volumes. Its value is `true`. */
 export const GEO_CAPABLE = 'skein.dev/geo-replicated';
+/** The annotation of a Node without that label: what its machine lacks, and the remedy. */
+export const GEO_MISSING_KEY = 'skein.dev/geo-replicated-missing';
 
+const MIB = 1024 ** 2;
+/** The metadata of even the smallest file system needs this much. */
+const LEAST_SPARE_BYTES = 256 * MIB;
 const HOSTNAME = 'kubernetes.io/hostname';
 
 export const isGeoVolume = ({ metadata }: Readonly<PersistentVolume>): boolean =>
@@ -20,7 +36,20 @@ export const nodeOfGeoVolume = (volume: Readonly<PersistentVolume>): string | un
     : undefined;
 
 /** The disk space that a volume takes: its claim's size, and spare space for snapshots and metadata. */
-export const reservedBytes = (claimBytes: number): number => Math.ceil(claimBytes * 1.5);
+export const reservedBytes = (claimBytes: number): number =>
+  Math.ceil((claimBytes + Math.max(claimBytes / 2, LEAST_SPARE_BYTES)) / MIB) * MIB;
+
+/** Why the node cannot have these volumes; undefined if it can. */
+export const geoRefusal = ({ metadata }: Readonly<Node>): string | undefined =>
+  metadata?.labels?.[GEO_CAPABLE] === 'true'
+    ? undefined
+    : (metadata?.annotations?.[GEO_MISSING_KEY] ?? 'the peer has not reported Btrfs support');
+
+/** The volume that waits for this claim, as on a standby. Such a claim must never get a new, empty volume. */
+export const reservedGeoVolume = <V extends Readonly<PersistentVolume>>(
+  volumes: readonly V[],
+  claim: Readonly<PersistentVolumeClaim>,
+): V | undefined => volumes.find((volume) => isGeoVolume(volume) && isBoundTo(volume, claim));
 
 export interface GeoVolumeFields {
   readonly id: string;

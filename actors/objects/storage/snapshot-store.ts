@@ -27,6 +27,8 @@ export interface SnapshotStore {
   /** Reserves the space for a claim of this size, without a writable tree. An existing volume grows if need be. */
   readonly create: (id: string, claimBytes: number) => Promise<Result<void>>;
   readonly inspect: (id: string) => Promise<Result<StoredVolume>>;
+  /** Whether the volume has no snapshot, and no file in any tree. */
+  readonly isEmpty: (id: string) => Promise<Result<boolean>>;
   readonly remove: (id: string) => Promise<Result<void>>;
 
   /** Creates the writable tree of a term: empty, or with the content of a snapshot. An existing tree is kept. */
@@ -50,7 +52,7 @@ export interface SnapshotStore {
   readonly send: (id: string, name: string, parent?: string) => AsyncIterable<Uint8Array>;
   /**
    * Stores a stream of `send`. If the stream throws, ends early or is damaged, or the machine loses power, nothing of
-   * it is listed and its space is freed. Further errors: corrupt; too-large (no space).
+   * it is listed and its space is freed. Further errors: corrupt; too-large (no space); not-found (no parent).
    */
   readonly receive: (
     id: string,

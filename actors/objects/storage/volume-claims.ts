@@ -26,6 +26,10 @@ export { CLAIM_PROTECTION, storageClassOf, VOLUME_PROTECTION };
 /** The storage class that every new zone has: directories on the node of the first pod. */
 export const LOCAL_CLASS = 'skein-local';
 export const LOCAL_PROVISIONER = 'skein.dev/local';
+export const GEO_PROVISIONER = 'skein.dev/geo-replicated';
+/** Whether each node provisions these volumes itself, on its own disk. */
+export const isNodeProvisioner = (provisioner: string | undefined): boolean =>
+  provisioner === LOCAL_PROVISIONER || provisioner === GEO_PROVISIONER;
 /** A storage class with this provisioner never creates volumes. */
 export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 /** Whether this is an external provisioner, which users have installed. */
@@ -74,10 +78,18 @@ export const isBoundTo = ({ spec }: StorageVolume, { metadata }: Claim): boolean
   spec.claimRef.name === metadata?.name &&
   (spec.claimRef.uid ?? metadata?.uid) === metadata?.uid;
 
-export const isProvisionedHere = ({ metadata }: StorageVolume): boolean =>
-  metadata?.annotations?.[PROVISIONED_BY] === LOCAL_PROVISIONER;
+/** Whether the claim keeps the volume. A volume that is only reserved for the claim can still be deleted. */
+export const isKeptBy = (volume: StorageVolume, claim: Claim | undefined): boolean =>
+  claim !== undefined &&
+  isBoundTo(volume, claim) &&
+  (volume.spec?.claimRef?.uid !== undefined ||
+    volume.metadata?.deletionTimestamp === undefined ||
+    claim.spec?.volumeName === volume.metadata.name);
 
-/** The node with the directory of a local volume. */
+export const isProvisionedHere = ({ metadata }: StorageVolume): boolean =>
+  isNodeProvisioner(metadata?.annotations?.[PROVISIONED_BY]);
+
+/** The node with the data of a local or geo-replicated volume. */
 export const nodeOfLocalVolume = (volume: StorageVolume): string | undefined =>
   isProvisionedHere(volume)
     ? volume.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.find(

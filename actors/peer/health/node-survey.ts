@@ -2,6 +2,8 @@
 
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
 import type { ObjectView } from '../../objects/objects.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { isGeoVolume } from '../../objects/storage/geo-volumes.ts';
 import { nodeOfLocalVolume } from '../../objects/storage/volume-claims.ts';
 import type { NodeParts } from '../peer-parts.ts';
 
@@ -21,13 +23,20 @@ export async function surveyNode(
     .filter(({ metadata }) => (metadata?.creationTimestamp ?? '') < joinedAt)
     .slice(0, VOLUMES_LIMIT);
   const missingVolumes: string[] = [];
-  for (const { metadata, spec } of inherited) {
-    const found = await work.disk.checkHostPath(spec?.local?.path ?? '', 'Directory');
-    if (!found.ok) missingVolumes.push(metadata?.name ?? '');
+  for (const volume of inherited) {
+    if (!(await hasData(volume, work))) missingVolumes.push(volume.metadata?.name ?? '');
   }
   const lastProbe = await work.probe?.lastResult();
   return {
     ...(lastProbe !== undefined && { lastProbe }),
     ...(missingVolumes.length > 0 && { missingVolumes }),
   };
+}
+
+async function hasData(volume: Stored<'PersistentVolume'>, work: NodeParts): Promise<boolean> {
+  if (!isGeoVolume(volume)) {
+    return (await work.disk.checkHostPath(volume.spec?.local?.path ?? '', 'Directory')).ok;
+  }
+  const stored = await work.geoVolumes?.snapshots.inspect(volume.metadata?.name ?? '');
+  return stored?.ok === true && stored.value.terms.length + stored.value.snapshots.length > 0;
 }

@@ -42,7 +42,11 @@ import { hostMetrics } from '../metrics/adapters.ts';
 import { hostPodNetwork } from '../routing/adapters.ts';
 import { hostProbe } from '../health/probe/adapters.ts';
 import { createHostProxy } from '../ingress/adapters.ts';
-import { createHostVolumeDisk, createHostVolumeMounts } from '../storage/adapters.ts';
+import {
+  createHostSnapshotStore,
+  createHostVolumeDisk,
+  createHostVolumeMounts,
+} from '../storage/adapters.ts';
 import { sinceBootMs } from '../../node/containers/keeper/deadline.ts';
 import { createSecretKeyring } from '../../zone/pki/secret-key-distribution.ts';
 import type { MeshPorts, PeerPorts, ServicePorts } from '../peer-ports.ts';
@@ -154,6 +158,7 @@ export function machinePorts({
         records: createMachineRecordsFile(paths.deviceClaims, 'claims', deviceLog),
       }),
       replicaDevices: createDrbdDevices({ directory: paths.copies, address }),
+      snapshotStore: createHostSnapshotStore(identity.peer, paths.volumes),
       attachedVolumes: createMachineRecordsFile(
         paths.attachedVolumes,
         'volumes',

@@ -7,7 +7,9 @@ import { createNodeVolumeDisk } from '../../node/containers/volumes/disk/node-vo
 import { createNodeVolumeMounts } from '../../node/containers/volumes/disk/node-volume-mounts.ts';
 import type { VolumeMounts } from '../../node/containers/volumes/volume-mounts.ts';
 import type { VolumeDisk } from '../../node/containers/volumes/volume-disk.ts';
-import { RUNTIME_ENTRIES } from '../host/runtime-directory.ts';
+import { createBtrfsStore } from '../../node/storage/btrfs/btrfs-store.ts';
+import type { SnapshotStore } from '../../objects/storage/snapshot-store.ts';
+import { RUNTIME_ENTRIES, RUNTIME_ROOT } from '../host/runtime-directory.ts';
 
 /** `volumes` is the path of the volumes in the peer's data directory. */
 export function createHostVolumeDisk(
@@ -33,6 +35,13 @@ export const createHostVolumeMounts = (
   log: Logger,
 ): VolumeMounts =>
   createNodeVolumeMounts(volumeDirectory(driver, peerId, volumes), log.child({ part: 'volumes' }));
+
+/** The mount points of geo-replicated volumes. They are outside the data directory, which pods' users cannot enter. */
+export const geoMountDirectory = (peerId: string): string =>
+  `${RUNTIME_ROOT}/geo-replicated/${peerId}`;
+
+export const createHostSnapshotStore = (peerId: string, volumes: string): SnapshotStore =>
+  createBtrfsStore({ files: `${volumes}/geo-replicated`, mounts: geoMountDirectory(peerId) });
 
 /**
  * The directory for volumes and for the data of claims. If an engine mounts the volumes, no other user has to enter

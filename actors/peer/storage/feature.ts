@@ -2,9 +2,13 @@
 
 import { createNodeVolumes } from '../../node/containers/volumes/node-volumes.ts';
 import { localProvisioner } from '../../node/storage/local/local-provisioner.ts';
+import { directoryBackend } from '../../node/storage/local/volume-backend.ts';
+import { geoBackend } from '../../node/storage/geo/geo-backend.ts';
+import { geoCapability } from '../../node/storage/geo/geo-capability.ts';
 import { volumeReplicasRule } from '../../objects/storage/replica-decisions.ts';
 import { bootstrapRule } from '../../zone/duties/bootstrap-controller.ts';
 import { storageClassBootstrap } from '../../zone/storage/class-bootstrap.ts';
+import { geoClassBootstrap } from '../../zone/storage/geo-class-bootstrap.ts';
 import { replicatedClassBootstrap } from '../../zone/storage/replicated/class-bootstrap.ts';
 import { snapshotRule } from '../../zone/storage/snapshots/definitions-bootstrap.ts';
 import { storageDuties } from '../../zone/storage/storage-duties.ts';
@@ -14,6 +18,7 @@ import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
+import { openGeoVolumes } from './geo-volumes.ts';
 import { openAttachedVolumes } from './volume-attachers.ts';
 import { openVolumeReplicas } from './volume-replicas.ts';
 
@@ -22,14 +27,31 @@ export const storageFeature: Feature = {
   recordRules: ({ view }) => [
     bootstrapRule(storageClassBootstrap),
     bootstrapRule(replicatedClassBootstrap),
+    bootstrapRule(geoClassBootstrap),
     volumeReplicasRule(view),
     snapshotRule,
   ],
-  start: ({ options: { name: nodeName }, parts: { system, store, objects }, node }) => {
+  start: ({ options: { name: nodeName }, ports, parts: { system, store, objects }, node }) => {
     if (node === undefined) return {};
     const { disk, volumes } = node;
-    const provisioning = { nodeName, objects, store, disk, volumes };
-    system.spawn('local-provisioner', localProvisioner, provisioning, supervision);
+    const provisioning = { nodeName, objects, store, volumes };
+    system.spawn(
+      'local-provisioner',
+      localProvisioner,
+      { ...provisioning, backend: directoryBackend(disk) },
+      supervision,
+    );
+    const { snapshotStore: snapshots } = ports.pods;
+    if (snapshots !== undefined) {
+      const backend = geoBackend(snapshots);
+      system.spawn('geo-provisioner', localProvisioner, { ...provisioning, backend }, supervision);
+      system.spawn(
+        'geo-capability',
+        geoCapability,
+        { nodeName, objects, store, snapshots },
+        supervision,
+      );
+    }
     return { stop: () => volumes.close() };
   },
 };
@@ -39,11 +61,16 @@ export function openVolumes(
   ports: PeerPorts,
   deps: OpenedParts,
   { driver, addresses }: Pick<NodeParts, 'driver' | 'addresses'>,
-): Pick<NodeParts, 'disk' | 'evacuateReplicas' | 'volumes'> {
+): Pick<NodeParts, 'disk' | 'evacuateReplicas' | 'volumes' | 'geoVolumes'> {
   const { clock, random, log } = ports;
   const disk = ports.pods.createVolumeDisk(driver);
   const replicas = openVolumeReplicas(nodeName, ports, deps);
-  const attached = openAttachedVolumes(nodeName, ports, deps, driver, replicas.bringers);
+  const geoVolumes = openGeoVolumes(ports);
+  const attachers = [
+    ...replicas.bringers,
+    ...(geoVolumes === undefined ? [] : [geoVolumes.attacher]),
+  ];
+  const attached = openAttachedVolumes(nodeName, ports, deps, driver, attachers);
   const { createPodKey } = ports.pods;
   const volumes = createNodeVolumes({
     nodeName,
@@ -58,5 +85,5 @@ export function openVolumes(
     random,
     log: log.child({ part: 'volumes' }),
   });
-  return { disk, volumes, evacuateReplicas: replicas.leave };
+  return { disk, volumes, geoVolumes, evacuateReplicas: replicas.leave };
 }

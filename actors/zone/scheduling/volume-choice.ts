@@ -15,7 +15,7 @@ import {
   claimNameOf,
   claimNamesOf,
   isExternalProvisioner,
-  LOCAL_PROVISIONER,
+  isNodeProvisioner,
   localRefusal,
   localVolumeName,
   NO_PROVISIONER,
@@ -29,6 +29,12 @@ import {
   REPLICATED_PROVISIONER,
   replicatedRefusal,
 } from '../../objects/storage/replicated-volumes.ts';
+import {
+  GEO_PROVISIONER,
+  geoRefusal,
+  reservedGeoVolume,
+} from '../../objects/storage/geo-volumes.ts';
+import { diskBytes } from '../../objects/storage/local-storage.ts';
 import { createDriverVolumes } from './driver-volumes.ts';
 import type { NodeView } from './cluster-view.ts';
 import type { PendingPod } from './demand.ts';
@@ -64,6 +70,7 @@ const CONFLICT = 'node(s) had volume node affinity conflict';
 const NONE_FITS = "node(s) didn't find available persistent volumes to bind";
 const NO_SPACE = 'node(s) did not have enough free storage';
 const NO_REPLICAS = 'node(s) cannot hold replicas of replicated volumes';
+const NO_GEO = 'node(s) cannot hold geo-replicated volumes';
 const ELSEWHERE = 'node(s) cannot write to a volume while a pod on another node does';
 
 const isReachable = ({ spec }: StorageVolume, { traits }: NodeView): boolean =>
@@ -94,10 +101,13 @@ export function createVolumeChoices(
     if (storageClass?.volumeBindingMode !== 'WaitForFirstConsumer') {
       return 'pod has unbound immediate PersistentVolumeClaims';
     }
-    const made = storage.volume(localVolumeName(claim));
+    const { provisioner } = storageClass;
+    const isGeo = provisioner === GEO_PROVISIONER;
+    const made =
+      storage.volume(localVolumeName(claim)) ??
+      (isGeo ? reservedGeoVolume(storage.volumes(), claim) : undefined);
     if (made !== undefined) return isReachable(made, node) ? undefined : CONFLICT;
     const selected = claim.metadata?.annotations?.[SELECTED_NODE];
-    const { provisioner } = storageClass;
     if (isDriver(provisioner) && storage.hasNode(selected ?? '')) {
       return `waiting for a volume to be created by the provisioner ${provisioner}`;
     }
@@ -110,13 +120,17 @@ export function createVolumeChoices(
     }
     if (isDriver(provisioner)) return drivers.refusesNew(claim, storageClass, node);
     const isCopied = provisioner === REPLICATED_PROVISIONER;
-    if (provisioner !== LOCAL_PROVISIONER && !isCopied) return undefined;
+    if (!isNodeProvisioner(provisioner) && !isCopied) return undefined;
     const refusal = isCopied ? replicatedRefusal(claim) : localRefusal(claim);
     if (refusal !== undefined) return refusal;
     if (isCopied && replicationAddress(node.node) === undefined) return NO_REPLICAS;
+    const lacking = isGeo ? geoRefusal(node.node) : undefined;
+    if (lacking !== undefined) return `${NO_GEO} (${lacking})`;
     if (selected === name) return undefined;
     const leftBytes = (storage.leftBytes(node.node) ?? -1) - (takenBytes.get(name) ?? 0);
-    return leftBytes >= storageBytes(claim.spec?.resources?.requests) ? undefined : NO_SPACE;
+    return leftBytes >= diskBytes(provisioner, storageBytes(claim.spec?.resources?.requests))
+      ? undefined
+      : NO_SPACE;
   };
 
   /** Whether the claim is used by a bound pod that has not finished, or by a pod placed in this batch. */
@@ -189,7 +203,7 @@ export function createVolumeChoices(
         takenVolumes.add(volume?.metadata?.name);
         choices.push(choice);
         if (volume !== undefined) continue;
-        const bytes = storageBytes(claim.spec?.resources?.requests);
+        const bytes = diskBytes(provisioner, storageBytes(claim.spec?.resources?.requests));
         takenBytes.set(choice.node, (takenBytes.get(choice.node) ?? 0) + bytes);
       }
       return choices;

@@ -21,9 +21,10 @@ import {
   bound,
   CLAIM_PROTECTION,
   claimNamesOf,
+  GEO_PROVISIONER,
   isBoundTo,
   isExternalProvisioner,
-  LOCAL_PROVISIONER,
+  isNodeProvisioner,
   localRefusal,
   NO_PROVISIONER,
   SELECTED_NODE,
@@ -147,17 +148,17 @@ function bindClaim(view: ObjectView, claim: Claim, { nowMs }: Moment): Plan {
     const message = `storageclass.storage.k8s.io "${className}" not found`;
     return say(claim, 'Warning', 'ProvisioningFailed', message);
   }
-  const refusal = storageClass.provisioner === LOCAL_PROVISIONER ? localRefusal(claim) : undefined;
+  const refusal = isNodeProvisioner(storageClass.provisioner) ? localRefusal(claim) : undefined;
   if (refusal !== undefined) return say(claim, 'Warning', 'ProvisioningFailed', refusal);
   if (waitsForConsumer(storageClass)) {
     const message = 'waiting for first consumer to be created before binding';
     return say(claim, 'Normal', 'WaitForFirstConsumer', message);
   }
-  if (storageClass.provisioner !== LOCAL_PROVISIONER) {
+  if (!isNodeProvisioner(storageClass.provisioner)) {
     const message = `Waiting for a volume to be created either by the external provisioner '${storageClass.provisioner}' or manually by the system administrator.`;
     return say(claim, 'Normal', 'ExternalProvisioning', message);
   }
-  return selectNode(view, claim);
+  return selectNode(view, claim, storageClass.provisioner);
 }
 
 /** Adds the annotations that ask a provisioner for a volume. Undefined if the claim already has them, or needs none. */
@@ -171,10 +172,11 @@ function askProvisioner(claim: Claim, provisioner: string): Claim | undefined {
 }
 
 /** With a class that binds immediately, no pod chooses the node. */
-function selectNode(view: ObjectView, claim: Claim): Plan {
-  const node = nodeWithMostSpace(view, claim);
+function selectNode(view: ObjectView, claim: Claim, provisioner: string): Plan {
+  const node = nodeWithMostSpace(view, claim, provisioner);
   if (node === undefined) {
-    const message = 'no node has enough free storage for this claim';
+    const able = provisioner === GEO_PROVISIONER ? ' that supports geo-replicated volumes' : '';
+    const message = `no node${able} has enough free storage for this claim`;
     const warning = say(claim, 'Warning', 'ProvisioningFailed', message);
     return { ...warning, requeueAfterMs: RETRY_MS };
   }

@@ -2,12 +2,17 @@
 
 import type { Moment, Note, Plan } from '../duties/controller.ts';
 import { NO_PLAN } from '../duties/controller.ts';
-import { localCapacityBytes, promisedStorage } from '../../objects/storage/local-storage.ts';
+import {
+  diskBytes,
+  localCapacityBytes,
+  promisedStorage,
+} from '../../objects/storage/local-storage.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isReplicated } from '../../objects/storage/replicated-volumes.ts';
 import {
   nodeOfLocalVolume,
+  PROVISIONED_BY,
   storageBytes,
   storageClassOf,
 } from '../../objects/storage/volume-claims.ts';
@@ -25,7 +30,7 @@ export function expansion(
   const moreBytes =
     storageBytes(claim.spec?.resources?.requests) - storageBytes(claim.status?.capacity);
   if (moreBytes <= 0 || isLeftToResizer(view, claim, volume)) return NO_PLAN;
-  const refusal = whyNot(view, claim, volume, moreBytes);
+  const refusal = whyNot(view, claim, volume);
   if (refusal !== undefined) {
     return { writes: [], notes: [note(claim, 'Warning', 'VolumeResizeFailed', refusal)] };
   }
@@ -55,12 +60,7 @@ const isLeftToResizer = (view: ObjectView, claim: Claim, volume: StorageVolume):
   (volume.spec?.csi !== undefined || isReplicated(volume)) &&
   view.get('StorageClass', '', storageClassOf(claim))?.allowVolumeExpansion === true;
 
-function whyNot(
-  view: ObjectView,
-  claim: Claim,
-  volume: StorageVolume,
-  moreBytes: number,
-): string | undefined {
+function whyNot(view: ObjectView, claim: Claim, volume: StorageVolume): string | undefined {
   const storageClass = view.get('StorageClass', '', storageClassOf(claim));
   const name = nodeOfLocalVolume(volume);
   if (name === undefined || storageClass?.allowVolumeExpansion !== true) {
@@ -68,6 +68,10 @@ function whyNot(
   }
   const node = view.get('Node', '', name);
   const capacityBytes = (node && localCapacityBytes(node)) ?? 0;
+  const provisioner = volume.metadata?.annotations?.[PROVISIONED_BY];
+  const moreBytes =
+    diskBytes(provisioner, storageBytes(claim.spec?.resources?.requests)) -
+    diskBytes(provisioner, storageBytes(volume.spec?.capacity));
   const isEnough = (promisedStorage(view).get(name) ?? 0) + moreBytes <= capacityBytes;
   return isEnough
     ? undefined

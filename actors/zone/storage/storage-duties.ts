@@ -10,6 +10,7 @@ import { storageClassBootstrap } from './class-bootstrap.ts';
 import { replicatedClassBootstrap } from './replicated/class-bootstrap.ts';
 import { replicatedVolumeController } from './replicated/replicated-volume-controller.ts';
 import { ephemeralClaims } from './ephemeral-claims.ts';
+import { geoClassDuty } from './geo-class-bootstrap.ts';
 import { snapshotDefinitions } from './snapshots/definitions-bootstrap.ts';
 import { snapshotController } from './snapshots/snapshot-controller.ts';
 import { volumeBinder } from './volume-binder.ts';
@@ -17,8 +18,8 @@ import { volumeBinder } from './volume-binder.ts';
 export const storageDuties = (
   store: Pick<Store, 'view' | 'watch'>,
   objects: Objects,
-): readonly DutyDefinition[] =>
-  [
+): readonly DutyDefinition[] => [
+  ...[
     bootstrapController(storageClassBootstrap, store.view),
     bootstrapController(replicatedClassBootstrap, store.view),
     volumeBinder(store),
@@ -27,4 +28,6 @@ export const storageDuties = (
     attachmentController,
     snapshotDefinitions(store.view),
     snapshotController,
-  ].map((controller) => controllerDuty(controller, objects));
+  ].map((controller) => controllerDuty(controller, objects)),
+  geoClassDuty(store.view, objects),
+];

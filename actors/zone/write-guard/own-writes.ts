@@ -12,7 +12,7 @@ import { isSameBut, markedAs } from '../../objects/store/proposed-writes.ts';
 import { holdersOf, isCutOff, withHolders } from '../../objects/storage/volume-holders.ts';
 import {
   claimNamesOf,
-  isBoundTo,
+  isKeptBy,
   nodeOfLocalVolume,
   SELECTED_NODE,
 } from '../../objects/storage/volume-claims.ts';
@@ -123,7 +123,7 @@ function isOwnVolume(
   if (nodeOfLocalVolume(volume) !== node) return false;
   const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
   const claim = view.get('PersistentVolumeClaim', namespace, name);
-  const hasClaim = claim !== undefined && isBoundTo(volume, claim);
+  const hasClaim = claim !== undefined && isKeptBy(volume, claim);
   if (type === 'create') return hasClaim && claim.metadata?.annotations?.[SELECTED_NODE] === node;
   const next = after();
   const isLetGo =

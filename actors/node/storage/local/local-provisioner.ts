@@ -1,4 +1,4 @@
-// The provisioner for local volumes: creates and removes them on this node, one at a time.
+// The provisioner for local and geo-replicated volumes: creates and removes them on this node, one at a time.
 //
 // If the peer stops halfway, its next run repeats the step: a directory may be created twice, and is removed before its
 // volume is.
@@ -7,6 +7,7 @@ import type { Store } from '../../../../consensus/index.ts';
 import { failed, randomUuid, SkeinError, unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Random, Result } from '../../../../runtime/index.ts';
 import { recordEvent } from '../../../objects/event-recording.ts';
+import type { Occurrence } from '../../../objects/event-recording.ts';
 import type { KindId } from '../../../kinds/kinds.ts';
 import { objectKey, storeKey } from '../../../objects/store/object-keys.ts';
 import type { ObjectChange, Objects, ObjectWrite } from '../../../objects/objects.ts';
@@ -14,18 +15,24 @@ import {
   localVolumeName,
   nodeOfLocalVolume,
   SELECTED_NODE,
+  storageBytes,
   withoutDirectory,
 } from '../../../objects/storage/volume-claims.ts';
-import { provisionedVolume, stepForClaim, stepForVolume } from './local-provisioning.ts';
+import {
+  provisionedVolume,
+  reclaimPolicyOf,
+  stepForClaim,
+  stepForVolume,
+} from './local-provisioning.ts';
 import type { LocalStep } from './local-provisioning.ts';
 import type { NodeVolumes } from '../../containers/volumes/node-volumes.ts';
-import type { VolumeDisk } from '../../containers/volumes/volume-disk.ts';
+import type { VolumeBackend } from './volume-backend.ts';
 
 export interface LocalProvisionerArgs {
   readonly nodeName: string;
   readonly objects: Objects;
   readonly store: Pick<Store, 'barrier'>;
-  readonly disk: VolumeDisk;
+  readonly backend: VolumeBackend;
   readonly volumes: Pick<NodeVolumes, 'isClaimUsed'>;
 }
 
@@ -42,13 +49,14 @@ export type LocalProvisionerMessage =
 interface State extends LocalProvisionerArgs {
   /** The keys to check; it contains only names, so its size is bounded by the number of claims and volumes. */
   readonly waiting: Set<Key>;
+  /** The capacity in bytes that this run has reserved for each volume. */
+  readonly reserved: Map<string, number>;
   isBusy: boolean;
   readonly stopWatching: () => void;
 }
 
 type ActorContext = Context<LocalProvisionerMessage>;
 
-const COMPONENT = 'skein.dev/local';
 /** A failed step, or a directory that a pod still uses, is tried again after this time. */
 const RETRY_MS = 2_000;
 const BARRIER_TIMEOUT_MS = 5_000;
@@ -68,7 +76,7 @@ export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvis
       }
     }
     enqueue(SWEEP);
-    return { ...args, waiting: new Set(), isBusy: false, stopWatching };
+    return { ...args, waiting: new Set(), reserved: new Map(), isBusy: false, stopWatching };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
@@ -105,15 +113,15 @@ function keysOf({ kind, key, object, previous }: ObjectChange): readonly Key[] {
   return isClaim ? [keyOf('PersistentVolume', '', localVolumeName(previous))] : [];
 }
 
-function stepFor({ objects, nodeName }: State, key: Key): LocalStep | undefined {
+function stepFor({ objects, nodeName, backend }: State, key: Key): LocalStep | undefined {
   const [kind, namespace, name] = key.split('/') as [KindId, string, string];
   const { view } = objects;
   if (kind === 'PersistentVolume') {
     const volume = view.get(kind, '', name);
-    return volume && stepForVolume(view, volume, nodeName);
+    return volume && stepForVolume(view, volume, nodeName, backend.provisioner);
   }
   const claim = view.get('PersistentVolumeClaim', namespace, name);
-  return claim && stepForClaim(view, claim, nodeName);
+  return claim && stepForClaim(view, claim, nodeName, backend.provisioner);
 }
 
 function work(state: State, ctx: ActorContext): void {
@@ -135,6 +143,11 @@ function taskFor(
   if (key === SWEEP) return () => sweep(state);
   const step = stepFor(state, key);
   if (step === undefined) return undefined;
+  if (step.type === 'reserve') {
+    const bytes = storageBytes(step.volume.spec?.capacity);
+    const isDone = state.backend.reserve === undefined || state.reserved.get(step.name) === bytes;
+    return isDone ? undefined : () => reserve(state, step, stamp);
+  }
   return () => (step.type === 'make' ? make(state, step, stamp) : remove(state, step, stamp));
 }
 
@@ -143,33 +156,65 @@ interface Moment {
   readonly random: Random;
 }
 
+function eventWrites(
+  { objects, backend, nodeName }: State,
+  occurrence: Pick<Occurrence, 'kind' | 'regarding' | 'type' | 'reason' | 'message'>,
+  { nowMs, random }: Moment,
+): readonly ObjectWrite[] {
+  const source = { component: backend.provisioner, host: nodeName };
+  const event = recordEvent(objects.view, {
+    ...occurrence,
+    ...source,
+    nowMs,
+    uid: randomUuid(random),
+  });
+  return event === undefined ? [] : [event];
+}
+
+async function reserve(
+  state: State,
+  { volume, name }: Extract<LocalStep, { type: 'reserve' }>,
+  stamp: Moment,
+): Promise<Result<unknown>> {
+  const { backend, objects, nodeName } = state;
+  const bytes = storageBytes(volume.spec?.capacity);
+  const done = await backend.reserve!(name, bytes);
+  if (done.ok) {
+    state.reserved.set(name, bytes);
+    return done;
+  }
+  const { namespace = '', name: claimName = '' } = volume.spec?.claimRef ?? {};
+  const claim = objects.view.get('PersistentVolumeClaim', namespace, claimName);
+  const kind = claim === undefined ? 'PersistentVolume' : 'PersistentVolumeClaim';
+  const message = `failed to reserve the space of volume ${name} on node ${nodeName}: ${done.error.message}`;
+  const warning = { type: 'Warning', reason: 'VolumeReserveFailed', message } as const;
+  const writes = eventWrites(state, { kind, regarding: claim ?? volume, ...warning }, stamp);
+  if (writes.length > 0) await objects.write(writes);
+  return done;
+}
+
 async function make(
-  { disk, objects, nodeName }: State,
+  state: State,
   { claim, name }: Extract<LocalStep, { type: 'make' }>,
   stamp: Moment,
 ): Promise<Result<unknown>> {
+  const { backend, objects, nodeName } = state;
   const { nowMs, random } = stamp;
-  const say = (type: 'Normal' | 'Warning', reason: string, message: string) => {
-    const regarding = { kind: 'PersistentVolumeClaim', regarding: claim } as const;
-    const fields = { type, reason, message, component: COMPONENT, host: nodeName };
-    const event = recordEvent(objects.view, {
-      ...regarding,
-      ...fields,
-      nowMs,
-      uid: randomUuid(random),
-    });
-    return event === undefined ? [] : [event];
-  };
+  const say = (type: 'Normal' | 'Warning', reason: string, message: string) =>
+    eventWrites(
+      state,
+      { kind: 'PersistentVolumeClaim', regarding: claim, type, reason, message },
+      stamp,
+    );
   const refuse = async (why: string): Promise<Result<never>> => {
     const message = `failed to provision volume on node ${nodeName}: ${why}`;
     await objects.write(say('Warning', 'ProvisioningFailed', message));
     return failed(new SkeinError('unavailable', message));
   };
   if (claim.spec?.volumeMode === 'Block') return refuse('volumeMode Block is not supported');
-  const path = await disk.makeClaim(name);
-  if (!path.ok) return refuse(path.error.message);
-  const made = { node: nodeName, path: path.value, nowMs, uid: randomUuid(random) };
-  const volume = provisionedVolume(objects.view, claim, made);
+  const made = await backend.make(claim, nodeName, reclaimPolicyOf(objects.view, claim));
+  if (!made.ok) return refuse(made.error.message);
+  const volume = provisionedVolume(made.value, { nowMs, uid: randomUuid(random) });
   if ('refusal' in volume) return refuse(volume.refusal);
   const message = `Successfully provisioned volume ${name}`;
   const writes: readonly ObjectWrite[] = [
@@ -188,35 +233,35 @@ async function make(
 }
 
 async function remove(
-  { disk, objects, volumes }: State,
+  { backend, objects, volumes, reserved }: State,
   { volume, name, keepsData }: Extract<LocalStep, { type: 'remove' }>,
   { nowMs }: Moment,
 ): Promise<Result<unknown>> {
   const { namespace = '', name: claim = '' } = volume.spec?.claimRef ?? {};
-  if (!keepsData) {
-    if (await volumes.isClaimUsed(namespace, claim)) {
-      return failed(new SkeinError('conflict', `a pod of this node may still use volume ${name}`));
-    }
-    const removed = await disk.removeClaim(name);
-    if (!removed.ok) return removed;
+  if (!keepsData && (await volumes.isClaimUsed(namespace, claim))) {
+    return failed(new SkeinError('conflict', `a pod of this node may still use volume ${name}`));
   }
+  reserved.delete(name);
+  const removed = await backend.remove(name, keepsData);
+  if (!removed.ok) return removed;
   return objects.write([withoutDirectory(volume, nowMs)]);
 }
 
 /** Removes empty directories whose claims were deleted, or went to another node, before they got their volume. */
-async function sweep({ disk, objects, store, nodeName }: State): Promise<Result<unknown>> {
+async function sweep({ backend, objects, store, nodeName }: State): Promise<Result<unknown>> {
   const current = await store.barrier(BARRIER_TIMEOUT_MS);
   if (!current.ok) return current;
   const { view } = objects;
-  const wanted = [
-    ...view
-      .list('PersistentVolumeClaim')
-      .filter(({ metadata }) => metadata?.annotations?.[SELECTED_NODE] === nodeName)
-      .map(localVolumeName),
-    ...view
-      .list('PersistentVolume')
-      .filter((volume) => nodeOfLocalVolume(volume) === nodeName)
-      .map(({ metadata }) => metadata?.name ?? ''),
-  ];
-  return disk.removeEmptyClaims(new Set(wanted));
+  const wanted = () =>
+    new Set([
+      ...view
+        .list('PersistentVolumeClaim')
+        .filter(({ metadata }) => metadata?.annotations?.[SELECTED_NODE] === nodeName)
+        .map(localVolumeName),
+      ...view
+        .list('PersistentVolume')
+        .filter((volume) => nodeOfLocalVolume(volume) === nodeName)
+        .map(({ metadata }) => metadata?.name ?? ''),
+    ]);
+  return backend.removeEmpty(wanted);
 }

@@ -8,17 +8,17 @@ import { finalizersOf, isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import {
-  isBoundTo,
+  isKeptBy,
   LOCAL_FINALIZER,
-  LOCAL_PROVISIONER,
   localRefusal,
-  localVolume,
   localVolumeName,
   nodeOfLocalVolume,
+  PROVISIONED_BY,
   SELECTED_NODE,
   storageClassOf,
   volumeStatus,
 } from '../../../objects/storage/volume-claims.ts';
+import { GEO_PROVISIONER, reservedGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -26,6 +26,7 @@ type StorageVolume = Stored<'PersistentVolume'>;
 
 export type LocalStep =
   | { readonly type: 'make'; readonly claim: Claim; readonly name: string }
+  | { readonly type: 'reserve'; readonly volume: StorageVolume; readonly name: string }
   | {
       readonly type: 'remove';
       readonly volume: StorageVolume;
@@ -34,19 +35,26 @@ export type LocalStep =
       readonly keepsData: boolean;
     };
 
-type Objects = Pick<ObjectView, 'get'>;
+type Objects = Pick<ObjectView, 'get' | 'list'>;
 
 /** Undefined when there is nothing to do, or not on this node. */
-export function stepForClaim(view: Objects, claim: Claim, node: string): LocalStep | undefined {
+export function stepForClaim(
+  view: Objects,
+  claim: Claim,
+  node: string,
+  provisioner: string,
+): LocalStep | undefined {
   const isOurs = claim.metadata?.annotations?.[SELECTED_NODE] === node;
   const isOpen = claim.status?.phase !== 'Bound' && (claim.spec?.volumeName ?? '') === '';
   if (!isOurs || !isOpen || isEnding(claim)) return undefined;
   const storageClass = view.get('StorageClass', '', storageClassOf(claim));
-  if (storageClass?.provisioner !== LOCAL_PROVISIONER) return undefined;
+  if (storageClass?.provisioner !== provisioner) return undefined;
   if (localRefusal(claim) !== undefined) return undefined;
   const name = localVolumeName(claim);
   // The volume exists, so the binder does the rest.
   if (view.get('PersistentVolume', '', name) !== undefined) return undefined;
+  const isGeo = provisioner === GEO_PROVISIONER;
+  if (isGeo && reservedGeoVolume(view.list('PersistentVolume'), claim)) return undefined;
   return { type: 'make', claim, name };
 }
 
@@ -55,36 +63,31 @@ export function stepForVolume(
   view: Objects,
   volume: StorageVolume,
   node: string,
+  provisioner: string,
 ): LocalStep | undefined {
+  if (volume.metadata?.annotations?.[PROVISIONED_BY] !== provisioner) return undefined;
   if (nodeOfLocalVolume(volume) !== node || !finalizersOf(volume).includes(LOCAL_FINALIZER)) {
     return undefined;
   }
   const ref = volume.spec?.claimRef;
   const claim = view.get('PersistentVolumeClaim', ref?.namespace ?? '', ref?.name ?? '');
-  if (claim !== undefined && isBoundTo(volume, claim)) return undefined;
+  const name = volume.metadata?.name ?? '';
   const keepsData = volume.spec?.persistentVolumeReclaimPolicy !== 'Delete';
-  // Without a claimRef, a user has released the volume for another claim.
-  if (!isEnding(volume) && (keepsData || ref === undefined)) return undefined;
-  return { type: 'remove', volume, name: volume.metadata?.name ?? '', keepsData };
+  // Without the uid of a claim, the volume is free for another claim, or reserved for one that may not exist yet.
+  const isReleased = isEnding(volume) || (!keepsData && ref?.uid !== undefined);
+  if (isKeptBy(volume, claim) || !isReleased) return { type: 'reserve', volume, name };
+  return { type: 'remove', volume, name, keepsData };
 }
 
-/** The volume for `path`, reserved for its claim, or the reason why there is none. */
+export const reclaimPolicyOf = (view: Objects, claim: Claim): string =>
+  view.get('StorageClass', '', storageClassOf(claim))?.reclaimPolicy ?? 'Delete';
+
+/** The volume as it is stored, or the reason why it is not valid. */
 export function provisionedVolume(
-  view: Objects,
-  claim: Claim,
-  made: {
-    readonly node: string;
-    readonly path: string;
-    readonly nowMs: number;
-    readonly uid: string;
-  },
+  volume: PersistentVolume,
+  stamp: { readonly nowMs: number; readonly uid: string },
 ): PersistentVolume | { readonly refusal: string } {
-  const { node, path, nowMs, uid } = made;
-  const policy = view.get('StorageClass', '', storageClassOf(claim))?.reclaimPolicy ?? 'Delete';
-  const prepared = prepareCreate('PersistentVolume', localVolume(claim, node, path, policy), {
-    nowMs,
-    uid,
-  });
+  const prepared = prepareCreate('PersistentVolume', volume, stamp);
   if (!prepared.ok) return { refusal: prepared.message };
-  return { ...prepared.object, status: volumeStatus(prepared.object, 'Available', nowMs) };
+  return { ...prepared.object, status: volumeStatus(prepared.object, 'Available', stamp.nowMs) };
 }

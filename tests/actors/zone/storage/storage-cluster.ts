@@ -6,6 +6,7 @@ import type {
   Pod,
 } from 'kubernetes-types/core/v1.d.ts';
 import { localProvisioner } from '../../../../actors/node/storage/local/local-provisioner.ts';
+import { directoryBackend } from '../../../../actors/node/storage/local/volume-backend.ts';
 import { createNodeVolumes } from '../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { NodeVolumes } from '../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { VolumeDisk } from '../../../../actors/node/containers/volumes/volume-disk.ts';
@@ -71,7 +72,7 @@ export async function createStorageCluster(
       log: createRingLogger(simulated.clock),
     });
     volumes.set(nodeName, own);
-    const args = { nodeName, objects, store, disk, volumes: own };
+    const args = { nodeName, objects, store, backend: directoryBackend(disk), volumes: own };
     peer.system.spawn(`provisioner-${nodeName}`, localProvisioner, args);
   };
   for (const peer of cluster.peers) {

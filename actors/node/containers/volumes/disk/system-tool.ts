@@ -6,6 +6,8 @@ import type { ProgramOptions, Result } from '../../../../../runtime/index.ts';
 /** Not every user has the sbin directories in PATH, and not every peer is started with a PATH. */
 const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin:/usr/bin:/bin';
 
+export const toolPath = (): string => [process.env['PATH'], SYSTEM_PATH].filter(Boolean).join(':');
+
 /** Like `runProgram`. By default the timeout restarts whenever the program prints something. */
 export const runSystemTool = (
   timeoutMs: number,
@@ -16,6 +18,6 @@ export const runSystemTool = (
   runProgram(program, args, {
     timeoutMs,
     isIdleTimeout: true,
-    env: { PATH: [process.env['PATH'], SYSTEM_PATH].filter(Boolean).join(':') },
+    env: { PATH: toolPath() },
     ...options,
   });
