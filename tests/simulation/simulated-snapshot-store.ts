@@ -156,6 +156,7 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
       isEmpty: (id) =>
         use(id, (one) => one.snapshots.size === 0 && freeBytes(one) === one.sizeBytes),
       remove: (id) => later(() => void volumes.delete(id)),
+      unmountAll: () => Promise.resolve(ok(undefined)),
       createLive: (id, term, from) =>
         use(id, (volume) => {
           if (volume.trees.has(term)) return;
@@ -172,6 +173,13 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
           const tree = treeOf(volume, term);
           tree.synced = tree.writes;
           volume.snapshots.set(name, { uuid: `${machine}/${++taken}`, writes: tree.writes });
+        }),
+      snapshotPath: (id, name) => `/simulated/geo/${id}/snapshots/${name}`,
+      copySnapshot: (id, name, term) =>
+        use(id, (volume) => {
+          const tree = treeOf(volume, term);
+          tree.writes = [...new Set([...tree.writes, ...snapshotOf(volume, name).writes])];
+          tree.synced = tree.writes;
         }),
       hasChanged: (id, term, name) =>
         use(id, (volume) => treeOf(volume, term).writes !== snapshotOf(volume, name).writes),

@@ -30,6 +30,8 @@ export interface SnapshotStore {
   /** Whether the volume has no snapshot, and no file in any tree. */
   readonly isEmpty: (id: string) => Promise<Result<boolean>>;
   readonly remove: (id: string) => Promise<Result<void>>;
+  /** Ends all transfers and frees mounts and loop devices. The data stays. */
+  readonly unmountAll: () => Promise<Result<void>>;
 
   /** Creates the writable tree of a term: empty, or with the content of a snapshot. An existing tree is kept. */
   readonly createLive: (id: string, term: number, snapshot?: string) => Promise<Result<void>>;
@@ -41,6 +43,10 @@ export interface SnapshotStore {
 
   /** The snapshot contains every write that returned before the call. */
   readonly takeSnapshot: (id: string, term: number, name: string) => Promise<Result<void>>;
+  /** The read-only directory of a snapshot. It looks empty once the snapshot is removed. */
+  readonly snapshotPath: (id: string, name: string) => string;
+  /** Copies the snapshot's files into a tree, where other files stay. Not atomic. */
+  readonly copySnapshot: (id: string, name: string, term: number) => Promise<Result<void>>;
   /** False only if the snapshot is certain to contain every write to the tree that returned before the call. */
   readonly hasChanged: (id: string, term: number, snapshot: string) => Promise<Result<boolean>>;
   /** Ends a transfer that uses the snapshot. */

@@ -158,7 +158,7 @@ export function machinePorts({
         records: createMachineRecordsFile(paths.deviceClaims, 'claims', deviceLog),
       }),
       replicaDevices: createDrbdDevices({ directory: paths.copies, address }),
-      snapshotStore: createHostSnapshotStore(identity.peer, paths.volumes),
+      snapshotStore: createHostSnapshotStore(drivers.names, identity.peer, paths.volumes),
       attachedVolumes: createMachineRecordsFile(
         paths.attachedVolumes,
         'volumes',

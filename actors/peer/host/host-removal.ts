@@ -27,7 +27,7 @@ import { dataPaths } from './host-data.ts';
 import { makerOf } from '../containers/adapters.ts';
 import { podWorkDirectory } from './host-machine.ts';
 import { createHostProxy } from '../ingress/adapters.ts';
-import { geoMountDirectory, openVolumeDirectory } from '../storage/adapters.ts';
+import { openVolumeDirectory } from '../storage/adapters.ts';
 import { RUNTIME_ROOT } from './runtime-directory.ts';
 
 const ADDRESS = '127.0.0.1';
@@ -96,7 +96,6 @@ export async function removePeerWork(peers: readonly string[], scope: RemovalSco
       await createHostProxy({ ...proxy, clock: createSystemClock(), isLent: () => false }).end(),
     );
     await removeDirectory(join(RUNTIME_ROOT, peer));
-    await removeDirectory(geoMountDirectory(peer));
     await removeDirectory(podWorkDirectory(peer, paths.pods));
   }
   removeVarLogs(join(paths.engine, 'logs'));

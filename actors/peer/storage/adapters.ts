@@ -9,7 +9,7 @@ import type { VolumeMounts } from '../../node/containers/volumes/volume-mounts.t
 import type { VolumeDisk } from '../../node/containers/volumes/volume-disk.ts';
 import { createBtrfsStore } from '../../node/storage/btrfs/btrfs-store.ts';
 import type { SnapshotStore } from '../../objects/storage/snapshot-store.ts';
-import { RUNTIME_ENTRIES, RUNTIME_ROOT } from '../host/runtime-directory.ts';
+import { RUNTIME_ENTRIES } from '../host/runtime-directory.ts';
 
 /** `volumes` is the path of the volumes in the peer's data directory. */
 export function createHostVolumeDisk(
@@ -36,12 +36,16 @@ export const createHostVolumeMounts = (
 ): VolumeMounts =>
   createNodeVolumeMounts(volumeDirectory(driver, peerId, volumes), log.child({ part: 'volumes' }));
 
-/** The mount points of geo-replicated volumes. They are outside the data directory, which pods' users cannot enter. */
-export const geoMountDirectory = (peerId: string): string =>
-  `${RUNTIME_ROOT}/geo-replicated/${peerId}`;
-
-export const createHostSnapshotStore = (peerId: string, volumes: string): SnapshotStore =>
-  createBtrfsStore({ files: `${volumes}/geo-replicated`, mounts: geoMountDirectory(peerId) });
+/** If pods may run as processes, the volumes are mounted where their users can reach them. */
+export const createHostSnapshotStore = (
+  drivers: readonly string[],
+  peerId: string,
+  volumes: string,
+): SnapshotStore =>
+  createBtrfsStore({
+    files: `${volumes}/geo-replicated`,
+    mounts: `${drivers.includes('process') ? openVolumeDirectory(peerId) : volumes}/geo-mounts`,
+  });
 
 /**
  * The directory for volumes and for the data of claims. If an engine mounts the volumes, no other user has to enter

@@ -52,7 +52,12 @@ export const storageFeature: Feature = {
         supervision,
       );
     }
-    return { stop: () => volumes.close() };
+    return {
+      stop: async ({ endPods }) => {
+        if (endPods) await snapshots?.unmountAll();
+        await volumes.close();
+      },
+    };
   },
 };
 

@@ -25,6 +25,7 @@ import {
   isMounted,
   mountLoopFile,
   removeLoopFile,
+  unmountLoopFile,
 } from './loop-file.ts';
 import { readSendStream, writeSendStream } from './send-stream.ts';
 
@@ -82,6 +83,13 @@ async function removeSubvolume(mount: string, path: string): Promise<void> {
 async function removeStaging(mount: string, directory: string): Promise<void> {
   for (const name of await readdir(directory)) await removeSubvolume(mount, join(directory, name));
   await rmdir(directory);
+}
+
+/** Within one file system the copies share their extents. A link in the target is replaced, and never followed. */
+async function copyFiles(source: string, target: string): Promise<void> {
+  const flags = ['--archive', '--reflink=auto', '--remove-destination', '--no-target-directory'];
+  unwrap(await runSystemTool(COPY_TIMEOUT_MS, 'cp', [...flags, '--', source, target]));
+  unwrap(await runSystemTool(COPY_TIMEOUT_MS, 'sync', ['--file-system', '--', target]));
 }
 
 async function prepareLayout(mount: string): Promise<void> {
@@ -221,7 +229,7 @@ async function receive(
 }
 
 export function createBtrfsStore(options: BtrfsStoreOptions): SnapshotStore {
-  const { files } = options;
+  const { files, mounts } = options;
   const table = createVolumeTable(options);
   const { fileOf, mountOf, use } = table;
   return {
@@ -246,6 +254,14 @@ export function createBtrfsStore(options: BtrfsStoreOptions): SnapshotStore {
         await table.stopTransfers(mountOf(id));
         await removeLoopFile(fileOf(id), mountOf(id));
       }),
+    unmountAll: () =>
+      attempt(async () => {
+        for (const id of existsSync(mounts) ? await readdir(mounts) : []) {
+          await table.stopTransfers(mountOf(id));
+          unwrap(await table.inTurn(id, () => unmountLoopFile(mountOf(id))));
+        }
+        await rmdir(mounts).catch(() => undefined);
+      }),
     createLive: (id, term, from) =>
       use(id, async (mount) => {
         const tree = liveIn(mount, term);
@@ -262,13 +278,16 @@ export function createBtrfsStore(options: BtrfsStoreOptions): SnapshotStore {
     copyLive: (id, term, directory) =>
       attempt(async () => {
         const tree = unwrap(await use(id, (mount) => existing(liveIn(mount, term))));
-        const args = ['--archive', '--no-target-directory', '--', tree, directory];
-        unwrap(await runSystemTool(COPY_TIMEOUT_MS, 'cp', args));
-        unwrap(await runSystemTool(COPY_TIMEOUT_MS, 'sync', ['--file-system', '--', directory]));
+        await copyFiles(tree, directory);
       }),
     removeLive: (id, term) => use(id, (mount) => removeSubvolume(mount, liveIn(mount, term))),
     takeSnapshot: (id, term, name) =>
       use(id, (mount) => snapshot(liveIn(mount, term), snapshotIn(mount, name), '-r')),
+    snapshotPath: (id, name) => snapshotIn(mountOf(id), name),
+    copySnapshot: (id, name, term) =>
+      use(id, (mount) =>
+        copyFiles(existing(snapshotIn(mount, name)), existing(liveIn(mount, term))),
+      ),
     hasChanged: (id, term, name) =>
       use(id, async (mount) => {
         const paths = [existing(liveIn(mount, term)), existing(snapshotIn(mount, name))] as const;

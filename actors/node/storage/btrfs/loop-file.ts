@@ -3,7 +3,7 @@
 // mount(8) reuses a loop device that already has the file, and sets up new ones with autoclear. So a file never has two
 // devices, and the kernel frees the device with the last mount.
 
-import { open, rm, rmdir, stat, statfs, truncate, writeFile } from 'node:fs/promises';
+import { open, realpath, rm, rmdir, stat, statfs, truncate, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { replaceFile } from '../../../../runtime/index.ts';
 import { unmountBelow } from '../../containers/volumes/disk/mount-table.ts';
@@ -69,9 +69,14 @@ export async function mountLoopFile(file: string, mount: string): Promise<void> 
 }
 
 /** Idempotent. */
-export async function removeLoopFile(file: string, mount: string): Promise<void> {
-  await unmountBelow(mount);
+export async function unmountLoopFile(mount: string): Promise<void> {
+  await unmountBelow(await realpath(mount).catch(() => mount));
   await rmdir(mount).catch(() => undefined);
+}
+
+/** Idempotent. */
+export async function removeLoopFile(file: string, mount: string): Promise<void> {
+  await unmountLoopFile(mount);
   await rm(`${file}.part`, { force: true });
   await rm(file, { force: true });
   await syncPath(dirname(file)).catch(() => undefined);

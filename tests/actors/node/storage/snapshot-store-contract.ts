@@ -97,6 +97,16 @@ export function snapshotStoreContract(createMachine: () => StoreMachine): void {
     equal(codeOf(await store.createLive(ID, 0, 'r-2')), 'not-found');
   });
 
+  it('copies a snapshot into a tree beside its other files, also after all was unmounted', async () => {
+    const one = await primary();
+    await writeAndSnapshot(one, 0, 2);
+    unwrap(await one.store.createLive(ID, 1));
+    one.write(one.store.livePath(ID, 1), 1);
+    unwrap(await one.store.unmountAll());
+    for (const _ of [1, 2]) unwrap(await one.store.copySnapshot(ID, 'r-2', 1));
+    deepEqual(one.read(one.store.livePath(ID, 1)), [1, 2]);
+  });
+
   it('knows whether a tree has changed since a snapshot, even by a write that is not synced', async () => {
     const one = await primary();
     const hasChanged = async (term: number) => unwrap(await one.store.hasChanged(ID, term, 'r-1'));
