@@ -23,7 +23,8 @@ const LATEST = 253_402_300_799n;
 
 const PART = /(\d*)(?:\.(\d*))?(ns|us|µs|μs|ms|s|m|h)/y;
 
-function nanosOf(text: string): bigint | undefined {
+/** Undefined if the text is not a duration in Go's syntax. */
+export function nanosOf(text: string): bigint | undefined {
   const sign = /^[+-]/.exec(text)?.[0] ?? '';
   if (text === `${sign}0`) return 0n;
   let nanos = 0n;

@@ -164,7 +164,8 @@ async function stopPeer(
 ): Promise<void> {
   const { system, zoneLog } = parts;
   for (const feature of features.toReversed()) feature.prepareStop?.();
-  if (!endPods) await fencing?.depart();
+  if (endPods) fencing?.zoneFence.stop();
+  else await fencing?.depart();
   await handOver(zoneLog, ports.clock);
   await system.stop();
   if (endPods && access !== undefined) await haltAllPods(access.driver);

@@ -34,6 +34,15 @@ export interface Evacuation {
       readonly name: string;
       readonly why: string;
       readonly remedy: string;
+      readonly isMovable?: boolean;
+    }[];
+    /** The workloads that move with their geo-replicated volumes. Absent in responses from release 0.2.0. */
+    readonly volumes?: readonly {
+      readonly kind: string;
+      readonly namespace: string;
+      readonly name: string;
+      readonly to: string;
+      readonly isAutomatic: boolean;
     }[];
     /** Whether the other zones have a majority of the votes. */
     readonly keepsMajority?: boolean;
@@ -79,10 +88,18 @@ const pinnedText = ({ metadata, status: { pinned = [], stops = [] } }: Evacuatio
         `${namespace}/${name} stays in ${metadata.name} with the data of its claim ${claims.join(', ')}`,
     ),
     ...stops
-      .filter(({ kind }) => kind !== 'Deployment')
+      .filter(({ kind, isMovable }) => kind !== 'Deployment' && isMovable !== true)
       .map(({ kind, namespace, name }) => `${kind} ${namespace}/${name} stays in ${metadata.name}`),
   ]
     .map((stays) => `${stays}, and is down while that zone is.\n`)
+    .join('');
+
+const volumesText = ({ status: { volumes = [] } }: Evacuation): string =>
+  volumes
+    .map(
+      ({ kind, namespace, name, to }) =>
+        `${kind} ${namespace}/${name} moves to ${to} with its data, and pauses for some seconds.\n`,
+    )
     .join('');
 
 export function planText(evacuation: Evacuation): string {
@@ -106,7 +123,7 @@ export function planText(evacuation: Evacuation): string {
     const more = staying > stays.length ? [`and ${staying - stays.length} more pods`] : [];
     lines.push('', formatTable([['STAYS', 'WHY'], ...rows]).trimEnd(), ...more);
   }
-  return `${movesText(status)}${pinnedText(evacuation)}${lines.map((line) => `${line}\n`).join('')}`;
+  return `${movesText(status)}${volumesText(evacuation)}${pinnedText(evacuation)}${lines.map((line) => `${line}\n`).join('')}`;
 }
 
 export const evacuateCommand: Command = {
@@ -140,7 +157,7 @@ export const evacuateCommand: Command = {
       terminal.out(`${planText(found)}${next}\n`);
     } else {
       terminal.out(`Evacuating ${zone}: each replica stops when its replacement is ready.\n`);
-      terminal.out(pinnedText(found));
+      terminal.out(volumesText(found) + pinnedText(found));
       const { staying = 0 } = found.status;
       if (staying > 0)
         terminal.out(`Pods that stay: ${staying}. \`skein evacuate ${zone} --plan\` shows why.\n`);

@@ -122,6 +122,14 @@ export const spreadCommand: Command = {
       value: 'WHAT',
       help: 'where the next replica goes: cheapest, even, or order as in --over',
     },
+    'single-writers': {
+      value: 'WHAT',
+      help: 'move: geo-replicated volumes fail over automatically; stay: only on request',
+    },
+    'max-data-loss': {
+      value: 'DURATION',
+      help: 'the most writes that an automatic failover may lose (default 60s)',
+    },
     adopt: { help: "replace the other zones' own objects of the same names" },
     'no-admins': { help: 'give administrators of the other zones no rights in it' },
   },
@@ -152,13 +160,22 @@ export const spreadCommand: Command = {
     const home = items.find(isHome) ?? items.find(({ status }) => status?.state === 'here');
     const others = (zones ?? known).filter((zone) => zone !== home?.metadata?.name);
     await ensureNamespace(client, namespace);
-    const isAdopting = args.isSet('adopt') === true;
+    const annotations = {
+      ...(args.isSet('adopt') === true && { 'skein.dev/adopt': others.join(',') }),
+      // The flag also confirms a value that release 0.2.0 has stored.
+      ...(args.text('single-writers') === 'move' && { 'skein.dev/confirm-singleWriters': 'move' }),
+    };
     const path = placementsIn(namespace);
     const placed = await put<Placement>(client, path, 'placement', {
       apiVersion: 'skein.dev/v1',
       kind: 'Placement',
-      ...(isAdopting && { metadata: { annotations: { 'skein.dev/adopt': others.join(',') } } }),
-      spec: { zones: zones ?? null, ...(args.text('prefer') && { prefer: args.text('prefer') }) },
+      ...(Object.keys(annotations).length > 0 && { metadata: { annotations } }),
+      spec: {
+        zones: zones ?? null,
+        ...(args.text('prefer') && { prefer: args.text('prefer') }),
+        singleWriters: args.text('single-writers'),
+        maxDataLoss: args.text('max-data-loss'),
+      },
     });
     if (args.isSet('no-admins') !== true) {
       const here = items.find(({ status }) => status?.state === 'here');

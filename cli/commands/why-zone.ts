@@ -29,11 +29,18 @@ const moveRows = ({ moves }: Status): readonly (readonly string[])[] =>
       : 'served by other zones',
   ]);
 
-function notes(zone: string, { missingMillis, writes, keepsMajority, stops, stays }: Status) {
+function notes(
+  zone: string,
+  { missingMillis, writes, keepsMajority, stops, stays, volumes = [] }: Status,
+) {
   const lines = Object.entries(missingMillis).map(
     ([other, millis]) =>
       `${other} lacks ${priceText(millis / 1_000)} CPUs for these replicas: add machines there, or run fewer replicas.`,
   );
+  for (const { kind, namespace, name, to } of volumes.filter(({ isAutomatic }) => isAutomatic))
+    lines.push(
+      `${kind} ${namespace}/${name} fails over to ${to} in about 45 s, and loses its last writes.`,
+    );
   if (writes.length > 0) {
     lines.push(
       keepsMajority === false

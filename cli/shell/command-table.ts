@@ -39,6 +39,7 @@ import { peersCommand } from '../commands/peers.ts';
 import { peersRemoveCommand } from '../commands/peers-remove.ts';
 import { imagesCommand, imagesSetCommand } from '../commands/images.ts';
 import { imagesLoadCommand, imagesUnloadCommand } from '../commands/images-load.ts';
+import { moveCommand } from '../commands/move.ts';
 import { networkCommand, networkSetCommand } from '../commands/network.ts';
 import { patchCommand } from '../commands/patch.ts';
 import { portForwardCommand } from '../commands/port-forward.ts';
@@ -115,6 +116,7 @@ export const commandGroups: CommandGroups = [
       zonesAllowCommand,
       spreadCommand,
       evacuateCommand,
+      moveCommand,
       zonesOpenCommand,
       zonesAcceptCommand,
       zonesLateCommand,

@@ -17,6 +17,7 @@ import type { Result } from '../../runtime/index.ts';
  *   write    a write to a namespace whose home is the other zone, for a user whom this zone knows
  *   custom   the custom kinds of the other zone, and requests for their objects; both zones need format level 3
  *   image    a blob of a loaded image that a shared namespace uses; both zones need format level 3
+ *   data     snapshots and the status of geo-replicated volumes; both zones need format level 3
  */
 export const FEDERATION_SERVICES = [
   'news',
@@ -27,6 +28,7 @@ export const FEDERATION_SERVICES = [
   'write',
   'custom',
   'image',
+  'data',
 ] as const;
 export type FederationService = (typeof FEDERATION_SERVICES)[number];
 

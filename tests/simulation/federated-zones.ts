@@ -32,7 +32,7 @@ export async function raiseZones(
   {
     level = NEWEST_LEVEL,
     ...options
-  }: Pick<ClusterOptions, 'notifyReceiver'> & { readonly level?: number } = {},
+  }: Pick<ClusterOptions, 'notifyReceiver' | 'geoVolumes'> & { readonly level?: number } = {},
 ): Promise<TiedZones> {
   const simulation = createSimulation(seed);
   const guests = createSimulatedNetwork(simulation);

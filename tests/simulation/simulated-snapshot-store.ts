@@ -25,6 +25,8 @@ export interface SimulatedSnapshotHost {
   readonly volumes: () => readonly string[];
   /** Discards the writes that were not synced. */
   readonly cutPower: () => void;
+  /** For checkers: the last result of `livePath`, the content of each sent snapshot, and the writes of `copyLive`. */
+  readonly history: { mounted: string; readonly sent: Set<string>; readonly copied: number[] };
   /** A test may change these at any time. */
   readonly faults: {
     unsupported: string | undefined;
@@ -113,6 +115,8 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
     brokenSends: 0,
     delayMs: 10,
   };
+  const history: SimulatedSnapshotHost['history'] = { mounted: '', sent: new Set(), copied: [] };
+  const values = (writes: readonly Write[] | undefined) => writes?.map(([value]) => value);
   let taken = 0;
   const volumeOf = (id: string): Volume =>
     volumes.get(id) ?? refuse('not-found', `this machine has no volume ${id}`);
@@ -163,9 +167,12 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
           const writes = from === undefined ? [] : snapshotOf(volume, from).writes;
           volume.trees.set(term, { writes, synced: writes });
         }),
-      livePath,
+      livePath: (id, term) => (history.mounted = livePath(id, term)),
       copyLive: (id, term, directory) =>
-        use(id, (volume) => void copies.set(directory, treeOf(volume, term).writes)),
+        use(id, (volume) => {
+          copies.set(directory, treeOf(volume, term).writes);
+          history.copied.push(...values(copies.get(directory))!);
+        }),
       removeLive: (id, term) => use(id, ({ trees }) => void trees.delete(term)),
       takeSnapshot: (id, term, name) =>
         use(id, (volume) => {
@@ -195,6 +202,7 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
         for (let chunk = 0; chunk < CHUNKS; chunk++) {
           // Reading again for each chunk ends the transfer when a snapshot is removed.
           const stream = unwrap(await use(id, read));
+          history.sent.add(String(values(volumes.get(id)?.snapshots.get(name)?.writes)));
           if (isBroken && chunk === CHUNKS - 1) refuse('unavailable', 'the stream broke');
           const size = Math.ceil(stream.length / CHUNKS);
           yield stream.subarray(chunk * size, (chunk + 1) * size);
@@ -217,9 +225,9 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
     };
   };
 
-  const values = (writes: readonly Write[] | undefined) => writes?.map(([value]) => value);
   return {
     store,
+    history,
     faults,
     write: (path, value, { bytes = 4_096, isSynced = true, replaces = false } = {}) => {
       const { volume, tree } = find(path);

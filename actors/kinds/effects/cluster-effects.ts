@@ -112,12 +112,6 @@ export const CLUSTER_EFFECTS: EffectTable = {
   'skein.dev/v1.AlertReceiverSpec': { 'zone/health': 'from secret severity to type url' },
   'skein.dev/v1.Placement': { 'zone/federation': 'spec' },
   'skein.dev/v1.PlacementSpec': {
-    'zone/federation': 'atLeast budgetPerHour prefer rebalance zones',
-    nobody: {
-      singleWriters: {
-        instead: 'run-once workloads stay in the zone that started them',
-        unless: ['stay'],
-      },
-    },
+    'zone/federation': 'atLeast budgetPerHour maxDataLoss prefer rebalance singleWriters zones',
   },
 };

@@ -6,7 +6,7 @@ import type { Placement } from './placement-fields.ts';
 /** The values that need a confirmation. Set `hasEffect` in the release that implements a value. */
 const GUARDED = [
   { field: 'rebalance', value: 'slowly', hasEffect: true },
-  { field: 'singleWriters', value: 'move', hasEffect: false },
+  { field: 'singleWriters', value: 'move', hasEffect: true },
 ] as const;
 type Guarded = (typeof GUARDED)[number];
 

@@ -9,8 +9,10 @@ export interface PlacementSpec {
   prefer?: 'cheapest' | 'even' | 'order';
   /** The minimum number of zones with a replica, for workloads with two or more replicas. */
   atLeast?: number;
-  /** Whether single writers fail over from a lost zone. */
+  /** Whether workloads with geo-replicated claims fail over from a lost zone automatically. */
   singleWriters?: 'stay' | 'move';
+  /** The most writes that an automatic failover may lose, as a duration such as `90s`; absent: 60 s. */
+  maxDataLoss?: string;
   /** Whether running replicas move when that saves enough. */
   rebalance?: 'never' | 'slowly';
   /** In the unit of the nodes' prices; absent: no limit. */

@@ -7,6 +7,7 @@ import type { KubernetesObject } from '../kinds.ts';
 import { duplicate, forbidden, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, notNegative, oneOf, within } from '../rules/field-rules.ts';
+import { nanosOf } from '../../cel/times.ts';
 import { labelProblems } from '../../values/name-rules.ts';
 import { confirmWritten } from './placement-confirmation.ts';
 import type { PlacementSpec, PlacementStatus } from './placement-fields.ts';
@@ -28,6 +29,11 @@ export const PLACEMENT_NAME = 'placement';
 export const ADOPT = 'skein.dev/adopt';
 export const adoptsAt = (placement: KubernetesObject | undefined, zone: string): boolean =>
   (placement?.metadata?.annotations?.[ADOPT] ?? '').split(',').includes(zone);
+
+/** Zero if the value is invalid. */
+export const maxDataLossMs = (
+  spec: { readonly maxDataLoss?: string | undefined } | undefined,
+): number => Number((nanosOf(spec?.maxDataLoss ?? '60s') ?? 0n) / 1_000_000n);
 
 /** Why a namespace cannot be spread; undefined when it can. */
 export const whyNotSpread = (namespace: string): string | undefined =>
@@ -110,6 +116,7 @@ function validateSpec({
   prefer,
   atLeast,
   singleWriters,
+  maxDataLoss,
   rebalance,
   budgetPerHour,
 }: Readonly<PlacementSpec>): readonly FieldError[] {
@@ -121,6 +128,11 @@ function validateSpec({
       : []),
     ...within('spec.atLeast', atLeast, 1, ZONES_LIMIT),
     ...oneOf('spec.singleWriters', singleWriters, ['stay', 'move']),
+    ...invalidBecause(
+      'spec.maxDataLoss',
+      maxDataLoss,
+      maxDataLossMs({ maxDataLoss }) > 0 ? [] : ['must be a positive duration, such as 60s or 5m'],
+    ),
     ...oneOf('spec.rebalance', rebalance, ['never', 'slowly']),
     ...notNegative('spec.budgetPerHour', budgetPerHour),
   ];

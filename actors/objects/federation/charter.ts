@@ -5,6 +5,7 @@
 
 import type { KeyValue, StoreView } from '../../../consensus/index.ts';
 import type { Result } from '../../../runtime/index.ts';
+import type { AskWriterLease } from './writer-leases.ts';
 
 export interface ZoneEntry {
   /** The unique name of the zone's cluster. */
@@ -32,6 +33,59 @@ export interface SharedNamespace {
   readonly zones?: readonly string[];
   /** The zones that will leave once other zones run their replicas. */
   readonly leaving?: readonly string[];
+  readonly writers?: Writers;
+}
+
+/** Where a namespace's geo-replicated volumes are written. `writers.ts` interprets it. */
+export interface Writers {
+  /** The primary zone. It is independent of the home zone. */
+  readonly zone: string;
+  readonly standby?: string | undefined;
+  readonly claims: Readonly<Record<string, ReplicatedClaim>>;
+  /** The StatefulSets that use such claims, and therefore run in the primary zone. */
+  readonly statefulSets: readonly string[];
+  /**
+   * Present while failover is automatic, which makes the writers depend on writer leases. `version` is the charter
+   * version since which that has been so with these voters and this primary zone; it is set automatically.
+   */
+  readonly fence?: { readonly maxDataLossMs: number; readonly version: number } | undefined;
+  readonly move?: WriterMove | undefined;
+  readonly takeover?: Takeover | undefined;
+}
+
+export interface ReplicatedClaim {
+  /** The name of its PersistentVolume in every zone. */
+  readonly id: string;
+  readonly storage: string;
+  readonly className: string;
+  readonly accessModes: readonly string[];
+  readonly reclaimPolicy: string;
+  /** The last takeover: the term of the writable tree, and the oldest snapshot from which it may be created. */
+  readonly promoted?:
+    | { readonly term: number; readonly snapshot: string; readonly isLossless: boolean }
+    | undefined;
+}
+
+export interface WriterMove {
+  readonly to: string;
+  /** The charter version since which the writers must be stopped. */
+  readonly stoppedAt?: number | undefined;
+  /** An administrator accepts the loss of data if the primary does not send its final snapshots. */
+  readonly isForced?: true | undefined;
+}
+
+/** The last change of the primary zone. Times are in milliseconds since the Unix epoch, by the new primary's clock. */
+export interface Takeover {
+  /** The charter version that decided it. */
+  readonly version: number;
+  readonly from: string;
+  readonly type: 'move' | 'automatic' | 'forced';
+  /** The old writers had stopped by this time. */
+  readonly fencedMs: number;
+  /** Writes since this time may be lost. Absent if nothing was lost. */
+  readonly lostSinceMs?: number | undefined;
+  /** By voting zone: a revision of its store at which it had granted no writer lease. */
+  readonly freeAt?: Readonly<Record<string, number>> | undefined;
 }
 
 /**
@@ -89,6 +143,7 @@ export interface CharterClient {
    * majority of them responds, unavailable.
    */
   readonly recover: () => Promise<Result<Charter>>;
+  readonly askWriterLease: AskWriterLease;
 }
 
 /** The prefix of all federation records. */

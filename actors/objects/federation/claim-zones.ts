@@ -1,19 +1,23 @@
 // Decides which zone may provide the volume of a claim in a shared namespace. Pure.
 //
-// Every zone has a mirror of the claim, but data does not cross zones. So the first of these that applies decides:
+// Every zone has a mirror of the claim, but only geo-replicated data crosses zones. The first of these that applies
+// decides:
 //
+//   0. for a geo-replicated claim, the primary zone of its namespace
 //   1. the zones in the claim's annotation skein.dev/zones
 //   2. the zones that have a volume for it already
 //   3. the zone to which the home zone has pinned the Deployments that mount it
 //   4. the home zone; for a claim that a StatefulSet has created, the zone of that StatefulSet
 
-import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
 import { charterOf, ownZone, sharingOf } from './charter.ts';
 import { creationOf, hasVolume, isEphemeral, volumeReports } from './volume-reports.ts';
+import { templateClaims } from './template-claims.ts';
+import { hasGeoClass } from './writer-workloads.ts';
+import { replicatedClaim, writeRefusal, writersOf } from './writers.ts';
 import { distributionOf } from './zone-records.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -21,17 +25,6 @@ type Records = Pick<StoreView, 'get' | 'range'>;
 
 /** A comma-separated list of the zones whose volumes pods may use, even if these volumes are new and empty. */
 export const CLAIM_ZONES = 'skein.dev/zones';
-
-/** The names of the claims that the pod template of a workload mounts. */
-export function templateClaims(workload: KubernetesObject): readonly string[] {
-  interface WorkloadSpec {
-    readonly template?: { readonly spec?: PodSpec };
-    readonly jobTemplate?: { readonly spec?: WorkloadSpec };
-  }
-  const { spec } = workload as { readonly spec?: WorkloadSpec };
-  const { volumes = [] } = (spec?.jobTemplate?.spec ?? spec)?.template?.spec ?? {};
-  return [...new Set(volumes.flatMap((one) => one.persistentVolumeClaim?.claimName ?? []))].sort();
-}
 
 export const deploymentsMounting = (
   view: Pick<ObjectView, 'list'>,
@@ -50,6 +43,8 @@ export function chosenZones(records: Records, { metadata }: Claim): readonly str
 /** The zones that have a volume for the claim. A removed zone counts until another zone has a volume for the claim. */
 export function zonesWithVolume(records: Records, claim: Claim): readonly string[] {
   const { namespace = '', name = '' } = claim.metadata ?? {};
+  const writers = writersOf(records, namespace);
+  if (replicatedClaim(writers, name) !== undefined) return [writers!.zone];
   const self = ownZone(records) ?? '';
   // A StatefulSet creates its claims in the zone that runs it, so only their names are the same everywhere.
   const created = isMirrorable('PersistentVolumeClaim', claim) ? creationOf(claim) : undefined;
@@ -62,6 +57,21 @@ export function zonesWithVolume(records: Records, claim: Claim): readonly string
   const members = others.filter((zone) => charterOf(records)?.zones[zone] !== undefined);
   const present = [...(hasVolume(claim) ? [self] : []), ...members];
   return (present.length > 0 ? present : others).sort();
+}
+
+/** The primary zone, for a geo-replicated claim that has its volume there or has none yet. */
+export function primaryZoneOf(
+  view: Pick<ObjectView, 'list'>,
+  records: Records,
+  claim: Claim,
+): string | undefined {
+  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const writers = writersOf(records, namespace);
+  if (writers === undefined) return undefined;
+  const isNew = (): boolean =>
+    hasGeoClass(view, claim) &&
+    zonesWithVolume(records, claim).every((zone) => zone === writers.zone);
+  return replicatedClaim(writers, name) !== undefined || isNew() ? writers.zone : undefined;
 }
 
 /** The zones in which the Deployments that mount the claim run; undefined until the home zone has decided. */
@@ -101,6 +111,10 @@ export function zoneRefusal(
   const self = ownZone(records);
   if (self === undefined || isEphemeral(claim)) return undefined;
   const { namespace = '', name = '' } = claim.metadata ?? {};
+  if (primaryZoneOf(view, records, claim) !== undefined) {
+    const why = writeRefusal(records, writersOf(records, namespace)!);
+    return why && `persistentvolumeclaim "${name}" ${why}`;
+  }
   const unlessHere = (zones: readonly string[], verb: string): string | undefined =>
     zones.includes(self)
       ? undefined
@@ -121,14 +135,15 @@ export function zoneRefusal(
 
 /** The warning for a workload that is written to a shared namespace and mounts claims. */
 export function claimWarnings(
-  view: Pick<ObjectView, 'get'>,
+  view: Pick<ObjectView, 'get' | 'list'>,
   records: Records,
   workload: KubernetesObject,
 ): readonly string[] {
   const { namespace = '' } = workload.metadata ?? {};
   if (sharingOf(records, namespace) === undefined) return [];
-  return templateClaims(workload).map((name) => {
+  return templateClaims(workload).flatMap((name) => {
     const claim = view.get('PersistentVolumeClaim', namespace, name);
+    if (claim !== undefined && hasGeoClass(view, claim)) return [];
     const chosen = claim === undefined ? [] : chosenZones(records, claim);
     const zones =
       chosen.length > 0 || claim === undefined ? chosen : zonesWithVolume(records, claim);

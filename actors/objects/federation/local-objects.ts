@@ -1,11 +1,13 @@
 // The objects of a spread namespace that exist or run in one zone only: the warning about each, and a zone's report. Pure.
 
 import { z } from 'zod';
+import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import { isCustom } from '../../kinds/kinds.ts';
-import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
+import { GEO_CLASS } from '../storage/geo-volumes.ts';
 import { objectKey, storeKey } from '../store/object-keys.ts';
 import { sharingOf } from './charter.ts';
 import { readOrigin, runsElsewhere } from './mirror-origins.ts';
@@ -14,6 +16,7 @@ import { namespaceReport, reportedName } from './namespace-reports.ts';
 import type { NamespaceReport } from './namespace-reports.ts';
 import { MIRROR_ANNOTATION, mirrorModeIn } from './optional-kinds.ts';
 import { spreadRowOf } from './spread-kinds.ts';
+import { writersOfWorkload } from './writers.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -30,11 +33,19 @@ export const localReport: NamespaceReport<LocalObjects> = namespaceReport('local
 export const mayStay = (kind: KindId): boolean =>
   isOptionalKind(kind) || spreadRowOf(kind)?.consequence !== undefined;
 
+/** Such a StatefulSet can move with its data. The class name tells so before the charter lists the StatefulSet. */
+const usesGeoClaims = (records: Records, key: ObjectKey, object: KubernetesObject): boolean =>
+  writersOfWorkload(records, key) !== undefined ||
+  ((object as StatefulSet).spec?.volumeClaimTemplates ?? []).some(
+    ({ spec }) => spec?.storageClassName === GEO_CLASS,
+  );
+
 /** Whether an object of a spread namespace exists or runs only here. Objects with a controller share its fate. */
 export function staysHere(records: Records, kind: KindId, object: KubernetesObject): boolean {
   const key = objectKey(kind, object);
   if (!mayStay(kind) || controllerOf(object) !== undefined) return false;
-  if (RUNS_ONCE.has(kind)) return !runsElsewhere(records, key);
+  if (RUNS_ONCE.has(kind))
+    return !runsElsewhere(records, key) && !usesGeoClaims(records, key, object);
   if (kind === 'Secret') return isTokenSecret(object as Secret);
   if (!isOptionalKind(kind)) return true;
   // The Endpoints that controllers write are no user's concern.

@@ -6,6 +6,7 @@ import { storeKey } from '../store/object-keys.ts';
 import { charterOf, sharingOf } from './charter.ts';
 import { readOrigin, runsElsewhere } from './mirror-origins.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
+import { writersOfWorkload } from './writers.ts';
 
 /** The annotation in which the home zone names the zone that runs the workload. It outlasts a move of the home zone. */
 export const RUNS_IN = 'skein.dev/runs-in';
@@ -30,6 +31,8 @@ export function runningZone(
   const self = sharingOf(records, namespace)?.self;
   if (self === undefined || !isMirrorable(kind, workload)) return undefined;
   const key = { kind, namespace, name };
+  const primary = writersOfWorkload(records, key)?.zone;
+  if (primary !== undefined) return primary;
   if (!runsElsewhere(records, key)) return self;
   const named = annotations?.[RUNS_IN] ?? '';
   const isKnown = named !== self && Object.hasOwn(charterOf(records)!.zones, named);

@@ -10,8 +10,11 @@ import type { Clock } from '../../../runtime/index.ts';
 const QUERY_TIMEOUT_MS = 3_000;
 
 export const zoneQuery = z.object({
-  /** `failover` is about the zone, `budget` about a PodDisruptionBudget, `metrics` about an autoscaler's pods. */
-  query: z.enum(['failover', 'budget', 'metrics']),
+  /**
+   * `failover` is about the zone, `budget` about a PodDisruptionBudget, `metrics` about an autoscaler's pods, and
+   * `volumes` about a standby's snapshots.
+   */
+  query: z.enum(['failover', 'budget', 'metrics', 'volumes']),
   namespace: z.string().max(253).default(''),
   name: z.string().max(253).default(''),
 });

@@ -11,6 +11,8 @@ import {
 } from '../../node/containers/fencing/writer-departure.ts';
 import { leasedWriters } from '../../node/containers/fencing/writer-deadlines.ts';
 import type { HeldLease } from '../../node/containers/fencing/writer-lease.ts';
+import { createZoneFence } from '../../node/containers/fencing/zone-fence.ts';
+import type { ZoneFence } from '../../node/containers/fencing/zone-fence.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
@@ -24,6 +26,7 @@ const FAREWELL_TIMEOUT_MS = 500;
 const LEASE_TIMEOUT_MS = 3_000;
 
 export interface Fencing {
+  readonly zoneFence: ZoneFence;
   /** Resolves once a container of this single writer may start. */
   readonly guard: (uid: string) => Promise<Result<void>>;
   /** Call this first when the peer stops and leaves its pods behind. */
@@ -33,7 +36,7 @@ export interface Fencing {
 export async function startFencing(
   { name: node, crashesBefore }: PeerOptions,
   { clock, log, machine }: PeerPorts,
-  { system, mesh, store, objects }: OpenedParts,
+  { system, mesh, store, objects, charter }: OpenedParts,
   { driver }: Pick<NodeParts, 'driver'>,
 ): Promise<Fencing> {
   const within = <T>(timeoutMs: number, work: Promise<Result<T>>): Promise<Result<T>> =>
@@ -42,7 +45,9 @@ export async function startFencing(
       const timer = clock.setTimer(timeoutMs, () => resolve(late));
       void work.then(resolve).finally(() => timer.cancel());
     });
-  const args = { store, objects, driver, node, peer: mesh.self, sinceBootMs: machine.sinceBootMs };
+  const own = { store, objects, driver, node, peer: mesh.self, sinceBootMs: machine.sinceBootMs };
+  const zoneFence = createZoneFence({ ...own, askWriterLease: charter.askWriterLease, clock, log });
+  const args = { ...own, zoneDeadlines: zoneFence };
   const renew = async (isCrashLoop: boolean): ReturnType<typeof renewAfterCrash> => {
     const opened = await driver.open();
     return opened.ok ? renewAfterCrash(args, isCrashLoop) : opened;
@@ -60,9 +65,11 @@ export async function startFencing(
     return isShutdown ? stopForShutdown(args, held, clock) : extendForRestart(args, held);
   };
   return {
+    zoneFence,
     guard: (uid) => new Promise((settle) => fence.tell({ type: 'guard', uid, settle })),
     depart: async () => {
       const isShutdown = (await machine.isShuttingDown?.()) === true;
+      await zoneFence.depart();
       const timeoutMs = LEASE_TIMEOUT_MS + (isShutdown ? SHUTDOWN_GRACE_MS : 0);
       const prepared = await within(timeoutMs, prepareWriters(isShutdown));
       if (prepared.ok && isShutdown) log.info('stopped the single writers for the shutdown');

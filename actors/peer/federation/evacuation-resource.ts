@@ -8,6 +8,7 @@ import type { ExtraResource } from '../../api/extra-resources.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { Charter, CharterClient, ZoneEntry } from '../../objects/federation/charter.ts';
+import { movableWorkloads } from '../../objects/federation/writer-status.ts';
 import { freeCapacity } from '../../zone/federation/distribution/free-capacity.ts';
 import { lossOf, pinnedTo } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import { stayingPods } from '../../zone/federation/distribution/staying-pods.ts';
@@ -44,6 +45,16 @@ export function evacuations({
       status: {
         moves: loss.workloads,
         pinned: pinnedTo(view, store.view, zone),
+        volumes: Object.entries(charterOf(store.view)?.namespaces ?? {}).flatMap(
+          ([namespace, { writers }]) =>
+            movableWorkloads(view, store.view, zone, namespace).map(({ kind, name }) => ({
+              kind,
+              namespace,
+              name,
+              to: writers?.standby,
+              isAutomatic: writers?.fence !== undefined,
+            })),
+        ),
         stops: stoppingWith(view, store.view, zone),
         keepsMajority: voters.filter((one) => one !== zone).length > voters.length / 2,
         missingMillis: loss.missingMillis,

@@ -17,12 +17,14 @@ import { distributionRules } from '../../zone/federation/distribution/record-rul
 import { mirroringDuties } from '../../zone/federation/mirroring/mirroring-duties.ts';
 import { serveSubscribers } from '../../zone/federation/mirroring/publisher-service.ts';
 import { mirroringRules } from '../../zone/federation/mirroring/record-rules.ts';
+import { writersDuty } from '../../zone/federation/writers/writers-duty.ts';
 import { clusterKey, peersPrefix } from '../../zone/pki/records.ts';
 import type { Feature } from '../feature.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { createOffers } from './capacity-offers.ts';
+import { moveResource } from './move-resource.ts';
 import { openFederationLinks } from './open-links.ts';
 import { createWriteReplayer } from './write-replay.ts';
 import { createQueryAnswerer } from './zone-queries.ts';
@@ -39,6 +41,7 @@ export const federationFeature: Feature = {
       entryDuty({ store, charter, mesh, federation, entry, from: [clusterKey, peersPrefix] }),
       ...distributionDuties({ store, objects, federation, clock, offerHere }),
       ...mirroringDuties({ store, objects, federation, charter, writeLate }),
+      writersDuty(parts),
     ];
   },
   recordRules: () => [...charterRules, ...distributionRules, ...mirroringRules],
@@ -61,6 +64,7 @@ export const federationFeature: Feature = {
       }),
     ];
     return {
+      resources: [moveResource(parts, clock)],
       onApi: (server) => {
         closers.push(
           serveRemoteWrites(federation, server, log.child({ part: 'gateway' })),

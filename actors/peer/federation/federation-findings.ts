@@ -1,9 +1,16 @@
-// The findings of `skein doctor` about lost zones, the removal of this zone, and inactive values of Placements. Pure.
+// The findings of `skein doctor` about lost zones, the removal of this zone, Placements and replicated volumes. Pure.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../mesh/index.ts';
 import { inactiveValues } from '../../kinds/skein/placement-confirmation.ts';
 import type { FederationProblem } from '../../node/health/examination.ts';
+import { charterOf } from '../../objects/federation/charter.ts';
+import {
+  protectionOf,
+  takeoverText,
+  unreplicatedClaims,
+} from '../../objects/federation/writer-status.ts';
+import { writersOf } from '../../objects/federation/writers.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import {
   isRemoved,
@@ -15,11 +22,48 @@ import {
 /** The doctor reports an unreachable zone before it fails over, but not a link that is just being dialled again. */
 const UNREACHABLE_AFTER_MS = 15_000;
 
+/** How long a takeover that lost data counts as a fault, and therefore as an alert. */
+const RECENT_TAKEOVER_MS = 3_600_000;
+
+function replicationFindings(
+  view: ObjectView,
+  records: Pick<StoreView, 'get'>,
+  namespace: string,
+  wallMs: number,
+): readonly FederationProblem[] {
+  const { zone = '', takeover } = writersOf(records, namespace) ?? {};
+  const protection = protectionOf(view, records, namespace);
+  const about = { about: namespace, remedy: `skein move ${namespace} shows the details` };
+  const found: FederationProblem[] = unreplicatedClaims(records, namespace).map(
+    ({ zone: at, claim }) => ({
+      check: 'replication',
+      severity: 'note',
+      sentence: `the claim ${namespace}/${claim} in zone ${at} keeps data that was not replicated before a takeover`,
+      remedy: `mount it in a pod there to inspect it, then delete it`,
+    }),
+  );
+  if (protection?.status === 'False') {
+    const sentence = `in namespace ${namespace}, ${protection.message}`;
+    // An idle setting endangers no data.
+    found.push(
+      protection.reason === 'NoClaims'
+        ? { check: 'replication', severity: 'note', sentence }
+        : { ...about, check: 'replication', severity: 'fault', sentence },
+    );
+  }
+  if (takeover?.lostSinceMs !== undefined && wallMs - takeover.fencedMs < RECENT_TAKEOVER_MS) {
+    const sentence = `in namespace ${namespace}, ${takeoverText(zone, takeover)}`;
+    found.push({ ...about, check: 'takeover', severity: 'fault', sentence });
+  }
+  return found;
+}
+
 export function federationFindings(
   view: ObjectView,
   records: Pick<StoreView, 'get'>,
   zones: readonly ZoneObservation[],
   monotonicMs: number,
+  wallMs: number,
 ): readonly FederationProblem[] {
   const fault = { check: 'zone unreachable', severity: 'fault' } as const;
   const inactive = view.list('Placement').flatMap((placement) =>
@@ -43,5 +87,10 @@ export function federationFindings(
       remedy,
     }),
   );
-  return [...outages, ...inactive];
+  const spread = Object.keys(charterOf(records)?.namespaces ?? {});
+  return [
+    ...outages,
+    ...inactive,
+    ...spread.flatMap((one) => replicationFindings(view, records, one, wallMs)),
+  ];
 }

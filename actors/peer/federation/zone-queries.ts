@@ -8,6 +8,7 @@ import { isCovering } from '../../zone/federation/distribution/zone-failover.ts'
 import { alertReport } from '../../zone/health/zone-alerts-actor.ts';
 import { answerMetrics } from '../../zone/replication/autoscaling/target-measurement.ts';
 import type { RunningPeer } from '../feature.ts';
+import { lagHere } from './move-resource.ts';
 
 const BARRIER_TIMEOUT_MS = 2_000;
 
@@ -35,6 +36,7 @@ export function createQueryAnswerer({
     // Without a quorum, this zone's view of its pods may be long outdated.
     if (!(await store.barrier(BARRIER_TIMEOUT_MS)).ok) return undefined;
     if (query.query === 'failover') return failover();
+    if (query.query === 'volumes') return lagHere(parts, clock, namespace);
     if (query.query === 'metrics') {
       const sources = { series: () => measuring.series, ask };
       return answerMetrics({ objects, usage, sources, records }, query, clock.wallMs());

@@ -39,7 +39,13 @@ export const examinationDependencies = (
   backup: () => backupProblemOf(store.view, clock.wallMs()),
   losses: () => lossesExceedingCapacity(objects.view, store.view, federation),
   federation: () =>
-    federationFindings(objects.view, store.view, federation.zones(), clock.monotonicMs()),
+    federationFindings(
+      objects.view,
+      store.view,
+      federation.zones(),
+      clock.monotonicMs(),
+      clock.wallMs(),
+    ),
   rollbacks: () => pendingRollbacks(store.view),
   proxy: () => proxyReport(objects.view, store.view),
 });

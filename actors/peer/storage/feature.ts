@@ -18,7 +18,7 @@ import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
-import { openGeoVolumes } from './geo-volumes.ts';
+import { openGeoVolumes, replicateGeoVolumes } from './geo-volumes.ts';
 import { openAttachedVolumes } from './volume-attachers.ts';
 import { openVolumeReplicas } from './volume-replicas.ts';
 
@@ -31,8 +31,15 @@ export const storageFeature: Feature = {
     volumeReplicasRule(view),
     snapshotRule,
   ],
-  start: ({ options: { name: nodeName }, ports, parts: { system, store, objects }, node }) => {
-    if (node === undefined) return {};
+  start: (peer) => {
+    const {
+      options: { name: nodeName },
+      ports,
+      parts: { system, store, objects },
+      node,
+    } = peer;
+    const prepareStop = replicateGeoVolumes(peer);
+    if (node === undefined) return { prepareStop };
     const { disk, volumes } = node;
     const provisioning = { nodeName, objects, store, volumes };
     system.spawn(
@@ -53,6 +60,7 @@ export const storageFeature: Feature = {
       );
     }
     return {
+      prepareStop,
       stop: async ({ endPods }) => {
         if (endPods) await snapshots?.unmountAll();
         await volumes.close();
@@ -70,7 +78,7 @@ export function openVolumes(
   const { clock, random, log } = ports;
   const disk = ports.pods.createVolumeDisk(driver);
   const replicas = openVolumeReplicas(nodeName, ports, deps);
-  const geoVolumes = openGeoVolumes(ports);
+  const geoVolumes = openGeoVolumes(ports, deps);
   const attachers = [
     ...replicas.bringers,
     ...(geoVolumes === undefined ? [] : [geoVolumes.attacher]),

@@ -33,6 +33,8 @@ const AFTER_MS: Readonly<Record<string, number>> = {
   answers: 5 * MINUTE_MS,
   'single writers': 5 * MINUTE_MS,
   volumes: 5 * MINUTE_MS,
+  replication: 5 * MINUTE_MS,
+  takeover: 0,
   webhooks: 5 * MINUTE_MS,
   'api services': 5 * MINUTE_MS,
   room: 5 * MINUTE_MS,

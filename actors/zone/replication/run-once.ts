@@ -4,6 +4,7 @@
 import type { Store } from '../../../consensus/index.ts';
 import type { KindName } from '../../kinds/kinds.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import { charterKey } from '../../objects/federation/charter.ts';
 import { originKey, runsElsewhere } from '../../objects/federation/mirror-origins.ts';
 import { storePrefix } from '../../objects/store/object-keys.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
@@ -22,12 +23,19 @@ export function runningOnce(
     // When a mirrored object becomes this zone's own, only its origin record changes.
     watchRecords: (view, concerned) => {
       const all = (): void => concerned(controller.allKeys(view));
-      return watchAlways(store, origins, prefixEnd(origins), {
-        events: (events) => {
-          if (events.some(({ type }) => type === 'delete')) all();
-        },
-        skipped: all,
-      });
+      const stops = [
+        watchAlways(store, origins, prefixEnd(origins), {
+          events: (events) => {
+            if (events.some(({ type }) => type === 'delete')) all();
+          },
+          skipped: all,
+        }),
+        // A StatefulSet with geo-replicated claims follows their primary zone.
+        ...(kind === 'StatefulSet'
+          ? [watchAlways(store, charterKey, `${charterKey}\0`, { events: all, skipped: all })]
+          : []),
+      ];
+      return () => stops.forEach((stop) => stop());
     },
     reconcile: (view, key, moment) => {
       const [namespace = '', name = ''] = key.split('/').slice(-2);

@@ -31,7 +31,7 @@ import {
   storageClassOf,
 } from '../../objects/storage/volume-claims.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
-import { zoneRefusal } from '../../objects/federation/claim-zones.ts';
+import { primaryZoneOf, zoneRefusal } from '../../objects/federation/claim-zones.ts';
 import { expansion } from './expansion.ts';
 import { nodeWithMostSpace } from './local-capacity.ts';
 import { defaultClass, waitsForConsumer, wantsDefaultClass } from './storage-classes.ts';
@@ -55,7 +55,10 @@ export function reconcileClaim(
   if (!finalizersOf(claim).includes(CLAIM_PROTECTION)) {
     return { writes: [withFinalizer('PersistentVolumeClaim', claim, CLAIM_PROTECTION)] };
   }
-  const refusal = claim.status?.phase === 'Bound' ? undefined : zoneRefusal(view, records, claim);
+  // A geo-replicated claim stays bound while another zone is its primary zone.
+  const mayBeRefused =
+    claim.status?.phase !== 'Bound' || primaryZoneOf(view, records, claim) !== undefined;
+  const refusal = mayBeRefused ? zoneRefusal(view, records, claim) : undefined;
   const marked = withZoneCondition(claim, refusal, moment);
   if (marked !== undefined) return update(marked);
   if (claim.status?.phase === 'Bound') return keepBound(view, claim, moment);

@@ -7,7 +7,7 @@ import { isEnding } from '../../objects/finalizers.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import { claimNamesOf, nodeOfLocalVolume } from '../../objects/storage/volume-claims.ts';
-import { templateClaims } from '../../objects/federation/claim-zones.ts';
+import { templateClaims } from '../../objects/federation/template-claims.ts';
 import { watchClaimRecords } from '../../objects/federation/volume-reports.ts';
 import { reconcileClaim } from './claim-reconciliation.ts';
 import { reconcileVolume } from './volume-reconciliation.ts';

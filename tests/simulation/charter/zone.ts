@@ -20,7 +20,7 @@ import { stampOf } from '../../../actors/zone/federation/charter/lineage.ts';
 import type { CharterStamp } from '../../../actors/zone/federation/charter/lineage.ts';
 import { nextCharter } from '../../../actors/zone/federation/charter/next-charter.ts';
 import type { CharterEdit } from '../../../actors/zone/federation/charter/next-charter.ts';
-import { isQuorum } from '../../../actors/zone/federation/charter/quorum.ts';
+import { isQuorum } from '../../../actors/objects/federation/quorum.ts';
 import { recoverCharter } from '../../../actors/zone/federation/charter/recovery.ts';
 import { decideVote, voteOf } from '../../../actors/zone/federation/charter/vote.ts';
 import type { VoteAnswer, VoteRequest } from '../../../actors/zone/federation/charter/vote.ts';

@@ -42,7 +42,7 @@ describe('a lost zone', () => {
       assert.equal(view(zone).get('Job', 'shop', 'report')?.status?.ready, 0);
       const { store, federation } = shop.peer(zone);
       assert.deepEqual(
-        federationFindings(view(zone), store.view, federation.zones(), 0).map(
+        federationFindings(view(zone), store.view, federation.zones(), 0, 0).map(
           ({ sentence }) => sentence,
         ),
         ['zone aws is unreachable; stopped with it: Job shop/report, StatefulSet shop/db'],

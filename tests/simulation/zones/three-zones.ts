@@ -19,12 +19,18 @@ export const budget = (spec: object) => ({
   spec: { selector: { matchLabels: { app: 'web' } }, ...spec },
 });
 
-export async function openThreeZones(seed: number, spec: object, officePeers = 1) {
+export async function openThreeZones(
+  seed: number,
+  spec: object,
+  officePeers = 1,
+  geoVolumes = false,
+) {
   const notices: { readonly by: string; readonly notice: AlertNotification }[] = [];
   const zones = await raiseZones(
     seed,
     { aws: 1, office: officePeers, paris: 1 },
     {
+      geoVolumes,
       notifyReceiver: (member) => async (_receiver, notice) => {
         if (notice !== undefined) notices.push({ by: member.name, notice });
         return ok(undefined);

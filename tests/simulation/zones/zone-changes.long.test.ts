@@ -38,7 +38,7 @@ describe('a lost zone', () => {
     assert.equal(shop.view('aws').get('Deployment', 'shop', 'web')?.status?.readyReplicas, 6);
     const { store, federation } = shop.peer('paris');
     assert.equal(failoverStateOf(store.view, 'office')?.state, 'silent');
-    const [finding] = federationFindings(shop.view('paris'), store.view, federation.zones(), 0);
+    const [finding] = federationFindings(shop.view('paris'), store.view, federation.zones(), 0, 0);
     assert.match(finding!.sentence, /^zone office has no quorum/);
   });
 });

@@ -280,6 +280,8 @@ async function mayStart(
   }
   if (held === undefined) {
     const lifted = await liftDeadline(args, pod, nowMs);
+    if (lifted.ok && args.zoneDeadlines?.governs(pod) === true)
+      return args.zoneDeadlines.guard(pod);
     // Another write of the pod's status came first, perhaps of the same condition.
     const isOutdated = !lifted.ok && lifted.error.code === 'conflict';
     const hasNewer =

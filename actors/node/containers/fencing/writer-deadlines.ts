@@ -26,7 +26,17 @@ import { graceMsOf } from '../pod/pod-state.ts';
 import { handlerTarget } from '../pod/prober.ts';
 import type { HeldLease, LeaseSource } from './writer-lease.ts';
 
+/** Sets the deadlines of pods with geo-replicated volumes, which need no lease of their node. */
+export interface ZoneDeadlines {
+  readonly governs: (pod: Stored<'Pod'>) => boolean;
+  /** Resolves once a container of the pod may start. */
+  readonly guard: (pod: Stored<'Pod'>) => Promise<Result<void>>;
+  /** How long the pod may run without another lease. */
+  readonly leftMs: (pod: Stored<'Pod'>) => number;
+}
+
 export interface FenceArgs extends LeaseSource {
+  readonly zoneDeadlines?: ZoneDeadlines;
   readonly objects: Objects;
   readonly driver: Pick<ContainerDriver, 'setDeadline' | 'containers'>;
   /** Milliseconds on a clock that continues during suspension; only differences have a meaning. */
@@ -88,12 +98,15 @@ export async function liftDeadline(
   pod: Stored<'Pod'>,
   nowMs: number,
 ): Promise<Result<void>> {
+  const isGoverned = args.zoneDeadlines?.governs(pod) === true;
   if (!isExemptFromLease(pod)) {
-    const why = { reason: LOCAL_VOLUME, cause: 'its volume is local, so it runs without a lease' };
-    const committed = await commitUnfenced(args, pod, why, nowMs);
+    const cause = isGoverned
+      ? 'no other node of this zone has its volume'
+      : 'its volume is local, so it runs without a lease';
+    const committed = await commitUnfenced(args, pod, { reason: LOCAL_VOLUME, cause }, nowMs);
     if (!committed.ok) return committed;
   }
-  return args.driver.setDeadline(uidOf(pod), undefined);
+  return isGoverned ? ok(undefined) : args.driver.setDeadline(uidOf(pod), undefined);
 }
 
 /**
@@ -101,7 +114,7 @@ export async function liftDeadline(
  * between, the engine got too much time, so the call is repeated.
  */
 export async function setDeadline(
-  args: FenceArgs,
+  args: Pick<FenceArgs, 'driver' | 'sinceBootMs'>,
   { killAtMs, stopWithinMs }: Pick<HeldLease, 'killAtMs' | 'stopWithinMs'>,
   pod: Stored<'Pod'>,
 ): Promise<Result<void>> {

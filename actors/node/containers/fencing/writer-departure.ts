@@ -71,7 +71,8 @@ export async function stopForShutdown(
   const leaseLeftMs = Math.max(0, (held?.killAtMs ?? nowMs) - nowMs);
   const leased = leasedWriters(args);
   const stops = writersHere(args).map(async (pod) => {
-    const limitMs = Math.min(SHUTDOWN_GRACE_MS, isExemptFromLease(pod) ? Infinity : leaseLeftMs);
+    const zoneLeftMs = args.zoneDeadlines?.leftMs(pod) ?? Infinity;
+    const limitMs = Math.min(SHUTDOWN_GRACE_MS, isExemptFromLease(pod) ? zoneLeftMs : leaseLeftMs);
     const stopWithinMs = Math.min(graceMsOf(pod), limitMs);
     const killAtMs = nowMs + stopWithinMs;
     await setDeadline(args, { killAtMs, stopWithinMs }, pod);

@@ -1,6 +1,6 @@
 // Attaches geo-replicated volumes for this machine's pods: mounts the file system, and returns its writable tree.
 
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isGeoVolume } from '../../../objects/storage/geo-volumes.ts';
@@ -18,25 +18,6 @@ export interface GeoVolumes {
   readonly writableTerm: WritableTerm;
 }
 
-const noTree = (id: string, which: string): Result<never> =>
-  failed(
-    new SkeinError(
-      'not-found',
-      `volume ${id} has no writable data${which} on this node: it is a standby, or its file was lost and must be restored from a backup`,
-    ),
-  );
-
-/** A volume without a tree is an error: an empty tree in its place would look like an empty database. */
-export const highestTerm =
-  (snapshots: SnapshotStore): WritableTerm =>
-  async ({ metadata }) => {
-    const id = metadata?.name ?? '';
-    const stored = await snapshots.inspect(id);
-    if (!stored.ok) return stored;
-    const term = stored.value.terms.at(-1);
-    return term === undefined ? noTree(id, '') : ok(term);
-  };
-
 export const createGeoAttacher = (
   snapshots: SnapshotStore,
   writableTerm: WritableTerm,
@@ -49,9 +30,6 @@ export const createGeoAttacher = (
   attach: async ({ id }, { volume }) => {
     const term = await writableTerm(volume!);
     if (!term.ok) return term;
-    const stored = await snapshots.inspect(id);
-    if (!stored.ok) return stored;
-    if (!stored.value.terms.includes(term.value)) return noTree(id, ` of term ${term.value}`);
     return ok({ path: snapshots.livePath(id, term.value), isOwned: true });
   },
   // The file system stays mounted, for snapshots and transfers.

@@ -14,8 +14,8 @@ import type { Charter } from '../../../objects/federation/charter.ts';
 import { handedOverNamespaces } from './home-handover.ts';
 import { compareCharters, stampOf } from './lineage.ts';
 import type { NextCharter } from './next-charter.ts';
-import { electorateAfter, isQuorum } from './quorum.ts';
-import type { Electorate } from './quorum.ts';
+import { electorateAfter, isQuorum } from '../../../objects/federation/quorum.ts';
+import type { Electorate } from '../../../objects/federation/quorum.ts';
 import { isAfter } from './vote.ts';
 import type { Accepted, Ballot, Proposal, VoteAnswer, VoteRequest } from './vote.ts';
 

@@ -274,7 +274,10 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
     );
   };
 
-  return { change, adopt, recover, remove };
+  const askWriterLease: CharterClient['askWriterLease'] = (zone, request) =>
+    (zone === ownZone(view) ? server : talk).writerLease(zone, request);
+
+  return { change, adopt, recover, remove, askWriterLease };
 }
 
 const removed = (self: string): SkeinError =>

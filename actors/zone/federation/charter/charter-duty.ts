@@ -23,7 +23,7 @@ import type { CharterRpc } from './charter-protocol.ts';
 import { nextRepair, hasLeavingHome, isUnfinished, observationsIn } from './repairs.ts';
 import { stampOf } from './lineage.ts';
 import type { MirrorProgressByHome } from './home-failover.ts';
-import { electorateAfter, isQuorum } from './quorum.ts';
+import { electorateAfter, isQuorum } from '../../../objects/federation/quorum.ts';
 import { CHARTER_DUTY } from './record-rules.ts';
 import { unchanged } from './vote.ts';
 import {

@@ -4,6 +4,11 @@ import { z } from 'zod';
 import { respondToZone, requestFromZone } from '../../../../mesh/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
+import {
+  writerLeaseRequest,
+  writerLeaseResponse,
+} from '../../../objects/federation/writer-leases.ts';
+import type { AskWriterLease } from '../../../objects/federation/writer-leases.ts';
 import type { CharterServer } from './charter-server.ts';
 import type { MirrorProgressByHome } from './home-failover.ts';
 import { charterSchema } from './charter-validation.ts';
@@ -32,6 +37,7 @@ const question = z.discriminatedUnion('type', [
   z.object({ type: z.literal('lease'), holder: stamp }),
   /** Asks how far the receiving zone has mirrored each home zone. */
   z.object({ type: z.literal('followed') }),
+  z.object({ type: z.literal('writer-lease'), request: writerLeaseRequest }),
 ]);
 
 const unable = z.object({ type: z.literal('unable'), why: z.string() });
@@ -59,6 +65,7 @@ export interface CharterRpc {
   readonly vote: (zone: string, request: VoteRequest) => Promise<VoteAnswer>;
   readonly renew: (zone: string, holder: CharterStamp) => Promise<Result<LeaseAnswer>>;
   readonly followed: (zone: string) => Promise<Result<MirrorProgressByHome>>;
+  readonly writerLease: AskWriterLease;
 }
 
 export function createCharterRpc(links: Pick<FederationLinks, 'open'>, clock: Clock): CharterRpc {
@@ -80,6 +87,10 @@ export function createCharterRpc(links: Pick<FederationLinks, 'open'>, clock: Cl
     },
     renew: (zone, holder) => askFor(leaseAnswer)(zone, { type: 'lease', holder }),
     followed: (zone) => askFor(followed)(zone, { type: 'followed' }),
+    writerLease: async (zone, request) => {
+      const response = await askFor(writerLeaseResponse)(zone, { type: 'writer-lease', request });
+      return response.ok ? response.value : { type: 'unable', why: response.error.message };
+    },
   };
 }
 
@@ -93,6 +104,7 @@ export function serveCharterRequests(
     if (!read.success) return { type: 'unable', why: 'it does not understand the request' };
     const asked = read.data;
     if (asked.type === 'followed') return server.followed();
+    if (asked.type === 'writer-lease') return server.writerLease(from, asked.request);
     if (asked.type !== 'lease') return server.vote(asked);
     const renewed = await server.renew(from, asked.holder);
     return renewed.ok ? renewed.value : { type: 'unable', why: renewed.error.message };

@@ -10,10 +10,12 @@ import {
   cursorsPrefix,
   reachableKey,
 } from '../../../objects/federation/home-zone.ts';
+import type { AskWriterLease } from '../../../objects/federation/writer-leases.ts';
 import type { MirrorProgressByHome, MirrorProgress } from './home-failover.ts';
 import type { CharterStamp } from './lineage.ts';
 import { decideVote } from './vote.ts';
 import type { VoteAnswer, VoteRequest } from './vote.ts';
+import { respondToWriterLease } from './writer-lease-server.ts';
 import { markReachable, leaseAnswer, ZONE_LEASE_MS } from './zone-lease.ts';
 import type { LeaseAnswer } from './zone-lease.ts';
 
@@ -27,6 +29,8 @@ export interface CharterServer {
   /** Resolves once a quorum of this zone has confirmed the holder's lease. */
   readonly renew: (holder: string, stamp: CharterStamp) => Promise<Result<LeaseAnswer>>;
   readonly followed: () => MirrorProgressByHome;
+  /** Responds to a request from the named zone. */
+  readonly writerLease: AskWriterLease;
 }
 
 export function createCharterServer(store: Store, clock: Clock): CharterServer {
@@ -85,6 +89,7 @@ export function createCharterServer(store: Store, clock: Clock): CharterServer {
   return {
     vote,
     renew,
+    writerLease: (from, request) => respondToWriterLease(store, from, request),
     followed: () => {
       const cursors = view.range(cursorsPrefix, prefixEnd(cursorsPrefix)).kvs;
       const all = cursors.map(({ key, value }): [string, MirrorProgress] => {

@@ -13,6 +13,27 @@ const VOTER_COUNTS = [1, 3, 5];
 
 const name = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be a DNS label');
 
+const writersSchema = z.looseObject({
+  zone: name,
+  standby: name.optional(),
+  claims: z.record(
+    z.string(),
+    z.looseObject({
+      // The id names a file on the standby's machine.
+      id: z.string().regex(/^[a-z0-9][-.a-z0-9]{0,252}$/),
+      storage: z.string(),
+      className: z.string(),
+      accessModes: z.array(z.string()),
+      reclaimPolicy: z.string(),
+      promoted: z.looseObject({ term: z.int().min(1), snapshot: z.string() }).optional(),
+    }),
+  ),
+  statefulSets: z.array(z.string()),
+  fence: z.looseObject({ maxDataLossMs: z.number(), version: z.int() }).optional(),
+  move: z.looseObject({ to: name }).optional(),
+  takeover: z.looseObject({ version: z.int(), from: name, fencedMs: z.number() }).optional(),
+});
+
 /** The charter's schema. Fields that only newer releases know are preserved. */
 export const charterSchema: z.ZodType<Charter> = z.looseObject({
   epoch: z.number().int().min(1),
@@ -39,6 +60,7 @@ export const charterSchema: z.ZodType<Charter> = z.looseObject({
       home: name,
       term: z.number().int().min(1),
       zones: z.array(name).optional(),
+      writers: writersSchema.optional(),
     }),
   ),
 }) as unknown as z.ZodType<Charter>;

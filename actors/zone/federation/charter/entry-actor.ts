@@ -11,7 +11,7 @@ import type { DutyDefinition } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import { whileFederated } from '../while-federated.ts';
 import { correctedEntry } from './own-entry.ts';
-import { electorateAfter, isQuorum } from './quorum.ts';
+import { electorateAfter, isQuorum } from '../../../objects/federation/quorum.ts';
 
 const NAME = 'zone-entry';
 /**

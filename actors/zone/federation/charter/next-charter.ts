@@ -5,7 +5,7 @@
 
 import type { Result } from '../../../../runtime/index.ts';
 import { ok } from '../../../../runtime/index.ts';
-import type { Charter, SharedNamespace } from '../../../objects/federation/charter.ts';
+import type { Charter, SharedNamespace, Writers } from '../../../objects/federation/charter.ts';
 import { validateCharter } from './charter-validation.ts';
 import { votingZones } from './voting-zones.ts';
 
@@ -33,30 +33,44 @@ export function nextCharter(base: Charter, edit: CharterEdit): Result<NextCharte
 const isSameList = (one: readonly string[], other: readonly string[]): boolean =>
   one.length === other.length && one.every((name, at) => name === other[at]);
 
+/**
+ * A standby relies on the writers' deadlines only after they have confirmed them under the fence's version. Deadlines
+ * from leases at other voters, or in another primary zone, therefore prove nothing.
+ */
+function withFenceVersion(writers: Writers, before: Writers | undefined, version: number): Writers {
+  const since = before?.zone === writers.zone ? before.fence?.version : undefined;
+  const fence = writers.fence && { ...writers.fence, version: since ?? version };
+  // Zones compare charters, so a field that JSON omits must not be present.
+  return JSON.parse(JSON.stringify({ ...writers, fence })) as Writers;
+}
+
 /** The requested charter, with the version, terms and old voters that it must have. */
 function successorOf(base: Charter, wanted: Charter): Charter {
   const version = base.version + 1;
-  const known = new Map(Object.entries(base.namespaces));
-  const termed = Object.entries(wanted.namespaces).map(
-    ([namespace, shared]): [string, SharedNamespace] => {
-      const before = known.get(namespace);
-      const term = before?.home === shared.home ? before.term : version;
-      return [namespace, { ...shared, term }];
-    },
-  );
   const { epoch, recoveries } = base;
   const { zones } = wanted;
   // A zone that has left the federation has no vote.
   const isGone = wanted.voters.some((zone) => !Object.hasOwn(zones, zone));
   const reachable = new Set(Object.keys(zones));
   const voters = isGone ? votingZones(wanted, { reachable, lost: new Set() }) : wanted.voters;
+  const hasNewVoters = !isSameList(base.voters, voters);
+  const known = new Map(Object.entries(base.namespaces));
+  const termed = Object.entries(wanted.namespaces).map(
+    ([namespace, { writers, ...shared }]): [string, SharedNamespace] => {
+      const before = known.get(namespace);
+      const term = before?.home === shared.home ? before.term : version;
+      const last = hasNewVoters ? undefined : before?.writers;
+      const fenced = writers && { writers: withFenceVersion(writers, last, version) };
+      return [namespace, { ...shared, term, ...fenced }];
+    },
+  );
   return {
     ...wanted,
     voters,
     epoch,
     version,
     ...(recoveries !== undefined && { recoveries }),
-    ...(!isSameList(base.voters, voters) && { votersBefore: base.voters }),
+    ...(hasNewVoters && { votersBefore: base.voters }),
     namespaces: Object.fromEntries(termed),
   };
 }

@@ -11,6 +11,7 @@ import {
   unreachablePrefix,
 } from '../../../objects/federation/home-zone.ts';
 import type { ProposedRecord, RecordRule } from '../../../objects/store/proposed-writes.ts';
+import { WRITER_RECORDS_PREFIX } from './takeover-rule.ts';
 import { voteKey } from './vote.ts';
 
 export const CHARTER_DUTY = 'charter';
@@ -57,6 +58,7 @@ export const charterRules: readonly RecordRule[] = [
   ofPeers(reachablePrefix, ({ value }) =>
     value === undefined ? 'it is deleted only when its lease expires' : undefined,
   ),
+  ofPeers(WRITER_RECORDS_PREFIX, () => undefined),
   {
     prefix: unreachablePrefix,
     refuse: ({ value }, { behalf }) => {

@@ -7,7 +7,7 @@
 
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
-import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
+import { ownZone } from '../../../objects/federation/charter.ts';
 import type { Charter } from '../../../objects/federation/charter.ts';
 import {
   handoverOf,
@@ -17,8 +17,7 @@ import {
 import type { Handover } from '../../../objects/federation/home-zone.ts';
 import { moveHomesFrom } from './home-failover.ts';
 import type { MirroringZones } from './home-failover.ts';
-import { compareCharters } from './lineage.ts';
-import { mayHaveLostVotes, voteOf } from './vote.ts';
+import { mayHaveLostVotes, newestCharters } from './vote.ts';
 import { votingZones } from './voting-zones.ts';
 
 /** After a zone has been unreachable for this long, another zone takes over its vote. */
@@ -80,11 +79,8 @@ export function nextRepair(
 
 /** Whether a change is incomplete: its proposer became unreachable, or a change of voters is between its two steps. */
 export function isUnfinished(view: Records): boolean {
-  const known = charterOf(view);
-  const accepted = voteOf(view)?.accepted?.charter;
-  if (known === undefined) return false;
-  const isOpen = accepted !== undefined && compareCharters(known, accepted) === 'newer';
-  return isOpen || known.votersBefore !== undefined;
+  const [known, open] = newestCharters(view);
+  return open !== undefined || known?.votersBefore !== undefined;
 }
 
 /** The zones that must stop being home zones: unreachable zones, and this zone while it is being drained. */

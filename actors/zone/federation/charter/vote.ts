@@ -28,6 +28,7 @@ import {
 } from '../../../objects/federation/home-zone.ts';
 import { compareCharters } from './lineage.ts';
 import type { CharterStamp } from './lineage.ts';
+import { takeoverConditions } from './takeover-rule.ts';
 
 export const voteKey = `${zonesPrefix}vote`;
 
@@ -95,6 +96,14 @@ export function voteOf(view: Pick<StoreView, 'get'>): Vote | undefined {
   const vote = readBefore.get(kv) ?? (JSON.parse(kv.value) as Vote);
   readBefore.set(kv, vote);
   return vote;
+}
+
+/** The decided charter, followed by a newer one that this zone has accepted. Undefined in a zone without a charter. */
+export function newestCharters(view: Pick<StoreView, 'get'>): readonly (Charter | undefined)[] {
+  const [known, accepted] = [charterOf(view), voteOf(view)?.accepted?.charter];
+  return known && accepted && compareCharters(known, accepted) === 'newer'
+    ? [known, accepted]
+    : [known];
 }
 
 /** The initial vote of a zone that has none yet, or that may start afresh because it is not currently a voter. */
@@ -219,6 +228,8 @@ function accept(view: Records, known: Charter, base: Charter, accepted: Accepted
       (isBehind && haveVotersChanged(known, base)) || view.get(unreachableKey(zone)) === undefined,
   );
   if (reachable.length > 0) return { answer: { type: 'heard', zones: reachable } };
+  const fenced = takeoverConditions(view, base, charter);
+  if (typeof fenced === 'string') return unable(fenced);
   const also = isBehind ? learnTransaction(view, known, base) : undefined;
   return {
     answer: { type: 'accepted' },
@@ -227,6 +238,7 @@ function accept(view: Records, known: Charter, base: Charter, accepted: Accepted
         unchanged(view, voteKey),
         ...(also?.compare ?? [unchanged(view, charterKey)]),
         ...taken.map((zone) => unchanged(view, unreachableKey(zone))),
+        ...fenced,
       ],
       success: [
         ...(also?.success ?? []),

@@ -10,7 +10,7 @@ import type { Charter } from '../../../objects/federation/charter.ts';
 import { reachableKey, unreachableKey } from '../../../objects/federation/home-zone.ts';
 import { compareCharters } from './lineage.ts';
 import type { CharterStamp } from './lineage.ts';
-import { mayHaveLostVotes, haveVotersChanged, unchanged, voteOf } from './vote.ts';
+import { mayHaveLostVotes, haveVotersChanged, newestCharters, unchanged } from './vote.ts';
 
 export const ZONE_LEASE_MS = 30_000;
 export const ZONE_RENEWAL_INTERVAL_MS = 8_000;
@@ -36,9 +36,7 @@ export function leaseAnswer(view: Records, holder: CharterStamp): LeaseAnswer | 
   if (known === undefined || mayHaveLostVotes(view)) return undefined;
   const relation = compareCharters(holder, known);
   if (relation === 'parted') return undefined;
-  const accepted = voteOf(view)?.accepted?.charter;
-  const isOpen = accepted !== undefined && compareCharters(known, accepted) === 'newer';
-  const newest = isOpen ? accepted.version : known.version;
+  const newest = newestCharters(view).at(-1)!.version;
   return { newest, ...(relation === 'newer' && { known }) };
 }
 

@@ -16,7 +16,7 @@ import {
   zonesPrefix,
 } from '../../../objects/federation/charter.ts';
 import type { Sharing } from '../../../objects/federation/charter.ts';
-import { templateClaims } from '../../../objects/federation/claim-zones.ts';
+import { templateClaims } from '../../../objects/federation/template-claims.ts';
 import { OFFER_REPLICAS_LIMIT } from '../../../objects/federation/capacity-offers.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
 import {

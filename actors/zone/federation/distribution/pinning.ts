@@ -11,9 +11,10 @@ import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
 import {
   chosenZones,
   deploymentsMounting,
-  templateClaims,
+  primaryZoneOf,
   zonesWithVolume,
 } from '../../../objects/federation/claim-zones.ts';
+import { templateClaims } from '../../../objects/federation/template-claims.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { creationOf, volumeReports } from '../../../objects/federation/volume-reports.ts';
 import {
@@ -97,6 +98,8 @@ export function pinOf(view: ObjectView, records: Records, deployment: Deployment
     found.map((claim, at) => [names[at]!, claim === undefined ? '' : creationOf(claim)]),
   );
   const existing = found.filter((claim) => claim !== undefined);
+  const [primary] = existing.flatMap((claim) => primaryZoneOf(view, records, claim) ?? []);
+  if (primary !== undefined) return { claims, zones: [primary] };
   const chosen = existing.map((claim) => chosenZones(records, claim));
   if (chosen.some((zones) => zones.length > 0)) return { claims, zones: narrow(chosen) };
   const known = distributionOf(records, shared);

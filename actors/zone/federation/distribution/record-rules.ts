@@ -8,6 +8,7 @@ import {
 } from '../../../objects/federation/zone-records.ts';
 import { REPORTS_DUTY } from '../mirroring/report-controller.ts';
 import { RUN_ONCE_DUTY, savedStatusPrefix } from './run-once-status.ts';
+import { WRITERS_DUTY } from '../writers/namespace-step.ts';
 import { SERVING_DUTY } from './serving-controller.ts';
 import { DISTRIBUTION_DUTY } from './distribution-controller.ts';
 import { ZONE_FAILOVER_DUTY } from './zone-failover-actor.ts';
@@ -31,6 +32,7 @@ export const distributionRules: readonly RecordRule[] = [
     REPORTS_DUTY,
     RUN_ONCE_DUTY,
     SERVING_DUTY,
+    WRITERS_DUTY,
     MIRRORING_DUTY,
   ]),
   writtenBy(savedStatusPrefix, [RUN_ONCE_DUTY]),

@@ -28,6 +28,7 @@ import {
 } from '../../../objects/federation/pod-aliases.ts';
 import { creationOf, hasVolume, isEphemeral } from '../../../objects/federation/volume-reports.ts';
 import type { VolumeReport } from '../../../objects/federation/volume-reports.ts';
+import { replicatedClaim, writersOf } from '../../../objects/federation/writers.ts';
 import { countsPrefix } from '../../../objects/federation/zone-records.ts';
 import type { ZoneCounts } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
@@ -77,7 +78,10 @@ function reportOf(
   const claim = view.get('PersistentVolumeClaim', namespace, name);
   const isShared = sharingOf(records, namespace) !== undefined;
   if (claim === undefined || isEphemeral(claim) || !isShared) return undefined;
-  return { created: creationOf(claim), hasVolume: hasVolume(claim) };
+  const writers = writersOf(records, namespace);
+  const isStandby =
+    replicatedClaim(writers, name) !== undefined && writers?.zone !== ownZone(records);
+  return { created: creationOf(claim), hasVolume: hasVolume(claim) && !isStandby };
 }
 
 /** The key is the record's path below this zone's counts prefix: NAMESPACE/RESOURCE/NAME; or NAMESPACE/aliases/NAME. */

@@ -7,7 +7,9 @@ import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodActive } from '../../../kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
-import { sharingOf } from '../../../objects/federation/charter.ts';
+import { ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { movableWorkloads } from '../../../objects/federation/writer-status.ts';
+import { replicatedClaim, writersOf } from '../../../objects/federation/writers.ts';
 
 export interface StayingPod {
   readonly namespace: string;
@@ -41,6 +43,15 @@ function whyItStays(
   if (!isPodActive(pod) || isOfMachine || namespace.startsWith('kube-')) return undefined;
   if (sharingOf(records, namespace) === undefined) {
     return `its namespace exists only in this zone: skein spread ${namespace}`;
+  }
+  const writers = writersOf(records, namespace);
+  const isReplicated = claimNamesOf(pod).some((name) => replicatedClaim(writers, name));
+  if (
+    isReplicated &&
+    movableWorkloads(view, records, ownZone(records) ?? '', namespace).length > 0
+  ) {
+    const isMoved = owner?.kind === 'StatefulSet' || owner?.kind === 'ReplicaSet';
+    return isMoved ? undefined : 'it is deleted when its volume moves to another zone';
   }
   if (claimNamesOf(pod).length > 0)
     return `its volume is in this zone, on ${pod.spec?.nodeName ?? 'no node yet'}`;

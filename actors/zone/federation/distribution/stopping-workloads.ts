@@ -3,6 +3,9 @@
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
+import { isZoneLost } from '../../../objects/federation/failover-records.ts';
+import { failoverCommand, movableWorkloads } from '../../../objects/federation/writer-status.ts';
+import { writersOf } from '../../../objects/federation/writers.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { distributionOf } from '../../../objects/federation/zone-records.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -17,11 +20,14 @@ export interface StoppingWorkload {
   readonly name: string;
   readonly why: string;
   readonly remedy: string;
+  /** Set if the workload moves with its geo-replicated volumes when the zone is evacuated. */
+  readonly isMovable?: true;
 }
 
 const USE_DEPLOYMENT = 'run it as a Deployment';
 const REMEDIES: Readonly<Record<RunOnceKind, string>> = {
-  StatefulSet: 'back up its volumes outside the zone; without data, run it as a Deployment',
+  StatefulSet:
+    'use the storage class geo-replicated, or back up its volumes outside the zone; without data, run it as a Deployment',
   Job: 'create it again if the zone is lost',
   CronJob: 'create it again if the zone is lost, or runs are skipped',
   ReplicaSet: USE_DEPLOYMENT,
@@ -60,13 +66,46 @@ function deploymentsIn(view: ObjectView, records: Records, zone: string, namespa
   });
 }
 
+/** Workloads with a standby stop only if their failover is not automatic, or has not happened. */
+function withStandbys(
+  view: ObjectView,
+  records: Records,
+  [zone, namespace]: readonly [string, string],
+  stopping: readonly StoppingWorkload[],
+): readonly StoppingWorkload[] {
+  const movable = movableWorkloads(view, records, zone, namespace);
+  const { standby = '', fence } = writersOf(records, namespace) ?? {};
+  const isLost = isZoneLost(records, zone);
+  return stopping.flatMap((workload) => {
+    if (!movable.some(({ kind, name }) => kind === workload.kind && name === workload.name))
+      return workload;
+    if (fence !== undefined && !isLost && !isZoneLost(records, standby)) return [];
+    const remedy = isLost
+      ? failoverCommand(namespace, standby)
+      : `skein spread ${namespace} --single-writers move`;
+    return {
+      ...workload,
+      why: `its standby in ${standby} does not take over by itself`,
+      remedy,
+      isMovable: true,
+    };
+  });
+}
+
 /** Covers the namespaces that this zone has. */
 export const stoppingWith = (
   view: ObjectView,
   records: Records,
   zone: string,
 ): readonly StoppingWorkload[] =>
-  Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => [
-    ...runOnceIn(view, records, zone, namespace),
-    ...deploymentsIn(view, records, zone, namespace),
-  ]);
+  Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) =>
+    withStandbys(
+      view,
+      records,
+      [zone, namespace],
+      [
+        ...runOnceIn(view, records, zone, namespace),
+        ...deploymentsIn(view, records, zone, namespace),
+      ],
+    ),
+  );

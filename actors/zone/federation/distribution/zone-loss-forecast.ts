@@ -4,6 +4,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { movableWorkloads } from '../../../objects/federation/writer-status.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
@@ -111,7 +112,11 @@ export const pinnedTo = (
       const { copies, claims } =
         distributionOf(records, { resource: 'deployments', namespace, name }) ?? {};
       const isPinned = claims !== undefined && copies?.[zone] !== undefined;
-      return isPinned ? [{ namespace, name, claims: Object.keys(claims) }] : [];
+      const isMovable = (): boolean =>
+        movableWorkloads(view, records, zone, namespace).some(
+          (one) => one.kind === 'Deployment' && one.name === name,
+        );
+      return isPinned && !isMovable() ? [{ namespace, name, claims: Object.keys(claims) }] : [];
     }),
   );
 

@@ -24,6 +24,7 @@ import {
 } from '../../../objects/federation/mirror-origins.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
+import { writersOfWorkload } from '../../../objects/federation/writers.ts';
 import type { Change } from './change-stream.ts';
 import { takenChange } from './former-home.ts';
 import type { FormerHome } from './former-home.ts';
@@ -70,14 +71,15 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
       orphaned.push(storeKey);
       continue;
     }
-    const isRunElsewhere = runsElsewhere(records, key);
+    const followsVolumes = writersOfWorkload(records, key) !== undefined;
+    const isRunElsewhere = followsVolumes || runsElsewhere(records, key);
     // Skip a workload that still runs in an earlier home zone: its origin names that zone, not the previous home zone.
     if (sharing?.isHome === true && !isRunElsewhere) {
       const { kinds = new Set<KindId>() } = taken.get(namespaceOf(key)) ?? {};
       if (isOptionalKind(key.kind)) kinds.add(key.kind);
       taken.set(namespaceOf(key), { zone: origin.home, kinds });
     }
-    const isRunThere = RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true;
+    const isRunThere = RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true && !followsVolumes;
     // Do not start a workload that another zone may still be running.
     if (sharing?.isHome === true && isRunThere) {
       const home = runningZone(records, key.kind, object) ?? origin.home;

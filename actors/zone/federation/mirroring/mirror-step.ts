@@ -17,6 +17,8 @@ import { allocateAddresses, releaseAddresses } from '../../../objects/routing/se
 import type { AllocationContext } from '../../../objects/routing/service-addresses.ts';
 import { withStatusOf } from '../../../objects/store/proposed-writes.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
+import { ownZone } from '../../../objects/federation/charter.ts';
+import { writersOfWorkload } from '../../../objects/federation/writers.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
 import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
 import {
@@ -219,17 +221,20 @@ const withStatus = (object: KubernetesObject, status: unknown): KubernetesObject
 
 function updateStep(
   here: MirrorContext,
-  { kind }: ObjectKey,
+  key: ObjectKey,
   original: KubernetesObject,
   present: KubernetesObject,
   { key: storeKey, revision }: Change,
   isActedOnHere: boolean,
 ): MirrorStep | string {
+  const { kind } = key;
   const { status } = present as { readonly status?: unknown };
+  const primary = writersOfWorkload(here.records, key)?.zone;
+  const runsHere = primary === undefined ? isActedOnHere : primary === ownZone(here.records);
   const mirror = mirrorOf(
     here.view.kinds(),
     kind,
-    isActedOnHere ? withStatus(original, status) : original,
+    runsHere ? withStatus(original, status) : original,
     present,
   );
   if (typeof mirror === 'string') return mirror;

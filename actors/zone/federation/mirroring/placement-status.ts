@@ -13,6 +13,7 @@ import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/fede
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { watchReports } from '../../../objects/federation/namespace-reports.ts';
+import { protectionOf } from '../../../objects/federation/writer-status.ts';
 import { failoverStatesPrefix } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
@@ -134,6 +135,7 @@ function reconcile(view: ObjectView, records: StoreView, key: string, nowMs: num
   const withReady = withCondition(placement.status?.conditions, condition, timestamp(nowMs));
   const others = {
     Volumes: volumeCondition(view, records, namespace),
+    Protected: protectionOf(view, records, namespace),
     Spread: spreadCondition(records, namespace),
     Active: activeCondition(placement),
     Images: imagesCondition(view, records, namespace),
@@ -156,7 +158,7 @@ export const placementStatusController = (store: Pick<Store, 'view' | 'watch'>):
   return {
     name: 'placement-status',
     writes: { Placement: ['update-status'] },
-    kinds: ['Placement', 'PersistentVolumeClaim'],
+    kinds: ['Placement', 'PersistentVolumeClaim', 'StatefulSet'],
     keysOf: ({ key }) => [workKey(key.namespace, PLACEMENT_NAME)],
     watchRecords: (view, concerned) => {
       const all = (): void => concerned(allKeys(view));

@@ -118,12 +118,15 @@ export function spreadOf(view: ObjectView, records: StoreView, namespace: string
   const leaving = wanted === 'all' ? [] : others.filter((zone) => !wanted.includes(zone));
   const busy = leaving.filter(
     (zone) =>
+      zone === shared.writers?.zone ||
       runsIn(records, zone, namespace) ||
       runsOnceIn(view, records, zone, namespace) ||
       hasDataIn(view, records, zone, namespace),
   );
   const next = wanted === 'all' ? wanted : [...new Set([...wanted, ...busy])].sort();
-  if (isAlone && busy.length === 0) return { type: 'end' };
+  // The standby of a removed primary zone has the only data, which the charter must keep listing.
+  const isPrimary = (shared.writers?.zone ?? self) === self;
+  if (isAlone && busy.length === 0 && isPrimary) return { type: 'end' };
   const known = shared.zones === undefined ? 'all' : [...shared.zones].sort();
   const isSame = String(known) === String(next) && String(shared.leaving ?? []) === String(busy);
   if (!isSame) return { type: 'share', zones: next, leaving: busy };
@@ -154,9 +157,12 @@ export function spreadIn(
   const { [namespace]: known, ...others } = charter.namespaces;
   if (spread.type === 'end') return { ...charter, namespaces: others };
   if (spread.type !== 'share') return charter;
-  const { home, term } = known ?? { home: self, term: charter.version + 1 };
+  const { home, term, writers }: SharedNamespace = known ?? {
+    home: self,
+    term: charter.version + 1,
+  };
   const zones = spread.zones === 'all' ? {} : { zones: spread.zones };
   const leaving = spread.leaving.length === 0 ? {} : { leaving: spread.leaving };
-  const shared = { home, term, ...zones, ...leaving };
+  const shared = { home, term, ...zones, ...leaving, ...(writers && { writers }) };
   return { ...charter, namespaces: { ...others, [namespace]: shared } };
 }

@@ -12,6 +12,8 @@ import {
   zonesWithVolume,
 } from '../../../objects/federation/claim-zones.ts';
 import { isEphemeral } from '../../../objects/federation/volume-reports.ts';
+import { hasGeoClass } from '../../../objects/federation/writer-workloads.ts';
+import { UNREPLICATED_FROM } from '../../../objects/federation/writers.ts';
 import { listed, named } from './mirror-conflict.ts';
 
 type Records = Pick<StoreView, 'get' | 'range'>;
@@ -54,13 +56,19 @@ function problemOf(records: Records, claim: Claim): VolumeCondition | undefined 
   return undefined;
 }
 
+/** The condition `Protected` and the doctor describe these claims. */
+const isReplicationClaim = (view: ObjectView, claim: Claim): boolean =>
+  hasGeoClass(view, claim) || claim.metadata?.annotations?.[UNREPLICATED_FROM] !== undefined;
+
 /** Undefined while no claim of the namespace has a zone. */
 export function volumeCondition(
   view: ObjectView,
   records: Records,
   namespace: string,
 ): VolumeCondition | undefined {
-  const claims = view.list('PersistentVolumeClaim', namespace).filter((one) => !isEphemeral(one));
+  const claims = view
+    .list('PersistentVolumeClaim', namespace)
+    .filter((one) => !isEphemeral(one) && !isReplicationClaim(view, one));
   for (const claim of claims) {
     const problem = problemOf(records, claim);
     if (problem !== undefined) return problem;

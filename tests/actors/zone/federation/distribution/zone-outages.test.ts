@@ -23,7 +23,7 @@ async function said(
   const unheard = { name: '', isHeard: false, sinceMs: 0, news: undefined, roundTripMs: undefined };
   const observed = zones.map((zone) => ({ ...unheard, ...zone }));
   return JSON.stringify(
-    federationFindings(createObjects(store).view, store.view, observed, 20_000),
+    federationFindings(createObjects(store).view, store.view, observed, 20_000, 0),
   );
 }
 

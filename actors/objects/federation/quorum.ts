@@ -1,6 +1,6 @@
 // Quorums of voting zones. Pure.
 
-import type { Charter } from '../../../objects/federation/charter.ts';
+import type { Charter } from './charter.ts';
 
 export type Electorate = Pick<Charter, 'voters' | 'votersBefore'>;
 

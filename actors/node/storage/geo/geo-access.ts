@@ -1,0 +1,77 @@
+// Decides whether a pod may mount a geo-replicated volume, and creates the writable tree after a takeover.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { ZoneObservation } from '../../../../mesh/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import { isMarkedSingleWriter, SINGLE_WRITER } from '../../../kinds/pod/single-writer.ts';
+import { charterOf } from '../../../objects/federation/charter.ts';
+import type { ReplicatedClaim } from '../../../objects/federation/charter.ts';
+import { replicatedClaim, writeRefusal, writersOf } from '../../../objects/federation/writers.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { writesToMovableVolume } from '../../../objects/pod-admission/volume-writer.ts';
+import { termOf } from '../../../objects/storage/geo-protocol.ts';
+import type { SnapshotStore } from '../../../objects/storage/snapshot-store.ts';
+import type { RequestedVolume } from '../../../objects/storage/volume-attacher.ts';
+
+type Records = Pick<StoreView, 'get'>;
+
+/** Why the pod may not mount this geo-replicated volume now; undefined if it may. */
+export function mountRefusal(
+  view: ObjectView,
+  records: Records,
+  { pod, claim, volume, isReadOnly }: RequestedVolume,
+): string | undefined {
+  const { namespace = '', name = '' } = claim?.metadata ?? {};
+  const writers = writersOf(records, namespace);
+  if (writers === undefined) return undefined;
+  const about = `persistentvolumeclaim "${name}"`;
+  const refusal = writeRefusal(records, writers);
+  if (refusal !== undefined) return `${about} ${refusal}`;
+  const id = replicatedClaim(writers, name)?.id;
+  if (id === undefined) return `${about} waits until a majority of voting zones has registered it`;
+  if (id !== volume?.metadata?.name) return `${about} has its replicated data in the volume ${id}`;
+  if (writers.fence === undefined || isReadOnly) return undefined;
+  return isMarkedSingleWriter(pod) && !writesToMovableVolume(view, pod)
+    ? undefined
+    : `${about} fails over automatically, which needs a pod that can be fenced: one without ${SINGLE_WRITER}=false, and without other writable claims`;
+}
+
+/** How long a peer that has just started waits for news of other zones, which may have taken over meanwhile. */
+const NEWS_TIMEOUT_MS = 15_000;
+
+/** Whether this zone has the newest charter, as far as it can find out. */
+export function hasCurrentCharter(
+  records: Records,
+  zones: readonly ZoneObservation[],
+  upMs: number,
+): boolean {
+  const known = zones.flatMap(({ isHeard, news }) => (isHeard && news?.charter) || []);
+  return known.length === 0
+    ? zones.length === 0 || upMs >= NEWS_TIMEOUT_MS
+    : Math.max(...known) <= (charterOf(records)?.version ?? 0);
+}
+
+/** The term of the tree that pods write. It is never created empty, which would look like an empty database. */
+export async function promote(
+  volumes: SnapshotStore,
+  id: string,
+  promoted: ReplicatedClaim['promoted'],
+): Promise<Result<number>> {
+  const stored = await volumes.inspect(id);
+  if (!stored.ok) return stored;
+  const { terms, snapshots } = stored.value;
+  const term = promoted?.term ?? terms.at(-1);
+  if (term !== undefined && terms.includes(term)) return ok(term);
+  const snapshot =
+    promoted &&
+    snapshots.findLast(
+      (one) => one >= promoted.snapshot && termOf(one) === termOf(promoted.snapshot),
+    );
+  if (term === undefined || snapshot === undefined) {
+    const why = `volume ${id} has no writable data on this node: it is a standby, or its file was lost; use skein move --failover or a backup`;
+    return failed(new SkeinError('not-found', why));
+  }
+  const created = await volumes.createLive(id, term, snapshot);
+  return created.ok ? ok(term) : created;
+}

@@ -1,0 +1,131 @@
+// Replication between zones on one peer: a loop for each geo-replicated volume of its node, and the routing of pulls.
+//
+//   standby's peer --federation link--> any peer of the primary zone --mesh--> the peer with the volume
+
+import type { Duplex } from 'node:stream';
+import { z } from 'zod';
+import { joinStreams } from '../../../../mesh/index.ts';
+import type { FederationLinks, Mesh } from '../../../../mesh/index.ts';
+import { failed, receiverChecksOf, SkeinError } from '../../../../runtime/index.ts';
+import type { Actor } from '../../../../runtime/index.ts';
+import { charterKey } from '../../../objects/federation/charter.ts';
+import { standbysOf } from '../../../objects/federation/writers.ts';
+import {
+  PULL_PROTOCOL,
+  pullRequest,
+  statusProtocol,
+} from '../../../objects/storage/geo-protocol.ts';
+import type {
+  PullRequest,
+  StatusRequest,
+  VolumeStatus,
+} from '../../../objects/storage/geo-protocol.ts';
+import { nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
+import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import { sendSnapshot } from './snapshot-transfer.ts';
+import { createVolumeLoop } from './volume-loop.ts';
+import type { VolumeLoop } from './volume-loop.ts';
+import { replicationOf } from './volume-replication.ts';
+import type { GeoDependencies } from './volume-replication.ts';
+
+export interface GeoReplication {
+  /** Returns false if this node does not have the volume. */
+  readonly serve: (zone: string, request: PullRequest, stream: Duplex) => boolean;
+  readonly statuses: () => readonly VolumeStatus[];
+  readonly stop: () => void;
+}
+
+/** `onFirstVolume` is called once, when this node first has such a volume. */
+export function startGeoReplication(
+  deps: GeoDependencies,
+  onFirstVolume: (statuses: GeoReplication['statuses']) => void,
+): GeoReplication {
+  const { view, store, node } = deps;
+  const loops = new Map<string, VolumeLoop>();
+  let hadVolume = false;
+  const statuses = (): readonly VolumeStatus[] =>
+    [...loops.values()].flatMap((loop) => loop.status() ?? []);
+  const track = (id: string): void => {
+    const volume = view.get('PersistentVolume', '', id);
+    const { namespace = '', name: claim = '' } = volume?.spec?.claimRef ?? {};
+    if (volume === undefined || nodeOfGeoVolume(volume) !== node || claim === '') {
+      loops.get(id)?.stop();
+      loops.delete(id);
+      return;
+    }
+    if (!hadVolume) onFirstVolume(statuses);
+    hadVolume = true;
+    if (!loops.has(id)) loops.set(id, createVolumeLoop(deps, { id, namespace, claim }));
+    loops.get(id)!.wake();
+  };
+  const wakeAll = (): void => loops.forEach((loop) => loop.wake());
+  const stops = [
+    view.watch(['PersistentVolume'], ({ key }) => track(key.name)),
+    watchAlways(store, charterKey, `${charterKey}\0`, { events: wakeAll, skipped: wakeAll }),
+  ];
+  for (const { metadata } of view.list('PersistentVolume')) track(metadata?.name ?? '');
+  return {
+    statuses,
+    serve: (zone, request, stream) => {
+      void loops.get(request.id)?.serve(zone, request, stream);
+      return loops.has(request.id);
+    },
+    stop: () => {
+      stops.forEach((stop) => stop());
+      loops.forEach((loop) => loop.stop());
+    },
+  };
+}
+
+export const volumeStatusActor: Actor<
+  StatusRequest,
+  GeoReplication['statuses'],
+  GeoReplication['statuses']
+> = {
+  ...receiverChecksOf(statusProtocol),
+  start: (statuses) => statuses,
+  receive: (statuses, { replyTo }) => {
+    replyTo.tell(statuses());
+    return statuses;
+  },
+};
+
+const forwardedPull = z.object({ zone: z.string().max(63), request: pullRequest });
+
+/** Every peer may get a pull, also one without volumes. Returns a function that stops serving. */
+export function servePulls(
+  deps: Pick<GeoDependencies, 'store' | 'view' | 'clock'>,
+  mesh: Pick<Mesh, 'self' | 'memberNamed' | 'openStream' | 'handleStream'>,
+  federation: Pick<FederationLinks, 'handle'>,
+  local: GeoReplication | undefined,
+): () => void {
+  const refuse = (stream: Duplex, why: string): Promise<void> =>
+    sendSnapshot(stream, failed(new SkeinError('unavailable', why)), deps.clock);
+  const route = async (zone: string, request: PullRequest, stream: Duplex): Promise<void> => {
+    const { writers } = replicationOf(deps, request) ?? {};
+    if (writers === undefined || !standbysOf(writers).includes(zone))
+      return refuse(stream, `volume ${request.id} is not replicated to zone ${zone}`);
+    if (local?.serve(zone, request, stream) === true) return undefined;
+    const volume = deps.view.get('PersistentVolume', '', request.id);
+    const node = volume && nodeOfGeoVolume(volume);
+    const { peer = mesh.self } = mesh.memberNamed(node ?? '') ?? {};
+    const opened =
+      peer === mesh.self
+        ? undefined
+        : await mesh.openStream(peer, PULL_PROTOCOL, { zone, request });
+    if (opened?.ok === true) return joinStreams(stream, opened.value);
+    return refuse(stream, `the primary's node ${node ?? `for ${request.id}`} does not respond`);
+  };
+  const stops = [
+    federation.handle('data', (zone, header, stream) => {
+      const request = pullRequest.safeParse(header).data;
+      void (request ? route(zone, request, stream) : refuse(stream, 'the request is invalid'));
+    }),
+    mesh.handleStream(PULL_PROTOCOL, (_peer, header, stream) => {
+      const { zone = '', request } = forwardedPull.safeParse(header).data ?? {};
+      if (request === undefined || local?.serve(zone, request, stream) !== true)
+        void refuse(stream, "the primary's node does not serve the volume");
+    }),
+  ];
+  return () => stops.forEach((stop) => stop());
+}

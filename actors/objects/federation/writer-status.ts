@@ -1,0 +1,155 @@
+// How well a namespace's geo-replicated volumes are protected: the zones' reports, and what users are told. Pure.
+
+import { z } from 'zod';
+import type { StoreView } from '../../../consensus/index.ts';
+import { timestamp } from '../../kinds/meta/meta.ts';
+import { PLACEMENT_NAME } from '../../kinds/skein/placement.ts';
+import { isActive } from '../../kinds/skein/placement-confirmation.ts';
+import type { ObjectView } from '../objects.ts';
+import { charterOf, sharingOf } from './charter.ts';
+import type { Takeover, Writers } from './charter.ts';
+import { isZoneLost } from './failover-records.ts';
+import { namespaceReport, reportedName } from './namespace-reports.ts';
+import type { NamespaceReport } from './namespace-reports.ts';
+import { failoverObstacle, geoWorkloads, moveObstacle } from './writer-workloads.ts';
+import type { GeoWorkload } from './writer-workloads.ts';
+import { WRITER_LEASE_MS } from './writer-leases.ts';
+import { writersOf } from './writers.ts';
+
+type Records = Pick<StoreView, 'get'>;
+
+const zoneReport = z.object({
+  /** No node of the zone could hold one of the volumes. */
+  lacksSpace: z.literal(true).optional(),
+  /** From a standby with recent snapshots: the `protectionKey` of the record that it has acted on. */
+  protects: z.string().max(100).optional(),
+  /** From a standby without recent snapshots: the reason. */
+  problem: z.string().max(2_500).optional(),
+  /** The claims that hold, or are about to hold, the unreplicated data of this zone. */
+  unreplicated: z.array(reportedName).max(16).readonly().optional(),
+});
+export type WritersReport = z.infer<typeof zoneReport>;
+export const writersReport: NamespaceReport<WritersReport> = namespaceReport('writers', zoneReport);
+
+export const protectionKey = ({ takeover, fence, claims }: Writers): string =>
+  [takeover?.version, fence?.version, Object.keys(claims).length].join('/');
+
+/** The part of the bound on the data loss that passes until a standby knows that the writers are fenced. */
+export const DETECTION_MS = WRITER_LEASE_MS + 3_000;
+/** With a lower `maxDataLoss`, the usual age of a snapshot may rule out a takeover. */
+const USEFUL_LIMIT_MS = DETECTION_MS + 12_000;
+
+export const failoverCommand = (namespace: string, zone: string): string =>
+  `skein move ${namespace} --to ${zone} --failover`;
+
+export function takeoverText(
+  zone: string,
+  { from, type, lostSinceMs, fencedMs }: Takeover,
+): string {
+  if (lostSinceMs === undefined)
+    return `the volumes moved from ${from} to ${zone}, and nothing was lost`;
+  const seconds = Math.ceil((fencedMs - lostSinceMs) / 1_000);
+  const how = type === 'forced' ? "at an administrator's request" : 'automatically';
+  const until = timestamp(Math.ceil(fencedMs / 1_000) * 1_000);
+  return `${zone} took over from ${from} ${how}; at most ${seconds} s of writes are lost, from ${timestamp(lostSinceMs)} to ${until}`;
+}
+
+export interface Protection {
+  readonly status: 'True' | 'False';
+  readonly reason: string;
+  readonly message: string;
+}
+
+const lacking = (reason: string, message: string): Protection => ({
+  status: 'False',
+  reason,
+  message,
+});
+
+function standbyProblem(
+  records: Records,
+  namespace: string,
+  writers: Writers,
+): Protection | undefined {
+  const { zone, standby } = writers;
+  if (standby === undefined) {
+    const need =
+      'an open zone of the namespace with a node that supports Btrfs and has enough space';
+    return lacking('NoStandby', `the volumes are only in ${zone}: a standby needs ${need}`);
+  }
+  if (isZoneLost(records, zone)) {
+    const remedy = `\`${failoverCommand(namespace, standby)}\` shows what a takeover would lose`;
+    return lacking('PrimaryUnreachable', `the primary zone ${zone} is lost: ${remedy}`);
+  }
+  if (isZoneLost(records, standby))
+    return lacking('StandbyUnreachable', `the standby zone ${standby} is lost`);
+  const { protects, problem = 'it has not confirmed its snapshots yet' } =
+    writersReport.read(records, standby, namespace) ?? {};
+  return protects === protectionKey(writers)
+    ? undefined
+    : lacking('Lagging', `the standby zone ${standby} is behind ${zone}: ${problem}`);
+}
+
+/** The condition `Protected` of a Placement. Undefined if the namespace neither has nor asks for such protection. */
+export function protectionOf(
+  view: Pick<ObjectView, 'get' | 'list'>,
+  records: Records,
+  namespace: string,
+): Protection | undefined {
+  if ((sharingOf(records, namespace)?.among.length ?? 0) === 0) return undefined;
+  const writers = writersOf(records, namespace);
+  const workloads = geoWorkloads(view, namespace, writers);
+  const isWanted = isActive(view.get('Placement', namespace, PLACEMENT_NAME), 'singleWriters');
+  if (writers === undefined) {
+    if (workloads.length > 0) {
+      const why =
+        'a volume must exist, and all zones must be reachable and have finished their upgrade';
+      return lacking('Pending', `replication has not begun: ${why}`);
+    }
+    const why = 'singleWriters: move applies to workloads with claims of the class geo-replicated';
+    return isWanted ? lacking('NoClaims', `${why}, and there are none`) : undefined;
+  }
+  const problem = standbyProblem(records, namespace, writers);
+  if (problem !== undefined) return problem;
+  const { zone, standby = '', fence } = writers;
+  const roles = `primary in ${zone}, standby in ${standby}`;
+  const stuck = moveObstacle(workloads);
+  if (stuck !== undefined) return lacking('CannotMove', `${roles}, but ${stuck}`);
+  if (!isWanted)
+    return { status: 'True', reason: 'Replicated', message: `${roles}; failover is manual` };
+  if (fence === undefined || fence.maxDataLossMs < USEFUL_LIMIT_MS) {
+    const why =
+      fence === undefined
+        ? (failoverObstacle(workloads, charterOf(records)!.voters) ??
+          'the zones have not agreed on it yet')
+        : `the bound on the data loss is up to ${USEFUL_LIMIT_MS / 1_000} s, which exceeds maxDataLoss`;
+    return lacking('ManualFailover', `${roles}, but failover is not automatic: ${why}`);
+  }
+  const message = `${roles}; failover is automatic if at most ${fence.maxDataLossMs / 1_000} s of writes are lost`;
+  return { status: 'True', reason: 'AutomaticFailover', message };
+}
+
+/** The workloads that a standby could take over from this zone. */
+export function movableWorkloads(
+  view: Pick<ObjectView, 'get' | 'list'>,
+  records: Records,
+  zone: string,
+  namespace: string,
+): readonly GeoWorkload[] {
+  const writers = writersOf(records, namespace);
+  if (writers?.zone !== zone || writers.standby === undefined) return [];
+  const workloads = geoWorkloads(view, namespace, writers);
+  return moveObstacle(workloads) === undefined ? workloads : [];
+}
+
+/** The claims with unreplicated data in all zones, as far as they have reported. */
+export const unreplicatedClaims = (
+  records: Records,
+  namespace: string,
+): readonly { readonly zone: string; readonly claim: string }[] =>
+  (sharingOf(records, namespace)?.among ?? []).flatMap((zone) =>
+    (writersReport.read(records, zone, namespace)?.unreplicated ?? []).map((claim) => ({
+      zone,
+      claim,
+    })),
+  );

@@ -1,0 +1,193 @@
+// The primary zone of a namespace's geo-replicated volumes as an API resource: show it, and move it.
+
+import { z } from 'zod';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Clock, Result } from '../../../runtime/index.ts';
+import type { ExtraResource } from '../../api/extra-resources.ts';
+import { charterOf, ownZone } from '../../objects/federation/charter.ts';
+import type { Charter, Writers } from '../../objects/federation/charter.ts';
+import {
+  protectionOf,
+  takeoverText,
+  unreplicatedClaims,
+} from '../../objects/federation/writer-status.ts';
+import { geoWorkloads, moveObstacle } from '../../objects/federation/writer-workloads.ts';
+import { standbysOf, withWriters, writersIn, writersOf } from '../../objects/federation/writers.ts';
+import { queryZones } from '../../objects/federation/zone-queries.ts';
+import { observeVolumes, wallTimeOf } from '../../zone/federation/writers/namespace-step.ts';
+import { replicatedUntilMs, standbyReport } from '../../zone/federation/writers/takeover-plan.ts';
+import type { OpenedParts } from '../peer-parts.ts';
+import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
+
+type Dependencies = Pick<
+  OpenedParts,
+  'system' | 'mesh' | 'store' | 'objects' | 'federation' | 'charter'
+>;
+
+const standbyLag = z.object({ lagMs: z.number().optional(), problem: z.string().optional() });
+type StandbyLag = z.infer<typeof standbyLag>;
+
+/** The age of this zone's snapshots; absent unless each volume has one. */
+export async function lagHere(
+  deps: Dependencies,
+  clock: Clock,
+  namespace: string,
+): Promise<StandbyLag> {
+  const seen = await observeVolumes(deps, clock, namespace);
+  const writers = writersOf(deps.store.view, namespace);
+  if (writers === undefined) return {};
+  const untilMs = replicatedUntilMs(writers, { ...seen, askedMs: wallTimeOf(clock, seen.askedMs) });
+  const lagMs = untilMs === undefined ? undefined : clock.wallMs() - untilMs;
+  return { lagMs, problem: standbyReport(writers, seen).problem };
+}
+
+const moveSpec = z.object({
+  to: z.string().describe('The next primary zone. The current primary zone cancels a move.'),
+  failover: z
+    .boolean()
+    .default(false)
+    .describe(
+      'Takes over from the newest snapshots if the primary does not respond. Its machines must be off.',
+    ),
+});
+
+const notReplicated = (namespace: string): string =>
+  `namespace "${namespace}" has no replicated volumes: it must be spread, and have a bound claim of the class geo-replicated`;
+
+/** The charter in which the move has begun, or is cancelled. */
+export function withMove(
+  charter: Charter,
+  namespace: string,
+  { to, failover }: z.infer<typeof moveSpec>,
+): Result<Charter> {
+  const invalid = (why: string): Result<never> => failed(new SkeinError('invalid', why));
+  const writers = writersIn(charter, namespace);
+  if (writers === undefined) return failed(new SkeinError('not-found', notReplicated(namespace)));
+  const moved = (move: Writers['move']) =>
+    ok(withWriters(charter, namespace, { ...writers, move }));
+  if (to === writers.zone) return moved(undefined);
+  const { zones = Object.keys(charter.zones), leaving = [] } = charter.namespaces[namespace]!;
+  const known = zones.filter((zone) => !charter.zones[zone]?.isWitness && !leaving.includes(zone));
+  if (!known.includes(to))
+    return invalid(`namespace ${namespace} has no zone "${to}": its zones are ${known.join(', ')}`);
+  if (failover) {
+    return standbysOf(writers).includes(to)
+      ? moved({ to, stoppedAt: charter.version + 1, isForced: true })
+      : invalid(
+          `zone ${to} has no snapshots of ${namespace}: the standby is ${writers.standby ?? 'missing'}`,
+        );
+  }
+  if (charter.zones[to]?.isDrained === true)
+    return invalid(`zone ${to} is evacuated: first run skein zones open ${to}`);
+  return writers.move?.to === to ? ok(charter) : moved({ to });
+}
+
+export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
+  const { store, objects, federation, charter } = deps;
+  const lagIn = async (zone: string, namespace: string): Promise<StandbyLag> => {
+    if (zone === ownZone(store.view)) return lagHere(deps, clock, namespace);
+    const ask = { query: 'volumes', namespace } as const;
+    const { responses } = await queryZones({ federation, clock }, [zone], ask, standbyLag);
+    return responses.get(zone) ?? { problem: 'it does not respond' };
+  };
+  const object = async (namespace: string, writers: Writers) => {
+    const { zone, claims, move, fence, takeover } = writers;
+    const standbys = standbysOf(writers).map(async (standby) => {
+      const { lagMs, problem } = await lagIn(standby, namespace);
+      return {
+        zone: standby,
+        lagSeconds: lagMs === undefined ? undefined : Math.ceil(lagMs / 1_000),
+        problem,
+      };
+    });
+    return {
+      kind: 'Move',
+      apiVersion,
+      metadata: { name: namespace },
+      spec: { to: move?.to ?? zone, failover: move?.isForced === true },
+      status: {
+        primary: zone,
+        phase:
+          move === undefined
+            ? 'Replicating'
+            : move.stoppedAt === undefined
+              ? 'CatchingUp'
+              : 'Stopping',
+        claims: Object.keys(claims),
+        standbys: await Promise.all(standbys),
+        maxDataLossSeconds: fence && fence.maxDataLossMs / 1_000,
+        protection: protectionOf(objects.view, store.view, namespace),
+        takeover: takeover && {
+          type: takeover.type,
+          from: takeover.from,
+          lostSince: timeText(takeover.lostSinceMs),
+          fencedAt: timeText(takeover.fencedMs),
+          message: takeoverText(zone, takeover),
+        },
+        unreplicated: unreplicatedClaims(store.view, namespace),
+      },
+    };
+  };
+  const respond = async (namespace: string) => {
+    const writers = writersOf(store.view, namespace);
+    return writers
+      ? reply(await object(namespace, writers))
+      : refuse('not-found', notReplicated(namespace));
+  };
+  /** Why the move could not finish, as far as this zone can tell in advance. */
+  const obstacle = async (
+    namespace: string,
+    writers: Writers,
+    { to, failover }: z.infer<typeof moveSpec>,
+  ) => {
+    if (to === writers.zone) return undefined;
+    const isLost = (zone: string): boolean =>
+      zone !== ownZone(store.view) &&
+      !federation.zones().some(({ name, isHeard }) => name === zone && isHeard);
+    if (isLost(to)) return `zone ${to} is unreachable`;
+    if (!failover && isLost(writers.zone))
+      return `the primary zone ${writers.zone} is unreachable: to take over without it, add --failover`;
+    const { lagMs, problem } = failover ? await lagIn(to, namespace) : { lagMs: 0, problem: '' };
+    if (lagMs === undefined) return `zone ${to} has no complete snapshots: ${problem}`;
+    return moveObstacle(geoWorkloads(objects.view, namespace, writers));
+  };
+  const start = async (namespace: string, spec: z.infer<typeof moveSpec>) => {
+    const [known, writers] = [charterOf(store.view), writersOf(store.view, namespace)];
+    if (known === undefined || writers === undefined) return respond(namespace);
+    const checked = withMove(known, namespace, spec);
+    if (!checked.ok) return checked;
+    const why = await obstacle(namespace, writers, spec);
+    if (why !== undefined) return refuse('invalid', `cannot move ${namespace}: ${why}`);
+    const changed = await charter.change((now) => withMove(now, namespace, spec));
+    return changed.ok ? respond(namespace) : changed;
+  };
+  return {
+    plural: 'moves',
+    singular: 'move',
+    kind: 'Move',
+    description:
+      'The geo-replicated volumes of the namespace `metadata.name`. A get shows their primary zone, the lag of ' +
+      'their standby and the last takeover. A create begins to move them, with the workloads that use them.',
+    spec: moveSpec,
+    verbs: ['get', 'list', 'create'],
+    handler: async ({ verb, name, body }) => {
+      if (verb === 'get') return respond(name);
+      if (verb === 'list') {
+        const all = Object.entries(charterOf(store.view)?.namespaces ?? {});
+        const items = await Promise.all(
+          all.flatMap(([namespace, { writers }]) => (writers ? object(namespace, writers) : [])),
+        );
+        return reply({ kind: 'MoveList', apiVersion, metadata: {}, items });
+      }
+      const given = z
+        .object({ metadata: z.object({ name: z.string() }), spec: moveSpec })
+        .safeParse(body);
+      return given.success
+        ? start(given.data.metadata.name, given.data.spec)
+        : refuse(
+            'invalid',
+            'metadata.name must name a namespace, spec.to a zone, and spec.failover must be true or false',
+          );
+    },
+  };
+}

@@ -1,0 +1,51 @@
+// The acceptor's rule for a failover of geo-replicated volumes: the old writers must be provably fenced. Pure.
+
+import { prefixEnd } from '../../../../consensus/index.ts';
+import type { Compare, StoreView } from '../../../../consensus/index.ts';
+import { ownZone, zonesPrefix } from '../../../objects/federation/charter.ts';
+import type { Charter } from '../../../objects/federation/charter.ts';
+import { writersIn } from '../../../objects/federation/writers.ts';
+
+export const WRITER_RECORDS_PREFIX = `${zonesPrefix}writers/`;
+
+/** The end of a voter's refusal. A proposer that gets it needs new evidence. */
+export const NOT_FENCED = 'may still be running';
+
+/** Each key below this prefix expires with one writer lease. */
+export const writerLeasesPrefix = (namespace: string): string =>
+  `${WRITER_RECORDS_PREFIX}${namespace}/leases/`;
+/** Written with each new lease, so its revision shows whether a lease was granted after a given revision. */
+export const writerGrantKey = (namespace: string): string =>
+  `${WRITER_RECORDS_PREFIX}${namespace}/granted`;
+
+export function hasWriterLease(view: Pick<StoreView, 'range'>, namespace: string): boolean {
+  const prefix = writerLeasesPrefix(namespace);
+  return view.range(prefix, prefixEnd(prefix), { limit: 1 }).kvs.length > 0;
+}
+
+/**
+ * The comparisons under which this zone may accept the charter, or the reason why it may not. A failover names the
+ * revision at which this zone had no writer lease. If none was granted since, the writers had stopped by then, which
+ * also bounds the reported loss however late the proposal is completed.
+ */
+export function takeoverConditions(
+  view: Pick<StoreView, 'get'>,
+  base: Charter,
+  next: Charter,
+): readonly Compare[] | string {
+  const compares: Compare[] = [];
+  for (const namespace of Object.keys(base.namespaces)) {
+    const [before, after] = [writersIn(base, namespace), writersIn(next, namespace)];
+    if (before === undefined || after === undefined || before.zone === after.zone) continue;
+    // In a planned move, the final snapshots prove that the writers have stopped.
+    if (after.takeover?.type === 'move' && before.move?.stoppedAt !== undefined) continue;
+    const freeAt = new Map(Object.entries(after.takeover?.freeAt ?? {})).get(ownZone(view) ?? '');
+    const key = writerGrantKey(namespace);
+    const grantedAt = view.get(key)?.modRevision ?? 0;
+    if (freeAt === undefined || grantedAt > freeAt) {
+      return `the writers of namespace ${namespace} in zone ${before.zone} ${NOT_FENCED}`;
+    }
+    compares.push({ target: 'mod', key, is: '=', to: grantedAt });
+  }
+  return compares;
+}

@@ -1,0 +1,256 @@
+// One step of the writers duty for one namespace: observes the volumes, then writes objects, the report and the charter.
+
+import type { Store } from '../../../../consensus/index.ts';
+import type { FederationLinks, Mesh } from '../../../../mesh/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { ActorSystem, Clock, Logger, Random } from '../../../../runtime/index.ts';
+import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import { sameJson } from '../../../kinds/values/canonical-json.ts';
+import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import type { Charter, CharterClient, Writers } from '../../../objects/federation/charter.ts';
+import { isQuorum } from '../../../objects/federation/quorum.ts';
+import { takeoverText, writersReport } from '../../../objects/federation/writer-status.ts';
+import type { WritersReport } from '../../../objects/federation/writer-status.ts';
+import {
+  standbysOf,
+  UNREPLICATED_FROM,
+  withWriters,
+  writersIn,
+  writersOf,
+} from '../../../objects/federation/writers.ts';
+import { updateRecord } from '../../../objects/federation/zone-records.ts';
+import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
+import { requestVolumeStatuses } from '../../../objects/storage/geo-protocol.ts';
+import { nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
+import type { Note } from '../../duties/controller.ts';
+import { fenceCompare } from '../../duties/duty.ts';
+import type { Fence } from '../../duties/duty.ts';
+import { noteWrites } from '../../duties/event-notes.ts';
+import { NOT_FENCED } from '../charter/takeover-rule.ts';
+import { unchanged } from '../charter/vote.ts';
+import { desiredWriters, supportsReplication } from './primary-plan.ts';
+import { needsEvidence, nextWriters, standbyReport } from './takeover-plan.ts';
+import type { FenceEvidence, StandbyObservation } from './takeover-plan.ts';
+import { geoVolumesOf, nextObjectWrites, nodeForStandby } from './volume-plan.ts';
+
+export const WRITERS_DUTY = 'zone-writers';
+
+const CHECK_INTERVAL_MS = 2_000;
+/** While the old writers' leases run out. */
+const WATCH_INTERVAL_MS = 1_000;
+const MOVE_INTERVAL_MS = 200;
+/** A move is cancelled when its writers have been stopped for this long, and no other begins for as long. */
+const STOP_TIMEOUT_MS = 300_000;
+
+export interface WritersDependencies {
+  readonly system: Pick<ActorSystem, 'ask' | 'ref'>;
+  readonly mesh: Pick<Mesh, 'memberNamed'>;
+  readonly store: Store;
+  readonly objects: Objects;
+  readonly federation: Pick<FederationLinks, 'zones'>;
+  readonly charter: Pick<CharterClient, 'change' | 'askWriterLease'>;
+}
+
+interface StepDependencies extends WritersDependencies {
+  readonly fence: Fence;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+}
+
+/** The wall clock may have been set since a moment, so the moment is dated by the clock's present reading. */
+export const wallTimeOf = (clock: Clock, monotonicMs: number): number =>
+  clock.wallMs() - (clock.monotonicMs() - monotonicMs);
+
+/** Asks the nodes of this zone about their volumes of the namespace. `askedMs` is on the monotonic clock. */
+export async function observeVolumes(
+  { system, mesh, objects }: Pick<WritersDependencies, 'system' | 'mesh' | 'objects'>,
+  clock: Clock,
+  namespace: string,
+): Promise<StandbyObservation> {
+  const askedMs = clock.monotonicMs();
+  const volumes = geoVolumesOf(objects.view, namespace);
+  const nodes = [...new Set(volumes.map((volume) => nodeOfGeoVolume(volume) ?? ''))];
+  const statuses = await Promise.all(
+    nodes.map((node) => requestVolumeStatuses(system, mesh, node)),
+  );
+  return { askedMs, volumes: new Map(statuses.flat().map((status) => [status.id, status])) };
+}
+
+/** Resolves as soon as a majority of voting zones has no writer lease, or when all have responded. */
+function inquire(deps: StepDependencies, charter: Charter, namespace: string) {
+  const freeAt: Record<string, number> = {};
+  return new Promise<FenceEvidence['freeAt'] | undefined>((resolve) => {
+    const asked = charter.voters.map(async (zone) => {
+      const response = await deps.charter.askWriterLease(zone, { action: 'inspect', namespace });
+      if (response.type === 'free') freeAt[zone] = response.revision;
+      if (isQuorum(charter, new Set(Object.keys(freeAt)))) resolve({ ...freeAt });
+    });
+    void Promise.all(asked).then(() => resolve(undefined));
+  });
+}
+
+function reportOf(
+  { store, objects: { view } }: StepDependencies,
+  namespace: string,
+  seen: StandbyObservation,
+) {
+  const writers = writersOf(store.view, namespace);
+  const unreplicated = view
+    .list('PersistentVolumeClaim', namespace)
+    .flatMap(({ metadata }) => (metadata?.annotations?.[UNREPLICATED_FROM] && metadata.name) || []);
+  const lacksSpace = Object.values(writers?.claims ?? {}).some(
+    (claim) => !view.get('PersistentVolume', '', claim.id) && !nodeForStandby(view, claim),
+  );
+  const isStandby =
+    writers !== undefined && standbysOf(writers).includes(ownZone(store.view) ?? '');
+  const report: WritersReport = {
+    ...(isStandby && standbyReport(writers, seen)),
+    ...(isStandby &&
+      lacksSpace && { problem: 'none of its nodes supports Btrfs and has enough space' }),
+    ...(lacksSpace && { lacksSpace }),
+    ...(unreplicated.length > 0 && { unreplicated: unreplicated.slice(0, 16) }),
+  };
+  return Object.keys(report).length === 0 ? undefined : report;
+}
+
+function takeoverNotes({ view }: Objects, namespace: string, writers: Writers): readonly Note[] {
+  const { takeover, zone, statefulSets } = writers;
+  const about = [
+    ['Placement', PLACEMENT_NAME] as const,
+    ...statefulSets.map((name) => ['StatefulSet', name] as const),
+  ];
+  return about.flatMap(([kind, name]) => {
+    const object = view.get(kind, namespace, name);
+    if (object === undefined || takeover === undefined) return [];
+    const [type, reason] =
+      takeover.type === 'move'
+        ? (['Normal', 'Moved'] as const)
+        : (['Warning', 'FailedOver'] as const);
+    return [{ kind, about: object, type, reason, message: takeoverText(zone, takeover) }];
+  });
+}
+
+const OUTDATED = failed(new SkeinError('conflict', 'the charter has changed meanwhile'));
+const plain = (writers: Writers | undefined): never =>
+  JSON.parse(JSON.stringify(writers ?? null)) as never;
+
+/** The step resolves with the time until the next one. */
+export function createNamespaceStep(
+  deps: StepDependencies,
+  namespace: string,
+): () => Promise<number> {
+  const { store, objects, federation, clock, random, log } = deps;
+  const records = store.view;
+  /** Retained across attempts, so that a slow vote does not raise the bound on the data loss. */
+  let evidence: { readonly freeAt: FenceEvidence['freeAt']; readonly atMs: number } | undefined;
+  let stopped: { readonly at: number; readonly sinceMs: number } | undefined;
+  let failure = '';
+
+  const write = async (writes: readonly ObjectWrite[], report: ReturnType<typeof updateRecord>) => {
+    const compare = [fenceCompare(deps.fence), unchanged(records, charterKey)];
+    const written = await objects.write(
+      writes,
+      { compare, success: report },
+      { type: 'duty', duty: WRITERS_DUTY },
+    );
+    if (!written.ok && written.error.code !== 'conflict')
+      log.warn('failed to update geo-replicated volumes', {
+        namespace,
+        why: written.error.message,
+      });
+    return written.ok;
+  };
+
+  /** Proposes the record, unless another zone has changed it since the decision. */
+  async function propose(
+    known: Writers | undefined,
+    next: (charter: Charter) => Writers | undefined,
+  ) {
+    const changed = await deps.charter.change((charter) =>
+      Object.hasOwn(charter.namespaces, namespace) &&
+      sameJson(plain(writersIn(charter, namespace)), plain(known))
+        ? ok(withWriters(charter, namespace, next(charter)))
+        : OUTDATED,
+    );
+    const why = changed.ok ? '' : changed.error.message;
+    if (why !== '' && why !== failure)
+      log.info('failed to update the primary zone of volumes; retrying', { namespace, why });
+    failure = why;
+    return changed.ok;
+  }
+
+  async function asPrimary(charter: Charter, known: Writers | undefined): Promise<void> {
+    const monotonicMs = clock.monotonicMs();
+    const at = known?.move?.stoppedAt;
+    if (at !== undefined && at !== stopped?.at) stopped = { at, sinceMs: monotonicMs };
+    const stoppedMs = monotonicMs - (stopped?.sinceMs ?? Infinity);
+    const isMoveStuck =
+      stoppedMs > STOP_TIMEOUT_MS &&
+      (at !== undefined || (known?.move === undefined && stoppedMs < 2 * STOP_TIMEOUT_MS));
+    const facts = {
+      view: objects.view,
+      records,
+      namespace,
+      zones: federation.zones(),
+      monotonicMs,
+      isMoveStuck,
+    };
+    const next = desiredWriters(facts, charter);
+    if (!sameJson(plain(next), plain(known))) await propose(known, () => next);
+  }
+
+  /** Resolves with whether the old writers may be about to lose their leases. */
+  async function asStandby(
+    charter: Charter,
+    known: Writers,
+    seen: StandbyObservation,
+  ): Promise<boolean> {
+    const self = ownZone(records) ?? '';
+    // A zone of an earlier release may have changed the voters without a new version of the fence.
+    const isWatching =
+      needsEvidence(known, self, seen) &&
+      federation.zones().every((one) => !one.isHeard || supportsReplication(one));
+    if (!isWatching) evidence = undefined;
+    else if (evidence === undefined) {
+      const freeAt = await inquire(deps, charter, namespace);
+      evidence = freeAt && { freeAt, atMs: clock.monotonicMs() };
+    }
+    const dated = evidence && {
+      freeAt: evidence.freeAt,
+      fencedMs: Math.ceil(wallTimeOf(clock, evidence.atMs)),
+    };
+    const observed = { ...seen, askedMs: wallTimeOf(clock, seen.askedMs) };
+    const next = (base: Charter): Writers => nextWriters(base, known, self, observed, dated);
+    if (next(charter) === known) return isWatching;
+    const isDecided = await propose(known, next);
+    const writers = writersOf(records, namespace);
+    if (isDecided && writers?.zone === self) {
+      log.warn(takeoverText(self, writers.takeover!), { namespace });
+      const moment = { nowMs: clock.wallMs(), random };
+      await write(
+        noteWrites(objects.view, takeoverNotes(objects, namespace, writers), WRITERS_DUTY, moment),
+        [],
+      );
+    }
+    // A voter refuses old evidence if it has granted a lease since.
+    if (isDecided || failure.includes(NOT_FENCED)) evidence = undefined;
+    return true;
+  }
+
+  return async () => {
+    const seen = await observeVolumes(deps, clock, namespace);
+    const [charter, self] = [charterOf(records), ownZone(records)];
+    if (charter === undefined || self === undefined) return CHECK_INTERVAL_MS;
+    const facts = { view: objects.view, records, namespace, volumes: seen.volumes };
+    const writes = nextObjectWrites(facts, { nowMs: clock.wallMs(), random });
+    const content = sharingOf(records, namespace) && reportOf(deps, namespace, seen);
+    const report = updateRecord(records, writersReport.key(self, namespace), content);
+    if (writes.length + report.length > 0 && (await write(writes, report))) return 0;
+    const known = writersIn(charter, namespace);
+    if (known === undefined || known.zone === self) await asPrimary(charter, known);
+    else if (standbysOf(known).includes(self) && (await asStandby(charter, known, seen)))
+      return WATCH_INTERVAL_MS;
+    return known?.move?.to === self ? MOVE_INTERVAL_MS : CHECK_INTERVAL_MS;
+  };
+}

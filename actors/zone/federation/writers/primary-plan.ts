@@ -1,0 +1,154 @@
+// What the primary zone records in the charter: its volumes, their standby, automatic failover, and an evacuation. Pure.
+
+import { levelWith } from '../../../../consensus/index.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { ZoneObservation } from '../../../../mesh/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { maxDataLossMs, PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import { isActive } from '../../../kinds/skein/placement-confirmation.ts';
+import { sharingOf } from '../../../objects/federation/charter.ts';
+import type { Charter, ReplicatedClaim, Writers } from '../../../objects/federation/charter.ts';
+import { writersReport } from '../../../objects/federation/writer-status.ts';
+import {
+  failoverObstacle,
+  geoWorkloads,
+  moveObstacle,
+} from '../../../objects/federation/writer-workloads.ts';
+import { writersIn } from '../../../objects/federation/writers.ts';
+import { finalizersOf } from '../../../objects/finalizers.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { geoVolumesOf, isReleased, isStandby, REPLICATION_FINALIZER } from './volume-plan.ts';
+
+/** A standby that is unreachable for this long is replaced. Until then, it can catch up by a delta. */
+const STANDBY_TIMEOUT_MS = 600_000;
+/** A planned move is cancelled when its target is unreachable for this long, so that the writers start again. */
+const TARGET_TIMEOUT_MS = 30_000;
+
+export interface PrimaryFacts {
+  readonly view: ObjectView;
+  readonly records: Pick<StoreView, 'get'>;
+  readonly namespace: string;
+  readonly zones: readonly ZoneObservation[];
+  readonly monotonicMs: number;
+  /** Whether the writers have been stopped for too long, now or lately. */
+  readonly isMoveStuck: boolean;
+}
+
+/** A zone of an earlier release would neither keep the record nor respect it. */
+export const supportsReplication = ({ news }: ZoneObservation): boolean =>
+  (news?.level ?? 0) >= levelWith('geo-volumes');
+
+const describe = ({ metadata, spec }: Stored<'PersistentVolume'>): ReplicatedClaim => ({
+  id: metadata?.name ?? '',
+  storage: spec?.capacity?.['storage'] ?? '0',
+  className: spec?.storageClassName ?? '',
+  accessModes: spec?.accessModes ?? [],
+  reclaimPolicy: spec?.persistentVolumeReclaimPolicy ?? 'Delete',
+});
+
+/** A missing volume stays listed, since its standby may have the only data. Only a released volume is dropped. */
+function claimsOf({ view, namespace }: PrimaryFacts, listed: Writers['claims']): Writers['claims'] {
+  const claims = new Map(Object.entries(listed));
+  const volumes = geoVolumesOf(view, namespace).filter((volume) => !isStandby(volume));
+  for (const volume of volumes.toSorted((a, b) => Number(isReleased(b)) - Number(isReleased(a)))) {
+    const name = volume.spec?.claimRef?.name ?? '';
+    const known = claims.get(name);
+    if (known !== undefined && known.id !== volume.metadata?.name) continue;
+    if (isReleased(volume)) claims.delete(name);
+    else if (finalizersOf(volume).includes(REPLICATION_FINALIZER))
+      claims.set(name, { ...known, ...describe(volume) });
+  }
+  return Object.fromEntries(claims);
+}
+
+const unreachableMs = ({ zones, monotonicMs }: PrimaryFacts, zone: string): number => {
+  const found = zones.find(({ name }) => name === zone);
+  return found?.isHeard === true ? 0 : monotonicMs - (found?.sinceMs ?? -Infinity);
+};
+
+/** The zones that may hold the volumes, in the order of the Placement. */
+function allowedZones(
+  { view, records, namespace }: PrimaryFacts,
+  charter: Charter,
+): readonly string[] {
+  const { among = [], leaving = [], self } = sharingOf(records, namespace) ?? {};
+  const order = view.get('Placement', namespace, PLACEMENT_NAME)?.spec?.zones ?? [];
+  return among
+    .filter((zone) => zone !== self && !leaving.includes(zone) && !charter.zones[zone]?.isDrained)
+    .toSorted((a, b) => order.indexOf(a) - order.indexOf(b));
+}
+
+function standbyOf(facts: PrimaryFacts, charter: Charter, current: string | undefined) {
+  const { records, namespace, zones } = facts;
+  const allowed = allowedZones(facts, charter);
+  const hasSpace = (zone: string): boolean =>
+    !writersReport.read(records, zone, namespace)?.lacksSpace;
+  const isFit = (zone: string): boolean =>
+    hasSpace(zone) &&
+    zones.some((one) => one.name === zone && one.isHeard && supportsReplication(one));
+  const kept = allowed.find((zone) => zone === current);
+  if (kept !== undefined && hasSpace(kept) && unreachableMs(facts, kept) < STANDBY_TIMEOUT_MS)
+    return kept;
+  // A standby in a drained zone is better than none.
+  const isMember = sharingOf(records, namespace)?.leaving?.includes(current ?? '') !== true;
+  return allowed.find(isFit) ?? (isMember && charter.zones[current ?? ''] ? current : undefined);
+}
+
+function moveOf(
+  facts: PrimaryFacts,
+  charter: Charter,
+  writers: Writers,
+  obstacle: string | undefined,
+) {
+  const { move, standby, zone } = writers;
+  if (move?.isForced === true) return move;
+  if (facts.isMoveStuck || obstacle !== undefined) return undefined;
+  const allowed = allowedZones(facts, charter);
+  const isLeaving =
+    charter.zones[zone]?.isDrained === true ||
+    charter.namespaces[facts.namespace]?.leaving?.includes(zone) === true;
+  if (move === undefined) {
+    const isReady =
+      standby !== undefined && allowed.includes(standby) && unreachableMs(facts, standby) === 0;
+    return isLeaving && isReady ? { to: standby } : undefined;
+  }
+  return allowed.includes(move.to) && unreachableMs(facts, move.to) < TARGET_TIMEOUT_MS
+    ? move
+    : undefined;
+}
+
+/** The record that this zone wants. It leaves the record of another primary zone as it is. */
+export function desiredWriters(facts: PrimaryFacts, charter: Charter): Writers | undefined {
+  const { view, records, namespace, zones } = facts;
+  const known = writersIn(charter, namespace);
+  const self = sharingOf(records, namespace)?.self;
+  if (
+    self === undefined ||
+    (known === undefined ? !zones.every(supportsReplication) : known.zone !== self)
+  )
+    return known;
+  const claims = claimsOf(facts, known?.claims ?? {});
+  const workloads = geoWorkloads(view, namespace, known);
+  // A listed StatefulSet stays listed, or the home zone would start it beside its pods here.
+  const statefulSets = view
+    .list('StatefulSet', namespace)
+    .map(({ metadata }) => metadata?.name ?? '')
+    .filter(
+      (name) =>
+        known?.statefulSets.includes(name) === true ||
+        workloads.some((one) => one.kind === 'StatefulSet' && one.name === name),
+    );
+  if (Object.keys(claims).length === 0 && (known === undefined || statefulSets.length === 0))
+    return undefined;
+  const standby = standbyOf(facts, charter, known?.standby);
+  const placement = view.get('Placement', namespace, PLACEMENT_NAME);
+  const isAutomatic =
+    isActive(placement, 'singleWriters') &&
+    standby !== undefined &&
+    failoverObstacle(workloads, charter.voters) === undefined;
+  const fence = isAutomatic
+    ? { maxDataLossMs: maxDataLossMs(placement?.spec), version: known?.fence?.version ?? 0 }
+    : undefined;
+  const next = { ...known, zone: self, standby, claims, statefulSets, fence };
+  return { ...next, move: moveOf(facts, charter, next, moveObstacle(workloads)) };
+}
