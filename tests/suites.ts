@@ -141,6 +141,7 @@ export const PARTS: readonly Part[] = [
       'simulation/long-absence',
       'simulation/federation-links',
       'simulation/spread/*',
+      'simulation/geo/*',
       'simulation/zones/spread-workloads',
     ],
   },

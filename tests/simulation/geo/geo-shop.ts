@@ -1,0 +1,87 @@
+// Three simulated zones with a database on a geo-replicated volume, which writes numbered records while it runs.
+
+import assert from 'node:assert/strict';
+import { charterOf } from '../../../actors/objects/federation/charter.ts';
+import type { Writers } from '../../../actors/objects/federation/charter.ts';
+import { protectionOf } from '../../../actors/objects/federation/writer-status.ts';
+import { writersIn } from '../../../actors/objects/federation/writers.ts';
+import { GEO_CLASS } from '../../../actors/objects/storage/geo-volumes.ts';
+import { moveResource } from '../../../actors/peer/federation/move-resource.ts';
+import type { ExtraRequest } from '../../../actors/api/extra-resources.ts';
+import { APPS, claimSpec, PLACEMENTS, workload } from '../zones/shop.ts';
+import { openThreeZones, ZONES } from '../zones/three-zones.ts';
+import { checkWrites } from './write-checker.ts';
+
+export const geoClaim = (name: string) => ({
+  metadata: { name },
+  spec: { ...claimSpec, storageClassName: GEO_CLASS },
+});
+
+export const database = (spec: object = {}) =>
+  workload('db', undefined, {
+    serviceName: 'db',
+    volumeClaimTemplates: [geoClaim('data')],
+    ...spec,
+  });
+
+export type GeoShop = Awaited<ReturnType<typeof openEmptyShop>>;
+
+/** The office has so many peers. No workload runs yet. */
+export async function openEmptyShop(seed: number, spec: object, officePeers = 1) {
+  const shop = await openThreeZones(seed, spec, officePeers, true);
+  const { zones, peer, until, settle } = shop;
+  const upZones = (): readonly string[] => ZONES.filter((zone) => zones.of(zone).up().length > 0);
+  /** The record in the newest charter that any running peer knows. */
+  const writers = (): Writers | undefined => {
+    const charters = upZones().map((zone) => charterOf(peer(zone).store.view)!);
+    return writersIn(charters.sort((a, b) => b.version - a.version)[0], 'shop');
+  };
+  const checker = checkWrites(zones, writers);
+  const protection = (zone = writers()?.zone ?? 'aws') =>
+    protectionOf(shop.view(zone), peer(zone).store.view, 'shop');
+  /** Simulated peers have no HTTP server for their own resources, so this calls the handler. */
+  const ask = (zone: string, verb: 'get' | 'create', spec?: object) => {
+    const { host, peer: one } = zones.of(zone).up()[0]!.life;
+    const request = { verb, name: 'shop', body: { metadata: { name: 'shop' }, spec } };
+    return moveResource(one, host.clock).handler(request as unknown as ExtraRequest);
+  };
+  await until('the class exists', () =>
+    ZONES.every((zone) => shop.view(zone).get('StorageClass', '', GEO_CLASS) !== undefined),
+  );
+  return {
+    ...shop,
+    checker,
+    writers,
+    protection,
+    upZones,
+    ask,
+    isolate: (zone: string) =>
+      ZONES.filter((one) => one !== zone).forEach((one) => zones.cut(zone, one)),
+    setPlacement: (change: object) =>
+      shop.send('PATCH', `${PLACEMENTS}/placement`, { spec: change }),
+    move: async (to: string, failover = false, from = to): Promise<void> => {
+      const started = await settle(ask(from, 'create', { to, failover }));
+      assert.ok(started.ok, started.ok ? '' : started.error.message);
+    },
+    /** Resolves with the time until the database writes in this zone. */
+    writesIn: (zone: string, limitMs?: number) =>
+      until(`the database writes in ${zone}`, () => checker.writingZone() === zone, limitMs),
+    isProtected: (reason: string, limitMs?: number) =>
+      until(`the protection is ${reason}`, () => protection()?.reason === reason, limitMs).catch(
+        (error: Error) => assert.fail(`${error.message}, but ${protection()?.message}`),
+      ),
+  };
+}
+
+/** The database runs in aws, and its standby is the office. */
+export async function openGeoShop(
+  seed: number,
+  isAutomatic: boolean,
+  officePeers = 1,
+): Promise<GeoShop> {
+  const shop = await openEmptyShop(seed, isAutomatic ? { singleWriters: 'move' } : {}, officePeers);
+  await shop.send('POST', `${APPS}/statefulsets`, database());
+  await shop.writesIn('aws');
+  await shop.isProtected(isAutomatic ? 'AutomaticFailover' : 'Replicated');
+  return shop;
+}
