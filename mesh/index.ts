@@ -78,9 +78,11 @@ export type { MessageStream } from './federation/message-stream.ts';
 export type {
   FederationLinks,
   FederationService,
+  PublicEndpoint,
   ZoneStatusReport,
   ZoneObservation,
 } from './federation/federation.ts';
+export { ENDPOINTS_LIMIT, PUBLIC_ADDRESSES_LIMIT } from './federation/status-values.ts';
 export { ownZoneReport } from './federation/own-status.ts';
 export type { OwnState } from './federation/own-status.ts';
 export { standaloneLinks } from './federation/standalone.ts';

@@ -46,6 +46,8 @@ export interface NodeFacts {
   readonly api?: string;
   /** The address at which the peer serves Services and NodePorts. */
   readonly nodeAddress?: string;
+  /** The addresses at which clients reach the peer's machine. */
+  readonly publicAddresses?: readonly string[] | undefined;
   /** Published by a peer whose pods are in the zone's pod network. */
   readonly podNetwork?: {
     /** The peer's WireGuard public key, in base64; absent if its machine has none. */

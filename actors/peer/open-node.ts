@@ -103,6 +103,7 @@ async function openNodeParts(
     api: options.api.replace('https://', ''),
     price: options.price,
     providerId: options.providerId,
+    publicAddresses: options.publicAddresses,
     kubeletPort: await ports.services.openKubeletPort?.(addresses.nodeAddress),
     machine: ports.machine.description,
     localStorageBytes: await storage.disk.claimCapacityBytes(),

@@ -13,6 +13,7 @@ export interface PeerOptions {
   readonly taints: readonly Taint[];
   readonly price?: string | undefined;
   readonly providerId?: string | undefined;
+  readonly publicAddresses?: readonly string[] | undefined;
   /** Whether this peer creates the zone, unless a Raft log already exists on disk. */
   readonly isFounder: boolean;
   /** A witness votes and stores the log. It has no Node, runs no pods and serves no Services. */

@@ -12,6 +12,7 @@ import { refused, wrongUsage } from '../shell/failure.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { defaultDataDirectory } from '../kubeconfig/kubeconfig.ts';
 import { logFlags, logsOf } from './log-flags.ts';
+import { publicAddressesOf } from './public-addresses.ts';
 import { rangeFlags, rangesOf } from './range-flags.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { readInput } from '../shell/terminal.ts';
@@ -33,6 +34,7 @@ const NODE_FLAGS = [
   'price-file',
   'device-drivers',
   'provider-id',
+  'public-ip',
   'kubelet-port',
 ];
 const NETWORKS = ['lan', 'wan'] as const;
@@ -50,6 +52,11 @@ export const hostFlags: FlagDefinitions = {
     value: 'HOST:PORT',
     repeatable: true,
     help: 'address to advertise, or none (default: the listen address)',
+  },
+  'public-ip': {
+    value: 'ADDRESS',
+    repeatable: true,
+    help: 'address at which clients reach this machine, or none',
   },
   network: {
     value: 'KIND',
@@ -318,6 +325,7 @@ export async function hostOptions(
     ...when('network', networkOf(args)),
     ...when('ranges', rangesOf(args)),
     ...when('providerId', providerIdOf(args)),
+    ...when('publicAddresses', publicAddressesOf(args)),
     ...when('kubeletPort', kubeletPortOf(args)),
     ...when('price', priceOf(args)),
     ...when('priceFile', pathOf('price-file', args, terminal)),

@@ -2,7 +2,10 @@
 
 import { z } from 'zod';
 import type { NodeFacts } from '../mesh.ts';
-import { publishedReachabilitySchema } from '../federation/status-values.ts';
+import {
+  PUBLIC_ADDRESSES_LIMIT,
+  publishedReachabilitySchema,
+} from '../federation/status-values.ts';
 
 /** The longest name, address or label value. */
 const TEXT_LIMIT = 512;
@@ -52,6 +55,7 @@ const schemas: Readonly<Record<string, z.ZodType>> = {
   protocol: z.number().int().nonnegative(),
   api: text,
   nodeAddress: text,
+  publicAddresses: z.array(text).max(PUBLIC_ADDRESSES_LIMIT),
   podNetwork: z.object({ key: text.optional() }),
   keepsSeries: z.boolean(),
   isWitness: z.boolean(),

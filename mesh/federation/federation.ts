@@ -30,6 +30,12 @@ export const FEDERATION_SERVICES = [
 ] as const;
 export type FederationService = (typeof FEDERATION_SERVICES)[number];
 
+/** A machine that clients reach at public addresses. */
+export interface PublicEndpoint {
+  readonly node: string;
+  readonly addresses: readonly string[];
+}
+
 /** The status that a zone publishes about itself. */
 export interface ZoneStatusReport {
   readonly zone: string;
@@ -46,6 +52,8 @@ export interface ZoneStatusReport {
   readonly price?: string | undefined;
   /** The `host:port` addresses at which the zone's voters can be dialled. */
   readonly addresses: readonly string[];
+  /** Absent if the zone has none, or is below format level 3. */
+  readonly endpoints?: readonly PublicEndpoint[] | undefined;
 }
 
 /** A peer's report about a reachable remote zone, gossiped within the peer's own zone. */

@@ -1,7 +1,8 @@
 // Builds the status that this zone publishes to other zones, from what its mesh knows. Pure.
 
 import type { Member } from '../mesh.ts';
-import type { ZoneStatusReport } from './federation.ts';
+import type { PublicEndpoint, ZoneStatusReport } from './federation.ts';
+import { ENDPOINTS_LIMIT } from './status-values.ts';
 
 /** Numbers are rounded to this many digits, so that an idle zone sends no updates. */
 const DIGITS = 2;
@@ -12,10 +13,12 @@ export interface OwnState {
   readonly level: number;
   readonly hasQuorum: boolean;
   readonly voters: readonly string[];
+  readonly publishesEndpoints?: boolean;
 }
 
 export function ownZoneReport(members: readonly Member[], state: OwnState): ZoneStatusReport {
-  const { voters, ...told } = state;
+  const { voters, publishesEndpoints, ...told } = state;
+  const endpoints = publishesEndpoints === true ? publicEndpoints(members) : [];
   const living = members.filter(({ status }) => status === 'alive');
   const rooms = living.filter(({ facts }) => facts.isCordoned !== true && facts.isWitness !== true);
   const prices = rooms.flatMap(({ facts }) => (facts.price === undefined ? [] : [facts.price]));
@@ -30,7 +33,22 @@ export function ownZoneReport(members: readonly Member[], state: OwnState): Zone
       .filter(({ peer }) => voters.includes(peer))
       .flatMap(({ addresses }) => addresses.filter((address) => !address.startsWith('/')))
       .sort(),
+    ...(endpoints.length > 0 && { endpoints }),
   };
+}
+
+/** A machine serves clients even while its peer is down, so dead members are listed while the limit allows. */
+function publicEndpoints(members: readonly Member[]): readonly PublicEndpoint[] {
+  const byNode = (a: PublicEndpoint, b: PublicEndpoint): number => (a.node < b.node ? -1 : 1);
+  const withStatus = (...wanted: readonly Member['status'][]): readonly PublicEndpoint[] =>
+    members
+      .flatMap(({ status, facts: { name: node, publicAddresses: addresses } }) =>
+        node && addresses && wanted.includes(status) ? { node, addresses } : [],
+      )
+      .sort(byNode);
+  return [...withStatus('alive', 'suspect'), ...withStatus('dead')]
+    .slice(0, ENDPOINTS_LIMIT)
+    .sort(byNode);
 }
 
 function freeCpuMillis({ allocatable, allocated }: Member['facts']): number {

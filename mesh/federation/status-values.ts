@@ -6,6 +6,10 @@ import type { PublishedReachability, ZoneStatusReport } from './federation.ts';
 /** The most zone statuses in one message, and the most addresses of one zone. */
 export const REPORTS_LIMIT = 64;
 
+/** The most public endpoints that a zone publishes, and the most addresses of each: one for each IP family. */
+export const ENDPOINTS_LIMIT = 8;
+export const PUBLIC_ADDRESSES_LIMIT = 2;
+
 const text = z.string().max(512);
 const count = z.number().nonnegative();
 
@@ -19,6 +23,10 @@ export const zoneReportSchema = z.object({
   freeCpuMillis: count,
   price: text.optional(),
   addresses: z.array(text).max(REPORTS_LIMIT),
+  endpoints: z
+    .array(z.object({ node: text, addresses: z.array(text).max(PUBLIC_ADDRESSES_LIMIT) }))
+    .max(ENDPOINTS_LIMIT)
+    .optional(),
 }) satisfies z.ZodType<ZoneStatusReport>;
 
 export const publishedReachabilitySchema = z.object({

@@ -4,6 +4,7 @@
 //                                          /local       the objects that exist or run only in that zone
 //                                          /images      the loaded images that the namespace's workloads use
 //                                          /registries  the registries at which they use the zone's default credentials
+//                                          /addresses   the public addresses of Ingresses, Gateways and LoadBalancers
 //
 // They are stored among the counts, which peers of 0.2.0 mirror without reading them.
 

@@ -22,6 +22,11 @@ export const addressesOfNode = (node: Stored<'Node'> | undefined): readonly stri
     .filter(({ type }) => type.endsWith('IP'))
     .map(({ address }) => address);
 
+export const publicAddressesOf = (node: Stored<'Node'> | undefined): readonly string[] =>
+  (node?.status?.addresses ?? [])
+    .filter(({ type }) => type === 'ExternalIP')
+    .map(({ address }) => address);
+
 export const isExcludedFromBalancers = ({ metadata }: Pick<Stored<'Node'>, 'metadata'>): boolean =>
   metadata?.labels?.['node.kubernetes.io/exclude-from-external-load-balancers'] !== undefined;
 

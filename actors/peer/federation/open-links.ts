@@ -1,6 +1,6 @@
 // Opens a peer's federation links, to the zones that the charter lists.
 
-import { levelOf } from '../../../consensus/index.ts';
+import { hasLevelFeature, levelOf } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
 import { createFederationLinks, ownZoneReport, standaloneLinks } from '../../../mesh/index.ts';
 import type {
@@ -71,6 +71,7 @@ function ownState(store: Store, name: string): OwnState {
     level: levelOf(view),
     hasQuorum: leader !== undefined && staleMs < QUORUM_AGE_MS,
     voters,
+    publishesEndpoints: hasLevelFeature(view, 'global-dns'),
   };
 }
 

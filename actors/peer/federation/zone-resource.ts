@@ -128,6 +128,7 @@ function zoneObject(
         freeCpuMillis: status.freeCpuMillis,
         price: status.price,
         writable: status.hasQuorum,
+        ...(status.endpoints !== undefined && { publicEndpoints: status.endpoints }),
       }),
       votes: charter?.voters.includes(name) ?? true,
       homeOf: homes.map(([namespace]) => namespace).sort(),

@@ -81,6 +81,8 @@ export interface HostOptions {
   readonly metricsBudgetBytes?: number;
   /** The cloud's name for this machine, for `spec.providerID` of its Node, or `none`. Default: the Node keeps its value. */
   readonly providerId?: string;
+  /** The addresses at which clients reach this machine. Default: the Node keeps its own, unless the peer is a service. */
+  readonly publicAddresses?: readonly string[];
   /** The port for the kubelet's endpoints; 0 for any free port. Default: 10250, unless the machine has a kubelet. */
   readonly kubeletPort?: number | 'none';
   /** The cost of this machine per hour, as a decimal number. */

@@ -139,6 +139,8 @@ function peerOptions(prepared: Prepared, { admission, twin, end }: Member): Peer
     taints: options.taints.map((taint) => ({ ...taint })),
     price: options.price,
     providerId: options.providerId,
+    // A service's unit has all its flags, so there a missing flag was unset.
+    publicAddresses: options.publicAddresses ?? (options.isService === true ? [] : undefined),
     isFounder: credentials.founding !== undefined,
     isWitness: credentials.isWitness === true,
     hasControllers: options.hasControllers !== false,

@@ -2,6 +2,7 @@
 
 import { podRangeRule } from '../../node/containers/node-status/pod-range.ts';
 import { aliasesRule } from '../../objects/federation/pod-aliases.ts';
+import { createRemoteAddresses } from '../../objects/global-dns/public-addresses.ts';
 import { addedRangesRule } from '../../objects/routing/added-ranges.ts';
 import { poolRule } from '../../objects/routing/address-pool.ts';
 import { dnsSettingsRule } from '../../objects/routing/dns-settings.ts';
@@ -21,11 +22,12 @@ import { spawnPodNetwork, surveyPodNetwork } from './pod-network.ts';
 import { spawnRouting } from './services.ts';
 
 export const routingFeature: Feature = {
-  duties: ({ parts: { store, objects }, ports }) => {
+  duties: ({ parts: { store, objects, federation }, ports }) => {
+    const remote = createRemoteAddresses(store, federation);
     const isMember = (node: string): boolean => store.view.get(nameKey(node)) !== undefined;
     const members = { isMember, prefix: nameKey('') };
     return [
-      ...addressingDuties(store, objects, members, ports.services.ownPorts),
+      ...addressingDuties(store, objects, members, ports.services.ownPorts, remote),
       controllerDuty(bootstrapController(clusterPolicyBootstrap, store.view), objects),
     ];
   },

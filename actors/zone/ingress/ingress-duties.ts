@@ -18,11 +18,12 @@ import { ingressClassBootstrap } from './ingress-class-bootstrap.ts';
 import { ingressNotes } from './ingress-events.ts';
 import type { PolicyCheck } from './ingress-events.ts';
 import { ingressStatusController } from './ingress-status-controller.ts';
+import { createRemoteAddresses } from '../../objects/global-dns/public-addresses.ts';
 
 interface IngressDutyParts {
   readonly store: Pick<Store, 'view' | 'watch'>;
   readonly objects: Objects;
-  readonly federation: Pick<FederationLinks, 'zones' | 'open'>;
+  readonly federation: Pick<FederationLinks, 'zones' | 'onZones' | 'open'>;
 }
 
 export function ingressDuties(
@@ -31,13 +32,14 @@ export function ingressDuties(
   policies?: PolicyCheck,
 ): readonly DutyDefinition[] {
   const routes = createRouteWatch(store, objects.view);
+  const remote = createRemoteAddresses(store, federation);
   return [
     ...[
       bootstrapController(ingressClassBootstrap, store.view),
-      ingressStatusController(createPortWatch(store, objects.view), routes),
+      ingressStatusController(createPortWatch(store, objects.view), routes, remote),
       ingressNotes(routes, policies),
       gatewayDefinitions(store.view),
-      gatewayController(store, createPortWatch(store, objects.view), routes),
+      gatewayController(store, createPortWatch(store, objects.view), routes, remote),
       gatewayServiceController(store),
     ].map((controller) => controllerDuty(controller, objects)),
     ...(acme === undefined

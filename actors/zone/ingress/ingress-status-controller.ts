@@ -14,6 +14,8 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../duties/controller.ts';
 import type { Controller, Plan } from '../duties/controller.ts';
 import { ingressKeys, withRouteTable } from './table-keys.ts';
+import { NO_REMOTE_ADDRESSES, statusAddresses } from '../../objects/global-dns/public-addresses.ts';
+import type { RemoteAddresses } from '../../objects/global-dns/public-addresses.ts';
 
 const keyOf = ({ metadata }: Stored<'Ingress'>): string =>
   workKey(metadata?.namespace, metadata?.name);
@@ -29,22 +31,31 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   return sameValue(next, old) ? [] : allKeys(view);
 }
 
-function reconcile(view: ObjectView, key: string, ports: PortWatch, routes: RouteWatch): Plan {
+function reconcile(
+  view: ObjectView,
+  key: string,
+  ports: PortWatch,
+  routes: RouteWatch,
+  remote: RemoteAddresses,
+): Plan {
   const { namespace, name } = parseWorkKey(key);
   const ingress = view.get('Ingress', namespace, name);
   if (ingress === undefined || servedClassOf(ingress, view) === undefined) return NO_PLAN;
   const problems = routes.table().problemsOf({ kind: 'Ingress', namespace, name });
   const nodes = problems.some(({ reason }) => reason === 'OverBudget') ? [] : view.list('Node');
   const port = (ingress.spec?.tls ?? []).length > 0 ? 443 : 80;
-  const addresses = addressesFor(nodes, [port], portsOfOthers(nodes, ports.table())).map((ip) => ({
-    ip,
-  }));
+  const own = addressesFor(nodes, [port], portsOfOthers(nodes, ports.table()));
+  const addresses = statusAddresses(view, own, remote.of('Ingress', ingress)).map((ip) => ({ ip }));
   if (sameValue(addresses, ingress.status?.loadBalancer?.ingress ?? [])) return NO_PLAN;
   const status = { loadBalancer: addresses.length === 0 ? {} : { ingress: addresses } };
   return { writes: [{ type: 'update', kind: 'Ingress', object: { ...ingress, status } }] };
 }
 
-export const ingressStatusController = (ports: PortWatch, routes: RouteWatch): Controller =>
+export const ingressStatusController = (
+  ports: PortWatch,
+  routes: RouteWatch,
+  remote: RemoteAddresses = NO_REMOTE_ADDRESSES,
+): Controller =>
   withRouteTable(
     {
       name: 'ingress-status',
@@ -52,9 +63,12 @@ export const ingressStatusController = (ports: PortWatch, routes: RouteWatch): C
       awaits: ['Ingress'],
       kinds: ['Ingress', 'IngressClass', 'Node'],
       keysOf,
-      watchRecords: (view, concerned) => ports.watch(() => concerned(allKeys(view))),
+      watchRecords: (view, concerned) => {
+        const stops = [ports, remote].map(({ watch }) => watch(() => concerned(allKeys(view))));
+        return () => stops.forEach((stop) => stop());
+      },
       allKeys,
-      reconcile: (view, key) => reconcile(view, key, ports, routes),
+      reconcile: (view, key) => reconcile(view, key, ports, routes, remote),
     },
     routes,
     ingressKeys,

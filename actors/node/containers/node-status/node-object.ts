@@ -10,6 +10,7 @@ import { RESERVED_KEY } from '../../../objects/routing/reserved-addresses.ts';
 import { PRICE_KEY } from '../../../objects/scheduling/node-price.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { advertised, withPressures } from './node-report.ts';
+import { publicAddressesOf } from '../../../objects/routing/machine-ports.ts';
 
 /** Quantities of cpu, memory and pods, and of other resources such as ephemeral-storage. */
 export type Amounts = Readonly<Record<'cpu' | 'memory' | 'pods', string>> &
@@ -43,6 +44,8 @@ export interface NodeSelf {
   readonly price?: string | undefined;
   /** `none` leaves the field for a cloud controller to set. */
   readonly providerId?: string | undefined;
+  /** The Node's `ExternalIP` addresses. If undefined, the Node keeps those that it has. */
+  readonly publicAddresses?: readonly string[] | undefined;
   /** Undefined if the node serves the kubelet's endpoints only through the API. */
   readonly kubeletPort?: number | undefined;
   readonly nodeAddress: string;
@@ -74,6 +77,8 @@ export function nodeObject(
   const podRange = self.drivers.join().includes('cri') ? undefined : loopbackRange;
   const { providerID: _known, ...spec } = existing?.spec ?? {};
   const providerID = providerIdOf(self, existing);
+  const publicAddresses =
+    self.publicAddresses ?? (isSameMachine(self, existing) ? publicAddressesOf(existing) : []);
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -104,6 +109,7 @@ export function nodeObject(
       allocatable: { ...advertised(existing?.status?.capacity), ...machine.allocatable },
       addresses: [
         { type: 'InternalIP', address: self.nodeAddress },
+        ...publicAddresses.map((address) => ({ type: 'ExternalIP', address })),
         { type: 'Hostname', address: self.name },
       ],
       conditions: conditionsOf(existing, nowMs),
@@ -158,13 +164,13 @@ function conditionsOf(
   ];
 }
 
+const isSameMachine = ({ peerId }: NodeSelf, existing: Readonly<Node> | undefined): boolean =>
+  (existing?.metadata?.annotations?.['skein.dev/peer-id'] ?? peerId) === peerId;
+
 /** An id that another program has set stays, but does not outlive its machine. */
-function providerIdOf(
-  { providerId, peerId }: NodeSelf,
-  existing: Readonly<Node> | undefined,
-): string | undefined {
-  const formerPeer = existing?.metadata?.annotations?.['skein.dev/peer-id'] ?? peerId;
-  const known = formerPeer === peerId ? existing?.spec?.providerID : undefined;
+function providerIdOf(self: NodeSelf, existing: Readonly<Node> | undefined): string | undefined {
+  const { providerId, peerId } = self;
+  const known = isSameMachine(self, existing) ? existing?.spec?.providerID : undefined;
   const own = `skein://${peerId}`;
   if (providerId === 'none') return known === own ? undefined : known;
   return providerId ?? known ?? own;

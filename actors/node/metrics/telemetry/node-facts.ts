@@ -4,6 +4,8 @@ import { LABELS_LIMIT, TAINTS_LIMIT } from '../../../../mesh/index.ts';
 import type { NodeFacts } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { PRICE_KEY } from '../../../objects/scheduling/node-price.ts';
+import { PUBLIC_ADDRESSES_LIMIT } from '../../../../mesh/index.ts';
+import { publicAddressesOf } from '../../../objects/routing/machine-ports.ts';
 
 /** Contains every key that comes from the Node, so that removed values are removed in the mesh as well. */
 export function nodeFacts(node: Stored<'Node'>): NodeFacts {
@@ -11,6 +13,7 @@ export function nodeFacts(node: Stored<'Node'>): NodeFacts {
   const { taints = [], unschedulable } = node.spec ?? {};
   const price = annotations[PRICE_KEY];
   const drivers = annotations['skein.dev/drivers'];
+  const publicAddresses = publicAddressesOf(node).slice(0, PUBLIC_ADDRESSES_LIMIT);
   return {
     labels: Object.fromEntries(Object.entries(labels).sort(byKey).slice(0, LABELS_LIMIT)),
     taints: taints.slice(0, TAINTS_LIMIT).map(({ key, value, effect }) => ({
@@ -21,6 +24,7 @@ export function nodeFacts(node: Stored<'Node'>): NodeFacts {
     isCordoned: unschedulable === true,
     ...(drivers !== undefined && { drivers: drivers.split(',') }),
     ...(price !== undefined && { price }),
+    publicAddresses: publicAddresses.length === 0 ? undefined : publicAddresses,
     ...amountsOf('capacity', node),
     ...amountsOf('allocatable', node),
   };

@@ -1,7 +1,7 @@
 // Limits Services and host ports to the ports that they own on this machine.
 
 import type { Logger } from '../../../../runtime/index.ts';
-import { isSshOfMachine } from '../../../objects/routing/machine-ports.ts';
+import { isSshOfMachine, publicAddressesOf } from '../../../objects/routing/machine-ports.ts';
 import { podClaimant, serviceClaimant } from '../../../objects/routing/port-claims.ts';
 import type { PortWatch } from '../../../objects/routing/port-watch.ts';
 import { reservedAddresses } from '../../../objects/routing/reserved-addresses.ts';
@@ -51,10 +51,24 @@ function allowedExternalIPs(
   return addresses.filter((address) => !reserved.has(address) && isInZoneRange?.(address) !== true);
 }
 
+/** Behind 1:1 NAT, packets for the machine's public address arrive at its private one. */
+function balancersHere(
+  { view, nodeName, nodeAddress }: PortOwnership,
+  { outside: { balancers } }: Route,
+): readonly string[] {
+  if (balancers.length === 0 || balancers.includes(nodeAddress)) return balancers;
+  const own = publicAddressesOf(view.get('Node', '', nodeName));
+  return own.some((one) => balancers.includes(one)) ? [...balancers, nodeAddress] : balancers;
+}
+
 export function ownedFrontends(options: PortOwnership, route: Route): readonly Frontend[] {
   const { namespace, service, protocol } = route;
   const claimant = serviceClaimant(namespace, service);
-  const outside = { ...route.outside, addresses: allowedExternalIPs(options, route) };
+  const outside = {
+    ...route.outside,
+    addresses: allowedExternalIPs(options, route),
+    balancers: balancersHere(options, route),
+  };
   return frontendsOf(
     { ...route, outside },
     [options.nodeAddress],

@@ -1,4 +1,5 @@
-// Writes this zone's reports on each spread namespace: the kinds that it mirrors, what stays here, and loaded images.
+// Writes this zone's reports on each spread namespace: the kinds that it mirrors, what stays here, loaded images
+// and public addresses.
 
 import { hasLevelFeature, levelKey, prefixEnd } from '../../../../consensus/index.ts';
 import type { Store, StoreView } from '../../../../consensus/index.ts';
@@ -17,6 +18,11 @@ import {
   WORKLOAD_KINDS,
 } from '../../../objects/federation/spread-images.ts';
 import { ALL_COUNTS_PREFIX, updateRecord } from '../../../objects/federation/zone-records.ts';
+import {
+  addressesReport,
+  listedAddresses,
+  reportedAddresses,
+} from '../../../objects/global-dns/public-addresses.ts';
 import { imageSettings, imageSettingsKey } from '../../../objects/images/image-settings.ts';
 import { LOADED_PREFIX } from '../../../objects/images/loaded-images.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
@@ -55,6 +61,7 @@ function reconcile(view: ObjectView, records: StoreView, namespace: string): Pla
           [localReport, localObjectsOf(view, records, namespace)],
           [imagesReport, reportedImages(view, records, namespace)],
           [registriesReport, reportedRegistries(view, records, namespace)],
+          [addressesReport, reportedAddresses(view, records, namespace)],
         ] as const)),
   ];
   const success = reports.flatMap(([report, content]) =>
@@ -67,9 +74,10 @@ function reconcile(view: ObjectView, records: StoreView, namespace: string): Pla
   return success.length === 0 ? NO_PLAN : { writes: [], also: { compare: [], success } };
 }
 
-/** Status updates and the objects of controllers, which are most changes, alter no report. */
+/** Most changes are status updates or concern the objects of controllers, and alter no report. */
 function mayAlterReport({ kind, object, previous }: ObjectChange): boolean {
   if (kind === 'ServiceAccount') return true;
+  if (listedAddresses(kind, object).join() !== listedAddresses(kind, previous).join()) return true;
   const isWorkload = (WORKLOAD_KINDS as readonly string[]).includes(kind);
   if (!isWorkload && !mayStay(kind)) return false;
   const isOwned = [object, previous].map(

@@ -39,6 +39,8 @@ import { noteWrites } from '../../duties/event-notes.ts';
 import { GATEWAY_DUTY, planClaims } from '../claim-recording.ts';
 import { TABLE, withRouteTable } from '../table-keys.ts';
 import { classStatus, gatewayStatus, routeStatus } from './gateway-status.ts';
+import { NO_REMOTE_ADDRESSES } from '../../../objects/global-dns/public-addresses.ts';
+import type { RemoteAddresses } from '../../../objects/global-dns/public-addresses.ts';
 
 /** This key exists once the class has been created, even if the class is deleted later. */
 const BOOTSTRAPPED_KEY = '/skein/gateway-class/founded';
@@ -120,6 +122,7 @@ function statusOf(
   now: string,
   ports: PortWatch,
   table: ZoneRoutes,
+  remote: RemoteAddresses,
 ): object | undefined {
   if (kind === 'GatewayClass') {
     const one = object as GatewayClass;
@@ -127,7 +130,14 @@ function statusOf(
   }
   if (kind === 'Gateway') {
     const ofOthers = portsOfOthers(view.list('Node'), ports.table());
-    return gatewayStatus(object as Gateway, view, table, now, ofOthers);
+    return gatewayStatus(
+      object as Gateway,
+      view,
+      table,
+      now,
+      ofOthers,
+      remote.of(GATEWAY_KINDS.Gateway, object),
+    );
   }
   const route = object as GatewayRoute;
   const status = routeStatus(route, kind, view, table, now);
@@ -156,6 +166,7 @@ export function gatewayController(
   store: ClaimStore,
   ports: PortWatch,
   routes: RouteWatch,
+  remote: RemoteAddresses = NO_REMOTE_ADDRESSES,
 ): Controller {
   const reconcile: Controller['reconcile'] = (view, key, moment) => {
     if (key === BOOTSTRAP) return planBootstrap(view, store.view, moment);
@@ -163,7 +174,8 @@ export function gatewayController(
     const kind: KindId = GATEWAY_KINDS[name];
     const object = view.get(kind, namespace, own);
     const table = routes.table();
-    const status = object && statusOf(view, name, object, timestamp(moment.nowMs), ports, table);
+    const status =
+      object && statusOf(view, name, object, timestamp(moment.nowMs), ports, table, remote);
     if (object === undefined || status === undefined) return NO_PLAN;
     // Keys are reconciled often, so a problem that has an Event is not counted again.
     const notes = notesOf(name, object, table).filter(
@@ -189,6 +201,7 @@ export function gatewayController(
       const raised = (): void => concerned([TABLE]);
       const stops = [
         ports.watch(() => concerned(allKeys(view))),
+        remote.watch(() => concerned(keysOfKind(view, 'Gateway'))),
         watchAlways(store, levelKey, `${levelKey}\0`, { events: raised, skipped: raised }),
       ];
       return () => stops.forEach((stop) => stop());

@@ -38,6 +38,7 @@ import { unsupportedIn } from '../../../objects/ingress/gateway/route-rules.ts';
 import type { RouteProblem } from '../../../objects/ingress/http-routes.ts';
 import type { ZoneRoutes } from '../../../objects/ingress/route-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
+import { statusAddresses } from '../../../objects/global-dns/public-addresses.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
@@ -93,7 +94,7 @@ interface GatewayStatus {
 
 /**
  * Computes a Gateway's status; undefined for a Gateway of another controller. `ofOthers` lists the ports that other
- * objects own.
+ * objects own, and `remote` the Gateway's addresses in other zones.
  */
 export function gatewayStatus(
   gateway: Gateway,
@@ -101,6 +102,7 @@ export function gatewayStatus(
   table: ZoneRoutes,
   now: string,
   ofOthers: readonly ClosedNode[] = [],
+  remote: readonly (readonly string[])[] = [],
 ): object | undefined {
   const read = table.gateways.get(`${gateway.metadata?.namespace}/${gateway.metadata?.name}`);
   if (read === undefined) return undefined;
@@ -122,7 +124,8 @@ export function gatewayStatus(
           closed,
         )
       : (own.status?.loadBalancer?.ingress ?? []).map(({ ip = '' }) => ip);
-  const addresses = values.map((value) => ({ type: 'IPAddress', value }));
+  const listed = own === undefined ? statusAddresses(view, values, remote) : values;
+  const addresses = listed.map((value) => ({ type: 'IPAddress', value }));
   const isWanted = ({ port }: ClosedNode): boolean =>
     listeners.some(({ listenPort }) => listenPort.port === port);
   const conflicts = describeNodes(closed.filter(isWanted));

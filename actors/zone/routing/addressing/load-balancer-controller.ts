@@ -1,6 +1,7 @@
 // Assigns addresses to Services of type LoadBalancer, and writes them to their status.
 //
-//   no pool              the addresses of all ready machines, or of those with its pods for the policy Local
+//   no pool              the addresses of all ready machines, or of those with its pods for the policy Local; public
+//                        addresses replace private ones, and those of other zones are added
 //   a pool               one pool address for each family, which the Service keeps until it is deleted, and may share
 //   another controller   whatever that controller writes into the status stays
 //
@@ -50,6 +51,12 @@ import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service
 import type { Controller, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { planConflictEvents, planPortOrder, reachableEntries } from './port-conflicts.ts';
+import {
+  interleave,
+  NO_REMOTE_ADDRESSES,
+  preferPublic,
+} from '../../../objects/global-dns/public-addresses.ts';
+import type { RemoteAddresses } from '../../../objects/global-dns/public-addresses.ts';
 
 /**
  * The maximum number of machine addresses in a Service's status. Clients use only the first few anyway, and each change
@@ -70,7 +77,9 @@ function addressesOf(node: Readonly<Node>): readonly string[] {
   const of = (kind: string): readonly string[] =>
     (status?.addresses ?? []).filter(({ type }) => type === kind).map(({ address }) => address);
   const outer = of('ExternalIP');
-  return outer.length > 0 ? outer : of('InternalIP');
+  const isReplaced = (inner: string): boolean =>
+    outer.some((address) => familyOf(address) === familyOf(inner));
+  return [...outer, ...of('InternalIP').filter((inner) => !isReplaced(inner))];
 }
 
 /** The machines that serve the Service, always in the same order. */
@@ -92,7 +101,7 @@ function machinesFor(view: ObjectView, { metadata, spec }: Stored<'Service'>): r
     .filter((address) => families.includes(familyOf(address)));
   // Machines whose pods are processes have loopback addresses, which others cannot use.
   const outer = all.filter((address) => !isLoopback(address));
-  return outer.length > 0 ? outer : all;
+  return preferPublic(view, outer.length > 0 ? outer : all);
 }
 
 /** The pool addresses that one Service has, and those that it gets. */
@@ -186,8 +195,13 @@ const warning = (about: Service, message: string): Note => ({
 function statusWrites(
   service: Stored<'Service'>,
   entries: readonly LoadBalancerIngress[],
+  remote: readonly string[],
 ): readonly ObjectWrite[] {
-  const ingress = entries.slice(0, MACHINES_LIMIT).map((entry) => ({ ...entry, ipMode: 'VIP' }));
+  const ingress = [
+    ...entries.slice(0, MACHINES_LIMIT).map((entry) => ({ ...entry, ipMode: 'VIP' })),
+    // With `Proxy`, this zone's machines neither intercept these addresses nor claim ports at them.
+    ...remote.slice(0, MACHINES_LIMIT).map((ip) => ({ ip, ipMode: 'Proxy' })),
+  ];
   const loadBalancer = ingress.length === 0 ? {} : { ingress };
   if (sameJson(service.status?.loadBalancer ?? {}, loadBalancer)) return [];
   const object = { ...service, status: { ...service.status, loadBalancer } };
@@ -200,6 +214,7 @@ function reconcile(
   key: string,
   table: PortTable,
   peerPorts: readonly number[],
+  remote: RemoteAddresses,
 ): Plan {
   const { namespace, name } = parseWorkKey(key);
   const network = networkOf(records);
@@ -219,7 +234,11 @@ function reconcile(
   const entries = onMachines
     ? reachableEntries(service, machinesFor(view, service), table, peerPorts)
     : assignment.addresses.map((ip) => ({ ip }));
-  const writes = statusWrites(service, entries);
+  const writes = statusWrites(
+    service,
+    entries,
+    onMachines ? interleave(remote.of('Service', service)) : [],
+  );
   return { writes, also, notes: [...assignment.notes, ...(onMachines ? sshNotes(service) : [])] };
 }
 
@@ -253,6 +272,7 @@ export const loadBalancerController = (
   store: Pick<Store, 'view' | 'watch'>,
   ports: PortWatch,
   ownPorts: readonly number[],
+  remote: RemoteAddresses = NO_REMOTE_ADDRESSES,
 ): Controller => ({
   name: LOAD_BALANCER_DUTY,
   writes: { Service: ['update-status'] },
@@ -291,6 +311,7 @@ export const loadBalancerController = (
     const reorder = (): void => concerned([ORDER, ...waiting(view)]);
     const stops = [
       ports.watch(() => concerned([ORDER, CONFLICTS, ...balanced(view).map(keyOf)])),
+      remote.watch(changed),
       watchAlways(store, levelKey, `${levelKey}\0`, { events: reorder, skipped: reorder }),
       watchAlways(store, networkKey, `${networkKey}\0`, { events: changed, skipped: changed }),
       watchAlways(store, charterKey, `${charterKey}\0`, { events: changed, skipped: changed }),
@@ -308,6 +329,6 @@ export const loadBalancerController = (
     const peerPorts = [...ownPorts, networkOf(store.view).podPort];
     if (key === ORDER) return planPortOrder(ports.table(), store.view, moment.nowMs);
     if (key === CONFLICTS) return planConflictEvents(ports.table(), view, peerPorts, moment);
-    return reconcile(view, store.view, key, ports.table(), peerPorts);
+    return reconcile(view, store.view, key, ports.table(), peerPorts, remote);
   },
 });
