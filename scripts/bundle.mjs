@@ -195,9 +195,10 @@ const onlyWhatIsUsed = {
 const small = { ...shape, plugins: [onlyWhatIsUsed, zodByName] };
 const keeper = 'dist/actors/node/containers/keeper/main.js';
 // The keeper is CommonJS: Node's ES module loader would take a quarter of its start time and a tenth of its memory.
+// So is the name server, whose DNS library requires Node's modules.
 await build({
   ...small,
-  entryPoints: { keeper },
+  entryPoints: { keeper, 'name-server': 'dist/actors/node/global-dns/main.js' },
   format: 'cjs',
   outExtension: { '.js': '.cjs' },
   // `import.meta` occurs only in code that is left out of the keeper's bundle.

@@ -14,6 +14,8 @@ packages=(
   etcd-server chromium unzip netcat-openbsd wget
   # services outside the cluster
   tinyproxy-bin prometheus-alertmanager
+  # public DNS
+  unbound zonemaster-cli dnsperf
   # acceptance tests
   mmdebstrap apt-utils pebble nginx-light postgresql-15 curl openssl
 )

@@ -124,6 +124,8 @@ export const adapters: readonly string[] = [
   'actors/node/routing/networks/lan-address-announcer.ts',
   'actors/node/routing/nftables/nft-process.ts',
   'actors/node/routing/dns/node-dns-sockets.ts',
+  'actors/node/global-dns/host-name-server.ts',
+  'actors/node/global-dns/main.ts',
   // The network of pods.
   'actors/node/routing/pod-network/shell-network-links.ts',
   'actors/node/routing/pod-network/udp-frame-socket.ts',

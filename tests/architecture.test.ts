@@ -65,6 +65,7 @@ const featureOf = (path: string): string | undefined =>
   /^actors\/((?:zone|node)\/[^/]+)\//.exec(path)?.[1];
 /** The exceptions: a feature, and the one that it is built on. Every feature of zone/ may use zone/duties/. */
 const BUILT_ON: Readonly<Record<string, string>> = {
+  'node/global-dns': 'node/routing',
   'node/ingress': 'node/routing',
   'node/storage': 'node/containers',
 };

@@ -5,6 +5,7 @@ import { backupFeature } from './backup/feature.ts';
 import { containersFeature } from './containers/feature.ts';
 import type { Feature } from './feature.ts';
 import { federationFeature } from './federation/feature.ts';
+import { globalDnsFeature } from './global-dns/feature.ts';
 import { healthFeature } from './health/feature.ts';
 import { imagesFeature } from './images/feature.ts';
 import { ingressFeature } from './ingress/feature.ts';
@@ -26,6 +27,7 @@ export const FEATURES: readonly Feature[] = [
   metricsFeature,
   storageFeature,
   ingressFeature,
+  globalDnsFeature,
   replicationFeature,
   schedulingFeature,
   federationFeature,

@@ -40,6 +40,7 @@ import type { AddressAnnouncer } from '../objects/routing/address-announcer.ts';
 import type { UsedNetwork } from '../objects/routing/range-choice.ts';
 import type { OpenHostNftables } from '../node/routing/nftables/open-nftables.ts';
 import type { MachinePodNetwork } from '../node/routing/pod-network/open-pod-network.ts';
+import type { NameServerHost } from '../node/global-dns/name-server.ts';
 import type { HttpProxy } from '../node/ingress/http-proxy.ts';
 import type { OpenServiceRange } from '../node/routing/service-range.ts';
 import type { ImagePorts } from '../node/images/open-images.ts';
@@ -202,6 +203,8 @@ export interface ServicePorts {
   readonly openKubeletPort?: (nodeAddress: string) => Promise<number | undefined>;
   /** Creates the ingress proxy. Absent if the machine has none. */
   readonly createProxy?: (nodeAddress: string) => HttpProxy;
+  /** Serves delegated domains. Absent in the simulator. */
+  readonly nameServer?: NameServerHost;
 }
 
 /**

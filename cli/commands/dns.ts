@@ -1,9 +1,12 @@
-// `skein dns`: shows and changes the zone's custom host names and forwarded domains.
+// `skein dns`: shows and changes the zone's custom host names and forwarded domains, and lists delegated domains.
 
+import type { Client } from '../client/client.ts';
 import type { Command } from '../shell/command.ts';
-import { wrongUsage } from '../shell/failure.ts';
+import { isForbidden, isNotFound, wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
+import { DOMAINS_PATH, domainText } from './dns-domains.ts';
+import type { DelegatedDomain } from './dns-domains.ts';
 
 const NAME = 'dns';
 const PATH = '/apis/skein.dev/v1/dnssettings';
@@ -33,18 +36,35 @@ function parseEntries(flag: string, texts: readonly string[]): Entries {
   return Object.fromEntries(entries);
 }
 
-function settingsText({ spec: { hosts, forwards } }: DnsSettings): string {
+function settingsText(
+  { spec: { hosts, forwards } }: DnsSettings,
+  domains: readonly DelegatedDomain[],
+): string {
   const table = (head: readonly string[], entries: Entries): readonly string[] => {
     const rows = Object.entries(entries).map(([name, values]) => [name, values.join(', ')]);
     return rows.length === 0 ? [] : [formatTable([head, ...rows])];
   };
-  const tables = [...table(['HOST', 'ANSWER'], hosts), ...table(['DOMAIN', 'RESOLVERS'], forwards)];
+  const tables = [
+    ...table(['HOST', 'ANSWER'], hosts),
+    ...table(['DOMAIN', 'RESOLVERS'], forwards),
+    ...domains.map(domainText),
+  ];
   return tables.join('\n') || 'There are no custom host names or forwarded domains.\n';
+}
+
+/** Empty for a user who may see only the settings of cluster DNS. */
+async function listDomains(client: Client): Promise<readonly DelegatedDomain[]> {
+  try {
+    return (await client.json<{ items: DelegatedDomain[] }>({ path: DOMAINS_PATH })).items;
+  } catch (error) {
+    if (isForbidden(error) || isNotFound(error)) return [];
+    throw error;
+  }
 }
 
 export const dnsCommand: Command = {
   name: NAME,
-  summary: 'Show or change the custom host names and forwarded domains of cluster DNS',
+  summary: 'Show public domains and cluster DNS, or change custom names and forwarders',
   usage: '',
   flags: {
     host: {
@@ -77,12 +97,12 @@ export const dnsCommand: Command = {
     };
     const body = { apiVersion: 'skein.dev/v1', kind: 'DNSSettings', spec };
     const { client } = await session();
+    const isListing = hosts.length + forwards.length === 0;
     const settings = await client.json<DnsSettings>(
-      hosts.length + forwards.length === 0
-        ? { path: `${PATH}/zone` }
-        : { method: 'POST', path: PATH, body },
+      isListing ? { path: `${PATH}/zone` } : { method: 'POST', path: PATH, body },
     );
     const isData = format === 'json' || format === 'yaml';
-    terminal.out(isData ? formatValue(settings, format) : settingsText(settings));
+    if (isData) return terminal.out(formatValue(settings, format));
+    terminal.out(settingsText(settings, isListing ? await listDomains(client) : []));
   },
 };

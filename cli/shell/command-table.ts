@@ -22,6 +22,7 @@ import { editCommand } from '../commands/edit.ts';
 import { evacuateCommand } from '../commands/evacuate.ts';
 import { eventsCommand } from '../commands/events.ts';
 import { ingressCommand } from '../commands/ingress.ts';
+import { dnsAddCommand, dnsRemoveCommand } from '../commands/dns-domains.ts';
 import { dnsCommand } from '../commands/dns.ts';
 import { evictionCommand } from '../commands/eviction.ts';
 import { execCommand } from '../commands/exec.ts';
@@ -98,6 +99,8 @@ export const commandGroups: CommandGroups = [
       networkSetCommand,
       ingressCommand,
       dnsCommand,
+      dnsAddCommand,
+      dnsRemoveCommand,
       imagesCommand,
       imagesSetCommand,
       imagesLoadCommand,

@@ -15,13 +15,16 @@ import type { Machine } from './machine.ts';
 import { shell, tryShell } from './shell.ts';
 import type { CommandResult } from './shell.ts';
 
-const LAPTOP = '192.0.2.254';
+export const LAPTOP = '192.0.2.254';
 export const addressOf = (index: number): string => `192.0.2.${11 + index}`;
 /** Where containerd looks for the images of the tutorials and for its sandbox image. */
 const IMAGE_HOSTS = ['registry-1.docker.io', 'registry.k8s.io'];
 /** The public name of the tutorials' application. It resolves to the first machine. */
 export const SITE_NAME = 'shop.example.org';
 export const ACME_DIRECTORY = `https://${LAPTOP}:14000/dir`;
+
+/** For a script with a mount namespace of its own, in the laptop's home directory. */
+export const USE_LAPTOP_RESOLVER = 'mount --bind resolv.conf /etc/resolv.conf';
 
 /** Test kernels may withhold CAP_SYS_RESOURCE, without which runc cannot lower the OOM score of a container. */
 const RUNC_WITHOUT_OOM_SCORE = `#!/bin/sh
@@ -51,6 +54,10 @@ export interface Site {
   /** Runs a script in the laptop's home directory. It has `bin` in its PATH, and its curl resolves the site's name and trusts the ACME server. */
   readonly onLaptop: (script: string) => Promise<CommandResult>;
   readonly laptopHome: string;
+  /** The command prefix that runs a program in the laptop's network. */
+  readonly laptopNetwork: readonly string[];
+  /** Starts a further server, which ends with the site. */
+  readonly startService: (service: Service) => Promise<void>;
   readonly packageServer: Service;
   readonly close: () => Promise<void>;
 }
@@ -99,6 +106,7 @@ export async function startSite(names: readonly string[], files: readonly string
       }),
     ]),
   );
+  const added: Service[] = [];
   const site: Site = {
     machine: (name) => {
       const machine = machines.get(name);
@@ -107,10 +115,15 @@ export async function startSite(names: readonly string[], files: readonly string
     },
     onLaptop: (script) => tryShell(script, onLaptop),
     laptopHome,
+    laptopNetwork: network.inside,
+    startService: (service) => {
+      added.push(service);
+      return service.start();
+    },
     packageServer: servers.packages,
     close: async () => {
       await Promise.all([...machines.values()].map(({ powerOff }) => powerOff()));
-      await Promise.all([...Object.values(servers), network].map(({ kill }) => kill()));
+      await Promise.all([...Object.values(servers), ...added, network].map(({ kill }) => kill()));
       rmSync(directory, { recursive: true });
     },
   };
@@ -188,7 +201,8 @@ function createServers(
   writeFileSync(at('registry.json'), JSON.stringify(registry));
   writeFileSync(at('pebble.json'), JSON.stringify({ pebble }));
   writeFileSync(at('hosts'), `${addressOf(0)} ${SITE_NAME}\n`);
-  const acme = `mount --bind ${at('hosts')} /etc/hosts
+  writeFileSync(at('resolv.conf'), `nameserver ${LAPTOP}\n`);
+  const acme = `cd ${home}; ${USE_LAPTOP_RESOLVER}; mount --bind hosts /etc/hosts
     exec env PEBBLE_VA_NOSLEEP=1 pebble -config ${at('pebble.json')}`;
   return {
     packages: serve(

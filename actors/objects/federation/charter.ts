@@ -5,6 +5,7 @@
 
 import type { KeyValue, StoreView } from '../../../consensus/index.ts';
 import type { Result } from '../../../runtime/index.ts';
+import type { DelegatedDomain } from '../global-dns/delegated-domain.ts';
 
 export interface ZoneEntry {
   /** The unique name of the zone's cluster. */
@@ -61,6 +62,8 @@ export interface Charter {
   readonly votersBefore?: readonly string[];
   readonly zones: Readonly<Record<string, ZoneEntry>>;
   readonly namespaces: Readonly<Record<string, SharedNamespace>>;
+  /** The domains that peers serve as authoritative name servers. */
+  readonly domains?: readonly DelegatedDomain[];
 }
 
 /** The charter client, which agrees on the next charter with the other zones. */

@@ -18,6 +18,7 @@ import { GATEWAY_KINDS } from '../ingress/gateway/gateway-kinds.ts';
 import type { ObjectView } from '../objects.ts';
 import { publicAddressesOf } from '../routing/machine-ports.ts';
 import { watchAlways } from '../store/resumable-watch.ts';
+import { interleave } from './interleave.ts';
 
 const KINDS: readonly KindId[] = ['Ingress', 'Service', GATEWAY_KINDS.Gateway];
 const ADDRESSES_LIMIT = ENDPOINTS_LIMIT * PUBLIC_ADDRESSES_LIMIT;
@@ -109,12 +110,6 @@ export function preferPublic(view: Nodes, addresses: readonly string[]): readonl
   const found = addresses.filter((address) => known.has(address));
   return found.length > 0 ? found : addresses;
 }
-
-/** The first element of each list, then the second of each, and so on. */
-export const interleave = <T>(lists: readonly (readonly T[])[]): readonly T[] =>
-  Array.from({ length: Math.max(0, ...lists.map(({ length }) => length)) }, (_, at) =>
-    lists.flatMap((list) => list.slice(at, at + 1)),
-  ).flat();
 
 /** The most addresses that the status of a Gateway may have. Ingresses get the same, to keep DNS responses small. */
 const STATUS_LIMIT = 16;

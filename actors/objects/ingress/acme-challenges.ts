@@ -12,6 +12,9 @@ export const CHALLENGES_SECRET = 'skein-acme-challenges';
 /** Marks the Secrets that Skein renews. Users' own Secrets are left alone. */
 export const ACME_MARK = 'skein.dev/acme';
 
+/** Begins the keys of responses to DNS-01 challenges, which the name servers serve. No token has a dot. */
+export const DNS_RESPONSE_PREFIX = 'dns-01.';
+
 /** The path at which authorities fetch challenge responses (RFC 8555 section 8.3). */
 const CHALLENGE_PATH = '/.well-known/acme-challenge/';
 /** A token, a dot, and the thumbprint of the account key (RFC 8555 section 8.1). */
@@ -20,7 +23,7 @@ const KEY_AUTHORIZATION = /^([\w-]{1,128})\.[\w-]{1,128}$/;
 const TOKENS_LIMIT = 100;
 const RESPONSES_LIMIT = 10_000;
 
-function responsesIn(
+export function responsesIn(
   view: Pick<ObjectView, 'get'>,
   namespace: string,
 ): readonly (readonly [string, string])[] {
@@ -57,8 +60,8 @@ export function challengeResponses(
       )
       .slice(0, RESPONSES_LIMIT),
   );
-  const ofZone = responsesIn(view, ACME_NAMESPACE).map(
-    ([token, response]) => [`${CHALLENGE_PATH}${token}`, response] as const,
-  );
+  const ofZone = responsesIn(view, ACME_NAMESPACE)
+    .filter(([key]) => !key.startsWith(DNS_RESPONSE_PREFIX))
+    .map(([token, response]) => [`${CHALLENGE_PATH}${token}`, response] as const);
   return Object.fromEntries([...ofZone, ...ofNamespaces]);
 }

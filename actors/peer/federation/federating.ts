@@ -108,6 +108,12 @@ export async function federate(
   } catch (error) {
     return failed(asSkeinError(error));
   }
+  const [domain] =
+    otherZones(store.view).length === 0 ? (charterOf(store.view)?.domains ?? []) : [];
+  if (domain !== undefined) {
+    const sentence = `this zone would lose its domain ${domain.name} by joining another federation: let the other zone join this one, or run skein dns remove ${domain.name} and add the domain again afterwards`;
+    return failed(new SkeinError('conflict', sentence));
+  }
   const entry = zoneEntry(store, mesh);
   if (!entry.ok) return entry;
   const federated = await federateZone({

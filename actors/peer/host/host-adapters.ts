@@ -52,6 +52,7 @@ import { createDiskLoadedBlobs } from '../../node/images/disk-loaded-blobs.ts';
 import { createHttpsRegistries } from '../../node/images/https-registries.ts';
 import { openLoopbackImageServer } from '../../node/images/loopback-image-server.ts';
 import { createNodeDnsSockets } from '../../node/routing/dns/node-dns-sockets.ts';
+import { createHostNameServer } from '../../node/global-dns/host-name-server.ts';
 import { openHostNftables } from '../../node/routing/nftables/nftables-support.ts';
 import { openServiceRange } from '../../node/routing/ip-service-range.ts';
 import { createLanAddressAnnouncer } from '../../node/routing/networks/lan-address-announcer.ts';
@@ -181,6 +182,7 @@ export function machinePorts({
       datagramListener: createUdpProxyListener(),
       ownPorts,
       hasLoopbackRange: hasLoopbackRange(),
+      nameServer: createHostNameServer({ machineAddress: address }),
       createProxy: (nodeAddress) =>
         createHostProxy({
           nodeAddress,

@@ -23,6 +23,8 @@ export const RCODE = {
   noSuchName: 3,
   unknown: 4,
   refused: 5,
+  /** BADVERS, whose upper bits are in the OPT record. */
+  badVersion: 16,
 } as const;
 
 const IS_REPLY = 0x8000;
@@ -44,6 +46,8 @@ export interface DnsQuery {
   /** The longest answer that the client accepts. */
   readonly mostBytes: number;
   readonly hasExtension: boolean;
+  /** The EDNS version; 0 without EDNS. */
+  readonly extensionVersion: number;
 }
 
 export interface DnsOutcome {
@@ -86,6 +90,7 @@ export function readQuestion(message: Buffer, isDatagram: boolean): ParsedQuery 
       section: Buffer.from(message.subarray(HEADER_BYTES, end)),
       mostBytes: isDatagram ? Math.min(Math.max(taken, PLAIN_LIMIT), DATAGRAM_LIMIT) : STREAM_LIMIT,
       hasExtension,
+      extensionVersion: hasExtension ? message[end + 6]! : 0,
     },
   };
 }
@@ -109,9 +114,19 @@ function refusal(message: Buffer, rcode: number): ParsedQuery {
   return { type: 'refused', reply };
 }
 
+export interface ReplyFlags {
+  readonly isAuthoritative: boolean;
+  readonly offersRecursion?: boolean;
+  readonly isTruncated?: boolean;
+}
+
 /** As many answers as fit; if some are missing, the client asks again over TCP. */
-export function printReply(asked: DnsQuery, { rcode, answers, authorities }: DnsOutcome): Buffer {
-  const extension = asked.hasExtension ? [printExtension()] : [];
+export function printReply(
+  asked: DnsQuery,
+  { rcode, answers, authorities }: DnsOutcome,
+  given: ReplyFlags = { isAuthoritative: true, offersRecursion: true },
+): Buffer {
+  const extension = asked.hasExtension ? [printExtension(rcode)] : [];
   let freeBytes =
     asked.mostBytes - HEADER_BYTES - asked.section.length - extension.length * OPT_BYTES;
   const fitting = (records: readonly Answer[]): readonly Buffer[] => {
@@ -128,11 +143,18 @@ export function printReply(asked: DnsQuery, { rcode, answers, authorities }: Dns
   const header = Buffer.alloc(HEADER_BYTES);
   const flags =
     IS_REPLY |
-    AUTHORITATIVE |
-    RECURSION_AVAILABLE |
+    (given.isAuthoritative ? AUTHORITATIVE : 0) |
+    (given.offersRecursion === true ? RECURSION_AVAILABLE : 0) |
     (asked.isRecursive ? RECURSION_DESIRED : 0) |
-    (first.length < answers.length ? TRUNCATED : 0);
-  const counts = [asked.id, flags | rcode, 1, first.length, second.length, extension.length];
+    (given.isTruncated === true || first.length < answers.length ? TRUNCATED : 0);
+  const counts = [
+    asked.id,
+    flags | (rcode & 0xf),
+    1,
+    first.length,
+    second.length,
+    extension.length,
+  ];
   for (const [index, count] of counts.entries()) header.writeUInt16BE(count, 2 * index);
   return Buffer.concat([header, asked.section, ...first, ...second, ...extension]);
 }
@@ -144,10 +166,11 @@ function printRecord({ name }: DnsQuery, record: Answer): Buffer {
   return Buffer.concat([Buffer.from([0xc0, HEADER_BYTES]), nameless]);
 }
 
-function printExtension(): Buffer {
+function printExtension(rcode: number): Buffer {
   const bytes = Buffer.alloc(OPT_BYTES);
   bytes.writeUInt16BE(OPT, 1);
   bytes.writeUInt16BE(DATAGRAM_LIMIT, 3);
+  bytes[5] = rcode >> 4;
   return bytes;
 }
 

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ErrorCode, Result } from '../../../../runtime/index.ts';
 import type { Charter } from '../../../objects/federation/charter.ts';
+import { delegatedDomains } from '../../../objects/global-dns/delegated-domain.ts';
 
 const ZONES_LIMIT = 16;
 const NAMESPACES_LIMIT = 1_000;
@@ -41,6 +42,7 @@ export const charterSchema: z.ZodType<Charter> = z.looseObject({
       zones: z.array(name).optional(),
     }),
   ),
+  domains: delegatedDomains.optional(),
 }) as unknown as z.ZodType<Charter>;
 
 const refuse = (code: ErrorCode, sentence: string): Result<never> =>

@@ -3,10 +3,12 @@
 import type { Result } from '../../../../runtime/index.ts';
 import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
 
-/** An HTTP-01 challenge for a host, and its response. */
+/** A challenge for a host, and its key authorization. Wildcards are validated by DNS-01, other hosts by HTTP-01. */
 export interface AcmeChallenge {
   readonly token: string;
   readonly answer: string;
+  /** Set for a DNS-01 challenge, such as `*.example.org`. */
+  readonly wildcard?: string;
 }
 
 /** An issued certificate and its key, in PEM. */

@@ -14,6 +14,7 @@ import type {
   SkeinError,
 } from '../../../../runtime/index.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
+import { dnsResponse } from '../../../objects/global-dns/dns-challenges.ts';
 import { authorityOf } from '../../../objects/ingress/acme-authority.ts';
 import {
   ACME_MARK,
@@ -111,7 +112,12 @@ function checkCertificates(state: AcmeState, ctx: Ctx): void {
   const { clock, random } = ctx;
   const { objects, records, client } = state;
   const nowMs = clock.monotonicMs();
-  const all = acmeRequests(objects.view, clock.wallMs(), state.routes.table());
+  const all = acmeRequests(
+    objects.view,
+    clock.wallMs(),
+    state.routes.table(),
+    state.zones.canValidateByDns,
+  );
   reportOmissions(state, all, ctx);
   const requests = all.filter((request) => state.zones.orderedBy(request) === undefined);
   const keys = new Set(requests.map(keyOf));
@@ -175,7 +181,7 @@ function reportOmissions(state: AcmeState, requests: readonly AcmeRequest[], ctx
           ] as const)
         : ([
             'CertificateNotAsked',
-            `no certificate is requested for ${wildcards}, because the HTTP-01 challenge cannot validate a wildcard: list the hosts by name, or put your own certificate into the Secret`,
+            `no certificate is requested for ${wildcards}, because a wildcard needs a delegated domain that serves this namespace: see skein dns add, list the hosts by name, or put your own certificate into the Secret`,
           ] as const);
     return [{ id: `${uid} ${message}`, request: its[0]!, reason, message }];
   });
@@ -246,7 +252,11 @@ async function obtain(
   const access = accessTo(request, args.objects.view);
   const publishChallenges = async (challenges: readonly AcmeChallenge[]): Promise<Result<void>> => {
     if (challenges.length === 0) return ok(undefined);
-    const data = Object.fromEntries(challenges.map(({ token, answer: text }) => [token, text]));
+    const data = Object.fromEntries(
+      challenges.map(({ token, answer, wildcard }) =>
+        wildcard === undefined ? [token, answer] : dnsResponse(wildcard, token, answer),
+      ),
+    );
     const put = await putSecret(args, ACME_NAMESPACE, CHALLENGES_SECRET, 'Opaque', data, means);
     if (!put.ok) return put;
     const { namespace } = request;

@@ -6,7 +6,7 @@ import type { Result } from '../../../../runtime/index.ts';
 import { ACME_MARK } from '../../../objects/ingress/acme-challenges.ts';
 import { authorityOf } from '../../../objects/ingress/acme-authority.ts';
 import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
-import { ownerKey } from '../../../objects/ingress/http-routes.ts';
+import { ownerKey, wildcardOf } from '../../../objects/ingress/http-routes.ts';
 import type { RouteTable } from '../../../objects/ingress/route-table.ts';
 import { servedClassOf } from '../../../objects/ingress/ingress-classes.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -21,9 +21,9 @@ export interface AcmeRequest extends AcmeAuthority {
   readonly namespace: string;
   /** The Secret that the certificate goes to. */
   readonly secret: string;
-  /** Empty if the Secret is named only for wildcards. */
+  /** Empty if the Secret is named only for wildcards that are left out. */
   readonly hosts: readonly string[];
-  /** The hosts that are left out, because an authority does not validate wildcards by HTTP-01. */
+  /** The wildcards that are left out, because the name servers could not answer their DNS-01 challenges. */
   readonly wildcards: readonly string[];
   /** The Secret's current certificate (PEM). */
   readonly certificate: string | undefined;
@@ -52,6 +52,7 @@ export function acmeRequests(
   view: View,
   nowMs: number,
   { certifiableHosts }: Pick<RouteTable, 'certifiableHosts'>,
+  canValidateByDns: (namespace: string, wildcard: string) => boolean = () => false,
 ): readonly AcmeRequest[] {
   const requests = new Map<string, SecretUse>();
   for (const ingress of view.list('Ingress')) {
@@ -85,11 +86,16 @@ export function acmeRequests(
     const secret = view.get('Secret', request.namespace, request.secret);
     if (secret !== undefined && secret.metadata?.labels?.[ACME_MARK] === undefined) return [];
     const certificate = textIn(secret, 'tls.crt');
-    const hosts = [...names].filter((host) => !host.includes('*'));
+    const wildcards = [...names].filter((host) => host.includes('*'));
+    const ordered = new Set(wildcards.filter((host) => canValidateByDns(request.namespace, host)));
+    // Let's Encrypt refuses an order with a host that one of its wildcards covers.
+    const hosts = [...names].filter((host) =>
+      host.includes('*') ? ordered.has(host) : !ordered.has(wildcardOf(host)),
+    );
     return {
       ...request,
       hosts,
-      wildcards: [...names].filter((host) => host.includes('*')),
+      wildcards: wildcards.filter((host) => !ordered.has(host)),
       certificate,
       isDue: isDue(certificate, hosts, nowMs),
       trigger: JSON.stringify(triggers),

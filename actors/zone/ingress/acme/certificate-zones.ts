@@ -7,6 +7,7 @@ import type { Clock } from '../../../../runtime/index.ts';
 import { charterKey, sharingOf } from '../../../objects/federation/charter.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { askWhetherMirrored } from '../../../objects/federation/mirror-progress.ts';
+import { canValidateByDns } from '../../../objects/global-dns/dns-challenges.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { AcmeRequest } from './certificate-requests.ts';
@@ -17,11 +18,13 @@ const MIRROR_TRIES = 10;
 export interface CertificateZones {
   /** The other zone that orders this certificate; undefined if this zone does. */
   readonly orderedBy: (request: AcmeRequest) => string | undefined;
+  /** Whether the name servers of a delegated domain can answer the DNS-01 challenge of a wildcard. */
+  readonly canValidateByDns: (namespace: string, wildcard: string) => boolean;
   /** Whether other zones mirror the challenges that this zone writes into the namespace. */
   readonly isMirrored: (namespace: string) => boolean;
   /** Resolves once the namespace's reachable zones have mirrored this revision, or have had time to. */
   readonly mirrored: (namespace: string, revision: number, clock: Clock) => Promise<void>;
-  /** Calls back when home zones may have changed. Returns a function that stops watching. */
+  /** Calls back when home zones or domains may have changed. Returns a function that stops watching. */
   readonly watch: (changed: () => void) => () => void;
 }
 
@@ -38,6 +41,7 @@ export function createCertificateZones(
       const origin = readOrigin(records, storeKey({ kind: 'Secret', namespace, name: secret }));
       return certificate !== undefined && origin === undefined ? undefined : sharing.home;
     },
+    canValidateByDns: (namespace, wildcard) => canValidateByDns(records, namespace, wildcard),
     isMirrored: (namespace) => sharingOf(records, namespace)?.isHome === true,
     mirrored: async (namespace, revision, clock) => {
       const { among = [] } = sharingOf(records, namespace) ?? {};

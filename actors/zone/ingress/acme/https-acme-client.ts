@@ -36,6 +36,8 @@ interface Order {
 interface Authorization {
   readonly status: string;
   readonly identifier: { readonly value: string };
+  /** If true, the identifier is the wildcard without its first label. */
+  readonly wildcard?: boolean;
   readonly challenges: readonly {
     readonly type: string;
     readonly url: string;
@@ -133,17 +135,22 @@ async function completeOrder(
   const wanted = JSON.parse(made.text) as Order;
   const open: (AcmeChallenge & { readonly url: string; readonly at: string })[] = [];
   for (const at of wanted.authorizations) {
-    const { status, challenges, identifier } = JSON.parse((await ask(at)).text) as Authorization;
+    const { status, challenges, identifier, wildcard } = JSON.parse(
+      (await ask(at)).text,
+    ) as Authorization;
     // The authority remembers hosts that it has validated recently.
     if (status === 'valid') continue;
-    const challenge = challenges.find(({ type }) => type === 'http-01');
+    const method = wildcard === true ? 'dns-01' : 'http-01';
+    const challenge = challenges.find(({ type }) => type === method);
     if (challenge === undefined) {
-      const why = `the certificate authority offers no HTTP-01 challenge for ${identifier.value}`;
+      const why = `the certificate authority offers no ${method.toUpperCase()} challenge for ${identifier.value}`;
       return failed(new SkeinError('forbidden', why));
     }
-    open.push({ ...challenge, at, answer: `${challenge.token}.${thumbprint}` });
+    const { url, token } = challenge;
+    const name = wildcard === true && { wildcard: `*.${identifier.value}` };
+    open.push({ url, at, token, answer: `${token}.${thumbprint}`, ...name });
   }
-  const ready = await publish(open.map(({ token, answer: text }) => ({ token, answer: text })));
+  const ready = await publish(open.map(({ url: _url, at: _at, ...challenge }) => challenge));
   if (!ready.ok) return ready;
   for (const { url } of open) await ask(url, {});
   for (const { at } of open) {

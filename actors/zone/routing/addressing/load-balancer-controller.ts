@@ -51,12 +51,9 @@ import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service
 import type { Controller, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { planConflictEvents, planPortOrder, reachableEntries } from './port-conflicts.ts';
-import {
-  interleave,
-  NO_REMOTE_ADDRESSES,
-  preferPublic,
-} from '../../../objects/global-dns/public-addresses.ts';
+import { NO_REMOTE_ADDRESSES, preferPublic } from '../../../objects/global-dns/public-addresses.ts';
 import type { RemoteAddresses } from '../../../objects/global-dns/public-addresses.ts';
+import { interleave } from '../../../objects/global-dns/interleave.ts';
 
 /**
  * The maximum number of machine addresses in a Service's status. Clients use only the first few anyway, and each change

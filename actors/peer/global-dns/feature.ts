@@ -1,0 +1,39 @@
+// The global DNS feature: this machine's authoritative name server, and the resource for delegated domains.
+
+import { nameServerActor } from '../../node/global-dns/name-server-actor.ts';
+import type { DomainSources, NameServerStatus } from '../../node/global-dns/name-server-actor.ts';
+import { createRouteWatch } from '../../objects/ingress/route-watch.ts';
+import type { Feature } from '../feature.ts';
+import { zoneStatusOf } from '../federation/open-links.ts';
+import { supervision } from '../supervision.ts';
+import { domainResource } from './domain-resource.ts';
+
+export const globalDnsFeature: Feature = {
+  start: ({ options, ports, parts, node }) => {
+    const { system, store, objects, mesh, federation, charter } = parts;
+    const { nameServer: host } = ports.services;
+    if (host === undefined) return {};
+    const sources: DomainSources = {
+      store,
+      view: objects.view,
+      routes: createRouteWatch(store, objects.view),
+      host,
+      endpoints: () => {
+        const own = zoneStatusOf(mesh, store, options.zone);
+        return [{ name: own.zone, news: own }, ...federation.zones()]
+          .sort((a, b) => (a.name < b.name ? -1 : 1))
+          .flatMap(({ name: zone, news }) =>
+            (news?.endpoints ?? []).map((one) => ({ zone, ...one })),
+          );
+      },
+    };
+    let status: NameServerStatus = { health: new Map(), failure: undefined };
+    const nodeName = options.name;
+    if (node !== undefined) {
+      const report = (next: NameServerStatus): void => void (status = next);
+      const args = { ...sources, nodeName, caughtUp: node.registered, report };
+      system.spawn('name-server', nameServerActor, args, supervision);
+    }
+    return { resources: [domainResource({ ...sources, charter, nodeName, status: () => status })] };
+  },
+};

@@ -1,0 +1,42 @@
+// A real resolver on the site's laptop, and a client that knows nothing but that resolver.
+
+import { createUnbound } from '../unbound.ts';
+import { tryShell } from './shell.ts';
+import type { CommandResult } from './shell.ts';
+import { LAPTOP, USE_LAPTOP_RESOLVER } from './site.ts';
+import type { Site } from './site.ts';
+
+export interface Resolver {
+  /** The sorted IPv4 addresses that the resolver returns now; empty if it fails. */
+  readonly resolve: (name: string) => Promise<readonly string[]>;
+  /** Like `Site.onLaptop`, but programs such as curl look names up at the resolver. */
+  readonly onClient: (script: string) => Promise<CommandResult>;
+}
+
+/**
+ * Starts Unbound, which ends with the site. `servers` are the addresses that `skein dns add` prints for the parent
+ * domain. The machines and the ACME server use this resolver too.
+ */
+export async function startResolver(
+  site: Site,
+  domain: string,
+  servers: readonly string[],
+): Promise<Resolver> {
+  const { laptopNetwork: inside, laptopHome: home } = site;
+  await site.startService(
+    createUnbound({ inside, directory: home, address: LAPTOP, domain, servers }),
+  );
+  const onClient: Resolver['onClient'] = (script) =>
+    tryShell(`${USE_LAPTOP_RESOLVER}\n${script}`, {
+      inside: [...inside, 'unshare', '--mount'],
+      cwd: home,
+      env: { HOME: home, PATH: `${home}/bin:${process.env['PATH']}` },
+    });
+  return {
+    onClient,
+    resolve: async (name) => {
+      const { output } = await onClient(`dig +short +tries=1 +time=3 @${LAPTOP} ${name} A`);
+      return (output.match(/^[\d.]+$/gm) ?? []).toSorted();
+    },
+  };
+}
