@@ -146,6 +146,14 @@ export const domainResource = (deps: DomainDependencies): ExtraResource => ({
     'domain, and the name servers, names and endpoints with their problems.',
   spec: domainSpec,
   verbs: ['get', 'list', 'create', 'delete'],
+  columns: [
+    { name: 'Name', type: 'string', cell: (o) => (o['metadata'] as { name: string }).name },
+    {
+      name: 'Servers',
+      type: 'string',
+      cell: (o) => (o['spec'] as { servers: string[] }).servers.join(),
+    },
+  ],
   handler: async ({ verb, name, body }) => {
     if (verb === 'create') return addDomain(deps, body);
     const domains = domainsOf(deps.store.view);
