@@ -1,7 +1,7 @@
 // A seeded series of faults and moves against a database on a geo-replicated volume.
 
 import { writersOf } from '../../../actors/objects/federation/writers.ts';
-import { pick, wait } from '../../../runtime/index.ts';
+import { wait } from '../../../runtime/index.ts';
 import type { Random } from '../../../runtime/index.ts';
 import { ZONES } from '../zones/three-zones.ts';
 import { openGeoShop } from './geo-shop.ts';
@@ -16,6 +16,8 @@ interface Stage {
   /** Lets between so many seconds pass. */
   readonly pass: (least: number, most: number) => Promise<void>;
 }
+
+const pick = <T>(random: Random, items: readonly T[]): T => items[random.integer(items.length)]!;
 
 const memberOf = ({ zones }: GeoShop, zone: string) => zones.of(zone).members()[0]!;
 
