@@ -34,6 +34,7 @@ export interface Evacuation {
       readonly name: string;
       readonly why: string;
       readonly remedy: string;
+      readonly isMovable?: boolean;
     }[];
     /** Whether the other zones have a majority of the votes. */
     readonly keepsMajority?: boolean;
@@ -79,7 +80,7 @@ const pinnedText = ({ metadata, status: { pinned = [], stops = [] } }: Evacuatio
         `${namespace}/${name} stays in ${metadata.name} with the data of its claim ${claims.join(', ')}`,
     ),
     ...stops
-      .filter(({ kind }) => kind !== 'Deployment')
+      .filter(({ kind, isMovable }) => kind !== 'Deployment' && isMovable !== true)
       .map(({ kind, namespace, name }) => `${kind} ${namespace}/${name} stays in ${metadata.name}`),
   ]
     .map((stays) => `${stays}, and is down while that zone is.\n`)

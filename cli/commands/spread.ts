@@ -13,7 +13,12 @@ const POLL_INTERVAL_MS = 250;
 
 interface Placement {
   readonly metadata: { readonly generation?: number };
-  readonly spec: { readonly prefer?: string; readonly atLeast?: number; readonly zones?: string[] };
+  readonly spec: {
+    readonly prefer?: string;
+    readonly atLeast?: number;
+    readonly zones?: string[];
+    readonly jobs?: string;
+  };
   readonly status?: {
     readonly observedGeneration?: number;
     readonly conditions?: readonly {
@@ -106,7 +111,8 @@ export function spreadText(namespace: string, { spec, status }: Placement): stri
   }
   const { prefer = 'cheapest', atLeast = 2 } = spec;
   const minimum = atLeast > 1 ? `, a replica in at least ${atLeast} zones` : '';
-  return `${namespace}: ${ready.message}; ${WISHES[prefer] ?? prefer}${minimum}\n`;
+  const jobs = spec.jobs === 'anywhere' ? '; Jobs run in any zone' : '';
+  return `${namespace}: ${ready.message}; ${WISHES[prefer] ?? prefer}${minimum}${jobs}\n`;
 }
 
 export const spreadCommand: Command = {
@@ -121,6 +127,10 @@ export const spreadCommand: Command = {
     prefer: {
       value: 'WHAT',
       help: 'where the next replica goes: cheapest, even, or order as in --over',
+    },
+    jobs: {
+      value: 'WHERE',
+      help: 'where Jobs run: home, or anywhere, which also lets CronJobs outlast their zone',
     },
     adopt: { help: "replace the other zones' own objects of the same names" },
     'no-admins': { help: 'give administrators of the other zones no rights in it' },
@@ -158,7 +168,11 @@ export const spreadCommand: Command = {
       apiVersion: 'skein.dev/v1',
       kind: 'Placement',
       ...(isAdopting && { metadata: { annotations: { 'skein.dev/adopt': others.join(',') } } }),
-      spec: { zones: zones ?? null, ...(args.text('prefer') && { prefer: args.text('prefer') }) },
+      spec: {
+        zones: zones ?? null,
+        ...(args.text('prefer') && { prefer: args.text('prefer') }),
+        ...(args.text('jobs') && { jobs: args.text('jobs') }),
+      },
     });
     if (args.isSet('no-admins') !== true) {
       const here = items.find(({ status }) => status?.state === 'here');
@@ -178,6 +192,10 @@ export const spreadCommand: Command = {
     }
     const placement = await answered(client, path, placed);
     terminal.out(spreadText(namespace, placement));
+    if (args.text('jobs') && placed.spec.jobs === undefined)
+      terminal.err(
+        'Warning: --jobs has no effect until the home zone is upgraded: repeat it then\n',
+      );
     for (const { type, status, message } of placement.status?.conditions ?? []) {
       const isWarning = type === 'Volumes' || (type !== 'Ready' && status === 'False');
       if (isWarning) terminal.err(`Warning: ${message}\n`);

@@ -8,6 +8,7 @@ import { isOptionalKind, RUNS_ONCE } from '../../objects/federation/mirrored-kin
 import { charterKey, sharingOf } from '../../objects/federation/charter.ts';
 import type { Sharing } from '../../objects/federation/charter.ts';
 import { handoverKey, holdsHome } from '../../objects/federation/home-zone.ts';
+import { isRunOfFollowingCronJob } from '../../objects/federation/job-assignments.ts';
 import { formatOrigin, originKey, originOf } from '../../objects/federation/mirror-origins.ts';
 import { mirrorModeIn } from '../../objects/federation/optional-kinds.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
@@ -100,6 +101,12 @@ function isOwn({ gateway, definition, route, request, user }: Exchange): boolean
   const isOfOperator = isOptionalKind(kind) && !isPerson(user);
   if (verb === 'create') {
     const { metadata } = decodeObject(request.body, request.headers['content-type']);
+    if (
+      kind === 'Job' &&
+      isObject(metadata) &&
+      isRunOfFollowingCronJob(gateway.store.view, namespace, { metadata })
+    )
+      return false;
     return isOfOperator || (isObject(metadata) && controllerOf({ metadata }) !== undefined);
   }
   if (name === '') return false;

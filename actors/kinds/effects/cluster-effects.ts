@@ -112,7 +112,7 @@ export const CLUSTER_EFFECTS: EffectTable = {
   'skein.dev/v1.AlertReceiverSpec': { 'zone/health': 'from secret severity to type url' },
   'skein.dev/v1.Placement': { 'zone/federation': 'spec' },
   'skein.dev/v1.PlacementSpec': {
-    'zone/federation': 'atLeast budgetPerHour prefer rebalance zones',
+    'zone/federation': 'atLeast budgetPerHour jobs prefer rebalance zones',
     nobody: {
       singleWriters: {
         instead: 'run-once workloads stay in the zone that started them',

@@ -30,6 +30,7 @@ export const OWN_DEFINITIONS: Readonly<Record<string, Readonly<Record<string, st
   'skein.dev/v1.PlacementSpec': {
     atLeast: 'int32',
     budgetPerHour: 'float',
+    jobs: 'string',
     prefer: 'string',
     rebalance: 'string',
     singleWriters: 'string',

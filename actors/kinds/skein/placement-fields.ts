@@ -13,6 +13,8 @@ export interface PlacementSpec {
   singleWriters?: 'stay' | 'move';
   /** Whether running replicas move when that saves enough. */
   rebalance?: 'never' | 'slowly';
+  /** Whether Jobs run in the cheapest zone, and CronJobs follow the home zone; absent: `home`. */
+  jobs?: 'home' | 'anywhere';
   /** In the unit of the nodes' prices; absent: no limit. */
   budgetPerHour?: number;
 }

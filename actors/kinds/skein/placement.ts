@@ -112,6 +112,7 @@ function validateSpec({
   singleWriters,
   rebalance,
   budgetPerHour,
+  jobs,
 }: Readonly<PlacementSpec>): readonly FieldError[] {
   return [
     ...(zones === undefined ? [] : validateZones(zones)),
@@ -123,6 +124,7 @@ function validateSpec({
     ...oneOf('spec.singleWriters', singleWriters, ['stay', 'move']),
     ...oneOf('spec.rebalance', rebalance, ['never', 'slowly']),
     ...notNegative('spec.budgetPerHour', budgetPerHour),
+    ...(jobs === undefined ? [] : oneOf('spec.jobs', jobs, ['home', 'anywhere'])),
   ];
 }
 

@@ -14,6 +14,7 @@ import { namespaceReport, reportedName } from './namespace-reports.ts';
 import type { NamespaceReport } from './namespace-reports.ts';
 import { MIRROR_ANNOTATION, mirrorModeIn } from './optional-kinds.ts';
 import { spreadRowOf } from './spread-kinds.ts';
+import { isAssignable } from './job-assignments.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -34,7 +35,8 @@ export const mayStay = (kind: KindId): boolean =>
 export function staysHere(records: Records, kind: KindId, object: KubernetesObject): boolean {
   const key = objectKey(kind, object);
   if (!mayStay(kind) || controllerOf(object) !== undefined) return false;
-  if (RUNS_ONCE.has(kind)) return !runsElsewhere(records, key);
+  if (RUNS_ONCE.has(kind))
+    return !runsElsewhere(records, key) && !isAssignable(records, kind, object);
   if (kind === 'Secret') return isTokenSecret(object as Secret);
   if (!isOptionalKind(kind)) return true;
   // The Endpoints that controllers write are no user's concern.

@@ -56,9 +56,18 @@ export const yieldsToMirror = (
   (kind === 'ServiceAccount' && name === 'default') ||
   (kind === 'Secret' && metadata?.labels?.[ACME_MARK] !== undefined);
 
+/** The annotation that names the CronJob of a Job which is mirrored although it has a controller. */
+export const CRON_JOB = 'skein.dev/cron-job';
+export const cronJobOf = ({ metadata }: KubernetesObject): string | undefined =>
+  metadata?.annotations?.[CRON_JOB];
+
+/** Whether a controller of this zone owns the object, so that each zone has its own. */
+export const isDerived = (kind: KindId, object: KubernetesObject): boolean =>
+  controllerOf(object) !== undefined && !(kind === 'Job' && cronJobOf(object) !== undefined);
+
 /** Whether zones that mirror the kind mirror this object. An object that is being deleted counts as gone. */
 export function isMirrorable(kind: KindId, object: KubernetesObject): boolean {
-  if (!canBeMirrored(kind) || controllerOf(object) !== undefined || isEnding(object)) return false;
+  if (!canBeMirrored(kind) || isDerived(kind, object) || isEnding(object)) return false;
   switch (kind) {
     case 'ConfigMap':
       return object.metadata?.name !== 'kube-root-ca.crt';

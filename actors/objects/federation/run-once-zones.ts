@@ -6,6 +6,7 @@ import { storeKey } from '../store/object-keys.ts';
 import { charterOf, sharingOf } from './charter.ts';
 import { readOrigin, runsElsewhere } from './mirror-origins.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
+import { assignmentOf, HOME_ZONE } from './job-assignments.ts';
 
 /** The annotation in which the home zone names the zone that runs the workload. It outlasts a move of the home zone. */
 export const RUNS_IN = 'skein.dev/runs-in';
@@ -29,6 +30,9 @@ export function runningZone(
   const { namespace = '', name = '', annotations } = workload.metadata ?? {};
   const self = sharingOf(records, namespace)?.self;
   if (self === undefined || !isMirrorable(kind, workload)) return undefined;
+  const assigned = assignmentOf(records, kind, workload)?.zone;
+  if (assigned !== undefined)
+    return assigned === HOME_ZONE ? sharingOf(records, namespace)!.home : assigned;
   const key = { kind, namespace, name };
   if (!runsElsewhere(records, key)) return self;
   const named = annotations?.[RUNS_IN] ?? '';

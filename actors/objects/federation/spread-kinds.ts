@@ -103,8 +103,15 @@ export const SPREAD_TABLE: readonly SpreadRow[] = [
   },
   {
     handling: 'home',
-    kinds: ['ReplicaSet', 'ReplicationController', 'StatefulSet', 'Job', 'CronJob'],
+    kinds: ['ReplicaSet', 'ReplicationController', 'StatefulSet'],
     effect: 'It runs in the zone that was the home zone at its creation, and does not fail over.',
+    consequence: 'it does not fail over',
+  },
+  {
+    handling: 'home',
+    kinds: ['Job', 'CronJob'],
+    effect:
+      'The same, unless the Placement has [`jobs: anywhere`](../guides/zones-jobs.md): then a Job runs in the cheapest zone, and a CronJob follows the home zone.',
     consequence: 'it does not fail over',
   },
   {

@@ -11,7 +11,10 @@ const QUERY_TIMEOUT_MS = 3_000;
 
 export const zoneQuery = z.object({
   /** `failover` is about the zone, `budget` about a PodDisruptionBudget, `metrics` about an autoscaler's pods. */
-  query: z.enum(['failover', 'budget', 'metrics']),
+  query: z.enum(['failover', 'budget', 'metrics', 'schedule']),
+  /** `schedule` asks for a vote that the home zone of this term may trigger the CronJobs that are due at this time. */
+  term: z.int().optional(),
+  dueMs: z.int().optional(),
   namespace: z.string().max(253).default(''),
   name: z.string().max(253).default(''),
 });

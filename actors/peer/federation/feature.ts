@@ -14,6 +14,8 @@ import { charterRules } from '../../zone/federation/charter/record-rules.ts';
 import { distributionDuties } from '../../zone/federation/distribution/distribution-duties.ts';
 import { answerOffers } from '../../zone/federation/distribution/offer-cache.ts';
 import { distributionRules } from '../../zone/federation/distribution/record-rules.ts';
+import { jobDuties } from '../../zone/federation/jobs/job-duties.ts';
+import { scheduleVotesRule } from '../../zone/federation/jobs/schedule-votes.ts';
 import { mirroringDuties } from '../../zone/federation/mirroring/mirroring-duties.ts';
 import { serveSubscribers } from '../../zone/federation/mirroring/publisher-service.ts';
 import { mirroringRules } from '../../zone/federation/mirroring/record-rules.ts';
@@ -39,9 +41,10 @@ export const federationFeature: Feature = {
       entryDuty({ store, charter, mesh, federation, entry, from: [clusterKey, peersPrefix] }),
       ...distributionDuties({ store, objects, federation, clock, offerHere }),
       ...mirroringDuties({ store, objects, federation, charter, writeLate }),
+      ...jobDuties({ store, objects, federation, clock, offerHere }),
     ];
   },
-  recordRules: () => [...charterRules, ...distributionRules, ...mirroringRules],
+  recordRules: () => [...charterRules, ...distributionRules, ...mirroringRules, scheduleVotesRule],
   start: (peer) => {
     const { options, ports, parts, streams } = peer;
     const { name: node } = options;

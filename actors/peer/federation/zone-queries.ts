@@ -1,4 +1,4 @@
-// Answers the queries of other zones: about failover, disruption budgets, and the metrics of autoscaled pods.
+// Answers the queries of other zones: about failover, disruption budgets, CronJobs, and the metrics of autoscaled pods.
 
 import { createUsageCollection } from '../../node/metrics/telemetry/usage-collection.ts';
 import type { FailoverReport, ZoneQuery } from '../../objects/federation/zone-queries.ts';
@@ -8,6 +8,7 @@ import { isCovering } from '../../zone/federation/distribution/zone-failover.ts'
 import { alertReport } from '../../zone/health/zone-alerts-actor.ts';
 import { answerMetrics } from '../../zone/replication/autoscaling/target-measurement.ts';
 import type { RunningPeer } from '../feature.ts';
+import { castScheduleVote } from '../../zone/federation/jobs/schedule-votes.ts';
 
 const BARRIER_TIMEOUT_MS = 2_000;
 
@@ -29,7 +30,11 @@ export function createQueryAnswerer({
     ...alertReport(objects.view, records),
   });
   return async (from, query) => {
-    const { namespace, name } = query;
+    const { namespace, name, term = 0, dueMs = 0 } = query;
+    if (query.query === 'schedule')
+      return {
+        vote: await castScheduleVote(store, from, { namespace, term, dueMs }, clock.wallMs()),
+      };
     if (query.query !== 'failover' && !otherZonesOf(records, namespace).includes(from))
       return undefined;
     // Without a quorum, this zone's view of its pods may be long outdated.

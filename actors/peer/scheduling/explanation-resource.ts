@@ -4,6 +4,7 @@ import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
+import { explainRemoteJob } from '../../zone/federation/jobs/job-explanation.ts';
 import { explainJob } from '../../zone/scheduling/batch/job-explanation.ts';
 import { isPending, pendingPod } from '../../zone/scheduling/demand.ts';
 import type { PendingPod } from '../../zone/scheduling/demand.ts';
@@ -102,7 +103,7 @@ function explainPodNamed(deps: SnapshotDependencies, namespace: string, name: st
 
 /** Includes the Events of its pending pods, which show when scheduling last failed. */
 function explainJobNamed(
-  deps: SnapshotDependencies,
+  deps: ExplanationDependencies,
   namespace: string,
   name: string,
   may: ExtraRequest['may'],
@@ -110,6 +111,9 @@ function explainJobNamed(
   const { view } = deps.objects;
   const job = view.get('Job', namespace, name);
   if (job === undefined) return undefined;
+  const summary = explainRemoteJob(deps.store.view, job);
+  if (summary !== undefined)
+    return { uids: [job.metadata?.uid ?? ''], explanation: { summary, nodes: [] } };
   const jobs = { group: 'batch', resource: 'jobs', subresource: '', name: '', verb: 'list' };
   const query = {
     view: clusterSnapshot(deps),

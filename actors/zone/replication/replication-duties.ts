@@ -9,6 +9,7 @@ import { extensionAccess } from './access/extension-access.ts';
 import { roleController } from './access/role-controller.ts';
 import { rootCaPublisher } from './access/root-ca-publisher.ts';
 import { serviceAccountController } from './access/service-account-controller.ts';
+import { runningAsAssigned } from './assigned-work.ts';
 import { autoscalerDuty } from './autoscaling/autoscaler-actor.ts';
 import type { MetricSources } from './autoscaling/target-measurement.ts';
 import { cronJobController } from './cron-job/cron-job-controller.ts';
@@ -62,8 +63,8 @@ export function replicationDuties(
     runningOnce('ReplicationController', replicationController, store),
     daemonSetController,
     runningOnce('StatefulSet', statefulSetController, store),
-    runningOnce('Job', jobController, store),
-    runningOnce('CronJob', cronJobController, store),
+    runningAsAssigned('Job', jobController, store),
+    runningAsAssigned('CronJob', cronJobController, store),
     podClaimController,
     claimReleaseController,
     disruptionController(store),

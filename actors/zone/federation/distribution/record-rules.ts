@@ -28,6 +28,9 @@ export const distributionRules: readonly RecordRule[] = [
   writtenBy(`${zonesPrefix}counts/`, [
     'deployment',
     'disruption',
+    'job',
+    'zone-jobs',
+    'zone-cron-jobs',
     REPORTS_DUTY,
     RUN_ONCE_DUTY,
     SERVING_DUTY,

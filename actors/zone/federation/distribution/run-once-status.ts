@@ -15,7 +15,7 @@ import {
   withoutCondition,
 } from '../../../kinds/meta/conditions.ts';
 import type { Condition } from '../../../kinds/meta/conditions.ts';
-import { controllerOf, timestamp } from '../../../kinds/meta/meta.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
 import { checkAgainstSchema } from '../../../kinds/schema/schema-validation.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import {
@@ -25,6 +25,8 @@ import {
   zonesPrefix,
 } from '../../../objects/federation/charter.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
+import { parseAssignmentKey } from '../../../objects/federation/job-assignments.ts';
+import { isDerived } from '../../../objects/federation/mirrored-kinds.ts';
 import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
 import {
   runningZone,
@@ -142,7 +144,7 @@ function reconcile(view: ObjectView, records: Records, path: string, nowMs: numb
     return { writes, also: { compare: [], success } };
   };
   const workload = view.get(kind, namespace, name) as Workload | undefined;
-  if (workload === undefined || controllerOf(workload) !== undefined) return plan([]);
+  if (workload === undefined || isDerived(kind, workload)) return plan([]);
   const zone = runningZone(records, kind, workload);
   const isMirror = sharingOf(records, namespace)?.isHome === false;
   const { status: known = {} } = workload;
@@ -166,7 +168,7 @@ function allKeys(view: ObjectView, records: StoreView): readonly string[] {
   return [
     ...RUN_ONCE_KINDS.flatMap((kind) =>
       (view.list(kind) as readonly KubernetesObject[])
-        .filter((workload) => controllerOf(workload) === undefined)
+        .filter((workload) => !isDerived(kind, workload))
         .map(({ metadata }) => pathOf(kind, metadata?.namespace, metadata?.name)),
     ),
     ...[countsPrefix(ownZone(records) ?? ''), savedStatusPrefix].flatMap((prefix) =>
@@ -175,8 +177,10 @@ function allKeys(view: ObjectView, records: StoreView): readonly string[] {
   ];
 }
 
-/** The workload that a report or an origin record is about. */
+/** The workload that a report, an assignment or an origin record is about. */
 function keysOfRecord(key: string): readonly string[] {
+  const assigned = parseAssignmentKey(key);
+  if (assigned !== undefined) return [pathOf(assigned.kind, assigned.namespace, assigned.name)];
   if (key.startsWith(ALL_COUNTS_PREFIX))
     return [key.slice(key.indexOf('/', ALL_COUNTS_PREFIX.length) + 1)];
   const object = key.startsWith(originsPrefix)

@@ -8,6 +8,7 @@ import { isPodActive } from '../../../kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
 import { sharingOf } from '../../../objects/federation/charter.ts';
+import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
 
 export interface StayingPod {
   readonly namespace: string;
@@ -44,6 +45,10 @@ function whyItStays(
   }
   if (claimNamesOf(pod).length > 0)
     return `its volume is in this zone, on ${pod.spec?.nodeName ?? 'no node yet'}`;
+  const job = owner?.kind === 'Job' ? view.get('Job', namespace, owner.name) : undefined;
+  const assigned = job && assignmentOf(records, 'Job', job);
+  if (assigned !== undefined)
+    return assigned.state === 'started' ? 'its Job has started here, and finishes here' : undefined;
   const set =
     owner?.kind === 'ReplicaSet' ? view.get('ReplicaSet', namespace, owner.name) : undefined;
   const isShared = set !== undefined && controllerOf(set)?.kind === 'Deployment';

@@ -8,6 +8,7 @@ import { distributionOf } from '../../../objects/federation/zone-records.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { hasFinished, RUN_ONCE_KINDS } from './run-once-status.ts';
 import type { RunOnceKind } from './run-once-status.ts';
+import { lossOfAssigned } from '../jobs/job-explanation.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -17,13 +18,15 @@ export interface StoppingWorkload {
   readonly name: string;
   readonly why: string;
   readonly remedy: string;
+  /** Set if an evacuation moves it, although it would stop if the zone were lost now. */
+  readonly isMovable?: true;
 }
 
 const USE_DEPLOYMENT = 'run it as a Deployment';
 const REMEDIES: Readonly<Record<RunOnceKind, string>> = {
   StatefulSet: 'back up its volumes outside the zone; without data, run it as a Deployment',
   Job: 'create it again if the zone is lost',
-  CronJob: 'create it again if the zone is lost, or runs are skipped',
+  CronJob: 'let it follow the home zone: skein spread NAMESPACE --jobs anywhere',
   ReplicaSet: USE_DEPLOYMENT,
   ReplicationController: USE_DEPLOYMENT,
 };
@@ -34,9 +37,12 @@ function runOnceIn(view: ObjectView, records: Records, zone: string, namespace: 
       (workload): StoppingWorkload[] => {
         const { spec } = workload as { readonly spec?: { readonly replicas?: number } };
         const isIdle = spec?.replicas === 0 || hasFinished(workload as object);
-        if (isIdle || runningZone(records, kind, workload) !== zone) return [];
-        const why = 'it runs only in the zone that started it';
         const { name = '' } = workload.metadata ?? {};
+        const loss = lossOfAssigned(records, kind, workload, zone);
+        if (isIdle || loss === 'nothing') return [];
+        if (loss !== undefined) return [{ kind, namespace, name, ...loss }];
+        if (runningZone(records, kind, workload) !== zone) return [];
+        const why = 'it runs only in the zone that started it';
         return [{ kind, namespace, name, why, remedy: REMEDIES[kind] }];
       },
     ),

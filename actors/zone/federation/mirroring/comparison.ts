@@ -7,7 +7,11 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
-import { isOptionalKind, yieldsToMirror } from '../../../objects/federation/mirrored-kinds.ts';
+import {
+  cronJobOf,
+  isOptionalKind,
+  yieldsToMirror,
+} from '../../../objects/federation/mirrored-kinds.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { prefixesOf, rangeOf } from './published-keys.ts';
 
@@ -48,6 +52,13 @@ export interface Comparison {
 
 const isObject = (key: string): boolean => key.startsWith('/registry/');
 
+/** Whether the object is a Job that its history limit or its time to live deletes as a matter of course. */
+function expires(view: ObjectView, at: string): boolean {
+  const key = parseStoreKey(at);
+  const job = key?.kind === 'Job' ? view.get('Job', key.namespace, key.name) : undefined;
+  return job !== undefined && (cronJobOf(job) ?? job.spec?.ttlSecondsAfterFinished) !== undefined;
+}
+
 export function compare(view: ObjectView, records: StoreView, listed: Listed): Comparison {
   const { keys, teller, namespace, isHome, kinds, isAdopting, isSameLog } = listed;
   const conflicts: string[] = [];
@@ -79,7 +90,8 @@ export function compare(view: ObjectView, records: StoreView, listed: Listed): C
   const lacking = here.filter((key) => !keys.has(key));
   const mirrors = here.filter(isObject).length;
   const lost = lacking.filter(isObject).length;
-  const isMuch = lost > LACKING_LIMIT && lost > mirrors * LACKING_FRACTION;
+  const unexpected = lacking.filter((key) => isObject(key) && !expires(view, key)).length;
+  const isMuch = unexpected > LACKING_LIMIT && unexpected > mirrors * LACKING_FRACTION;
   const isBraked = isMuch || (lost > 0 && !isSameLog);
   return { conflicts, shadowed, wanted, lacking, isBraked, unknown: [...unknown] };
 }

@@ -22,6 +22,7 @@ import {
   readOrigin,
   runsElsewhere,
 } from '../../../objects/federation/mirror-origins.ts';
+import { assignmentOf, HOME_ZONE } from '../../../objects/federation/job-assignments.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import type { Change } from './change-stream.ts';
@@ -77,7 +78,8 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
       if (isOptionalKind(key.kind)) kinds.add(key.kind);
       taken.set(namespaceOf(key), { zone: origin.home, kinds });
     }
-    const isRunThere = RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true;
+    const followsHome = assignmentOf(records, key.kind, object)?.zone === HOME_ZONE;
+    const isRunThere = RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true && !followsHome;
     // Do not start a workload that another zone may still be running.
     if (sharing?.isHome === true && isRunThere) {
       const home = runningZone(records, key.kind, object) ?? origin.home;

@@ -18,6 +18,8 @@ import type { AllocationContext } from '../../../objects/routing/service-address
 import { withStatusOf } from '../../../objects/store/proposed-writes.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
+import { ownZone } from '../../../objects/federation/charter.ts';
+import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
 import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
 import {
   isOptionalKind,
@@ -226,10 +228,12 @@ function updateStep(
   isActedOnHere: boolean,
 ): MirrorStep | string {
   const { status } = present as { readonly status?: unknown };
+  const assigned = assignmentOf(here.records, kind, present)?.zone;
+  const isRunHere = assigned === undefined ? isActedOnHere : assigned === ownZone(here.records);
   const mirror = mirrorOf(
     here.view.kinds(),
     kind,
-    isActedOnHere ? withStatus(original, status) : original,
+    isRunHere ? withStatus(original, status) : original,
     present,
   );
   if (typeof mirror === 'string') return mirror;

@@ -4,6 +4,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { inactiveValues } from '../../../kinds/skein/placement-confirmation.ts';
 import { sharingOf } from '../../../objects/federation/charter.ts';
+import { zonesWithoutAssignments } from '../../../objects/federation/job-assignments.ts';
 import { localReport } from '../../../objects/federation/local-objects.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { registriesReport, spreadImagesOf } from '../../../objects/federation/spread-images.ts';
@@ -82,6 +83,17 @@ export function imagesCondition(
   const { name, zone } = used.get(ignored.name)!;
   const message = `${zone} and ${ignored.zone} have loaded different images as ${name}, and all zones run that of ${zone}: unload one of them, or use a new tag`;
   return { status: 'False', reason: 'Diverged', message };
+}
+
+/** Undefined unless `jobs: anywhere` waits for the upgrade of a zone. */
+export function jobsCondition(
+  records: StoreView,
+  { metadata, spec }: Stored<'Placement'>,
+): PlacementCondition | undefined {
+  const zones = zonesWithoutAssignments(records, metadata?.namespace ?? '');
+  if (spec?.jobs !== 'anywhere' || zones.length === 0) return undefined;
+  const message = `jobs: anywhere is inactive, and new Jobs run in the home zone, until ${zones.join(', ')} reports that it supports the setting: upgrade that zone, and run \`skein upgrade finish\` there`;
+  return { status: 'False', reason: 'UpgradeNeeded', message };
 }
 
 /** Undefined if Skein acts on all values of the Placement. */

@@ -18,7 +18,12 @@ import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import type { MirrorConflict, NameList } from './mirror-conflict.ts';
 import { conflictOf, conflictsPrefix, listed, needsKey, needsPrefix } from './mirror-conflict.ts';
-import { activeCondition, imagesCondition, spreadCondition } from './placement-conditions.ts';
+import {
+  activeCondition,
+  imagesCondition,
+  jobsCondition,
+  spreadCondition,
+} from './placement-conditions.ts';
 import { spreadOf } from './spreading.ts';
 import { volumeCondition } from './volume-status.ts';
 
@@ -136,6 +141,7 @@ function reconcile(view: ObjectView, records: StoreView, key: string, nowMs: num
     Volumes: volumeCondition(view, records, namespace),
     Spread: spreadCondition(records, namespace),
     Active: activeCondition(placement),
+    Jobs: jobsCondition(records, placement),
     Images: imagesCondition(view, records, namespace),
   };
   const conditions = Object.entries(others).reduce(

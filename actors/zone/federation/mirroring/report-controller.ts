@@ -69,7 +69,7 @@ function reconcile(view: ObjectView, records: StoreView, namespace: string): Pla
 
 /** Status updates and the objects of controllers, which are most changes, alter no report. */
 function mayAlterReport({ kind, object, previous }: ObjectChange): boolean {
-  if (kind === 'ServiceAccount') return true;
+  if (kind === 'ServiceAccount' || kind === 'Placement') return true;
   const isWorkload = (WORKLOAD_KINDS as readonly string[]).includes(kind);
   if (!isWorkload && !mayStay(kind)) return false;
   const isOwned = [object, previous].map(

@@ -11,6 +11,7 @@ import {
   sharingOf,
 } from '../../../objects/federation/charter.ts';
 import { syncedNamespacesPrefix } from '../../../objects/federation/home-zone.ts';
+import { parseAssignmentKey, wasPassedOn } from '../../../objects/federation/job-assignments.ts';
 import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
 import { ALL_COUNTS_PREFIX, distributionPrefix } from '../../../objects/federation/zone-records.ts';
 import type { Change } from './change-stream.ts';
@@ -36,11 +37,19 @@ export function staleRecords(view: ObjectView, records: StoreView): readonly Cha
     key.startsWith(reportsPrefix(zone, namespace)) &&
     !(Object.hasOwn(zones, zone) && Object.hasOwn(zones, self)) &&
     view.get('Namespace', '', namespace) !== undefined;
+  /** This zone must not forget that another zone runs a workload which it still has. */
+  const isPassedOn = (key: string, zone: string): boolean => {
+    const about = zone === self ? parseAssignmentKey(key) : undefined;
+    const workload = about && view.get(about.kind, about.namespace, about.name);
+    return workload !== undefined && wasPassedOn(records, about!.kind, workload);
+  };
   const stale = [
     ...BY_NAMESPACE.flatMap(under).filter(({ path }) => sharingOf(records, path[0]!) === undefined),
     ...BY_ZONE.flatMap(under).filter(
       ({ key, path: [zone = '', namespace = ''] }) =>
-        !isSharedWith(records, namespace, zone) && !isLastReport(key, zone, namespace),
+        !isSharedWith(records, namespace, zone) &&
+        !isLastReport(key, zone, namespace) &&
+        !isPassedOn(key, zone),
     ),
   ];
   const synced = under(syncedNamespacesPrefix).flatMap(

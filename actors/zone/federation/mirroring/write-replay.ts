@@ -4,6 +4,7 @@
 //                      |--object unchanged at the new home zone--> written there, with its revision as precondition
 //                      '--object changed, or write refused--> retained for users, with the reason
 
+import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
@@ -11,6 +12,7 @@ import type { KindId, KindNames, KubernetesObject, ObjectKey } from '../../../ki
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
 import { CLAIM_ZONES } from '../../../objects/federation/claim-zones.ts';
+import { assignmentId, ORIGINAL_UID } from '../../../objects/federation/job-assignments.ts';
 import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import {
   mirroredKinds,
@@ -137,11 +139,19 @@ function planCreation({ view, records, key, edit: { home } }: Replay): PlannedWr
   }
   const portable = mirrorOf(view.kinds(), kind, present, undefined);
   if (typeof portable === 'string') return portable;
+  if (kind === 'Job') return { object: replayedJob(portable as Job) };
   if (kind !== 'PersistentVolumeClaim' || !hasVolume(present as PersistentVolumeClaim))
     return { object: portable };
   // Otherwise the new home zone would provision an empty volume.
   const annotations = { [CLAIM_ZONES]: ownZone(records) ?? '', ...portable.metadata?.annotations };
   return { object: { ...portable, metadata: { ...portable.metadata, annotations } } };
+}
+
+/** The Job gets another uid in the new home zone, but its pods and its assignment refer to the first one. */
+function replayedJob(job: Job): Job {
+  const annotations = { ...job.metadata?.annotations, [ORIGINAL_UID]: assignmentId('Job', job) };
+  const spec = { ...job.spec!, manualSelector: true };
+  return { ...job, metadata: { ...job.metadata, annotations }, spec };
 }
 
 function planChange({ view, records, at, key, edit }: Replay): PlannedWrite {

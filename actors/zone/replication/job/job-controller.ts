@@ -32,7 +32,7 @@ export const BURST_LIMIT = 100;
 /** The value of `managedBy` for Jobs that this controller runs. */
 const OWN_NAME = 'kubernetes.io/job-controller';
 
-const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? OWN_NAME) === OWN_NAME;
+export const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? OWN_NAME) === OWN_NAME;
 
 /** Deletes a finished Job, after its pods, when its ttlSecondsAfterFinished are over. */
 function reconcileFinished(view: ObjectView, job: Stored<'Job'>, nowMs: number): Plan {

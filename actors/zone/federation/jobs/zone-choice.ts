@@ -1,0 +1,38 @@
+// Chooses the zone for a Job from capacity offers: the cheapest zone in which all its parallel pods fit. Pure.
+
+import type { Job } from 'kubernetes-types/batch/v1.d.ts';
+import { countOf, OFFER_REPLICAS_LIMIT } from '../../../objects/federation/capacity-offers.ts';
+import type { Offer } from '../../../objects/federation/capacity-offers.ts';
+
+/** How many pods the Job runs at once. */
+export const podsAtOnce = ({ spec }: Job): number =>
+  Math.max(
+    1,
+    Math.min(spec?.parallelism ?? 1, spec?.completions ?? Infinity, OFFER_REPLICAS_LIMIT),
+  );
+
+export interface ZoneChoice {
+  /** The candidates. Among equals, the earlier zone wins. */
+  readonly zones: readonly string[];
+  /** The offers for `count` pods, from the zones that responded. */
+  readonly offers: ReadonlyMap<string, Offer>;
+  readonly count: number;
+  readonly ignoresPrices: boolean;
+}
+
+/** If the Job fits nowhere whole, the zone that fits most of its pods; undefined if no pod fits anywhere. */
+export function chooseZone({
+  zones,
+  offers,
+  count,
+  ignoresPrices,
+}: ZoneChoice): string | undefined {
+  return zones
+    .map((zone) => {
+      const fits = offers.get(zone)?.fits ?? [];
+      const cost = fits.reduce((sum, tranche) => sum + tranche.count * tranche.price, 0);
+      return { zone, pods: Math.min(count, countOf(fits)), cost: ignoresPrices ? 0 : cost };
+    })
+    .filter(({ pods }) => pods > 0)
+    .sort((a, b) => b.pods - a.pods || a.cost - b.cost)[0]?.zone;
+}

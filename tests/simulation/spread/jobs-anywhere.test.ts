@@ -1,0 +1,196 @@
+// `jobs: anywhere` with whole peers in three zones. Each test ends with the verdict of the checker in job-zones.ts.
+
+import assert from 'node:assert/strict';
+import { ALL_COUNTS_PREFIX } from '../../../actors/objects/federation/zone-records.ts';
+import { stoppingWith } from '../../../actors/zone/federation/distribution/stopping-workloads.ts';
+import { explainRemoteJob } from '../../../actors/zone/federation/jobs/job-explanation.ts';
+import { prefixEnd } from '../../../consensus/index.ts';
+import { CRON_JOBS, cronJob, jobSpec, openJobZones } from '../jobs/job-zones.ts';
+import type { JobZones } from '../jobs/job-zones.ts';
+import { CLAIMS, claimSpec, JOBS, PLACEMENTS } from '../zones/shop.ts';
+import { ZONES } from '../zones/three-zones.ts';
+
+describe('Jobs that run in any zone', () => {
+  let world: JobZones;
+  afterEach(() => assert.deepEqual(world.violations, []));
+
+  const submit = (name: string, spec: object, zone?: string) =>
+    world.send('POST', JOBS, { metadata: { name }, spec }, zone);
+  const started = async (name: string): Promise<readonly string[]> => {
+    await world.until(`${name} starts`, () => world.starts.has(name));
+    return world.starts.get(name)!;
+  };
+  const setPlacement = (spec: object, zone?: string) =>
+    world.send('PATCH', `${PLACEMENTS}/placement`, { spec }, zone);
+  const fires = (name: string, count: number) => {
+    const wanted = world.runsOf(name).length + count;
+    return world.until(`${name} fires`, () => world.runsOf(name).length >= wanted, 300_000);
+  };
+  const hasEvent = (zone: string, reason: string): boolean =>
+    world
+      .view(zone)
+      .list('Event', 'shop')
+      .some((event) => event.reason === reason);
+
+  it('run in the cheapest zone, show their status everywhere, and expire without a trace', async () => {
+    world = await openJobZones(1);
+    const { warnings } = await submit(
+      'sum',
+      jobSpec(5_000, { ttlSecondsAfterFinished: 10 }),
+      'office',
+    );
+    assert.deepEqual(warnings, []);
+    assert.deepEqual(await started('sum'), ['paris']);
+    await world.until('all show it complete', () => world.isComplete('sum'));
+    for (const zone of ZONES)
+      assert.equal(world.job(zone, 'sum')?.metadata?.annotations?.['skein.dev/runs-in'], 'paris');
+    const isClean = (zone: string): boolean =>
+      world.job(zone, 'sum') === undefined &&
+      world.view(zone).list('Pod', 'shop').length === 0 &&
+      !world
+        .peer(zone)
+        .store.view.range(ALL_COUNTS_PREFIX, prefixEnd(ALL_COUNTS_PREFIX))
+        .kvs.some(({ key }) => key.endsWith('/sum'));
+    await world.until('nothing is left', () => ZONES.every(isClean));
+  });
+
+  it('move while no pod is scheduled, avoid an evacuated zone, and stay with their claims', async () => {
+    world = await openJobZones(2);
+    await submit('picky', jobSpec(1_000, {}, { nodeSelector: { disk: 'fast' } }));
+    await world.until(
+      'it waits in the home zone',
+      () => world.view('aws').list('Pod', 'shop').length === 1,
+    );
+    const labels = { disk: 'fast' };
+    await world.send('PATCH', '/api/v1/nodes/office-p01', { metadata: { labels } }, 'office');
+    assert.deepEqual(await started('picky'), ['office']);
+    await world.until('it completes', () => world.isComplete('picky'));
+    assert.equal(world.job('aws', 'picky')?.status?.failed, undefined);
+    assert.deepEqual(world.view('aws').list('Pod', 'shop'), []);
+
+    await world.evacuate('paris');
+    await submit('second', jobSpec(1_000));
+    assert.deepEqual(await started('second'), ['office']);
+
+    const metadata = { name: 'data', annotations: { 'skein.dev/zones': 'paris' } };
+    await world.send('POST', CLAIMS, { metadata, spec: claimSpec });
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+    await submit('reader', jobSpec(1_000, {}, { volumes }));
+    assert.deepEqual(await started('reader'), ['paris']);
+  });
+
+  it('are assigned when resumed, and stay in that zone when suspended later', async () => {
+    world = await openJobZones(3);
+    const suspend = (value: boolean) =>
+      world.send('PATCH', `${JOBS}/nap`, { spec: { suspend: value } }, 'office');
+    await submit('nap', jobSpec(20_000, { suspend: true }));
+    await world.zones.pass(5_000);
+    await suspend(false);
+    assert.deepEqual(await started('nap'), ['paris']);
+    world.interrupted.add('nap');
+    await suspend(true);
+    await world.setPrices({ paris: 9 });
+    await world.zones.pass(40_000);
+    await suspend(false);
+    await world.until('it completes', () => world.isComplete('nap'));
+    assert.deepEqual(world.starts.get('nap'), ['paris', 'paris']);
+  });
+
+  it('wait for a lost zone and say so, and hold back a CronJob with Forbid but not with Replace', async () => {
+    world = await openJobZones(4);
+    for (const policy of ['Forbid', 'Replace'])
+      await world.send(
+        'POST',
+        CRON_JOBS,
+        cronJob(policy.toLowerCase(), 3_600_000, { concurrencyPolicy: policy }),
+      );
+    await fires('forbid', 1);
+    await submit('long', jobSpec(200_000));
+    await started('long');
+    world.isolate('paris');
+    await fires('replace', 2);
+    const records = world.peer('office').store.view;
+    const job = world.view('office').get('Job', 'shop', 'long')!;
+    assert.ok(job.status?.conditions?.some(({ type }) => type === 'ZoneUnreachable'));
+    assert.match(explainRemoteJob(records, job)!, /waits for zone paris/);
+    const [blocking] = world.runsOf('forbid');
+    const stops = (zone: string) =>
+      stoppingWith(world.view('office'), records, zone).map(({ name }) => name);
+    assert.deepEqual([stops('paris'), stops('aws')], [[blocking, 'long'], []]);
+    assert.ok(hasEvent('aws', 'BlockedByLostZone'));
+    await world.send('DELETE', `${JOBS}/${blocking}?propagationPolicy=Background`);
+    await world.until('it fires again', () => world.runsOf('forbid').length === 2);
+    world.zones.heal();
+    await world.until('it completes', () => world.isComplete('long'));
+  });
+
+  it('are fired by the next home zone, which keeps the history limit and takes manual runs', async () => {
+    world = await openJobZones(5);
+    await world.send('POST', CRON_JOBS, cronJob('tick', 1_000, { successfulJobsHistoryLimit: 2 }));
+    await fires('tick', 2);
+    world.isolate('aws');
+    await submit('offline', jobSpec(1_000));
+    await fires('tick', 3);
+    assert.ok(hasEvent('aws', 'NoMajority'));
+    world.zones.heal();
+    await world.until('the Job of the former home zone is replayed', () =>
+      world.isComplete('offline'),
+    );
+    await fires('tick', 1);
+    const minutes = world.runsOf('tick').map((name) => Number(name.slice(5)));
+    assert.equal(minutes.at(-1)! - minutes[0]!, minutes.length - 1, 'no run is missed');
+    const kept = [...world.runsOf('tick').slice(-2), 'offline'].sort().join();
+    const namesIn = (zone: string): string =>
+      world
+        .view(zone)
+        .list('Job', 'shop')
+        .map(({ metadata }) => metadata?.name)
+        .sort()
+        .join();
+    await world.until('two runs are kept', () => ZONES.every((zone) => namesIn(zone) === kept));
+
+    const { uid } = world.view('aws').get('CronJob', 'shop', 'tick')!.metadata!;
+    const ownerReferences = [
+      { apiVersion: 'batch/v1', kind: 'CronJob', name: 'tick', uid, controller: true },
+    ];
+    await world.send('POST', JOBS, {
+      metadata: { name: 'manual', ownerReferences },
+      spec: jobSpec(1_000),
+    });
+    assert.deepEqual(await started('manual'), ['paris']);
+    await world.until('it completes', () => world.isComplete('manual'));
+    await world.send('DELETE', `${CRON_JOBS}/tick`);
+    await world.until('its Jobs are gone', () =>
+      ZONES.every((zone) => namesIn(zone) === 'offline'),
+    );
+  });
+
+  it('leave a CronJob in its zone until that zone has seen the setting', async () => {
+    world = await openJobZones(6, 'home');
+    await world.send('POST', CRON_JOBS, cronJob('tick', 1_000));
+    world.isolate('aws');
+    await world.until('the home zone moves', () => world.homeIn('office') !== 'aws');
+    await world.zones.pass(5_000);
+    await setPlacement({ jobs: 'anywhere' }, 'office');
+    await fires('tick', 2);
+    assert.deepEqual(new Set([...world.starts.values()].flat()), new Set(['aws']));
+    world.zones.heal();
+    await fires('tick', 2);
+    assert.deepEqual([...world.starts.values()].at(-1), ['paris']);
+  });
+
+  it('are not run again by a former home zone that lost the namespace while it was away', async () => {
+    world = await openJobZones(7);
+    await world.send('POST', CRON_JOBS, cronJob('tick', 1_000));
+    await submit('long', jobSpec(300_000));
+    await started('long');
+    world.powerOff('aws');
+    await world.until('the home zone moves', () => world.homeIn('office') !== 'aws');
+    await world.zones.pass(5_000);
+    await setPlacement({ zones: ['office', 'paris'] }, 'office');
+    await world.zones.pass(10_000);
+    world.powerOn('aws');
+    await fires('tick', 2);
+    assert.equal(world.homeIn('aws'), undefined);
+  });
+});
