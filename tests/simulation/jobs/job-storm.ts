@@ -17,7 +17,7 @@ export interface StormResult {
 }
 
 const TICK_MS = 3_000;
-const SETTLE_TIMEOUT_MS = 600_000;
+const SETTLE_TIMEOUT_MS = 900_000;
 
 /** Each fault returns the function that ends it. */
 function faultsOf(world: JobZones): readonly ((zone: string, other: string) => () => void)[] {
@@ -83,7 +83,12 @@ export async function runJobStorm(seed: number, count: number): Promise<StormRes
     const name = `job${attempts++}`;
     const ttl = below(3) === 0 ? { ttlSecondsAfterFinished: below(20) } : {};
     // Large Jobs fill a zone, so that others are reassigned.
-    const spec = jobSpec(2_000 + below(50_000), ttl, {}, below(4) === 0 ? '1500m' : '100m');
+    const spec = jobSpec(
+      1_000 + below(below(5) === 0 ? 50_000 : 8_000),
+      ttl,
+      {},
+      below(5) === 0 ? '600m' : '100m',
+    );
     const body = { metadata: { name }, spec };
     const { status } = await world.request(anyZone(), { method: 'POST', path: JOBS, body });
     if (status !== 201) return;

@@ -5,10 +5,19 @@ import { ALL_COUNTS_PREFIX } from '../../../actors/objects/federation/zone-recor
 import { stoppingWith } from '../../../actors/zone/federation/distribution/stopping-workloads.ts';
 import { explainRemoteJob } from '../../../actors/zone/federation/jobs/job-explanation.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
+import { runJobStorm } from '../jobs/job-storm.ts';
 import { CRON_JOBS, cronJob, jobSpec, openJobZones } from '../jobs/job-zones.ts';
 import type { JobZones } from '../jobs/job-zones.ts';
 import { CLAIMS, claimSpec, JOBS, PLACEMENTS } from '../zones/shop.ts';
 import { ZONES } from '../zones/three-zones.ts';
+
+describe('Jobs in a storm', () => {
+  it('start once and in one zone, with the faults of seed 1', async () => {
+    const { violations, started } = await runJobStorm(1, 40);
+    assert.deepEqual(violations, []);
+    assert.ok(Object.values(started).every((count) => count > 0));
+  });
+});
 
 describe('Jobs that run in any zone', () => {
   let world: JobZones;
@@ -89,9 +98,13 @@ describe('Jobs that run in any zone', () => {
     assert.deepEqual(await started('nap'), ['paris']);
     world.interrupted.add('nap');
     await suspend(true);
-    await world.setPrices({ paris: 9 });
-    await world.zones.pass(40_000);
+    const cordon = (unschedulable: boolean) =>
+      world.send('PATCH', '/api/v1/nodes/paris-p01', { spec: { unschedulable } }, 'paris');
+    await cordon(true);
+    await world.zones.pass(5_000);
     await suspend(false);
+    await world.zones.pass(40_000);
+    await cordon(false);
     await world.until('it completes', () => world.isComplete('nap'));
     assert.deepEqual(world.starts.get('nap'), ['paris', 'paris']);
   });
@@ -162,6 +175,64 @@ describe('Jobs that run in any zone', () => {
     await world.send('DELETE', `${CRON_JOBS}/tick`);
     await world.until('its Jobs are gone', () =>
       ZONES.every((zone) => namesIn(zone) === 'offline'),
+    );
+  });
+
+  it('do not fire again a run that the lost home zone had not mirrored', async () => {
+    world = await openJobZones(8);
+    await world.send('POST', CRON_JOBS, cronJob('rare', 1_000, { schedule: '*/2 * * * *' }));
+    await world.zones.until('it fires', () => world.view('aws').list('Job').length > 0, 120_000);
+    world.powerOff('aws');
+    await world.zones.pass(50_000);
+    world.powerOn('aws');
+    await world.until('the run is replayed', () =>
+      world.runsOf('rare').some((name) => world.isComplete(name)),
+    );
+    await world.zones.pass(10_000);
+    assert.ok(hasEvent(world.homeIn('office')!, 'MissSchedule'), 'the run was not skipped');
+  });
+
+  it('count the runs of the former home zone for Forbid', async () => {
+    world = await openJobZones(9);
+    await world.send(
+      'POST',
+      CRON_JOBS,
+      cronJob('slow', 3_600_000, { concurrencyPolicy: 'Forbid' }),
+    );
+    await fires('slow', 1);
+    world.powerOff('aws');
+    await world.zones.pass(70_000);
+    assert.notEqual(world.homeIn('office'), 'aws');
+    assert.equal(world.runsOf('slow').length, 1, 'Forbid was ignored');
+  });
+
+  it('expire only in the home zone, so that their result survives a partition', async () => {
+    world = await openJobZones(10);
+    await submit('brief', jobSpec(15_000, { ttlSecondsAfterFinished: 0 }));
+    await started('brief');
+    world.isolate('paris');
+    await world.zones.pass(20_000);
+    assert.ok(world.job('paris', 'brief') !== undefined, 'the result is gone');
+    world.zones.heal();
+    await world.until('it expires', () => ZONES.every((zone) => !world.job(zone, 'brief')));
+  });
+
+  it('fail instead of starting again when a home zone that never knew them had them deleted', async () => {
+    world = await openJobZones(11);
+    world.isolate('office');
+    await submit('orphan', jobSpec(600_000));
+    assert.deepEqual(await started('orphan'), ['paris']);
+    // An evacuated zone does not become the home zone, although it has mirrored furthest.
+    await world.evacuate('paris');
+    await world.zones.pass(1_000);
+    world.zones.heal();
+    world.isolate('aws');
+    await world.until('paris deletes it', () => world.job('paris', 'orphan') === undefined);
+    world.zones.heal();
+    await world.until('it fails', () =>
+      ZONES.every(
+        (zone) => world.job(zone, 'orphan')?.status?.conditions?.[1]?.reason === 'RunLost',
+      ),
     );
   });
 

@@ -1,0 +1,87 @@
+// The safety rules of `jobs: anywhere`, each with the edit that leaves it out and the seeded test that must then fail.
+//
+// This file is also a module loader hook, which applies the edit of the rule in SKEIN_WITHOUT to the compiled program.
+
+import type { LoadHook } from 'node:module';
+
+export interface SafetyRule {
+  readonly file: string;
+  readonly edit: readonly [from: string, to: string];
+  /** A part of the name of a test in spread/jobs-anywhere.test.ts, and what its failure says. */
+  readonly test: string;
+  readonly finds: RegExp;
+}
+
+const RAN_TWICE = /at once|and again in/;
+
+export const SAFETY_RULES: Readonly<Record<string, SafetyRule>> = {
+  'only the assigned zone runs a Job': {
+    file: 'assigned-work.js',
+    edit: ['if (!mayRun(records, job, assigned))', 'if (!assigned && !mayRun(records, job))'],
+    test: 'in a storm',
+    finds: RAN_TWICE,
+  },
+  'a Job with a pod on a node never moves': {
+    file: 'assigned-work.js',
+    edit: ["(spec?.nodeName ?? '') !== ''", 'false'],
+    test: 'in a storm',
+    finds: RAN_TWICE,
+  },
+  'a start is recorded': {
+    file: 'assignment-controller.js',
+    edit: ["held.state !== 'started' &&", ''],
+    test: 'when resumed',
+    finds: RAN_TWICE,
+  },
+  'a zone remembers a Job whose mirror was deleted': {
+    file: 'assignment-controller.js',
+    edit: ['if (isNeeded)', 'if (false)'],
+    test: 'fail instead',
+    finds: RAN_TWICE,
+  },
+  'a zone that loses the namespace remembers what it passed on': {
+    file: 'stale-records.js',
+    edit: ['!isPassedOn(key, zone)', 'true'],
+    test: 'lost the namespace',
+    finds: RAN_TWICE,
+  },
+  'only the home zone expires a Job': {
+    file: 'assigned-work.js',
+    edit: ['return isHome ||', 'return true ||'],
+    test: 'expire only',
+    finds: /the result is gone/,
+  },
+  'a run needs a majority': {
+    file: 'schedule-votes.js',
+    edit: ['isQuorum(charter, agreeing)', 'true'],
+    test: 'next home zone',
+    finds: RAN_TWICE,
+  },
+  'a zone votes for a time only once': {
+    file: 'schedule-votes.js',
+    edit: ['dueMs > earlierMs', 'true'],
+    test: 'not fire again',
+    finds: RAN_TWICE,
+  },
+  'only its own zone releases a CronJob': {
+    file: 'following-cron-jobs.js',
+    edit: ['!runsElsewhere(records, key)', 'true'],
+    test: 'leave a CronJob',
+    finds: RAN_TWICE,
+  },
+  'a new home zone adopts the runs first': {
+    file: 'following-cron-jobs.js',
+    edit: ['ownership.length > 0', 'false'],
+    test: 'count the runs',
+    finds: /Forbid was ignored/,
+  },
+};
+
+export const load: LoadHook = async (url, context, nextLoad) => {
+  const loaded = await nextLoad(url, context);
+  const { file, edit } = SAFETY_RULES[process.env['SKEIN_WITHOUT'] ?? '']!;
+  if (!url.endsWith(`/${file}`)) return loaded;
+  const source = Buffer.from(loaded.source as Uint8Array).toString();
+  if (!source.includes(edit[0])) throw new Error(`${file} no longer contains ${edit[0]}`);
+  return { ...loaded, source: source.replace(...edit) };
+};
