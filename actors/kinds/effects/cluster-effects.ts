@@ -112,6 +112,7 @@ export const CLUSTER_EFFECTS: EffectTable = {
   'skein.dev/v1.AlertReceiverSpec': { 'zone/health': 'from secret severity to type url' },
   'skein.dev/v1.Placement': { 'zone/federation': 'spec' },
   'skein.dev/v1.PlacementSpec': {
-    'zone/federation': 'atLeast budgetPerHour maxDataLoss prefer rebalance singleWriters zones',
+    'zone/federation':
+      'atLeast budgetPerHour jobs maxDataLoss prefer rebalance singleWriters zones',
   },
 };

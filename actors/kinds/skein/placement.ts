@@ -119,6 +119,7 @@ function validateSpec({
   maxDataLoss,
   rebalance,
   budgetPerHour,
+  jobs,
 }: Readonly<PlacementSpec>): readonly FieldError[] {
   return [
     ...(zones === undefined ? [] : validateZones(zones)),
@@ -135,6 +136,7 @@ function validateSpec({
     ),
     ...oneOf('spec.rebalance', rebalance, ['never', 'slowly']),
     ...notNegative('spec.budgetPerHour', budgetPerHour),
+    ...(jobs === undefined ? [] : oneOf('spec.jobs', jobs, ['home', 'anywhere'])),
   ];
 }
 

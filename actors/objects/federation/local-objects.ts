@@ -17,6 +17,7 @@ import type { NamespaceReport } from './namespace-reports.ts';
 import { MIRROR_ANNOTATION, mirrorModeIn } from './optional-kinds.ts';
 import { spreadRowOf } from './spread-kinds.ts';
 import { writersOfWorkload } from './writers.ts';
+import { isAssignable } from './job-assignments.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -45,7 +46,11 @@ export function staysHere(records: Records, kind: KindId, object: KubernetesObje
   const key = objectKey(kind, object);
   if (!mayStay(kind) || controllerOf(object) !== undefined) return false;
   if (RUNS_ONCE.has(kind))
-    return !runsElsewhere(records, key) && !usesGeoClaims(records, key, object);
+    return (
+      !runsElsewhere(records, key) &&
+      !usesGeoClaims(records, key, object) &&
+      !isAssignable(records, kind, object)
+    );
   if (kind === 'Secret') return isTokenSecret(object as Secret);
   if (!isOptionalKind(kind)) return true;
   // The Endpoints that controllers write are no user's concern.

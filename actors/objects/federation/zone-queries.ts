@@ -14,7 +14,10 @@ export const zoneQuery = z.object({
    * `failover` is about the zone, `budget` about a PodDisruptionBudget, `metrics` about an autoscaler's pods, and
    * `volumes` about a standby's snapshots.
    */
-  query: z.enum(['failover', 'budget', 'metrics', 'volumes']),
+  query: z.enum(['failover', 'budget', 'metrics', 'volumes', 'schedule']),
+  /** `schedule` asks for a vote that the home zone of this term may trigger the CronJobs that are due at this time. */
+  term: z.int().optional(),
+  dueMs: z.int().optional(),
   namespace: z.string().max(253).default(''),
   name: z.string().max(253).default(''),
 });

@@ -10,6 +10,7 @@ import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
 import { ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import { movableWorkloads } from '../../../objects/federation/writer-status.ts';
 import { replicatedClaim, writersOf } from '../../../objects/federation/writers.ts';
+import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
 
 export interface StayingPod {
   readonly namespace: string;
@@ -55,6 +56,10 @@ function whyItStays(
   }
   if (claimNamesOf(pod).length > 0)
     return `its volume is in this zone, on ${pod.spec?.nodeName ?? 'no node yet'}`;
+  const job = owner?.kind === 'Job' ? view.get('Job', namespace, owner.name) : undefined;
+  const assigned = job && assignmentOf(records, 'Job', job);
+  if (assigned !== undefined)
+    return assigned.state === 'started' ? 'its Job has started here, and finishes here' : undefined;
   const set =
     owner?.kind === 'ReplicaSet' ? view.get('ReplicaSet', namespace, owner.name) : undefined;
   const isShared = set !== undefined && controllerOf(set)?.kind === 'Deployment';

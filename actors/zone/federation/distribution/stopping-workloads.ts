@@ -11,6 +11,7 @@ import { distributionOf } from '../../../objects/federation/zone-records.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { hasFinished, RUN_ONCE_KINDS } from './run-once-status.ts';
 import type { RunOnceKind } from './run-once-status.ts';
+import { lossOfAssigned } from '../jobs/job-explanation.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -20,7 +21,7 @@ export interface StoppingWorkload {
   readonly name: string;
   readonly why: string;
   readonly remedy: string;
-  /** Set if the workload moves with its geo-replicated volumes when the zone is evacuated. */
+  /** Set if an evacuation moves it, although it would stop if the zone were lost now. */
   readonly isMovable?: true;
 }
 
@@ -29,7 +30,7 @@ const REMEDIES: Readonly<Record<RunOnceKind, string>> = {
   StatefulSet:
     'use the storage class geo-replicated, or back up its volumes outside the zone; without data, run it as a Deployment',
   Job: 'create it again if the zone is lost',
-  CronJob: 'create it again if the zone is lost, or runs are skipped',
+  CronJob: 'let it follow the home zone: skein spread NAMESPACE --jobs anywhere',
   ReplicaSet: USE_DEPLOYMENT,
   ReplicationController: USE_DEPLOYMENT,
 };
@@ -40,9 +41,12 @@ function runOnceIn(view: ObjectView, records: Records, zone: string, namespace: 
       (workload): StoppingWorkload[] => {
         const { spec } = workload as { readonly spec?: { readonly replicas?: number } };
         const isIdle = spec?.replicas === 0 || hasFinished(workload as object);
-        if (isIdle || runningZone(records, kind, workload) !== zone) return [];
-        const why = 'it runs only in the zone that started it';
         const { name = '' } = workload.metadata ?? {};
+        const loss = lossOfAssigned(records, kind, workload, zone);
+        if (isIdle || loss === 'nothing') return [];
+        if (loss !== undefined) return [{ kind, namespace, name, ...loss }];
+        if (runningZone(records, kind, workload) !== zone) return [];
+        const why = 'it runs only in the zone that started it';
         return [{ kind, namespace, name, why, remedy: REMEDIES[kind] }];
       },
     ),

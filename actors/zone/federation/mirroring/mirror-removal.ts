@@ -22,6 +22,7 @@ import {
   readOrigin,
   runsElsewhere,
 } from '../../../objects/federation/mirror-origins.ts';
+import { assignmentOf, HOME_ZONE } from '../../../objects/federation/job-assignments.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { writersOfWorkload } from '../../../objects/federation/writers.ts';
@@ -79,7 +80,9 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
       if (isOptionalKind(key.kind)) kinds.add(key.kind);
       taken.set(namespaceOf(key), { zone: origin.home, kinds });
     }
-    const isRunThere = RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true && !followsVolumes;
+    const followsHome = assignmentOf(records, key.kind, object)?.zone === HOME_ZONE;
+    const isRunThere =
+      RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true && !followsHome && !followsVolumes;
     // Do not start a workload that another zone may still be running.
     if (sharing?.isHome === true && isRunThere) {
       const home = runningZone(records, key.kind, object) ?? origin.home;

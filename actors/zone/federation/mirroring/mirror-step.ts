@@ -17,9 +17,10 @@ import { allocateAddresses, releaseAddresses } from '../../../objects/routing/se
 import type { AllocationContext } from '../../../objects/routing/service-addresses.ts';
 import { withStatusOf } from '../../../objects/store/proposed-writes.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
-import { ownZone } from '../../../objects/federation/charter.ts';
 import { writersOfWorkload } from '../../../objects/federation/writers.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
+import { ownZone } from '../../../objects/federation/charter.ts';
+import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
 import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
 import {
   isOptionalKind,
@@ -229,12 +230,13 @@ function updateStep(
 ): MirrorStep | string {
   const { kind } = key;
   const { status } = present as { readonly status?: unknown };
-  const primary = writersOfWorkload(here.records, key)?.zone;
-  const runsHere = primary === undefined ? isActedOnHere : primary === ownZone(here.records);
+  const assigned =
+    assignmentOf(here.records, kind, present)?.zone ?? writersOfWorkload(here.records, key)?.zone;
+  const isRunHere = assigned === undefined ? isActedOnHere : assigned === ownZone(here.records);
   const mirror = mirrorOf(
     here.view.kinds(),
     kind,
-    runsHere ? withStatus(original, status) : original,
+    isRunHere ? withStatus(original, status) : original,
     present,
   );
   if (typeof mirror === 'string') return mirror;

@@ -76,7 +76,7 @@ function reconcile(view: ObjectView, records: StoreView, namespace: string): Pla
 
 /** Most changes are status updates or concern the objects of controllers, and alter no report. */
 function mayAlterReport({ kind, object, previous }: ObjectChange): boolean {
-  if (kind === 'ServiceAccount') return true;
+  if (kind === 'ServiceAccount' || kind === 'Placement') return true;
   if (listedAddresses(kind, object).join() !== listedAddresses(kind, previous).join()) return true;
   const isWorkload = (WORKLOAD_KINDS as readonly string[]).includes(kind);
   if (!isWorkload && !mayStay(kind)) return false;
