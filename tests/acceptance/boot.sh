@@ -26,6 +26,9 @@ fi
 mount -t tmpfs -o mode=755 none run
 mount -t tmpfs -o mode=755 none dev
 for name in null zero full random urandom tty; do cp -a "/dev/$name" dev/; done
+# Loop devices appear when they are first used, so the machine gets nodes for them in advance.
+mknod -m 600 dev/loop-control c 10 237
+for number in $(seq 0 63); do mknod -m 600 "dev/loop$number" b 7 "$number"; done
 mkdir dev/pts dev/shm
 mount -t devpts -o newinstance,ptmxmode=0666 none dev/pts
 ln -s pts/ptmx dev/ptmx

@@ -8,6 +8,7 @@ const SUITE = 'bookworm';
 const INSTALLED = ['systemd-sysv', 'dbus'];
 /** With their dependencies. `apt-get` on a test machine finds no other package. */
 const AVAILABLE = [
+  'btrfs-progs',
   'ca-certificates',
   'conntrack',
   'containerd',

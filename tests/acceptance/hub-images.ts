@@ -25,6 +25,9 @@ if [ ! -s "$PGDATA/PG_VERSION" ]; then
   echo "$POSTGRES_PASSWORD" > /tmp/password
   su postgres -c "${POSTGRES}/bin/initdb --auth=trust --pwfile=/tmp/password"
   echo 'host all all all scram-sha-256' >> "$PGDATA/pg_hba.conf"
+  for script in /docker-entrypoint-initdb.d/*.sql; do
+    [ ! -f "$script" ] || su postgres -c "${POSTGRES}/bin/postgres --single postgres" < "$script"
+  done
 fi
 exec su postgres -c "exec ${POSTGRES}/bin/postgres -c listen_addresses='*' -c jit=off"`;
 
@@ -35,6 +38,7 @@ http { access_log off; server { listen 80; root /www; } }`;
 const RECIPES: Readonly<Record<string, Recipe>> = {
   // The sandbox image of Debian's containerd.
   'pause:3.6': { config: '--config.cmd=sleep --config.cmd=2147483647' },
+  'library/busybox:uclibc': { config: '--config.cmd=sh' },
   'library/nginx:latest': {
     programs: ['/usr/sbin/nginx'],
     setUp: `mkdir -p etc/nginx var/lib/nginx var/log/nginx www
@@ -43,9 +47,11 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
     config: '--config.cmd=nginx --config.stopsignal=SIGQUIT',
   },
   'library/postgres:15': {
-    programs: ['postgres', 'initdb', 'psql', 'pg_isready'].map((name) => `${POSTGRES}/bin/${name}`),
+    programs: ['postgres', 'initdb', 'psql', 'pg_isready', 'pg_amcheck'].map(
+      (name) => `${POSTGRES}/bin/${name}`,
+    ),
     setUp: `cp -rL --parents /usr/share/postgresql /usr/share/zoneinfo/UTC \\
-        ${POSTGRES}/lib/plpgsql.so ${POSTGRES}/lib/dict_snowball.so .
+        ${POSTGRES}/lib/plpgsql.so ${POSTGRES}/lib/amcheck.so ${POSTGRES}/lib/dict_snowball.so .
       mkdir -p var/run; mkdir -m 1777 var/run/postgresql
       echo "$POSTGRES_ENTRYPOINT" > bin/entrypoint; chmod +x bin/entrypoint`,
     config:

@@ -13,10 +13,10 @@ import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import {
   chosenZones,
-  templateClaims,
   zoneRefusal,
   zonesWithVolume,
 } from '../../../objects/federation/claim-zones.ts';
+import { templateClaims } from '../../../objects/federation/template-claims.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import {
   assignmentId,

@@ -7,7 +7,7 @@ import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { endOf } from '../../replication/job/job-status.ts';
-import { isQuorum } from '../charter/quorum.ts';
+import { isQuorum } from '../../../objects/federation/quorum.ts';
 
 type Records = Pick<StoreView, 'get'>;
 

@@ -16,7 +16,7 @@ import { queryZones } from '../../../objects/federation/zone-queries.ts';
 import type { ZoneQueryPorts } from '../../../objects/federation/zone-queries.ts';
 import { readReport, updateRecord } from '../../../objects/federation/zone-records.ts';
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
-import { isQuorum } from '../charter/quorum.ts';
+import { isQuorum } from '../../../objects/federation/quorum.ts';
 
 /** How long the outcome of a ballot is reused, before the zones are asked again. */
 const BALLOT_RETRY_MS = 5_000;

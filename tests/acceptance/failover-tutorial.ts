@@ -1,0 +1,70 @@
+// Follows docs/tutorials/failover.md with a customer who places orders through a real resolver.
+
+import assert from 'node:assert/strict';
+import { checkLoss, longestPauseMs, missingOrders, startCustomer } from './order-checks.ts';
+import type { Customer, Loss } from './order-checks.ts';
+import { startResolver } from './resolver.ts';
+import type { Resolver } from './resolver.ts';
+import { addressOf } from './site.ts';
+import type { Site } from './site.ts';
+import { followTutorial } from './tutorial-run.ts';
+
+export const OUTAGE_LIMIT_MS = 90_000;
+export const LOSS_LIMIT_MS = 15_000;
+export const PAUSE_LIMIT_MS = 15_000;
+/** So many orders are placed before the power cut. */
+const FIRST_ORDERS = 30;
+
+export interface TutorialOutcome {
+  /** Keeps placing orders. */
+  readonly customer: Customer;
+  readonly loss: Loss;
+  readonly summary: string;
+}
+
+export async function followFailoverTutorial(site: Site): Promise<TutorialOutcome> {
+  const paris = site.machine('paris');
+  let resolver: Resolver;
+  let customer: Customer;
+  let loss: Loss;
+  let [offMs, outageMs, moveMs, pauseMs] = [0, 0, 0, 0];
+  const onLaptop: Site['onLaptop'] = (script) => resolver.onClient(script);
+  await followTutorial(
+    'failover',
+    { ...site, onLaptop },
+    {
+      'delegate the domain': async () => {
+        resolver = await startResolver(site, 'apps.example.org', [0, 1, 2].map(addressOf));
+      },
+      'start the customer': async () => {
+        customer = await startCustomer(site);
+        while (customer.orders().length < FIRST_ORDERS) await customer.orderAfter(Date.now());
+      },
+      'switch paris off': async () => {
+        offMs = Date.now();
+        await paris.powerOff();
+        outageMs = (await customer.orderAfter(Date.now())).confirmedMs - offMs;
+        assert.ok(outageMs < OUTAGE_LIMIT_MS, `orders failed for ${outageMs} ms`);
+      },
+      'count the lost orders': async () => {
+        loss = await checkLoss(site, 'london', customer.orders(), offMs);
+        assert.ok(loss.lostMs <= LOSS_LIMIT_MS, `${loss.lostMs} ms of orders are lost`);
+        assert.deepEqual(await resolver.resolve('orders.apps.example.org'), [1, 2].map(addressOf));
+      },
+      'switch paris on': paris.boot,
+      'find the lost orders': async () => {
+        assert.deepEqual(await missingOrders(site, 'paris', 'rescue', loss.orders), []);
+        moveMs = Date.now();
+      },
+      'check the move': async () => {
+        await customer.orderAfter(Date.now());
+        const orders = customer.orders();
+        assert.deepEqual(await missingOrders(site, 'paris', 'db-0', orders), loss.orders);
+        pauseMs = longestPauseMs(orders, moveMs);
+        assert.ok(pauseMs < PAUSE_LIMIT_MS, `orders paused for ${pauseMs} ms`);
+      },
+    },
+  );
+  const summary = `outage ${outageMs} ms, lost ${loss!.lostMs} ms, reported ${loss!.reportedMs} ms, move ${pauseMs} ms`;
+  return { customer: customer!, loss: loss!, summary };
+}
