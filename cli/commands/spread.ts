@@ -58,6 +58,13 @@ async function put<T>(client: Client, path: string, name: string, body: object):
   }
 }
 
+async function currentZones(client: Client, namespace: string): Promise<string[] | undefined> {
+  const { items } = await client.json<{ readonly items: readonly Placement[] }>({
+    path: placementsIn(namespace),
+  });
+  return items[0]?.spec.zones;
+}
+
 async function ensureNamespace(client: Client, name: string): Promise<void> {
   const path = '/api/v1/namespaces';
   try {
@@ -155,16 +162,24 @@ export const spreadCommand: Command = {
       path: '/apis/skein.dev/v1/zones',
     });
     const known = items.map(({ metadata }) => metadata?.name ?? '');
-    const zones = args
+    const named = args
       .text('over')
       ?.split(',')
       .map((zone) => zone.trim());
-    const stranger = zones?.find((zone) => !known.includes(zone));
+    const stranger = named?.find((zone) => !known.includes(zone));
     if (stranger !== undefined) {
       throw refused(
         `There is no zone ${JSON.stringify(stranger)}. Known zones: ${known.join(', ')}.`,
       );
     }
+    const settings = {
+      singleWriters: args.text('single-writers'),
+      maxDataLoss: args.text('max-data-loss'),
+      jobs: args.text('jobs'),
+    };
+    // Changing one of these settings must not spread the namespace to further zones.
+    const keepsZones = Object.values(settings).some((value) => value !== undefined);
+    const zones = named ?? (keepsZones ? await currentZones(client, namespace) : undefined);
     const isHome = ({ status }: ZoneObject): boolean =>
       status?.homeOf?.includes(namespace) === true;
     const home = items.find(isHome) ?? items.find(({ status }) => status?.state === 'here');
@@ -173,7 +188,7 @@ export const spreadCommand: Command = {
     const annotations = {
       ...(args.isSet('adopt') === true && { 'skein.dev/adopt': others.join(',') }),
       // The flag also confirms a value that release 0.2.0 has stored.
-      ...(args.text('single-writers') === 'move' && { 'skein.dev/confirm-singleWriters': 'move' }),
+      ...(settings.singleWriters === 'move' && { 'skein.dev/confirm-singleWriters': 'move' }),
     };
     const path = placementsIn(namespace);
     const placed = await put<Placement>(client, path, 'placement', {
@@ -183,9 +198,7 @@ export const spreadCommand: Command = {
       spec: {
         zones: zones ?? null,
         ...(args.text('prefer') && { prefer: args.text('prefer') }),
-        singleWriters: args.text('single-writers'),
-        maxDataLoss: args.text('max-data-loss'),
-        ...(args.text('jobs') && { jobs: args.text('jobs') }),
+        ...settings,
       },
     });
     if (args.isSet('no-admins') !== true) {

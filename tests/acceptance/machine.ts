@@ -16,6 +16,13 @@ const ENVIRONMENT = [
   'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
 ];
 
+/**
+ * Discards the unsynced writes of the machine's geo-replicated volumes, by the ioctl for a shutdown without a flush.
+ * Btrfs has it from Linux 6.19 on. The rest of the machine's disk keeps such writes, because the kernel is shared.
+ */
+const SHUT_DOWN_VOLUMES = `findmnt -rn -t btrfs -o SOURCE,TARGET | sed -n 's|^/dev/loop[0-9]* ||p' |
+  xargs -r perl -e 'for (@ARGV) { open(my $mount, "<", $_); ioctl($mount, 0x8004587d, my $flags = pack("L", 2)) or die $! }'`;
+
 export interface MachinePlan {
   readonly name: string;
   readonly directory: string;
@@ -100,8 +107,10 @@ export function createMachine(plan: MachinePlan): Machine {
     },
     powerOff: async () => {
       // The network namespace outlives its processes for a moment, and a kernel without power responds to nothing.
-      if (running !== undefined)
+      if (running !== undefined) {
         await tryShell('ip link set eth0 down', { inside: enter('--net') });
+        await tryShell(SHUT_DOWN_VOLUMES, { inside: inside() });
+      }
       const stopped = running?.stop();
       running = undefined;
       await stopped;

@@ -82,6 +82,16 @@ describe('spreading from the command line', () => {
     assert.equal(placement()?.metadata?.annotations?.[ADOPT], 'office');
   });
 
+  it('turns automatic failover on without spreading the namespace further', async () => {
+    const placed = () => api.fixture.options.objects.view.get('Placement', 'bank', PLACEMENT_NAME);
+    await api.skein(['spread', 'bank', '--over', 'paris']);
+    await api.skein(['spread', 'bank', '--single-writers', 'move', '--max-data-loss', '2m']);
+    const { zones: named, singleWriters, maxDataLoss } = placed()?.spec ?? {};
+    assert.deepEqual([named, singleWriters, maxDataLoss], [['paris'], 'move', '2m']);
+    const { err } = await api.skein(['spread', 'bank', '--max-data-loss', '60']);
+    assert.match(err, /maxDataLoss.*"60".*such as 60s/);
+  });
+
   it('names what it cannot do, and the remedy', async () => {
     const refused = await api.skein(['spread', 'shop', '--over', 'rome']);
     assert.deepEqual([refused.code, refused.out], [1, '']);

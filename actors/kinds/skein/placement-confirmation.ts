@@ -1,12 +1,12 @@
 // Placement values that a release has stored without effect. They stay inactive until the user confirms them, so that
-// an upgrade starts nothing by surprise. Writing such a value to a release in which it has an effect confirms it.
+// an upgrade starts nothing by surprise. Setting such a value now confirms it.
 
 import type { Placement } from './placement-fields.ts';
 
-/** The values that need a confirmation. Set `hasEffect` in the release that implements a value. */
+/** The values that need a confirmation. */
 const GUARDED = [
-  { field: 'rebalance', value: 'slowly', hasEffect: true },
-  { field: 'singleWriters', value: 'move', hasEffect: true },
+  { field: 'rebalance', value: 'slowly' },
+  { field: 'singleWriters', value: 'move' },
 ] as const;
 type Guarded = (typeof GUARDED)[number];
 
@@ -21,15 +21,12 @@ const isConfirmed = ({ metadata }: Placement, guarded: Guarded): boolean =>
 export const isActive = (placement: Placement | undefined, field: Guarded['field']): boolean =>
   placement !== undefined &&
   GUARDED.some(
-    (one) =>
-      one.field === field && one.hasEffect && isSet(placement, one) && isConfirmed(placement, one),
+    (one) => one.field === field && isSet(placement, one) && isConfirmed(placement, one),
   );
 
 export interface InactiveValue {
   readonly field: Guarded['field'];
   readonly value: string;
-  /** `Unconfirmed`: the user can activate the value. `NoEffect`: this release does not implement it. */
-  readonly reason: 'Unconfirmed' | 'NoEffect';
   /** Says why the value is inactive, and how to confirm it. */
   readonly message: string;
 }
@@ -37,13 +34,10 @@ export interface InactiveValue {
 /** The stored values on which Skein does not act. */
 export const inactiveValues = (placement: Placement): readonly InactiveValue[] =>
   GUARDED.filter((one) => isSet(placement, one) && !isActive(placement, one.field)).map((one) => {
-    const { field, value, hasEffect } = one;
+    const { field, value } = one;
     const command = `skein annotate placement placement -n ${placement.metadata?.namespace} --overwrite ${annotationOf(one)}=${value}`;
-    const why = hasEffect
-      ? `was stored when it had no effect, and stays inactive until you run \`${command}\``
-      : 'has no effect in this release';
-    const reason = hasEffect ? 'Unconfirmed' : 'NoEffect';
-    return { field, value, reason, message: `${field}: ${value} ${why}` };
+    const why = `was stored when it had no effect, and stays inactive until you run \`${command}\``;
+    return { field, value, message: `${field}: ${value} ${why}` };
   });
 
 /** Confirms the values that this write sets, and keeps earlier confirmations for as long as their values stay. */
@@ -51,7 +45,7 @@ export function confirmWritten(next: Placement, old?: Readonly<Placement>): void
   for (const one of GUARDED) {
     const isNew = old === undefined || !isSet(old, one);
     if (!isSet(next, one)) delete next.metadata?.annotations?.[annotationOf(one)];
-    else if (isNew ? one.hasEffect : isConfirmed(old, one))
+    else if (isNew || isConfirmed(old, one))
       ((next.metadata ??= {}).annotations ??= {})[annotationOf(one)] = one.value;
   }
 }

@@ -127,10 +127,7 @@ const KINDS: { readonly [K in KindName]?: WarningRule<ObjectTypes[K]> } = {
   EndpointSlice: (slice, old) => sliceWarnings(slice, old === undefined),
   NetworkPolicy: networkPolicyWarnings,
   Node: nodeWarnings,
-  Placement: (placement) =>
-    inactiveValues(placement).flatMap(({ reason, message }) =>
-      reason === 'Unconfirmed' ? message : [],
-    ),
+  Placement: (placement) => inactiveValues(placement).map(({ message }) => message),
   Secret: secretWarnings,
   ServiceAccount: (account, old) =>
     old?.metadata?.annotations?.[MOUNTABLE] === undefined

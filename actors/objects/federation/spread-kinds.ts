@@ -54,7 +54,8 @@ export const SPREAD_TABLE: readonly SpreadRow[] = [
   {
     handling: 'everywhere',
     kinds: ['PersistentVolumeClaim'],
-    effect: 'The volume is in one zone, and pods that mount it start only there.',
+    effect:
+      'The volume is in one zone, and pods that mount it start only there. One of the class `geo-replicated` has a standby in another zone.',
   },
   {
     handling: 'everywhere',
@@ -104,7 +105,8 @@ export const SPREAD_TABLE: readonly SpreadRow[] = [
   {
     handling: 'home',
     kinds: ['ReplicaSet', 'ReplicationController', 'StatefulSet'],
-    effect: 'It runs in the zone that was the home zone at its creation, and does not fail over.',
+    effect:
+      'It runs in the zone that was the home zone at its creation, and does not fail over. A StatefulSet with geo-replicated claims runs in their primary zone, and moves with them.',
     consequence: 'it does not fail over',
   },
   {

@@ -25,7 +25,7 @@ const zoneReport = z.object({
   protects: z.string().max(100).optional(),
   /** From a standby without recent snapshots: the reason. */
   problem: z.string().max(2_500).optional(),
-  /** The claims that hold, or are about to hold, the unreplicated data of this zone. */
+  /** The claims that hold the unreplicated data of this zone. */
   unreplicated: z.array(reportedName).max(16).readonly().optional(),
 });
 export type WritersReport = z.infer<typeof zoneReport>;

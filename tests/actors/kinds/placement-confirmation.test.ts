@@ -41,9 +41,11 @@ describe('a value of a Placement that needs a confirmation', () => {
     deepEqual(inactiveValues(written(placement(slowly, { [key]: value }), stored)), []);
   });
 
-  it('is not confirmed by a release in which it has no effect', () => {
-    const created = written(placement({ singleWriters: 'move' }));
-    deepEqual(created.metadata?.annotations, {});
-    match(inactiveValues(created)[0]!.message, /^singleWriters: move has no effect/);
+  it('fences no database that an earlier release stored with singleWriters: move', () => {
+    const move = { singleWriters: 'move' } as const;
+    const changed = written(placement({ ...move, atLeast: 3 }), placement(move));
+    equal(isActive(changed, 'singleWriters'), false);
+    match(inactiveValues(changed)[0]!.message, /^singleWriters: move was stored when/);
+    equal(isActive(written(placement(move)), 'singleWriters'), true);
   });
 });

@@ -17,12 +17,13 @@ export const geoClaim = (name: string) => ({
   spec: { ...claimSpec, storageClassName: GEO_CLASS },
 });
 
-export const database = (spec: object = {}) =>
-  workload('db', undefined, {
-    serviceName: 'db',
-    volumeClaimTemplates: [geoClaim('data')],
-    ...spec,
-  });
+/** It ignores the stop signal, so it writes until it is killed. */
+export function database(spec: object = {}) {
+  const set = workload('db', undefined, { volumeClaimTemplates: [geoClaim('data')], ...spec });
+  const containers = [{ name: 'main', image: 'none', command: ['simulate', 'stubborn'] }];
+  Object.assign(set.spec.template.spec, { containers, terminationGracePeriodSeconds: 3 });
+  return set;
+}
 
 export type GeoShop = Awaited<ReturnType<typeof openEmptyShop>>;
 

@@ -80,7 +80,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     rule: 'complete',
     says: 'a snapshot counts only once all of it has arrived',
-    edits: [['standby-volume.js', 'unwrap(received);', '']],
+    edits: [['standby-volume.js', 'unwrap(received);', 'if (!received.ok) return offer;']],
     episode: 'broken transfers',
     breaks: 'recovery',
     seed: 1,

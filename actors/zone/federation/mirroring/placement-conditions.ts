@@ -100,5 +100,5 @@ export function jobsCondition(
 export function activeCondition(placement: Stored<'Placement'>): PlacementCondition | undefined {
   const inactive = inactiveValues(placement);
   const message = inactive.map((value) => value.message).join('; ');
-  return inactive[0] && { status: 'False', reason: inactive[0].reason, message };
+  return inactive[0] && { status: 'False', reason: 'Unconfirmed', message };
 }

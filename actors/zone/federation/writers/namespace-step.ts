@@ -96,9 +96,17 @@ function reportOf(
   seen: StandbyObservation,
 ) {
   const writers = writersOf(store.view, namespace);
-  const unreplicated = view
-    .list('PersistentVolumeClaim', namespace)
-    .flatMap(({ metadata }) => (metadata?.annotations?.[UNREPLICATED_FROM] && metadata.name) || []);
+  const isCopying = (source: string): boolean => {
+    const [id = '', term] = source.split('/');
+    return (
+      seen.volumes.get(id)?.terms.includes(Number(term)) ??
+      view.get('PersistentVolume', '', id) !== undefined
+    );
+  };
+  const unreplicated = view.list('PersistentVolumeClaim', namespace).flatMap(({ metadata }) => {
+    const source = metadata?.annotations?.[UNREPLICATED_FROM];
+    return source === undefined || isCopying(source) ? [] : (metadata?.name ?? []);
+  });
   const lacksSpace = Object.values(writers?.claims ?? {}).some(
     (claim) => !view.get('PersistentVolume', '', claim.id) && !nodeForStandby(view, claim),
   );

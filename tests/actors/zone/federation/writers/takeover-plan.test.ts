@@ -1,0 +1,106 @@
+// When a standby takes over, what it reports as lost, and when a change of the charter voids the writers' confirmation.
+
+import { deepEqual, equal } from 'node:assert/strict';
+import type { Charter, Writers } from '../../../../../actors/objects/federation/charter.ts';
+import {
+  unreplicatedTerms,
+  withWriters,
+} from '../../../../../actors/objects/federation/writers.ts';
+import { snapshotName } from '../../../../../actors/objects/storage/geo-protocol.ts';
+import type { VolumeStatus } from '../../../../../actors/objects/storage/geo-protocol.ts';
+import { nextCharter } from '../../../../../actors/zone/federation/charter/next-charter.ts';
+import { nextWriters } from '../../../../../actors/zone/federation/writers/takeover-plan.ts';
+import { ok, unwrap } from '../../../../../runtime/index.ts';
+
+const claim = (id: string) => ({
+  id,
+  storage: '1Gi',
+  className: '',
+  accessModes: [],
+  reclaimPolicy: 'Delete',
+});
+const writers: Writers = {
+  zone: 'a',
+  standby: 'b',
+  claims: { one: claim('one'), two: claim('two') },
+  statefulSets: [],
+  fence: { maxDataLossMs: 60_000, version: 5 },
+};
+const entry = { cluster: '', membershipKey: '', apiAuthority: '', addresses: [] };
+const charter: Charter = {
+  epoch: 1,
+  version: 9,
+  voters: ['a', 'b', 'c'],
+  zones: { a: entry, b: entry, c: entry, d: entry },
+  namespaces: { shop: { home: 'c', term: 1, writers } },
+};
+
+const NOW_MS = 1_000_000;
+const snapshot = snapshotName(0, 500_000);
+const evidence = { freeAt: { b: 1, c: 1 }, fencedMs: NOW_MS };
+
+const status = (id: string, ageMs: number, more: object = {}): VolumeStatus => ({
+  id,
+  terms: [],
+  snapshot,
+  silentMs: ageMs,
+  synced: { snapshot, isDelta: true, isLeaseHeld: true, fence: 5, tookMs: 100, ageMs, ...more },
+});
+
+const next = (known: Writers, ...statuses: readonly VolumeStatus[]): Writers =>
+  nextWriters(
+    charter,
+    known,
+    'b',
+    { askedMs: NOW_MS, volumes: new Map(statuses.map((one) => [one.id, one])) },
+    evidence,
+  );
+
+describe('a standby whose primary is fenced', () => {
+  it('takes over, and reports the loss of its oldest volume', () => {
+    const { zone, standby, takeover } = next(writers, status('one', 35_000), status('two', 60_000));
+    deepEqual([zone, standby, takeover?.lostSinceMs], ['b', 'a', NOW_MS - 60_000]);
+  });
+
+  it('leaves the decision to a person if one volume is too old, unconfirmed, of unknown age or missing', () => {
+    const unknown = { ...status('two', 35_000), synced: undefined };
+    for (const other of [
+      [status('two', 60_001)],
+      [status('two', 35_000, { fence: 4 })],
+      [unknown],
+      [],
+    ])
+      equal(next(writers, status('one', 35_000), ...other), writers);
+  });
+
+  it('keeps as unreplicated only the volumes whose final snapshot is missing', () => {
+    const forced: Writers = { ...writers, move: { to: 'b', stoppedAt: 8, isForced: true } };
+    const unknown = { ...status('two', 90_000), synced: undefined };
+    const { claims, takeover } = next(forced, status('one', 100, { finalAt: 8 }), unknown);
+    deepEqual([takeover?.type, takeover?.lostSinceMs], ['forced', 500_000]);
+    deepEqual(
+      Object.values(claims).map((one) => unreplicatedTerms(one, [0, 1])),
+      [[], [0]],
+    );
+  });
+
+  it('does not take the final snapshot of a cancelled move for that of the current one', () => {
+    const moving: Writers = { ...writers, move: { to: 'b', stoppedAt: 8 } };
+    equal(
+      next(moving, status('one', 100, { finalAt: 8 }), status('two', 100, { finalAt: 6 })),
+      moving,
+    );
+  });
+});
+
+describe("the version of a namespace's fence", () => {
+  const versionAfter = (edited: Charter): number | undefined =>
+    unwrap(nextCharter(charter, () => ok(edited))).charter.namespaces['shop']?.writers?.fence
+      ?.version;
+
+  it('changes with the voters and with the primary zone, and with nothing else', () => {
+    equal(versionAfter(withWriters(charter, 'shop', { ...writers, standby: 'c' })), 5);
+    equal(versionAfter({ ...charter, voters: ['a', 'b', 'd'] }), 10);
+    equal(versionAfter(withWriters(charter, 'shop', { ...writers, zone: 'b' })), 10);
+  });
+});
