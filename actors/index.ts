@@ -42,5 +42,6 @@ export {
   withPendingRestore,
 } from './objects/storage/pending-restore.ts';
 export { nodeOfLocalVolume } from './objects/storage/volume-claims.ts';
+export { isGeoVolume } from './objects/storage/geo-volumes.ts';
 export { holderPod } from './objects/storage/holder-pod.ts';
 export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';

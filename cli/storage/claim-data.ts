@@ -12,6 +12,7 @@ import type { Client } from '../client/client.ts';
 import type { Invocation } from '../shell/command.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
+import { chainOf } from './claim-chain.ts';
 import { withMountedClaim } from './claim-holder.ts';
 import type { ClaimMount } from './claim-holder.ts';
 import { withSnapshot } from './frozen-claim.ts';
@@ -56,7 +57,7 @@ export async function saveClaims(
   claims: readonly SavedClaim[],
   passphrase: string,
 ): Promise<readonly SavedClaim[]> {
-  const { args, terminal } = invocation;
+  const { terminal } = invocation;
   const { lockFor, readBackupLabel } = await load();
   const [label, lock] = [await readBackupLabel(backup), await lockFor(passphrase)];
   await mkdir(`${backup}.volumes`, { recursive: true, mode: 0o700 });
@@ -67,16 +68,16 @@ export async function saveClaims(
       // A pending claim's empty volume must not replace the backup file that holds the claim's data.
       if (claim.isPending)
         throw refused('its data has not been restored yet: run skein restore FILE --volumes');
-      const how = await withSnapshot(invocation, claim, async (held, isSnapshot) => {
-        const freeze = !isSnapshot && args.isSet('freeze') === true;
-        const [file, seal] = [fileOf(backup, claim), { label, lock, passphrase }];
-        await withMountedClaim(invocation, held, (mount) =>
-          fetchTo(invocation, file, { ...claim, request: { ...mount, freeze } }, seal),
-        );
-        if (isSnapshot) return 'as it was at one moment';
-        return freeze ? 'while its pods were frozen' : 'file by file, while pods may have written';
+      const how = await saveClaim(invocation, fileOf(backup, claim), claim, {
+        label,
+        lock,
+        passphrase,
       });
-      terminal.err(`Saved the data of claim ${what}, ${how}.\n`);
+      terminal.err(
+        how === undefined
+          ? `Skipped claim ${what}: it is a standby, and another zone has its current data.\n`
+          : `Saved the data of claim ${what}, ${how}.\n`,
+      );
     } catch (error) {
       if (terminal.interrupted.aborted) throw error;
       lost.push(claim);
@@ -86,35 +87,65 @@ export async function saveClaims(
   return lost;
 }
 
-type ReadRequest = ClaimMount & { readonly freeze: boolean };
+const AT_ONE_MOMENT = 'as it was at one moment';
+
+/** Returns how the claim was read; undefined for a standby. */
+async function saveClaim(
+  invocation: Invocation,
+  file: string,
+  claim: SavedClaim,
+  seal: Seal,
+): Promise<string | undefined> {
+  const { client } = await invocation.session();
+  const { isGeoVolume } = await load();
+  const fetch = (request: ReadRequest) => fetchTo(invocation, file, { ...claim, request }, seal);
+  const path = `/api/v1/persistentvolumes/${claim.spec.volumeName}`;
+  if (isGeoVolume(await client.json({ path }))) {
+    return (await fetch({ claim: claim.name, freeze: false })) ? AT_ONE_MOMENT : undefined;
+  }
+  return withSnapshot(invocation, claim, async (held, isSnapshot) => {
+    const freeze = !isSnapshot && invocation.args.isSet('freeze') === true;
+    await withMountedClaim(invocation, held, (mount) => fetch({ ...mount, freeze }));
+    if (isSnapshot) return AT_ONE_MOMENT;
+    return freeze ? 'while its pods were frozen' : 'file by file, while pods may have written';
+  });
+}
+
+type ReadRequest = (ClaimMount | { readonly claim: string }) & { readonly freeze: boolean };
 
 type Seal = Parameters<Awaited<ReturnType<typeof load>>['sealVolume']>[0] & {
   readonly passphrase: string;
 };
 
-/** The file gets its final name only when it is complete. */
+/** The file gets its final name only when it is complete. False for a standby, which sends no files. */
 async function fetchTo(
   { session, terminal }: Invocation,
   file: string,
   { namespace, name, request }: SavedClaim & { readonly request: ReadRequest },
   { passphrase, ...seal }: Seal,
-): Promise<void> {
+): Promise<boolean> {
   const { client } = await session();
   const { sealVolume, checkVolume } = await load();
   const signal = terminal.interrupted;
   const body = bodyOf(request);
+  // With --freeze, the peer copies all files before its response begins, hence the long timeout.
+  const asked = { method: 'POST', path: pathFor(namespace), body, timeoutMs: 600_000 };
+  const files = await client.stream(asked, signal);
+  const type = files.headers['content-type'] ?? '';
+  if (request.freeze && !type.includes('frozen')) {
+    files.destroy();
+    throw refused('the peer of its node cannot freeze pods: upgrade it, or leave out --freeze');
+  }
+  if ('claim' in request && type.includes('json')) {
+    files.destroy();
+    return false;
+  }
   await replaceFile(file, async (draft) => {
-    // With --freeze, the peer copies all files before its response begins, hence the long timeout.
-    const asked = { method: 'POST', path: pathFor(namespace), body, timeoutMs: 600_000 };
-    const files = await client.stream(asked, signal);
-    if (request.freeze && files.headers['content-type']?.includes('frozen') !== true) {
-      files.destroy();
-      throw refused('the peer of its node cannot freeze pods: upgrade it, or leave out --freeze');
-    }
     const sealed = sealVolume(seal, { namespace, claim: name }, files);
     await pipeline(sealed, createWriteStream(draft, { mode: 0o600, flush: true }), { signal });
     await checkVolume(draft, passphrase);
   });
+  return true;
 }
 
 /** Whether the backup has the data of this claim. */
@@ -133,12 +164,13 @@ export async function fillClaim(
 ): Promise<string> {
   const { client } = await invocation.session();
   const { openVolume, PENDING_RESTORE } = await load();
-  // The file may have another passphrase, so it is opened before the claim is mounted.
-  const { label, state, close } = await openVolume(fileOf(backup, claim), passphrase);
-  const fill = async (mount: ClaimMount): Promise<void> => {
+  // The files may have another passphrase, so they are opened before the claim is mounted.
+  const { files, isSnapshot, createdAt } = await chainOf(fileOf(backup, claim), passphrase);
+  const upload = async (mount: ClaimMount, index: number): Promise<void> => {
+    const link = isSnapshot ? { index, count: files.length } : undefined;
     let offset = 0;
     const put = async (bytes: Buffer, isLast: boolean): Promise<void> => {
-      const piece = { offset, data: bytes.toString('base64'), isLast };
+      const piece = { offset, data: bytes.toString('base64'), isLast, link };
       const body = bodyOf({ ...mount, piece });
       // The response to the last chunk waits until all data is on disk.
       const timeoutMs = 600_000;
@@ -147,29 +179,30 @@ export async function fillClaim(
     };
     // Nothing is read from the file until the volume is mounted, so this function can be retried until then.
     await put(Buffer.alloc(0), false);
+    const { state, close } = await openVolume(files[index]!, passphrase);
     try {
       let waiting = Buffer.alloc(0);
       for await (const chunk of state) {
         waiting = Buffer.concat([waiting, chunk]);
-        if (waiting.length < CHUNK_BYTES) continue;
-        await put(waiting, false);
-        waiting = Buffer.alloc(0);
+        for (; waiting.length >= CHUNK_BYTES; waiting = waiting.subarray(CHUNK_BYTES)) {
+          await put(waiting.subarray(0, CHUNK_BYTES), false);
+        }
       }
       await put(waiting, true);
     } catch (error) {
       throw isNotFound(error) ? refused(asFailure(error).message) : error;
+    } finally {
+      await close();
     }
   };
-  try {
-    await withMountedClaim(invocation, { ...claim, isReadOnly: false }, fill);
-    await client.json({
-      method: 'PATCH',
-      path: `/api/v1/namespaces/${claim.namespace}/persistentvolumeclaims/${claim.name}`,
-      contentType: 'application/merge-patch+json',
-      body: { metadata: { annotations: { [PENDING_RESTORE]: null } } },
-    });
-    return label.createdAt;
-  } finally {
-    await close();
-  }
+  await withMountedClaim(invocation, { ...claim, isReadOnly: false }, async (mount) => {
+    for (const index of files.keys()) await upload(mount, index);
+  });
+  await client.json({
+    method: 'PATCH',
+    path: `/api/v1/namespaces/${claim.namespace}/persistentvolumeclaims/${claim.name}`,
+    contentType: 'application/merge-patch+json',
+    body: { metadata: { annotations: { [PENDING_RESTORE]: null } } },
+  });
+  return createdAt;
 }

@@ -68,6 +68,7 @@ describe('the schedule of backups in a simulated zone', () => {
           isFit: () => store.status().voters.includes(member.name),
           open: () => place,
           readClaim: async function* () {},
+          snapshotsOf: () => undefined,
           take: () => {
             const createdAt = new Date(clock.wallMs()).toISOString();
             const label = { cluster: 'sim', zone: 'sim', createdAt, revision: 1 };

@@ -2,8 +2,15 @@
 
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { SINGLE_WRITER } from '../../actors/kinds/pod/single-writer.ts';
+import {
+  sendScheduledSnapshot,
+  STREAM_TYPE,
+} from '../../actors/node/storage/geo/backup-snapshots.ts';
+import { highestTerm } from '../../actors/node/storage/geo/geo-attacher.ts';
 import { GEO_CLASS, geoVolume, reservedBytes } from '../../actors/objects/storage/geo-volumes.ts';
 import type { StoredVolume } from '../../actors/objects/storage/snapshot-store.ts';
+import type { SkeinError } from '../../runtime/index.ts';
+import { collect } from '../actors/node/storage/snapshot-store-contract.ts';
 import { call } from './api-client.ts';
 import type { ApiCall } from './api-client.ts';
 import { raiseStage } from './stage.ts';
@@ -123,5 +130,49 @@ describe('geo-replicated volumes in a simulated zone', () => {
     deepEqual([snapshots.volumes(), (await inspect('db'))?.terms], [['db'], []]);
     await stage.settle(stage.store().createLive('db', 7));
     await until(() => stage.isRunning('db'));
+  });
+
+  it('lose their snapshots when a pod runs low on space, those of backups first, but not when unused', async () => {
+    const { until, snapshots, store, settle, start, isRunning, events, ask, inspect, pass, view } =
+      await raise();
+    await start('db');
+    await until(() => isRunning('db'));
+    const [id = ''] = snapshots.volumes();
+    const take = async (): Promise<void> => {
+      for (const name of ['b-at-1', 'r-1']) await settle(store().takeSnapshot(id, 0, name));
+    };
+    const leftAfter = async (fraction: number) => {
+      snapshots.write(store().livePath(id, 0), 1, { bytes: fraction * reservedBytes(GIB) });
+      await pass(2_000);
+      return (await inspect(id))?.snapshots;
+    };
+    await take();
+    deepEqual(await leftAfter(0.8), ['b-at-1', 'r-1']);
+    deepEqual(await leftAfter(0.07), ['r-1']);
+    deepEqual(await leftAfter(0.07), []);
+    match(events('SnapshotsDeleted'), /r-1/);
+    await ask({ method: 'DELETE', path: `${CORE}/pods/db` });
+    await until(() => view().list('Pod').length === 0);
+    await take();
+    deepEqual(await leftAfter(0.01), ['b-at-1', 'r-1']);
+  });
+
+  it('are skipped by a backup as a standby, but fail it if they have lost their data', async () => {
+    const { store, settle } = await raise();
+    const geo = { snapshots: store(), writableTerm: highestTerm(store()) };
+    const backUp = () =>
+      settle(
+        collect(sendScheduledSnapshot(geo, { metadata: { name: 'db' } }, 'b-at-2', 'b-at-1')).then(
+          ([type]) => type,
+          ({ code }: SkeinError) => code,
+        ),
+      );
+    await settle(store().create('db', GIB));
+    equal(await backUp(), 'not-found');
+    await settle(store().createLive('db', 0));
+    equal(await backUp(), STREAM_TYPE.full);
+    await settle(store().takeSnapshot('db', 0, 'r-1'));
+    await settle(store().removeLive('db', 0));
+    equal(await backUp(), STREAM_TYPE.standby);
   });
 });

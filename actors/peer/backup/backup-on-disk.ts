@@ -12,7 +12,7 @@ import {
   readLabel,
   writeBackup,
 } from '../../zone/backup/backup-file.ts';
-import type { BackupLabel, OpenBackup } from '../../zone/backup/backup-file.ts';
+import type { BackupLabel, OpenBackup, VolumeManifest } from '../../zone/backup/backup-file.ts';
 import type { BackupLock } from '../../zone/backup/backup-key.ts';
 import { openedText } from '../../objects/store/sealing/sealing-store.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
@@ -58,12 +58,6 @@ export async function homeNamespacesIn(
   } finally {
     await close();
   }
-}
-
-/** The manifest in the backup file of a volume. */
-export interface VolumeManifest {
-  readonly namespace: string;
-  readonly claim: string;
 }
 
 /** The data of a claim has the same format as a backup, with an archive of its files in place of the cluster's state. */

@@ -6,6 +6,7 @@ import type { Feature } from '../feature.ts';
 import { backupSchedules } from './schedule-resource.ts';
 import { volumeData } from './volume-data-resource.ts';
 import { serveVolumes } from './volume-reading.ts';
+import { removeStaleSnapshots, serveSnapshots } from './volume-snapshots.ts';
 
 export const backupFeature: Feature = {
   duties: ({
@@ -18,7 +19,10 @@ export const backupFeature: Feature = {
   start: ({ parts, ports, node }) => {
     const { clock } = ports;
     if (node !== undefined) serveVolumes(parts, node, ports);
+    const geo = node?.geoVolumes;
+    if (geo !== undefined) serveSnapshots(parts, geo, ports);
     return {
+      ...(geo !== undefined && { stop: removeStaleSnapshots(parts.store, geo.snapshots) }),
       resources: [volumeData({ ...parts, clock }), backupSchedules({ store: parts.store, clock })],
     };
   },

@@ -23,6 +23,7 @@ import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import { takeBackup } from './backup-source.ts';
 import type { BackupSource } from './backup-source.ts';
 import { readVolume, VOLUME_PROTOCOL } from './volume-reading.ts';
+import { snapshotReader } from './volume-snapshots.ts';
 
 /** Volumes may have to be attached and checked first. */
 const MOUNT_TIMEOUT_MS = 180_000;
@@ -42,6 +43,7 @@ export const scheduledBackups = (options: ScheduledBackupOptions): BackupWork =>
   take: (lock) => takeBackup(options, lock),
   open: openBackupDestination,
   readClaim: (reading) => readClaim(options, reading),
+  snapshotsOf: snapshotReader(options.parts, options.name, () => options.work()?.geoVolumes),
   name: options.name,
 });
 

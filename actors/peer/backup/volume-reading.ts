@@ -17,7 +17,7 @@ import { withIdleTimeout } from './idle-timeout-stream.ts';
 
 export const VOLUME_PROTOCOL = '/skein/volume-files/1';
 /** A client that reads nothing for this long is disconnected. */
-const UNREAD_TIMEOUT_MS = 60_000;
+export const UNREAD_TIMEOUT_MS = 60_000;
 /** Shorter than the 30 s after which a liveness probe with default settings restarts a container. */
 const FREEZE_TIMEOUT_MS = 15_000;
 

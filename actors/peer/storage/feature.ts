@@ -4,6 +4,7 @@ import { createNodeVolumes } from '../../node/containers/volumes/node-volumes.ts
 import { localProvisioner } from '../../node/storage/local/local-provisioner.ts';
 import { directoryBackend } from '../../node/storage/local/volume-backend.ts';
 import { geoBackend } from '../../node/storage/geo/geo-backend.ts';
+import { spaceGuard } from '../../node/storage/geo/space-guard.ts';
 import { geoCapability } from '../../node/storage/geo/geo-capability.ts';
 import { volumeReplicasRule } from '../../objects/storage/replica-decisions.ts';
 import { bootstrapRule } from '../../zone/duties/bootstrap-controller.ts';
@@ -44,6 +45,7 @@ export const storageFeature: Feature = {
     const { snapshotStore: snapshots } = ports.pods;
     if (snapshots !== undefined) {
       const backend = geoBackend(snapshots);
+      system.spawn('geo-space-guard', spaceGuard, { nodeName, objects, snapshots }, supervision);
       system.spawn('geo-provisioner', localProvisioner, { ...provisioning, backend }, supervision);
       system.spawn(
         'geo-capability',

@@ -13,6 +13,7 @@ import type { Objects, ObjectWrite } from '../../objects/objects.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { DutyDefinition, Fence } from '../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../duties/duty.ts';
+import { removeOutdated } from './backup-chains.ts';
 import type { BackupLabel } from './backup-file.ts';
 import type { BackupLock } from './backup-key.ts';
 import type {
@@ -22,17 +23,18 @@ import type {
 } from './backup-destination.ts';
 import {
   BACKUP_DUTY,
+  clusterOf,
   fileName,
-  outdated,
   reportIn,
   reportKey,
   scheduleIn,
   scheduleKey,
   waitMs,
+  watchSchedule,
 } from './backup-schedule.ts';
 import type { BackupReport, BackupSchedule, MadeBackup } from './backup-schedule.ts';
 import { saveVolumes } from './volume-backups.ts';
-import type { ReadClaim } from './volume-backups.ts';
+import type { ReadClaim, SnapshotReader } from './volume-backups.ts';
 
 /** The delay before a failed backup is retried. It doubles each time. */
 const RETRY_MS = 5_000;
@@ -48,6 +50,7 @@ export interface BackupWork {
   ) => Promise<Result<{ readonly label: BackupLabel; readonly bytes: AsyncIterable<Uint8Array> }>>;
   readonly open: OpenBackupDestination;
   readonly readClaim: ReadClaim;
+  readonly snapshotsOf: SnapshotReader;
   /** The name of this peer. */
   readonly name: string;
 }
@@ -116,7 +119,7 @@ async function makeBackup(
   schedule: BackupSchedule,
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<Result<MadeBackup>> {
-  const { open, objects, store, fence, readClaim } = work;
+  const { open, objects, store, fence, readClaim, snapshotsOf } = work;
   try {
     const destination = open(schedule.to, accessIn(objects, schedule.secret), signal);
     const begun = reportIn(store.view)?.making;
@@ -140,13 +143,12 @@ async function makeBackup(
         destination,
         view,
         readClaim,
+        snapshotsOf,
         write,
         signal,
       });
     }
-    const cluster = name.slice(0, name.lastIndexOf('-'));
-    for (const old of outdated(await destination.list(), cluster, schedule.keep))
-      await destination.remove(old);
+    await removeOutdated(destination, clusterOf(name), schedule.keep);
     return made;
   } catch (error) {
     return failed(asSkeinError(error));
@@ -216,9 +218,6 @@ function done(
   const restsUntilMs = ctx.clock.monotonicMs() + restMs;
   return { ...state, isBusy: false, failures: state.failures + 1, restsUntilMs };
 }
-
-const watchSchedule = ({ watch, view }: Store, changed: () => void): (() => void) =>
-  watch(scheduleKey, `${scheduleKey}\0`, view.revision(), { events: changed, ended: changed });
 
 const backupActor: Actor<BackupMessage, BackupState, BackupArguments> = {
   start: (args, ctx) => {

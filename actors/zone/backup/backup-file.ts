@@ -16,7 +16,9 @@ import type { BackupLock } from './backup-key.ts';
  * The backup format version. Raise it when anything in the file changes its meaning, so that older releases refuse the
  * file with a clear error.
  */
-export const BACKUP_VERSION = 1;
+const BACKUP_VERSION = 1;
+/** The version of a claim's file that contains the send stream of a snapshot, which is the newest version. */
+export const SNAPSHOT_VERSION = 2;
 const MAGIC = Buffer.from('SKEINBAK');
 const PREFIX_BYTES = MAGIC.length + 8;
 const LENGTH_BYTES = 4;
@@ -53,9 +55,10 @@ export async function* writeBackup(
   lock: BackupLock,
   manifest: unknown,
   state: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  version = BACKUP_VERSION,
 ): AsyncGenerator<Uint8Array> {
   const { sealed, sealing } = newFileKey(lock);
-  const preamble = preambleOf({ ...label, lock, key: sealed });
+  const preamble = preambleOf({ ...label, lock, key: sealed }, version);
   const cipher = sealing(preamble);
   yield preamble;
   yield framed(await cipher(Buffer.from(JSON.stringify(manifest)), false));
@@ -63,11 +66,11 @@ export async function* writeBackup(
   yield framed(await cipher(new Uint8Array(), true));
 }
 
-function preambleOf(header: Header): Buffer {
+function preambleOf(header: Header, version: number): Buffer {
   const headerBytes = Buffer.from(JSON.stringify(header));
   const prefix = Buffer.alloc(PREFIX_BYTES);
   MAGIC.copy(prefix);
-  prefix.writeUInt32LE(BACKUP_VERSION, MAGIC.length);
+  prefix.writeUInt32LE(version, MAGIC.length);
   prefix.writeUInt32LE(headerBytes.length, MAGIC.length + 4);
   return Buffer.concat([prefix, headerBytes]);
 }
@@ -141,10 +144,10 @@ async function readHeader(
   }
   if (prefix.length < PREFIX_BYTES) throw damaged(path, 0, 'the file is truncated');
   const version = prefix.readUInt32LE(MAGIC.length);
-  if (version !== BACKUP_VERSION) {
+  if (version !== BACKUP_VERSION && version !== SNAPSHOT_VERSION) {
     throw new SkeinError(
       'unsupported',
-      `${path} has format version ${version}, but this release reads version ${BACKUP_VERSION}: use the release that wrote it, or a newer one`,
+      `${path} has format version ${version}, but this release reads up to version ${SNAPSHOT_VERSION}: use the release that wrote it, or a newer one`,
     );
   }
   const length = prefix.readUInt32LE(MAGIC.length + 4);
@@ -201,13 +204,21 @@ const damaged = (path: string, offset: number, what: string, cause?: unknown): S
     cause,
   );
 
+/** The manifest in the backup file of a volume. */
+export interface VolumeManifest {
+  readonly namespace: string;
+  readonly claim: string;
+  /** Present if the file has a send stream instead of a tar archive. `parent` is the backup that it builds on. */
+  readonly snapshot?: { readonly parent?: string };
+}
+
 /** The folder beside a backup that has the data of its claims. */
 export const volumeFolder = (backup: string): string => `${backup}.volumes`;
 
 export const volumeFile = (backup: string, namespace: string, claim: string): string =>
   `${volumeFolder(backup)}/${namespace}.${claim}`;
 
-/** `skein restore` sends 2 MiB and up to one chunk more in a request, which must stay within the API's limit. */
+/** `skein restore` of 0.2.0 sends 2 MiB and up to one chunk more in a request, which must fit the API's limit. */
 const VOLUME_CHUNK_BYTES = 128 << 10;
 
 /** Joins the small chunks of `tar`, because each costs a round of compression and encryption. */

@@ -4,7 +4,7 @@
 //   report     a second record with the outcome of the last attempts, written by the duty
 
 import { z } from 'zod';
-import type { StoreView } from '../../../consensus/index.ts';
+import type { Store, StoreView } from '../../../consensus/index.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import type { BackupLabel } from './backup-file.ts';
 import { backupLock } from './backup-key.ts';
@@ -129,16 +129,24 @@ export function backupProblemOf(view: Records, nowMs: number): BackupProblem | u
 export const fileName = (cluster: string, atMs: number): string =>
   `${cluster}-${new Date(atMs).toISOString().replace(/[-:]|\.\d+/g, '')}.backup`;
 
-/** The backups beyond the newest `keep`. Files with other names are ignored. */
-export function outdated(
+export const clusterOf = (backup: string): string => backup.slice(0, backup.lastIndexOf('-'));
+
+/** The cluster's backups, the oldest first. Files with other names are ignored. */
+export function backupsOf(names: readonly string[], cluster: string): readonly string[] {
+  const isOurs = (name: string): boolean =>
+    name.startsWith(`${cluster}-`) && /^\d{8}T\d{6}Z\.backup$/.test(name.slice(cluster.length + 1));
+  return names.filter(isOurs).sort();
+}
+
+/** The backups beyond the newest `keep`. */
+export const outdated = (
   names: readonly string[],
   cluster: string,
   keep: number,
-): readonly string[] {
-  const isOurs = (name: string): boolean =>
-    name.startsWith(`${cluster}-`) && /^\d{8}T\d{6}Z\.backup$/.test(name.slice(cluster.length + 1));
-  return names.filter(isOurs).sort().slice(0, -keep);
-}
+): readonly string[] => backupsOf(names, cluster).slice(0, -keep);
+
+export const watchSchedule = ({ watch, view }: Store, changed: () => void): (() => void) =>
+  watch(scheduleKey, `${scheduleKey}\0`, view.revision(), { events: changed, ended: changed });
 
 /**
  * The schedule is written through the `backupschedules` resource. The leader has already checked that the user may use

@@ -21,7 +21,7 @@ const claim = (name: string, phase = 'Bound') => ({
 
 async function check(destination: BackupDestination): Promise<void> {
   const read: string[] = [];
-  const schedule = { lock: await lockFor('a passphrase for tests') };
+  const schedule = { lock: await lockFor('a passphrase for tests'), everySeconds: 3_600 };
   const save = (claims: readonly object[], broken = ''): Promise<void> =>
     saveVolumes({
       name: 'one.backup',
@@ -34,6 +34,7 @@ async function check(destination: BackupDestination): Promise<void> {
         yield Buffer.from('files');
         if (metadata?.name === broken) throw new Error('its node is down');
       },
+      snapshotsOf: () => undefined,
       write: () => Promise.resolve(ok(undefined)),
       signal,
     });
