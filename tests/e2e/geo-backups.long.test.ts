@@ -38,6 +38,7 @@ spec:
             - sh
             - -ec
             - |
+              cd $SKEIN_ROOT
               test -e data/db || ${BIN}/initdb -N -k -A trust -U postgres data/db
               rm -f data/db/postmaster.pid
               exec ${BIN}/postgres -D data/db -k '' -h 127.0.0.1 -p ${port} -c shared_buffers=4MB

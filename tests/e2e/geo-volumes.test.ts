@@ -18,7 +18,8 @@ import { insist } from './small-zone.ts';
 const PASSPHRASE = 'a passphrase for tests';
 const BTRFS_MAGIC = '9123683e';
 
-/** The data is on another node than the peer that makes the backups. */
+const TAINTED = JSON.stringify({ spec: { taints: [{ key: 'busy', effect: 'NoSchedule' }] } });
+
 const manifest = (image: string): string => `
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -29,7 +30,6 @@ apiVersion: v1
 kind: Pod
 metadata: { name: db }
 spec:
-  nodeSelector: { kubernetes.io/hostname: peer-2 }
   terminationGracePeriodSeconds: 0
   securityContext: { runAsUser: 1234, runAsGroup: 4321 }
   containers: [{ name: main, image: ${image}, command: [sleep, "1000"], volumeMounts: [{ name: data, mountPath: /data }] }]
@@ -53,6 +53,8 @@ describe('a geo-replicated volume on containerd', function () {
     await machinesOrSkip(this);
     writeFileSync(join(directory, 'passphrase'), PASSPHRASE);
     zone = await startMachineZone(2, { hasPodNetwork: false });
+    // The data is on another node than the peer that makes the backups.
+    await insist(() => skein('patch', 'node/peer-1', '-p', TAINTED));
     const applied = manifest(zone.machineOf('peer-2').image('busybox:1'));
     await insist(() => zone!.skein('peer-1', ['apply', '-f', '-'], applied));
   });
