@@ -22,6 +22,7 @@ import { editCommand } from '../commands/edit.ts';
 import { evacuateCommand } from '../commands/evacuate.ts';
 import { eventsCommand } from '../commands/events.ts';
 import { ingressCommand } from '../commands/ingress.ts';
+import { dnsAddCommand, dnsRemoveCommand } from '../commands/dns-domains.ts';
 import { dnsCommand } from '../commands/dns.ts';
 import { evictionCommand } from '../commands/eviction.ts';
 import { execCommand } from '../commands/exec.ts';
@@ -39,6 +40,7 @@ import { peersCommand } from '../commands/peers.ts';
 import { peersRemoveCommand } from '../commands/peers-remove.ts';
 import { imagesCommand, imagesSetCommand } from '../commands/images.ts';
 import { imagesLoadCommand, imagesUnloadCommand } from '../commands/images-load.ts';
+import { moveCommand } from '../commands/move.ts';
 import { networkCommand, networkSetCommand } from '../commands/network.ts';
 import { patchCommand } from '../commands/patch.ts';
 import { portForwardCommand } from '../commands/port-forward.ts';
@@ -98,6 +100,8 @@ export const commandGroups: CommandGroups = [
       networkSetCommand,
       ingressCommand,
       dnsCommand,
+      dnsAddCommand,
+      dnsRemoveCommand,
       imagesCommand,
       imagesSetCommand,
       imagesLoadCommand,
@@ -115,6 +119,7 @@ export const commandGroups: CommandGroups = [
       zonesAllowCommand,
       spreadCommand,
       evacuateCommand,
+      moveCommand,
       zonesOpenCommand,
       zonesAcceptCommand,
       zonesLateCommand,

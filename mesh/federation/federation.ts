@@ -17,6 +17,7 @@ import type { Result } from '../../runtime/index.ts';
  *   write    a write to a namespace whose home is the other zone, for a user whom this zone knows
  *   custom   the custom kinds of the other zone, and requests for their objects; both zones need format level 3
  *   image    a blob of a loaded image that a shared namespace uses; both zones need format level 3
+ *   data     snapshots and the status of geo-replicated volumes; both zones need format level 3
  */
 export const FEDERATION_SERVICES = [
   'news',
@@ -27,8 +28,15 @@ export const FEDERATION_SERVICES = [
   'write',
   'custom',
   'image',
+  'data',
 ] as const;
 export type FederationService = (typeof FEDERATION_SERVICES)[number];
+
+/** A machine that clients reach at public addresses. */
+export interface PublicEndpoint {
+  readonly node: string;
+  readonly addresses: readonly string[];
+}
 
 /** The status that a zone publishes about itself. */
 export interface ZoneStatusReport {
@@ -46,6 +54,8 @@ export interface ZoneStatusReport {
   readonly price?: string | undefined;
   /** The `host:port` addresses at which the zone's voters can be dialled. */
   readonly addresses: readonly string[];
+  /** Absent if the zone has none, or is below format level 3. */
+  readonly endpoints?: readonly PublicEndpoint[] | undefined;
 }
 
 /** A peer's report about a reachable remote zone, gossiped within the peer's own zone. */

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ErrorCode, Result } from '../../../../runtime/index.ts';
 import type { Charter } from '../../../objects/federation/charter.ts';
+import { delegatedDomains } from '../../../objects/global-dns/delegated-domain.ts';
 
 const ZONES_LIMIT = 16;
 const NAMESPACES_LIMIT = 1_000;
@@ -12,6 +13,27 @@ const BYTES_LIMIT = 256 * 1024;
 const VOTER_COUNTS = [1, 3, 5];
 
 const name = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be a DNS label');
+
+const writersSchema = z.looseObject({
+  zone: name,
+  standby: name.optional(),
+  claims: z.record(
+    z.string(),
+    z.looseObject({
+      // The id names a file on the standby's machine.
+      id: z.string().regex(/^[a-z0-9][-.a-z0-9]{0,252}$/),
+      storage: z.string(),
+      className: z.string(),
+      accessModes: z.array(z.string()),
+      reclaimPolicy: z.string(),
+      promoted: z.looseObject({ term: z.int().min(1), snapshot: z.string() }).optional(),
+    }),
+  ),
+  statefulSets: z.array(z.string()),
+  fence: z.looseObject({ maxDataLossMs: z.number(), version: z.int() }).optional(),
+  move: z.looseObject({ to: name }).optional(),
+  takeover: z.looseObject({ version: z.int(), from: name, fencedMs: z.number() }).optional(),
+});
 
 /** The charter's schema. Fields that only newer releases know are preserved. */
 export const charterSchema: z.ZodType<Charter> = z.looseObject({
@@ -39,8 +61,10 @@ export const charterSchema: z.ZodType<Charter> = z.looseObject({
       home: name,
       term: z.number().int().min(1),
       zones: z.array(name).optional(),
+      writers: writersSchema.optional(),
     }),
   ),
+  domains: delegatedDomains.optional(),
 }) as unknown as z.ZodType<Charter>;
 
 const refuse = (code: ErrorCode, sentence: string): Result<never> =>

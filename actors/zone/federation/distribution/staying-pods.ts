@@ -7,7 +7,10 @@ import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodActive } from '../../../kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
-import { sharingOf } from '../../../objects/federation/charter.ts';
+import { ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { movableWorkloads } from '../../../objects/federation/writer-status.ts';
+import { replicatedClaim, writersOf } from '../../../objects/federation/writers.ts';
+import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
 
 export interface StayingPod {
   readonly namespace: string;
@@ -42,8 +45,21 @@ function whyItStays(
   if (sharingOf(records, namespace) === undefined) {
     return `its namespace exists only in this zone: skein spread ${namespace}`;
   }
+  const writers = writersOf(records, namespace);
+  const isReplicated = claimNamesOf(pod).some((name) => replicatedClaim(writers, name));
+  if (
+    isReplicated &&
+    movableWorkloads(view, records, ownZone(records) ?? '', namespace).length > 0
+  ) {
+    const isMoved = owner?.kind === 'StatefulSet' || owner?.kind === 'ReplicaSet';
+    return isMoved ? undefined : 'it is deleted when its volume moves to another zone';
+  }
   if (claimNamesOf(pod).length > 0)
     return `its volume is in this zone, on ${pod.spec?.nodeName ?? 'no node yet'}`;
+  const job = owner?.kind === 'Job' ? view.get('Job', namespace, owner.name) : undefined;
+  const assigned = job && assignmentOf(records, 'Job', job);
+  if (assigned !== undefined)
+    return assigned.state === 'started' ? 'its Job has started here, and finishes here' : undefined;
   const set =
     owner?.kind === 'ReplicaSet' ? view.get('ReplicaSet', namespace, owner.name) : undefined;
   const isShared = set !== undefined && controllerOf(set)?.kind === 'Deployment';

@@ -3,11 +3,15 @@
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
+import { isZoneLost } from '../../../objects/federation/failover-records.ts';
+import { failoverCommand, movableWorkloads } from '../../../objects/federation/writer-status.ts';
+import { writersOf } from '../../../objects/federation/writers.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { distributionOf } from '../../../objects/federation/zone-records.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { hasFinished, RUN_ONCE_KINDS } from './run-once-status.ts';
 import type { RunOnceKind } from './run-once-status.ts';
+import { lossOfAssigned } from '../jobs/job-explanation.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -17,13 +21,16 @@ export interface StoppingWorkload {
   readonly name: string;
   readonly why: string;
   readonly remedy: string;
+  /** Set if an evacuation moves it, although it would stop if the zone were lost now. */
+  readonly isMovable?: true;
 }
 
 const USE_DEPLOYMENT = 'run it as a Deployment';
 const REMEDIES: Readonly<Record<RunOnceKind, string>> = {
-  StatefulSet: 'back up its volumes outside the zone; without data, run it as a Deployment',
+  StatefulSet:
+    'use the storage class geo-replicated, or back up its volumes outside the zone; without data, run it as a Deployment',
   Job: 'create it again if the zone is lost',
-  CronJob: 'create it again if the zone is lost, or runs are skipped',
+  CronJob: 'let it follow the home zone: skein spread NAMESPACE --jobs anywhere',
   ReplicaSet: USE_DEPLOYMENT,
   ReplicationController: USE_DEPLOYMENT,
 };
@@ -34,9 +41,12 @@ function runOnceIn(view: ObjectView, records: Records, zone: string, namespace: 
       (workload): StoppingWorkload[] => {
         const { spec } = workload as { readonly spec?: { readonly replicas?: number } };
         const isIdle = spec?.replicas === 0 || hasFinished(workload as object);
-        if (isIdle || runningZone(records, kind, workload) !== zone) return [];
-        const why = 'it runs only in the zone that started it';
         const { name = '' } = workload.metadata ?? {};
+        const loss = lossOfAssigned(records, kind, workload, zone);
+        if (isIdle || loss === 'nothing') return [];
+        if (loss !== undefined) return [{ kind, namespace, name, ...loss }];
+        if (runningZone(records, kind, workload) !== zone) return [];
+        const why = 'it runs only in the zone that started it';
         return [{ kind, namespace, name, why, remedy: REMEDIES[kind] }];
       },
     ),
@@ -60,13 +70,46 @@ function deploymentsIn(view: ObjectView, records: Records, zone: string, namespa
   });
 }
 
+/** Workloads with a standby stop only if their failover is not automatic, or has not happened. */
+function withStandbys(
+  view: ObjectView,
+  records: Records,
+  [zone, namespace]: readonly [string, string],
+  stopping: readonly StoppingWorkload[],
+): readonly StoppingWorkload[] {
+  const movable = movableWorkloads(view, records, zone, namespace);
+  const { standby = '', fence } = writersOf(records, namespace) ?? {};
+  const isLost = isZoneLost(records, zone);
+  return stopping.flatMap((workload) => {
+    if (!movable.some(({ kind, name }) => kind === workload.kind && name === workload.name))
+      return workload;
+    if (fence !== undefined && !isLost && !isZoneLost(records, standby)) return [];
+    const remedy = isLost
+      ? failoverCommand(namespace, standby)
+      : `skein spread ${namespace} --single-writers move`;
+    return {
+      ...workload,
+      why: `its standby in ${standby} does not take over by itself`,
+      remedy,
+      isMovable: true,
+    };
+  });
+}
+
 /** Covers the namespaces that this zone has. */
 export const stoppingWith = (
   view: ObjectView,
   records: Records,
   zone: string,
 ): readonly StoppingWorkload[] =>
-  Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => [
-    ...runOnceIn(view, records, zone, namespace),
-    ...deploymentsIn(view, records, zone, namespace),
-  ]);
+  Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) =>
+    withStandbys(
+      view,
+      records,
+      [zone, namespace],
+      [
+        ...runOnceIn(view, records, zone, namespace),
+        ...deploymentsIn(view, records, zone, namespace),
+      ],
+    ),
+  );

@@ -17,7 +17,10 @@ import { allocateAddresses, releaseAddresses } from '../../../objects/routing/se
 import type { AllocationContext } from '../../../objects/routing/service-addresses.ts';
 import { withStatusOf } from '../../../objects/store/proposed-writes.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
+import { writersOfWorkload } from '../../../objects/federation/writers.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
+import { ownZone } from '../../../objects/federation/charter.ts';
+import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
 import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
 import {
   isOptionalKind,
@@ -219,17 +222,21 @@ const withStatus = (object: KubernetesObject, status: unknown): KubernetesObject
 
 function updateStep(
   here: MirrorContext,
-  { kind }: ObjectKey,
+  key: ObjectKey,
   original: KubernetesObject,
   present: KubernetesObject,
   { key: storeKey, revision }: Change,
   isActedOnHere: boolean,
 ): MirrorStep | string {
+  const { kind } = key;
   const { status } = present as { readonly status?: unknown };
+  const assigned =
+    assignmentOf(here.records, kind, present)?.zone ?? writersOfWorkload(here.records, key)?.zone;
+  const isRunHere = assigned === undefined ? isActedOnHere : assigned === ownZone(here.records);
   const mirror = mirrorOf(
     here.view.kinds(),
     kind,
-    isActedOnHere ? withStatus(original, status) : original,
+    isRunHere ? withStatus(original, status) : original,
     present,
   );
   if (typeof mirror === 'string') return mirror;

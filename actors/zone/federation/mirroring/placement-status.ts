@@ -13,12 +13,18 @@ import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/fede
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { watchReports } from '../../../objects/federation/namespace-reports.ts';
+import { protectionOf } from '../../../objects/federation/writer-status.ts';
 import { failoverStatesPrefix } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import type { MirrorConflict, NameList } from './mirror-conflict.ts';
 import { conflictOf, conflictsPrefix, listed, needsKey, needsPrefix } from './mirror-conflict.ts';
-import { activeCondition, imagesCondition, spreadCondition } from './placement-conditions.ts';
+import {
+  activeCondition,
+  imagesCondition,
+  jobsCondition,
+  spreadCondition,
+} from './placement-conditions.ts';
 import { spreadOf } from './spreading.ts';
 import { volumeCondition } from './volume-status.ts';
 
@@ -134,8 +140,10 @@ function reconcile(view: ObjectView, records: StoreView, key: string, nowMs: num
   const withReady = withCondition(placement.status?.conditions, condition, timestamp(nowMs));
   const others = {
     Volumes: volumeCondition(view, records, namespace),
+    Protected: protectionOf(view, records, namespace),
     Spread: spreadCondition(records, namespace),
     Active: activeCondition(placement),
+    Jobs: jobsCondition(records, placement),
     Images: imagesCondition(view, records, namespace),
   };
   const conditions = Object.entries(others).reduce(
@@ -156,7 +164,7 @@ export const placementStatusController = (store: Pick<Store, 'view' | 'watch'>):
   return {
     name: 'placement-status',
     writes: { Placement: ['update-status'] },
-    kinds: ['Placement', 'PersistentVolumeClaim'],
+    kinds: ['Placement', 'PersistentVolumeClaim', 'StatefulSet'],
     keysOf: ({ key }) => [workKey(key.namespace, PLACEMENT_NAME)],
     watchRecords: (view, concerned) => {
       const all = (): void => concerned(allKeys(view));
