@@ -5,21 +5,30 @@
 
 import { open, realpath, rm, rmdir, stat, statfs, truncate, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { replaceFile } from '../../../../runtime/index.ts';
+import { replaceFile, SkeinError } from '../../../../runtime/index.ts';
 import { unmountBelow } from '../../containers/volumes/disk/mount-table.ts';
 import { makeTraversableDirectory } from '../../containers/volumes/disk/pod-directories.ts';
 import { run } from './btrfs-program.ts';
 
 /** A discard would punch a hole into the file, and a write to a hole fails when the host's disk is full. */
 const MOUNT_OPTIONS = 'loop,nodev,nosuid,noatime,nodiscard';
+const MIB = 1024 ** 2;
 
 async function syncPath(path: string): Promise<void> {
   const handle = await open(path);
   await handle.sync().finally(() => handle.close());
 }
 
-const allocate = (file: string, bytes: number): Promise<unknown> =>
-  run('fallocate', '--length', String(bytes), file);
+/** Checks the free space first, because a failing `fallocate` fills the host's disk for a moment. */
+async function allocate(file: string, bytes: number): Promise<void> {
+  const [{ blocks }, { bavail, bsize }] = [await stat(file), await statfs(file)];
+  const [missingMib, freeMib] = [(bytes - blocks * 512) / MIB, (bavail * bsize) / MIB];
+  if (missingMib > freeMib) {
+    const why = `the volume needs ${Math.ceil(missingMib)} MiB more in ${dirname(file)}, where ${Math.floor(freeMib)} MiB are free: free some space there`;
+    throw new SkeinError('unavailable', why);
+  }
+  await run('fallocate', '--length', String(bytes), file);
+}
 
 /** The file appears only once it is formatted. Each file system gets a random UUID. */
 export async function createLoopFile(file: string, bytes: number): Promise<void> {
