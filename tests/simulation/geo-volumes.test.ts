@@ -6,7 +6,7 @@ import {
   sendScheduledSnapshot,
   STREAM_TYPE,
 } from '../../actors/node/storage/geo/backup-snapshots.ts';
-import { highestTerm } from '../../actors/node/storage/geo/geo-attacher.ts';
+import { promote } from '../../actors/node/storage/geo/geo-access.ts';
 import { GEO_CLASS, geoVolume, reservedBytes } from '../../actors/objects/storage/geo-volumes.ts';
 import type { StoredVolume } from '../../actors/objects/storage/snapshot-store.ts';
 import type { SkeinError } from '../../runtime/index.ts';
@@ -159,7 +159,7 @@ describe('geo-replicated volumes in a simulated zone', () => {
 
   it('are skipped by a backup as a standby, but fail it if they have lost their data', async () => {
     const { store, settle } = await raise();
-    const geo = { snapshots: store(), writableTerm: highestTerm(store()) };
+    const geo = { snapshots: store(), writableTerm: () => promote(store(), 'db', undefined) };
     const backUp = () =>
       settle(
         collect(sendScheduledSnapshot(geo, { metadata: { name: 'db' } }, 'b-at-2', 'b-at-1')).then(
