@@ -65,7 +65,7 @@ export function publicNames(
     const name = `${namespace}.${domain.name}`;
     const isReserved =
       namespace.startsWith('kube-') || domain.servers.some((one) => one.name === name);
-    if (isReserved || names.has(name) || whyNotServed(records, domain, namespace)) continue;
+    if (isReserved || whyNotServed(records, domain, namespace)) continue;
     const listener =
       portOfNamespace.get(namespace) ?? listeners.find((one) => one.port === one.shown);
     add({ name, namespace, source: `Namespace ${namespace}`, probe: probeOf(listener ?? HTTP) });
