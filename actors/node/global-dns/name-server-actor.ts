@@ -37,7 +37,6 @@ export interface DomainSources {
   readonly routes: RouteWatch;
   /** The public endpoints that each zone last published, whether or not it is reachable now. */
   readonly endpoints: () => readonly ZoneEndpoint[];
-  readonly host: NameServerHost;
 }
 
 export interface NameServerStatus {
@@ -47,6 +46,7 @@ export interface NameServerStatus {
 }
 
 export interface NameServerOptions extends DomainSources {
+  readonly host: NameServerHost;
   readonly nodeName: string;
   /** Resolves once the local replica has caught up with its zone. */
   readonly caughtUp: Promise<unknown>;

@@ -13,6 +13,7 @@ import {
   withProbes,
 } from '../../node/global-dns/name-server-actor.ts';
 import type { DomainSources, NameServerStatus } from '../../node/global-dns/name-server-actor.ts';
+import type { NameServerHost } from '../../node/global-dns/name-server.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { CharterClient } from '../../objects/federation/charter.ts';
 import type { DelegatedDomain, DomainServer } from '../../objects/global-dns/delegated-domain.ts';
@@ -27,6 +28,8 @@ import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 const KIND = 'DelegatedDomain';
 
 export interface DomainDependencies extends DomainSources {
+  /** Without it, nothing is probed. */
+  readonly host: NameServerHost | undefined;
   readonly charter: Pick<CharterClient, 'change'>;
   readonly nodeName: string;
   readonly status: () => NameServerStatus;
@@ -53,7 +56,7 @@ async function serverProblem(
   if (present !== undefined && present.join() !== addresses.join()) {
     return `its machine now has ${present.join(', ')}: run skein dns add ${domain}, and update the parent domain`;
   }
-  const answers = await Promise.all(addresses.map((one) => host.isAnswering(one, domain)));
+  const answers = await Promise.all(addresses.map(async (one) => host?.isAnswering(one, domain)));
   const silent = addresses.filter((_, i) => !answers[i]);
   if (silent.length === 0) return undefined;
   const failure = zone === ownZone(store.view) && node === nodeName ? status().failure : undefined;
@@ -68,7 +71,7 @@ async function observe(deps: DomainDependencies, domain: DelegatedDomain): Promi
   const { health } = deps.status();
   const unknown = targetsOf(groupsOf(deps, names)).filter((one) => !health.has(targetKey(one)));
   const [probes, problems] = await Promise.all([
-    probeAll(deps.host, unknown),
+    deps.host === undefined ? [] : probeAll(deps.host, unknown),
     Promise.all(domain.servers.map((server) => serverProblem(deps, domain.name, server))),
   ]);
   const groups = groupsOf(deps, names, new Map([...health, ...withProbes(undefined, probes, 0)]));

@@ -12,12 +12,10 @@ export const globalDnsFeature: Feature = {
   start: ({ options, ports, parts, node }) => {
     const { system, store, objects, mesh, federation, charter } = parts;
     const { nameServer: host } = ports.services;
-    if (host === undefined) return {};
     const sources: DomainSources = {
       store,
       view: objects.view,
       routes: createRouteWatch(store, objects.view),
-      host,
       endpoints: () => {
         const own = zoneStatusOf(mesh, store, options.zone);
         return [{ name: own.zone, news: own }, ...federation.zones()]
@@ -29,11 +27,13 @@ export const globalDnsFeature: Feature = {
     };
     let status: NameServerStatus = { health: new Map(), failure: undefined };
     const nodeName = options.name;
-    if (node !== undefined) {
+    if (node !== undefined && host !== undefined) {
       const report = (next: NameServerStatus): void => void (status = next);
-      const args = { ...sources, nodeName, caughtUp: node.registered, report };
+      const args = { ...sources, host, nodeName, caughtUp: node.registered, report };
       system.spawn('name-server', nameServerActor, args, supervision);
     }
-    return { resources: [domainResource({ ...sources, charter, nodeName, status: () => status })] };
+    return {
+      resources: [domainResource({ ...sources, host, charter, nodeName, status: () => status })],
+    };
   },
 };
