@@ -105,7 +105,11 @@ describe('a delegated domain', function () {
   });
   after(async () => {
     await Promise.all(services.map(({ kill }) => kill()));
-    await zones?.end().finally(() => Promise.all(machines.map(({ close }) => close())));
+    try {
+      await zones?.end();
+    } finally {
+      await Promise.all(machines.map(({ close }) => close()));
+    }
   });
 
   it('has the public addresses of both zones in the status of Ingresses, Gateways and LoadBalancers', async () => {

@@ -18,8 +18,8 @@ import type { RouteTable } from '../../objects/ingress/route-table.ts';
 import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
 import type { IngressReadiness } from '../../objects/ingress/ingress-readiness.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { PROBE_PATH } from '../../objects/global-dns/delegated-domain.ts';
-import { addressesOfNode, publicAddressesOf } from '../../objects/routing/machine-ports.ts';
+import { withProbeResponse } from '../../objects/global-dns/public-addresses.ts';
+import { addressesOfNode } from '../../objects/routing/machine-ports.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { servicesOfChange } from '../../objects/routing/service-slices.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
@@ -279,11 +279,7 @@ function serve(state: IngressState, ctx: Ctx): void {
   changes.services.clear();
   state.isStale = false;
   if (state.routes.doors.length === 0) return stopProxy(state, ctx);
-  const isPublic = publicAddressesOf(view.get('Node', '', state.nodeName)).length > 0;
-  const responses = {
-    ...challengeResponses(view, state.routes),
-    ...(isPublic && { [PROBE_PATH]: state.nodeName }),
-  };
+  const responses = withProbeResponse(state, challengeResponses(view, state.routes));
   const rejections: Rejection[] = [];
   state.refused = new Set([...state.taken.keys()].map(portMark));
   const serversFor = (backend: HttpBackend): readonly ProxyServer[] => known(state, backend);

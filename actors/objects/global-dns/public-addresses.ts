@@ -19,6 +19,7 @@ import type { ObjectView } from '../objects.ts';
 import { publicAddressesOf } from '../routing/machine-ports.ts';
 import { watchAlways } from '../store/resumable-watch.ts';
 import { interleave } from './interleave.ts';
+import { PROBE_PATH } from './delegated-domain.ts';
 
 const KINDS: readonly KindId[] = ['Ingress', 'Service', GATEWAY_KINDS.Gateway];
 const ADDRESSES_LIMIT = ENDPOINTS_LIMIT * PUBLIC_ADDRESSES_LIMIT;
@@ -125,3 +126,12 @@ export function statusAddresses(
   const all = interleave([own.filter((address) => known.has(address)), ...remote]);
   return [...new Set(all)].slice(0, STATUS_LIMIT).sort();
 }
+
+/** Adds the response to the name servers' probes to the proxy's fixed responses, if its machine is a public endpoint. */
+export const withProbeResponse = (
+  { view, nodeName }: { readonly view: Pick<ObjectView, 'get'>; readonly nodeName: string },
+  responses: Readonly<Record<string, string>>,
+): Readonly<Record<string, string>> =>
+  publicAddressesOf(view.get('Node', '', nodeName)).length === 0
+    ? responses
+    : { ...responses, [PROBE_PATH]: nodeName };

@@ -126,6 +126,7 @@ describe('facts of a Node', () => {
       isCordoned: true,
       drivers: ['process', 'cri'],
       price: '0.5',
+      publicAddresses: undefined,
       capacity: { cpu: '2', memory: '4Gi', pods: '110' },
     });
   });
