@@ -3,8 +3,7 @@
 
 import type { Answer } from 'dns-packet';
 import { isWithin } from '../../objects/global-dns/delegated-domain.ts';
-import { interleave } from '../../objects/global-dns/interleave.ts';
-import { printReply, RCODE, readQuestion } from '../routing/dns/dns-message.ts';
+import { printRecord, printReply, RCODE, readQuestion } from '../routing/dns/dns-message.ts';
 import type { DnsOutcome, DnsQuery } from '../routing/dns/dns-message.ts';
 import type { AddressPool, DomainData, NameServerData } from './name-server.ts';
 
@@ -14,18 +13,35 @@ const ADDRESSES_LIMIT = 4;
 const TYPES = ['SOA', 'A', 'AAAA', 'TXT'] as const;
 const TRANSFERS: readonly string[] = ['AXFR', 'IXFR'];
 
+/** A pool's records by type, in one list for each zone. */
+type EncodedPool = ReadonlyMap<string, readonly (readonly Buffer[])[]>;
+type Outcome = DnsOutcome<Answer | Buffer>;
+
+/** The frequent records are encoded once, because encoding would take most of the time of a query. */
 interface DomainIndex {
   readonly name: string;
-  readonly negative: Answer;
+  readonly negative: Buffer;
   /** The records that do not depend on health, by name. */
   readonly fixed: ReadonlyMap<string, readonly Answer[]>;
-  readonly pools: ReadonlyMap<string, AddressPool>;
+  readonly pools: ReadonlyMap<string, EncodedPool | undefined>;
   /** Every name that has records, or a name below it. */
   readonly existing: ReadonlySet<string>;
 }
 
 const typeOf = (address: string): 'A' | 'AAAA' => (address.includes(':') ? 'AAAA' : 'A');
 const parentOf = (name: string): string => name.slice(name.indexOf('.') + 1);
+
+function encodePool(pool: AddressPool): EncodedPool {
+  const ttl = TTL_SECONDS.address;
+  const zonesOf = (type: 'A' | 'AAAA'): readonly (readonly Buffer[])[] =>
+    pool
+      .map((addresses) => addresses.filter((address) => typeOf(address) === type))
+      .filter(({ length }) => length > 0)
+      .map((addresses) =>
+        addresses.map((data) => printRecord({ name: '', type, ttl, data }, true)),
+      );
+  return new Map((['A', 'AAAA'] as const).map((type) => [type, zonesOf(type)]));
+}
 
 function indexDomain(domain: DomainData, serial: number): DomainIndex {
   const { name, servers, hosts, texts } = domain;
@@ -62,17 +78,18 @@ function indexDomain(domain: DomainData, serial: number): DomainIndex {
   ];
   const fixed = new Map<string, readonly Answer[]>();
   for (const record of records) fixed.set(record.name, [...(fixed.get(record.name) ?? []), record]);
-  const pools = new Map(hosts.map(([host, pool]) => [host, domain.pools[pool] ?? []]));
+  const encoded = domain.pools.map(encodePool);
+  const pools = new Map(hosts.map(([host, pool]) => [host, encoded[pool]]));
   const existing = new Set([name]);
   for (const host of [...fixed.keys(), ...pools.keys()]) {
     for (let at = host; at.length > name.length; at = parentOf(at)) existing.add(at);
   }
-  const negative: Answer = { name, type: 'SOA', ttl: TTL_SECONDS.negative, data };
+  const negative = printRecord({ name, type: 'SOA', ttl: TTL_SECONDS.negative, data }, false);
   return { name, negative, fixed, pools, existing };
 }
 
 /** Unlike in RFC 4592, a name below a host does not hide a wildcard from that host, because the proxy serves it. */
-function poolOf({ name: apex, fixed, pools }: DomainIndex, name: string): AddressPool | undefined {
+function poolOf({ name: apex, fixed, pools }: DomainIndex, name: string): EncodedPool | undefined {
   let pool = pools.get(name);
   if (fixed.has(name)) return pool;
   for (let at = name; pool === undefined && at.length > apex.length; at = parentOf(at)) {
@@ -81,27 +98,24 @@ function poolOf({ name: apex, fixed, pools }: DomainIndex, name: string): Addres
   return pool;
 }
 
-const rotated = <T>(list: readonly T[], turn: number): readonly T[] =>
-  list.map((_, i) => list[(i + turn) % list.length]!);
-
 /** Takes the zones in turn, so that a client has an address in another zone to try. */
-function addressRecords(pool: AddressPool, name: string, type: string, turn: number): Answer[] {
-  const zones = pool
-    .map((addresses) => addresses.filter((address) => typeOf(address) === type))
-    .filter(({ length }) => length > 0);
-  const inZones = rotated(zones, turn).map((one) => rotated(one, Math.floor(turn / zones.length)));
-  return interleave(inZones)
-    .slice(0, ADDRESSES_LIMIT)
-    .map((data) => ({ name, type: typeOf(data), ttl: TTL_SECONDS.address, data }));
+function chooseRecords(zones: readonly (readonly Buffer[])[], turn: number): readonly Buffer[] {
+  const chosen: Buffer[] = [];
+  for (let i = 0; i < zones.length * ADDRESSES_LIMIT && chosen.length < ADDRESSES_LIMIT; i++) {
+    const records = zones[(turn + i) % zones.length]!;
+    const [first, round] = [Math.floor(turn / zones.length), Math.floor(i / zones.length)];
+    if (round < records.length) chosen.push(records[(first + round) % records.length]!);
+  }
+  return chosen;
 }
 
-const failure = (rcode: number): DnsOutcome => ({ rcode, answers: [], authorities: [] });
+const failure = (rcode: number): Outcome => ({ rcode, answers: [], authorities: [] });
 
-function lookUp(domain: DomainIndex, { name, type }: DnsQuery, turn: number): DnsOutcome {
+function lookUp(domain: DomainIndex, { name, type }: DnsQuery, turn: number): Outcome {
   const pool = poolOf(domain, name);
-  const recordsOf = (wanted: string): readonly Answer[] => [
+  const recordsOf = (wanted: string): Outcome['answers'] => [
     ...(domain.fixed.get(name) ?? []).filter((record) => record.type === wanted),
-    ...addressRecords(pool ?? [], name, wanted, turn),
+    ...chooseRecords(pool?.get(wanted) ?? [], turn),
   ];
   const answers =
     (type as string) === 'ANY'
@@ -122,7 +136,7 @@ export type Responder = (
 /** Without data, every query gets SERVFAIL. */
 export function createResponder(data: NameServerData | undefined): Responder {
   const domains = data?.domains.map((domain) => indexDomain(domain, data.serial));
-  const outcomeOf = (asked: DnsQuery): DnsOutcome => {
+  const outcomeOf = (asked: DnsQuery): Outcome => {
     if (asked.extensionVersion > 0) return failure(RCODE.badVersion);
     if (domains === undefined) return failure(RCODE.failed);
     const domain = domains.find(({ name }) => isWithin(asked.name, name));

@@ -50,10 +50,11 @@ export interface DnsQuery {
   readonly extensionVersion: number;
 }
 
-export interface DnsOutcome {
+/** A record that is a Buffer is encoded already. */
+export interface DnsOutcome<R = Answer> {
   readonly rcode: number;
-  readonly answers: readonly Answer[];
-  readonly authorities: readonly Answer[];
+  readonly answers: readonly R[];
+  readonly authorities: readonly R[];
 }
 
 /** The immediate reply to an invalid query; undefined when there must be none. */
@@ -123,16 +124,18 @@ export interface ReplyFlags {
 /** As many answers as fit; if some are missing, the client asks again over TCP. */
 export function printReply(
   asked: DnsQuery,
-  { rcode, answers, authorities }: DnsOutcome,
+  { rcode, answers, authorities }: DnsOutcome<Answer | Buffer>,
   given: ReplyFlags = { isAuthoritative: true, offersRecursion: true },
 ): Buffer {
   const extension = asked.hasExtension ? [printExtension(rcode)] : [];
   let freeBytes =
     asked.mostBytes - HEADER_BYTES - asked.section.length - extension.length * OPT_BYTES;
-  const fitting = (records: readonly Answer[]): readonly Buffer[] => {
+  const fitting = (records: readonly (Answer | Buffer)[]): readonly Buffer[] => {
     const taken: Buffer[] = [];
     for (const record of records) {
-      const bytes = printRecord(asked, record);
+      const bytes = Buffer.isBuffer(record)
+        ? record
+        : printRecord(record, record.name === asked.name);
       if (bytes.length > freeBytes) break;
       freeBytes -= bytes.length;
       taken.push(bytes);
@@ -160,8 +163,8 @@ export function printReply(
 }
 
 /** Most records have the name of the question, which a two-byte compression pointer can refer to. */
-function printRecord({ name }: DnsQuery, record: Answer): Buffer {
-  if (record.name !== name) return encode({ answers: [record] }).subarray(HEADER_BYTES);
+export function printRecord(record: Answer, hasNameOfQuestion: boolean): Buffer {
+  if (!hasNameOfQuestion) return encode({ answers: [record] }).subarray(HEADER_BYTES);
   const nameless = encode({ answers: [{ ...record, name: '.' }] }).subarray(HEADER_BYTES + 1);
   return Buffer.concat([Buffer.from([0xc0, HEADER_BYTES]), nameless]);
 }
