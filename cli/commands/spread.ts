@@ -10,6 +10,8 @@ const NAME = 'spread';
 /** If the zones have not agreed within this time, the user is told so. */
 const AGREEMENT_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 250;
+/** A zone that has just got the namespace has not reported its features yet. */
+const TRANSIENT_REASONS = ['Pending', 'UpgradeNeeded'];
 
 interface Placement {
   readonly metadata: { readonly generation?: number };
@@ -95,7 +97,8 @@ async function answered(client: Client, path: string, placed: Placement): Promis
   let found = placed;
   const isAnswered = (): boolean =>
     (found.status?.observedGeneration ?? 0) >= (placed.metadata.generation ?? 0) &&
-    found.status?.conditions?.some(({ reason }) => reason === 'Pending') !== true;
+    found.status?.conditions?.some(({ reason = '' }) => TRANSIENT_REASONS.includes(reason)) !==
+      true;
   for (let waited = 0; waited < AGREEMENT_TIMEOUT_MS && !isAnswered(); waited += POLL_INTERVAL_MS) {
     await delay(POLL_INTERVAL_MS);
     found = await client.json<Placement>({ path: `${path}/placement` });

@@ -21,6 +21,7 @@ import type { ResourceRoute, Route } from '../request/route.ts';
 import { reviewOf } from '../reviews/review-table.ts';
 import { badRequest, fromSkeinError, StatusError } from '../status.ts';
 import { oneWayProtocol } from '../streams/one-way-websocket.ts';
+import { withJobPodScope } from './job-pod-scope.ts';
 import { mergedList } from './merged-list.ts';
 import type { ListExchange } from './merged-list.ts';
 import { mergedLogs } from './merged-logs.ts';
@@ -165,7 +166,10 @@ export function withAllZones(
 
   const handler: ApiHandler = {
     counters: own.counters,
-    handle: (request) => (scopeOf(request) ? handleScoped(request) : own.handle(request)),
+    handle: (given) => {
+      const request = withJobPodScope(options.objects.view, store.view, given);
+      return scopeOf(request) ? handleScoped(request) : own.handle(request);
+    },
     upgrade: async (request) => {
       const response = await across(request);
       if (response === undefined) return own.upgrade(request);

@@ -42,7 +42,7 @@ import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { hasBoundPod, isAcceptedAs, needsAssignment } from '../../replication/assigned-work.ts';
 import { endOf } from '../../replication/job/job-status.ts';
 import type { OfferCache } from '../distribution/offer-cache.ts';
-import { chooseZone, podsAtOnce } from './zone-choice.ts';
+import { chooseZone, podsAtOnce, pricedTemplate } from './zone-choice.ts';
 
 const JOBS_DUTY = 'zone-jobs';
 /** A Job that has no pod on a node after this time is offered to the other zones, and then again at this interval. */
@@ -120,7 +120,7 @@ function place(context: JobContext, job: Job, held: Assignment): Plan {
   const zones = candidates(context, job).filter((zone) => isQueued || zone !== held.zone);
   if (zones.every((zone) => zone === held.zone)) return stay;
   const count = podsAtOnce(job);
-  const request = { namespace, name, template: { ...job.spec?.template }, count };
+  const request = { namespace, name, template: { ...pricedTemplate(job) }, count };
   const offers = context.offers.read(request, zones, `${held.attempt} ${round}`);
   if (offers === undefined) return NO_PLAN;
   const ignoresPrices = view.get('Placement', namespace, PLACEMENT_NAME)?.spec?.prefer === 'order';

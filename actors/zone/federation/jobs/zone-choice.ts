@@ -1,6 +1,8 @@
 // Chooses the zone for a Job from capacity offers: the cheapest zone in which all its parallel pods fit. Pure.
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
+import type { PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
+import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import { countOf, OFFER_REPLICAS_LIMIT } from '../../../objects/federation/capacity-offers.ts';
 import type { Offer } from '../../../objects/federation/capacity-offers.ts';
 
@@ -10,6 +12,14 @@ export const podsAtOnce = ({ spec }: Job): number =>
     1,
     Math.min(spec?.parallelism ?? 1, spec?.completions ?? Infinity, OFFER_REPLICAS_LIMIT),
   );
+
+/** The pod template to ask offers for. A pod without requests would cost nothing anywhere, so it gets the smallest. */
+export function pricedTemplate({ spec }: Job): PodTemplateSpec {
+  const { template = {} } = spec ?? {};
+  const { cpuMillis, memoryBytes } = podRequests(template);
+  if (template.spec === undefined || cpuMillis + memoryBytes > 0) return template;
+  return { ...template, spec: { ...template.spec, overhead: { cpu: '1m' } } };
+}
 
 export interface ZoneChoice {
   /** The candidates. Among equals, the earlier zone wins. */

@@ -92,7 +92,7 @@ export function jobsCondition(
 ): PlacementCondition | undefined {
   const zones = zonesWithoutAssignments(records, metadata?.namespace ?? '');
   if (spec?.jobs !== 'anywhere' || zones.length === 0) return undefined;
-  const message = `jobs: anywhere is inactive, and new Jobs run in the home zone, until ${zones.join(', ')} reports that it supports the setting: upgrade that zone, and run \`skein upgrade finish\` there`;
+  const message = `jobs: anywhere is inactive, and new Jobs run in the home zone, until all zones report that they support it. No report from ${zones.join(', ')}: upgrade the peers there, and run \`skein upgrade finish\``;
   return { status: 'False', reason: 'UpgradeNeeded', message };
 }
 

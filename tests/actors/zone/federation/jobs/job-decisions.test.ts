@@ -1,7 +1,10 @@
 // The pure decisions of `jobs: anywhere`: the choice of a zone, the newest assignment, votes, and the format level.
 
 import assert from 'node:assert/strict';
+import { withJobPodScope } from '../../../../../actors/api/all-zones/job-pod-scope.ts';
+import { scopeOf } from '../../../../../actors/api/all-zones/zone-scope.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
+import { podRequests } from '../../../../../actors/kinds/pod/pod-requests.ts';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import {
   assignmentKey,
@@ -10,12 +13,17 @@ import {
   runsJobsAnywhere,
 } from '../../../../../actors/objects/federation/job-assignments.ts';
 import { kindsReport } from '../../../../../actors/objects/federation/optional-kinds.ts';
+import type { ObjectView } from '../../../../../actors/objects/objects.ts';
 import { storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import { forget } from '../../../../../actors/zone/federation/jobs/assignment-controller.ts';
 import { lossOfAssigned } from '../../../../../actors/zone/federation/jobs/job-explanation.ts';
 import { countVotes, voteFor } from '../../../../../actors/zone/federation/jobs/schedule-votes.ts';
 import type { ScheduleVote } from '../../../../../actors/zone/federation/jobs/schedule-votes.ts';
-import { chooseZone, podsAtOnce } from '../../../../../actors/zone/federation/jobs/zone-choice.ts';
+import {
+  chooseZone,
+  podsAtOnce,
+  pricedTemplate,
+} from '../../../../../actors/zone/federation/jobs/zone-choice.ts';
 import { jobsCondition } from '../../../../../actors/zone/federation/mirroring/placement-conditions.ts';
 import { levelKey } from '../../../../../consensus/index.ts';
 import type { StoreView } from '../../../../../consensus/index.ts';
@@ -62,6 +70,11 @@ describe('the zone for a Job', () => {
     assert.equal(choose({ aws: [0, 3] }), undefined);
   });
 
+  it('has a price even if its pods request nothing', () => {
+    const template = { spec: { containers: [{ name: 'main' }] } };
+    assert.equal(podRequests(pricedTemplate({ spec: { template } })).cpuMillis, 1);
+  });
+
   it('needs no capacity for more pods than completions', () => {
     assert.equal(podsAtOnce({ spec: { parallelism: 9, completions: 2, template: {} } }), 2);
   });
@@ -95,6 +108,36 @@ describe('the assignment of a Job', () => {
       forget(recordsWith(entries), 'Job', 'shop', 'sum').also?.success ?? [];
     assert.deepEqual(deletions({ ...own, [at('aws')]: toParis }), []);
     assert.deepEqual(deletions(own), [{ type: 'delete', key: at('paris') }]);
+  });
+});
+
+describe('a read of pods', () => {
+  const selector = { matchLabels: { 'batch.kubernetes.io/controller-uid': 'u1' } };
+  const job = { metadata: { namespace: 'shop', name: 'sum', uid: 'u1' }, spec: { selector } };
+  const view = { get: () => undefined, list: () => [job] } as unknown as ObjectView;
+  const records = recordsWith({
+    [assignmentKey('aws', 'Job', 'shop', 'sum')]: { id: 'u1', attempt: 1, zone: 'office' },
+  });
+  const scopeFor = (target: string, agent = 'kubectl/v1.34.0') => {
+    const { pathname: path, searchParams: query } = new URL(
+      `https://peer/api/v1/namespaces/shop/${target}`,
+    );
+    const request = {
+      method: 'GET',
+      path,
+      query,
+      headers: { 'user-agent': agent },
+      body: Buffer.of(),
+    };
+    return scopeOf(withJobPodScope(view, records, request));
+  };
+
+  it('covers other zones only if kubectl asks for the pods of an assigned Job', () => {
+    assert.equal(scopeFor('pods?labelSelector=batch.kubernetes.io/controller-uid%3Du1'), 'spread');
+    assert.equal(scopeFor('pods/sum-x7k2p/log'), 'spread');
+    assert.equal(scopeFor('pods/sum-x7k2p/log', 'operator/v1'), undefined);
+    assert.equal(scopeFor('pods/summary'), undefined);
+    assert.equal(scopeFor('pods'), undefined);
   });
 });
 
@@ -154,7 +197,7 @@ describe('jobs: anywhere', () => {
     it(`is inactive, and says so, while ${zone} is below format level 3`, () => {
       const records = recordsWith({ ...upgraded, ...change });
       assert.equal(runsJobsAnywhere(records, 'shop'), false);
-      assert.match(jobsCondition(records, placement)!.message, new RegExp(`until ${zone} `));
+      assert.match(jobsCondition(records, placement)!.message, new RegExp(`from ${zone}:`));
     });
   }
 });
