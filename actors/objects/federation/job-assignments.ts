@@ -9,10 +9,11 @@
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import { z } from 'zod';
 import { hasLevelFeature, levelKey, prefixEnd } from '../../../consensus/index.ts';
-import type { Compare, Store, StoreView } from '../../../consensus/index.ts';
+import type { Compare, KeyValue, Store, StoreView } from '../../../consensus/index.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { PLACEMENT_NAME } from '../../kinds/skein/placement.ts';
+import type { Placement } from '../../kinds/skein/placement-fields.ts';
 import { storeKey, storePrefix } from '../store/object-keys.ts';
 import { watchAlways } from '../store/resumable-watch.ts';
 import { charterKey, charterOf, ownZone, sharingOf } from './charter.ts';
@@ -133,16 +134,15 @@ export const jobKey = ({ metadata }: KubernetesObject): string =>
 /** Whether the Job controller has never acted on the Job. */
 export const isNewJob = ({ status }: Job): boolean => Object.keys(status ?? {}).length === 0;
 
-function storedObject<T>(records: Records, kind: KindId, namespace: string, name: string) {
-  const kv = records.get(storeKey({ kind, namespace, name }));
-  return kv && (JSON.parse(kv.value) as T);
-}
+const jobsSettingIn = (placement: KeyValue | undefined): string | undefined =>
+  placement && (JSON.parse(placement.value) as Placement).spec?.jobs;
 
 /** Whether the Job belongs to a CronJob that follows the home zone. */
 export function isRunOfFollowingCronJob(records: Records, namespace: string, job: Job): boolean {
   const owner = controllerOf(job);
   if (owner?.kind !== 'CronJob' || sharingOf(records, namespace) === undefined) return false;
-  const cronJob = storedObject<KubernetesObject>(records, 'CronJob', namespace, owner.name);
+  const kv = records.get(storeKey({ kind: 'CronJob', namespace, name: owner.name }));
+  const cronJob = kv && (JSON.parse(kv.value) as KubernetesObject);
   return cronJob !== undefined && assignmentOf(records, 'CronJob', cronJob) !== undefined;
 }
 
@@ -159,8 +159,8 @@ export function zonesWithoutAssignments(records: Records, namespace: string): re
 /** Whether `jobs: anywhere` is set and in effect. */
 export const runsJobsAnywhere = (records: Records, namespace: string): boolean =>
   sharingOf(records, namespace) !== undefined &&
-  storedObject<{ spec?: { jobs?: string } }>(records, 'Placement', namespace, PLACEMENT_NAME)?.spec
-    ?.jobs === 'anywhere' &&
+  jobsSettingIn(records.get(storeKey({ kind: 'Placement', namespace, name: PLACEMENT_NAME }))) ===
+    'anywhere' &&
   zonesWithoutAssignments(records, namespace).length === 0;
 
 /** Whether the workload has an assignment, or is about to get one. */
@@ -177,8 +177,25 @@ export function watchAssignments(
   one: (namespace: string, name: string) => void,
   all: () => void,
 ): () => void {
+  const placements = storePrefix('Placement');
+  /** The last setting of each Placement. Its status changes far more often. */
+  const settings = new Map<string, string>();
   const stops = [
-    ...[charterKey, levelKey, storePrefix('Placement')].map((prefix) =>
+    watchAlways(store, placements, prefixEnd(placements), {
+      events: (events) => {
+        for (const { type, kv } of events) {
+          const setting = type === 'delete' ? undefined : (jobsSettingIn(kv) ?? 'home');
+          if (setting === undefined || setting !== settings.get(kv.key)) all();
+          if (setting === undefined) settings.delete(kv.key);
+          else settings.set(kv.key, setting);
+        }
+      },
+      skipped: () => {
+        settings.clear();
+        all();
+      },
+    }),
+    ...[charterKey, levelKey].map((prefix) =>
       watchAlways(store, prefix, prefixEnd(prefix), { events: all, skipped: all }),
     ),
     watchAlways(store, ALL_COUNTS_PREFIX, prefixEnd(ALL_COUNTS_PREFIX), {

@@ -157,7 +157,7 @@ describe('Jobs that run in any zone', () => {
       world
         .view(zone)
         .list('Job', 'shop')
-        .map(({ metadata }) => metadata?.name)
+        .map(({ metadata }) => metadata?.name ?? '')
         .sort()
         .join();
     await world.until('two runs are kept', () => ZONES.every((zone) => namesIn(zone) === kept));
