@@ -61,6 +61,11 @@ export const jobKind: KindDefinition<'Job'> = {
   },
 };
 
+/** The value of `managedBy` for Jobs that the built-in controller runs. */
+const OWN_NAME = 'kubernetes.io/job-controller';
+
+export const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? OWN_NAME) === OWN_NAME;
+
 const DEFAULT_BACKOFF_LIMIT = 6;
 const UNLIMITED = 2_147_483_647;
 

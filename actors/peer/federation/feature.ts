@@ -20,6 +20,7 @@ import { mirroringDuties } from '../../zone/federation/mirroring/mirroring-dutie
 import { serveSubscribers } from '../../zone/federation/mirroring/publisher-service.ts';
 import { mirroringRules } from '../../zone/federation/mirroring/record-rules.ts';
 import { clusterKey, peersPrefix } from '../../zone/pki/records.ts';
+import { cronJobController } from '../../zone/replication/cron-job/cron-job-controller.ts';
 import type { Feature } from '../feature.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts } from '../peer-parts.ts';
@@ -41,7 +42,7 @@ export const federationFeature: Feature = {
       entryDuty({ store, charter, mesh, federation, entry, from: [clusterKey, peersPrefix] }),
       ...distributionDuties({ store, objects, federation, clock, offerHere }),
       ...mirroringDuties({ store, objects, federation, charter, writeLate }),
-      ...jobDuties({ store, objects, federation, clock, offerHere }),
+      ...jobDuties({ store, objects, federation, clock, offerHere, cronJobController }),
     ];
   },
   recordRules: () => [...charterRules, ...distributionRules, ...mirroringRules, scheduleVotesRule],

@@ -5,9 +5,11 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { sharingOf } from '../../objects/federation/charter.ts';
 import {
   assignmentOf,
+  hasBoundPod,
+  isAcceptedAs,
   isNewJob,
   isRunOfFollowingCronJob,
-  jobKey,
+  needsAssignment,
   ownAssignmentKey,
   runsJobsAnywhere,
   unchangedKey,
@@ -16,32 +18,16 @@ import {
 } from '../../objects/federation/job-assignments.ts';
 import type { AssignedKind, Assignment } from '../../objects/federation/job-assignments.ts';
 import { runsElsewhere } from '../../objects/federation/mirror-origins.ts';
-import { cronJobOf, isMirrorable } from '../../objects/federation/mirrored-kinds.ts';
+import { cronJobOf } from '../../objects/federation/mirrored-kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { objectKey } from '../../objects/store/object-keys.ts';
 import type { Controller, Plan } from '../duties/controller.ts';
 import { NO_PLAN, workKey } from '../duties/controller.ts';
-import { isManagedHere } from './job/job-controller.ts';
 import { endOf } from './job/job-status.ts';
 import { runningOnce } from './run-once.ts';
 
 type Records = Pick<StoreView, 'get'>;
 type Job = Stored<'Job'>;
-
-/** Whether this zone created the Job, and must record an assignment before the Job controller acts on it. */
-export const needsAssignment = (records: Records, job: Job): boolean =>
-  isNewJob(job) &&
-  isManagedHere(job) &&
-  isMirrorable('Job', job) &&
-  !runsElsewhere(records, objectKey('Job', job)) &&
-  runsJobsAnywhere(records, job.metadata?.namespace ?? '');
-
-/** Whether the assignment is about this very object, and not about a mirror of the Job that was deleted since. */
-export const isAcceptedAs = (records: Records, job: Job, { revision }: Assignment): boolean =>
-  revision === records.get(jobKey(job))?.createRevision;
-
-export const hasBoundPod = (view: ObjectView, { metadata }: Job): boolean =>
-  view.listOwnedBy('Pod', metadata?.uid ?? '').some(({ spec }) => (spec?.nodeName ?? '') !== '');
 
 function mayRun(records: Records, job: Job, assigned: Assignment | undefined): boolean {
   const { namespace = '' } = job.metadata ?? {};

@@ -22,7 +22,7 @@ export const SAFETY_RULES: Readonly<Record<string, SafetyRule>> = {
     finds: RAN_TWICE,
   },
   'a Job with a pod on a node never moves': {
-    file: 'assigned-work.js',
+    file: 'job-assignments.js',
     edit: ["(spec?.nodeName ?? '') !== ''", 'false'],
     test: 'in a storm',
     finds: RAN_TWICE,

@@ -23,7 +23,10 @@ import {
   assignmentKey,
   assignmentOf,
   assignmentsNamed,
+  hasBoundPod,
+  isAcceptedAs,
   jobKey,
+  needsAssignment,
   ownAssignmentKey,
   parseAssignmentKey,
   readAssignment,
@@ -39,8 +42,7 @@ import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import type { Controller, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
-import { hasBoundPod, isAcceptedAs, needsAssignment } from '../../replication/assigned-work.ts';
-import { endOf } from '../../replication/job/job-status.ts';
+import { hasFinished } from '../distribution/run-once-status.ts';
 import type { OfferCache } from '../distribution/offer-cache.ts';
 import { chooseZone, podsAtOnce, pricedTemplate } from './zone-choice.ts';
 
@@ -178,7 +180,7 @@ export function reconcileAssignment(context: JobContext, key: string): Plan {
   if (self === undefined) return NO_PLAN;
   const job = view.get('Job', namespace, name);
   if (job === undefined) return forget(records, 'Job', namespace, name);
-  if (isEnding(job) || endOf(job) !== undefined) return NO_PLAN;
+  if (isEnding(job) || hasFinished(job as object)) return NO_PLAN;
   const held = assignmentOf(records, 'Job', job);
   const revision = records.get(jobKey(job))?.createRevision;
   if (held === undefined) {

@@ -34,11 +34,7 @@ import { objectKey, storeKey } from '../../../objects/store/object-keys.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { burstOf } from '../../duties/plan-size.ts';
-import {
-  cronJobController,
-  reconcileCronJob,
-} from '../../replication/cron-job/cron-job-controller.ts';
-import { endOf } from '../../replication/job/job-status.ts';
+import { hasFinished } from '../distribution/run-once-status.ts';
 import { assignmentWorkKeys, forget } from './assignment-controller.ts';
 import type { Ballots } from './schedule-votes.ts';
 
@@ -52,6 +48,7 @@ interface CronContext {
   readonly view: ObjectView;
   readonly records: Records;
   readonly ballots: Pick<Ballots, 'read'>;
+  readonly cronJobs: Controller;
 }
 
 const warning = (about: CronJob, reason: string, message: string): Note => ({
@@ -63,7 +60,7 @@ const warning = (about: CronJob, reason: string, message: string): Note => ({
 });
 
 const unfinishedRuns = (view: ObjectView, { metadata }: CronJob): readonly Job[] =>
-  view.listOwnedBy('Job', metadata?.uid ?? '').filter((job) => endOf(job) === undefined);
+  view.listOwnedBy('Job', metadata?.uid ?? '').filter((job) => !hasFinished(job as object));
 
 /** The record by which the zone that has triggered the CronJob so far gives that up; undefined if it does not. */
 function release({ view, records }: CronContext, cronJob: CronJob): Assignment | undefined {
@@ -124,7 +121,7 @@ function skip(cronJob: CronJob, dueMs: number, notes: readonly Note[] = []): Pla
 /** The plan of the CronJob controller, in which a new Job waits for the votes of the zones. */
 function trigger(context: CronContext, cronJob: CronJob, moment: Moment): Plan {
   const { namespace = '', name } = cronJob.metadata ?? {};
-  const plan = reconcileCronJob(context.view, workKey(namespace, name), moment);
+  const plan = context.cronJobs.reconcile(context.view, workKey(namespace, name), moment);
   const notes = plan.notes ?? [];
   if (notes.some(({ reason }) => reason === 'JobAlreadyActive'))
     return { ...plan, notes: [...notes, ...blockedNotes(context, cronJob)] };
@@ -178,9 +175,10 @@ function reconcile(context: CronContext, key: string, moment: Moment): Plan {
 export const followingCronJobController = (
   store: Pick<Store, 'view' | 'watch'>,
   ballots: Ballots,
+  cronJobs: Controller,
 ): Controller => ({
   name: CRON_JOBS_DUTY,
-  writes: { ...cronJobController.writes, Job: ['create', 'update-metadata', 'delete'] },
+  writes: { ...cronJobs.writes, Job: ['create', 'update-metadata', 'delete'] },
   awaits: ['CronJob'],
   kinds: ['CronJob', 'Job'],
   keysOf: ({ kind, key, object, previous }) => {
@@ -204,5 +202,6 @@ export const followingCronJobController = (
     return () => stops.forEach((stop) => stop());
   },
   allKeys: (view) => assignmentWorkKeys(view, store.view, 'CronJob'),
-  reconcile: (view, key, moment) => reconcile({ view, records: store.view, ballots }, key, moment),
+  reconcile: (view, key, moment) =>
+    reconcile({ view, records: store.view, ballots, cronJobs }, key, moment),
 });

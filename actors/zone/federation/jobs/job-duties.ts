@@ -4,6 +4,7 @@ import type { Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { controllerDuty } from '../../duties/controller-actor.ts';
+import type { Controller } from '../../duties/controller.ts';
 import type { DutyDefinition, DutyNeed } from '../../duties/duty.ts';
 import { createOfferCache } from '../distribution/offer-cache.ts';
 import type { OfferDependencies } from '../distribution/offer-cache.ts';
@@ -15,6 +16,8 @@ import { createBallots } from './schedule-votes.ts';
 export interface JobDependencies extends Pick<OfferDependencies, 'clock' | 'offerHere'> {
   readonly store: Store;
   readonly objects: Objects;
+  /** Decides when a run is due, as in a single zone. */
+  readonly cronJobController: Controller;
   readonly federation: Pick<FederationLinks, 'zones' | 'open' | 'handle'>;
 }
 
@@ -23,7 +26,7 @@ export function jobDuties(deps: JobDependencies): readonly DutyDefinition[] {
   const federated = whileFederated(store);
   return [
     assignmentController(store, createOfferCache({ ...deps, records: store.view })),
-    followingCronJobController(store, createBallots(deps)),
+    followingCronJobController(store, createBallots(deps), deps.cronJobController),
   ].map((controller) => {
     let isNeeded = false;
     const need: DutyNeed = {

@@ -2,11 +2,11 @@
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { KindId, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
+import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
-import { endOf } from '../../replication/job/job-status.ts';
 import { isQuorum } from '../charter/quorum.ts';
 
 type Records = Pick<StoreView, 'get'>;
@@ -16,9 +16,9 @@ export function explainRemoteJob(records: Records, job: Stored<'Job'>): string |
   const zone = runningZone(records, 'Job', job);
   if (zone === undefined || zone === ownZone(records)) return undefined;
   const { namespace, name } = job.metadata ?? {};
-  const end = endOf(job);
+  const end = ['Complete', 'Failed'].find((type) => isConditionTrue(job.status?.conditions, type));
   if (end !== undefined)
-    return `Job ${name} has ${end.type === 'Complete' ? 'completed' : 'failed'} in zone ${zone}.`;
+    return `Job ${name} has ${end === 'Complete' ? 'completed' : 'failed'} in zone ${zone}.`;
   if (isZoneLost(records, zone)) {
     return (
       `Job ${name} waits for zone ${zone}, which is unreachable or has no quorum. It may still run there, so no other ` +

@@ -10,6 +10,7 @@ import { keysSelecting, NO_PLAN } from '../../duties/controller.ts';
 import { burstOf, burstSize } from '../../duties/plan-size.ts';
 import { isEnding, withFinalizer, withoutFinalizer } from '../../../objects/finalizers.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
+import { isManagedHere } from '../../../kinds/batch/job.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
@@ -29,10 +30,6 @@ import { newJobPod } from './new-job-pod.ts';
 
 /** The most pods that one transaction changes or creates; the rest follows with the next one. */
 export const BURST_LIMIT = 100;
-/** The value of `managedBy` for Jobs that this controller runs. */
-const OWN_NAME = 'kubernetes.io/job-controller';
-
-export const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? OWN_NAME) === OWN_NAME;
 
 /** Deletes a finished Job, after its pods, when its ttlSecondsAfterFinished are over. */
 function reconcileFinished(view: ObjectView, job: Stored<'Job'>, nowMs: number): Plan {
