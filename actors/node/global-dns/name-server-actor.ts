@@ -155,11 +155,11 @@ export function namesOf(
 }
 
 export const groupsOf = (
-  { store, view, endpoints }: DomainSources,
+  { store, endpoints }: DomainSources,
   names: readonly PublicName[],
   health: HealthTable = new Map(),
 ): readonly NameGroup[] =>
-  groupNames({ records: store.view, view, endpoints: endpoints() }, names, health);
+  groupNames({ records: store.view, endpoints: endpoints() }, names, health);
 
 export const probeAll = (
   host: NameServerHost,

@@ -21,6 +21,7 @@ import { serveSubscribers } from '../../zone/federation/mirroring/publisher-serv
 import { mirroringRules } from '../../zone/federation/mirroring/record-rules.ts';
 import { writersDuty } from '../../zone/federation/writers/writers-duty.ts';
 import { clusterKey, peersPrefix } from '../../zone/pki/records.ts';
+import { cronJobController } from '../../zone/replication/cron-job/cron-job-controller.ts';
 import type { Feature } from '../feature.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts } from '../peer-parts.ts';
@@ -44,7 +45,7 @@ export const federationFeature: Feature = {
       ...distributionDuties({ store, objects, federation, clock, offerHere }),
       ...mirroringDuties({ store, objects, federation, charter, writeLate }),
       writersDuty(parts),
-      ...jobDuties({ store, objects, federation, clock, offerHere }),
+      ...jobDuties({ store, objects, federation, clock, offerHere, cronJobController }),
     ];
   },
   recordRules: () => [...charterRules, ...distributionRules, ...mirroringRules, scheduleVotesRule],

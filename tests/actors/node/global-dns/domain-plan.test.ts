@@ -8,7 +8,6 @@ import { publicNames } from '../../../../actors/node/global-dns/public-names.ts'
 import { confirmedKey } from '../../../../actors/objects/federation/home-zone.ts';
 import { httpRoutes } from '../../../../actors/objects/ingress/route-table.ts';
 import type { KindAndObject } from '../../../../actors/objects/objects.ts';
-import { geoVolume } from '../../../../actors/objects/storage/geo-volumes.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { DOMAIN, ENDPOINTS, federatedStore } from '../../objects/global-dns/federated-store.ts';
 import { classes, gatewayOf, httpRouteOf, ingressOf } from '../../objects/ingress/proxy-objects.ts';
@@ -85,17 +84,6 @@ describe('the health of a public endpoint', () => {
 
 describe('the endpoints of a name', () => {
   const probe = { port: 80, protocol: 'http' } as const;
-  const claimRef = { namespace: 'shop' };
-  const fields = {
-    id: 'v',
-    node: 'm1',
-    storage: '1Gi',
-    className: '',
-    accessModes: [],
-    reclaimPolicy: '',
-    claimRef,
-  };
-  const view = viewOf([{ kind: 'PersistentVolume', object: geoVolume(fields) }]);
   const confirmed = federatedStore({ [confirmedKey]: '' });
   const answered = (namespace: string, lost: readonly string[], store = confirmed): string => {
     const health = new Map(
@@ -105,7 +93,7 @@ describe('the endpoints of a name', () => {
       ]),
     );
     const names = [{ name: 'www', namespace, source: '', probe }];
-    const [group] = groupNames({ records: store.view, view, endpoints: ENDPOINTS }, names, health);
+    const [group] = groupNames({ records: store.view, endpoints: ENDPOINTS }, names, health);
     return [...new Set(group!.targets.flatMap((one) => (one.isAnswered ? one.zone : [])))].join();
   };
 
@@ -121,7 +109,7 @@ describe('the endpoints of a name', () => {
     assert.equal(answered('shop', ['oslo', 'paris'], store), 'london');
   });
 
-  it('are in other zones while this zone has a geo-replicated volume of the namespace and no lease', () => {
+  it('are in other zones while this zone has no lease, unless the database keeps running here', () => {
     assert.equal(answered('shop', [], federatedStore()), 'london,oslo');
     assert.equal(answered('duo', [], federatedStore()), 'london,paris');
   });

@@ -33,8 +33,8 @@ export function federatedStore(
       ENDPOINTS.map(({ zone }) => [zone, zone === drained ? { isDrained: true } : {}]),
     ),
     namespaces: {
-      shop: home,
-      duo: { ...home, zones: ['london', 'paris'] },
+      shop: { ...home, writers: { zone: 'paris', fence: {} } },
+      duo: { ...home, zones: ['london', 'paris'], writers: { zone: 'paris' } },
       north: { ...home, zones: ['oslo', 'paris'] },
     },
     domains: [DOMAIN],
