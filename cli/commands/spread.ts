@@ -19,7 +19,6 @@ interface Placement {
     readonly prefer?: string;
     readonly atLeast?: number;
     readonly zones?: string[];
-    readonly jobs?: string;
   };
   readonly status?: {
     readonly observedGeneration?: number;
@@ -222,10 +221,12 @@ export const spreadCommand: Command = {
     }
     const placement = await answered(client, path, placed);
     terminal.out(spreadText(namespace, placement));
-    if (args.text('jobs') && placed.spec.jobs === undefined)
-      terminal.err(
-        'Warning: --jobs has no effect until the home zone is upgraded: repeat it then\n',
-      );
+    for (const [field, value] of Object.entries(settings)) {
+      if (value !== undefined && !(field in placed.spec))
+        terminal.err(
+          `Warning: ${field} has no effect until the home zone is upgraded: repeat this command then\n`,
+        );
+    }
     for (const { type, status, message } of placement.status?.conditions ?? []) {
       const isWarning = type === 'Volumes' || (type !== 'Ready' && status === 'False');
       if (isWarning) terminal.err(`Warning: ${message}\n`);

@@ -5,6 +5,7 @@ import type { StoreView } from '../../../consensus/index.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { PLACEMENT_NAME } from '../../kinds/skein/placement.ts';
 import { isActive } from '../../kinds/skein/placement-confirmation.ts';
+import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { ObjectView } from '../objects.ts';
 import { charterOf, sharingOf } from './charter.ts';
 import type { Takeover, Writers } from './charter.ts';
@@ -32,7 +33,7 @@ export type WritersReport = z.infer<typeof zoneReport>;
 export const writersReport: NamespaceReport<WritersReport> = namespaceReport('writers', zoneReport);
 
 export const protectionKey = ({ takeover, fence, claims }: Writers): string =>
-  [takeover?.version, fence?.version, Object.keys(claims).length].join('/');
+  hash64([takeover?.version, fence?.version, ...Object.values(claims).map(({ id }) => id)].join());
 
 /** The part of the bound on the data loss that passes until a standby knows that the writers are fenced. */
 export const DETECTION_MS = WRITER_LEASE_MS + 3_000;

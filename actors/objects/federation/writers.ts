@@ -81,6 +81,9 @@ export function unreplicatedTerms(
   return terms.filter((term) => term < promoted.term && term !== complete);
 }
 
+/** The annotation by which a claim with a new volume, as after a restore, gives up the replicated volume that it names. */
+export const REPLACES_VOLUME = 'skein.dev/replaces-volume';
+
 /** The annotation of a claim that receives the files of a superseded tree. Its value is `VOLUME/TERM`. */
 export const UNREPLICATED_FROM = 'skein.dev/unreplicated-from';
 

@@ -1,6 +1,7 @@
 // Geo-replicated volumes in three simulated zones: moves, failover, restarts, and what users are told.
 
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
+import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
 import { federationFindings } from '../../../actors/peer/federation/federation-findings.ts';
 import { stoppingWith } from '../../../actors/zone/federation/distribution/stopping-workloads.ts';
 import { APPS, CLAIMS, claimSpec, PLACEMENTS, workload } from '../zones/shop.ts';
@@ -205,6 +206,36 @@ describe('a database on a geo-replicated volume', () => {
       () => volumeCounts(shop).reduce((a, b) => a + b) === 2,
     );
     deepEqual([checker.violations, checker.writingZone()], [[], first]);
+  });
+
+  it('does not start on a new volume while its standby has the data, until a person chooses', async () => {
+    const shop = await openGeoShop(8, false);
+    const { send, until, view, zones } = shop;
+    const { id } = shop.writers()!.claims['data-db-0']!;
+    // A restore leaves neither the volume nor its binding.
+    const success = [
+      'pods/shop/db-0',
+      'persistentvolumeclaims/shop/data-db-0',
+      `persistentvolumes/${id}`,
+    ].map((key) => ({ type: 'delete', key: `/registry/${key}` }) as const);
+    const onBehalfOf = formatBehalf({ type: 'leader' });
+    await shop.settle(shop.peer('aws').store.transact({ compare: [], success }, { onBehalfOf }));
+    await until('the pod is refused', () =>
+      view('aws')
+        .list('Event', 'shop')
+        .some(({ message }) => message?.includes(`replaces-volume=${id}`)),
+    );
+    const standby = zones.of('office').members()[0]!.machine.snapshots;
+    deepEqual([standby.volumes(), shop.pods('aws', 'db')], [[id], []]);
+    await send('PATCH', `${CLAIMS}/data-db-0`, {
+      metadata: { annotations: { 'skein.dev/replaces-volume': id } },
+    });
+    await until('the pod runs', () => shop.pods('aws', 'db').length === 1);
+    await shop.isProtected('Replicated');
+    await until(
+      'the standby has the new volume only',
+      () => standby.volumes().length === 1 && standby.volumes()[0] !== id,
+    );
   });
 
   it('says why a workload cannot move or fail over, and skips a zone without Btrfs', async () => {

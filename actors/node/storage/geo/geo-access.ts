@@ -7,7 +7,12 @@ import type { Result } from '../../../../runtime/index.ts';
 import { isMarkedSingleWriter, SINGLE_WRITER } from '../../../kinds/pod/single-writer.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
 import type { ReplicatedClaim } from '../../../objects/federation/charter.ts';
-import { replicatedClaim, writeRefusal, writersOf } from '../../../objects/federation/writers.ts';
+import {
+  REPLACES_VOLUME,
+  replicatedClaim,
+  writeRefusal,
+  writersOf,
+} from '../../../objects/federation/writers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { writesToMovableVolume } from '../../../objects/pod-admission/volume-writer.ts';
 import { termOf } from '../../../objects/storage/geo-protocol.ts';
@@ -30,7 +35,10 @@ export function mountRefusal(
   if (refusal !== undefined) return `${about} ${refusal}`;
   const id = replicatedClaim(writers, name)?.id;
   if (id === undefined) return `${about} waits until a majority of voting zones has registered it`;
-  if (id !== volume?.metadata?.name) return `${about} has its replicated data in the volume ${id}`;
+  if (id !== volume?.metadata?.name) {
+    const keep = `\`skein annotate pvc ${name} -n ${namespace} ${REPLACES_VOLUME}=${id}\``;
+    return `${about} is not bound to its replicated volume ${id}. To use that volume, delete the claim in this zone, after \`skein move ${namespace} --to ZONE --failover\` if only the standby has it. To delete that volume instead: ${keep}`;
+  }
   if (writers.fence === undefined || isReadOnly) return undefined;
   return isMarkedSingleWriter(pod) && !writesToMovableVolume(view, pod)
     ? undefined

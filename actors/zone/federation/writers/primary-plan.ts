@@ -14,7 +14,7 @@ import {
   geoWorkloads,
   moveObstacle,
 } from '../../../objects/federation/writer-workloads.ts';
-import { writersIn } from '../../../objects/federation/writers.ts';
+import { REPLACES_VOLUME, writersIn } from '../../../objects/federation/writers.ts';
 import { finalizersOf } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { geoVolumesOf, isReleased, isStandby, REPLICATION_FINALIZER } from './volume-plan.ts';
@@ -52,6 +52,8 @@ function claimsOf({ view, namespace }: PrimaryFacts, listed: Writers['claims']):
   const volumes = geoVolumesOf(view, namespace).filter((volume) => !isStandby(volume));
   for (const volume of volumes.toSorted((a, b) => Number(isReleased(b)) - Number(isReleased(a)))) {
     const name = volume.spec?.claimRef?.name ?? '';
+    const { annotations } = view.get('PersistentVolumeClaim', namespace, name)?.metadata ?? {};
+    if (annotations?.[REPLACES_VOLUME] === claims.get(name)?.id) claims.delete(name);
     const known = claims.get(name);
     if (known !== undefined && known.id !== volume.metadata?.name) continue;
     if (isReleased(volume)) claims.delete(name);
