@@ -72,6 +72,8 @@ const shape = {
   sourcesContent: false,
   logLevel: 'warning',
   metafile: true,
+  // The single executable starts each program with `require`, which refuses a module with a top-level await.
+  supported: { 'top-level-await': false },
 };
 
 /** Large libraries that few commands need, or need only late. Each is a separate script, loaded at its first use. */

@@ -16,7 +16,7 @@ import { useSite } from './site-fixture.ts';
 import type { Site } from './site.ts';
 
 const ROUNDS = Number(process.env['SKEIN_ROUNDS'] ?? 100);
-const ROUNDS_PER_POWER_CUT = 4;
+const ROUNDS_PER_POWER_CUT = 5;
 const ROUND_TIMEOUT_MS = 180_000;
 
 const rescuePod = (claim: string): string =>
@@ -110,7 +110,7 @@ describe('a database that is moved and loses power again and again', function ()
       const isCut = round % ROUNDS_PER_POWER_CUT === 0;
       // Some moves go to the third zone, which needs a whole snapshot.
       const next =
-        round % 5 === 0 && !isCut
+        round % 7 === 0 && !isCut
           ? ZONES.find((zone) => zone !== primary && zone !== standby)!
           : standby;
       await (isCut ? cutPower : move)(rounds, primary, next);

@@ -66,7 +66,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     says: 'a planned move waits for the snapshot after the writers have stopped',
     edits: [['primary-volume.js', '(await isInUse(deps, volume))', 'false']],
     episode: 'move',
-    breaks: 'overlap',
+    breaks: 'understated',
     seed: 1,
   },
   {

@@ -39,12 +39,16 @@ process.umask(0o077);
 // The peer decides when this program ends.
 for (const signal of ['SIGHUP', 'SIGINT'] as const) process.on(signal, () => {});
 
-for await (const task of jsonLines(process.stdin)) {
-  let end: TaskEnd = { done: true };
-  try {
-    answer(task as ArchiveTask);
-  } catch (error) {
-    end = { failed: (error as Error).message };
+async function serve(): Promise<void> {
+  for await (const task of jsonLines(process.stdin)) {
+    let end: TaskEnd = { done: true };
+    try {
+      answer(task as ArchiveTask);
+    } catch (error) {
+      end = { failed: (error as Error).message };
+    }
+    writeOutput(`${JSON.stringify(end)}\n`);
   }
-  writeOutput(`${JSON.stringify(end)}\n`);
 }
+
+void serve();

@@ -16,10 +16,14 @@ function heartbeat(): void {
   process.stdout.write('.');
 }
 
-try {
-  process.stdout.write(await doFileTask(JSON.parse(process.argv[2]!) as FileTask, heartbeat));
-} catch (error) {
-  const { code, message } = asSkeinError(error);
-  process.stderr.write(JSON.stringify({ code, message } satisfies WorkerFailure));
-  process.exitCode = 1;
+async function run(): Promise<void> {
+  try {
+    process.stdout.write(await doFileTask(JSON.parse(process.argv[2]!) as FileTask, heartbeat));
+  } catch (error) {
+    const { code, message } = asSkeinError(error);
+    process.stderr.write(JSON.stringify({ code, message } satisfies WorkerFailure));
+    process.exitCode = 1;
+  }
 }
+
+void run();
