@@ -21,8 +21,8 @@ describe('1,000 Jobs in storms', () => {
 describe('a kept seed fails without the rule that', () => {
   const register = `import{register}from'node:module';register('${beside('safety-rules.js').href}')`;
   const hook = `data:text/javascript,${encodeURIComponent(register)}`;
-  // Mocha would load the tests with require(), which passes no loader hook.
-  const options = `--no-experimental-require-module --import=${hook}`;
+  // Mocha loads tests with require(), which passes no loader hook, so the program is imported before.
+  const options = `--import=${hook} --import=${beside('job-storm.js').href}`;
   const mocha = fileURLToPath(import.meta.resolve('mocha/bin/mocha.js'));
   const tests = fileURLToPath(beside('../spread/jobs-anywhere.test.js'));
   for (const [rule, { test, finds }] of Object.entries(SAFETY_RULES)) {
