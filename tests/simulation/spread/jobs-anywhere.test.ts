@@ -185,6 +185,7 @@ describe('Jobs that run in any zone', () => {
     world.powerOff('aws');
     await world.zones.pass(50_000);
     world.powerOn('aws');
+    await world.zones.pass(10_000);
     await world.until('the run is replayed', () =>
       world.runsOf('rare').some((name) => world.isComplete(name)),
     );
