@@ -19,6 +19,7 @@ interface Placement {
     readonly prefer?: string;
     readonly atLeast?: number;
     readonly zones?: string[];
+    readonly jobs?: string;
   };
   readonly status?: {
     readonly observedGeneration?: number;
