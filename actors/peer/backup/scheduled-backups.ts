@@ -22,6 +22,7 @@ import type { ClaimReading } from '../../zone/backup/volume-backups.ts';
 import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import { takeBackup } from './backup-source.ts';
 import type { BackupSource } from './backup-source.ts';
+import { withoutTrailer } from './stream-trailer.ts';
 import { readVolume, VOLUME_PROTOCOL } from './volume-reading.ts';
 import { snapshotReader } from './volume-snapshots.ts';
 
@@ -133,7 +134,7 @@ async function* readFrom(
   try {
     const peer = mesh.memberNamed(node)?.peer ?? '';
     const stream = valueOf(await mesh.openStream(peer, VOLUME_PROTOCOL, request));
-    yield* addAbortSignal(signal, stream.end());
+    yield* withoutTrailer(addAbortSignal(signal, stream.end()));
   } catch (error) {
     const why = `node ${node} did not send it (${(error as Error).message}); see its peer log`;
     throw new SkeinError('unavailable', why, {}, error);

@@ -14,6 +14,7 @@ import { claimNameOf, claimNamesOf } from '../../objects/storage/volume-claims.t
 import { sealedAuthorityKey } from '../../zone/pki/records.ts';
 import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import { withIdleTimeout } from './idle-timeout-stream.ts';
+import { withTrailer } from './stream-trailer.ts';
 
 export const VOLUME_PROTOCOL = '/skein/volume-files/1';
 /** A client that reads nothing for this long is disconnected. */
@@ -119,7 +120,7 @@ export function serveVolumes(
       }
       const files = await readVolume({ ...work, view, clock }, requestSchema.parse(header));
       if (!files.ok) throw files.error;
-      await pipeline(files.value, stream);
+      await pipeline(files.value, withTrailer, stream);
     };
     stream.on('error', () => undefined).resume();
     send().catch((error: Error) => {

@@ -24,6 +24,7 @@ import type { SnapshotReader } from '../../zone/backup/volume-backups.ts';
 import { sealedAuthorityKey } from '../../zone/pki/records.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import { withIdleTimeout } from './idle-timeout-stream.ts';
+import { withoutTrailer, withTrailer } from './stream-trailer.ts';
 
 const SNAPSHOT_PROTOCOL = '/skein/volume-snapshots/1';
 /** A peer that reads nothing for this long, or a client that sends nothing, is considered gone. */
@@ -60,7 +61,7 @@ export function serveSnapshots(
         throw new SkeinError('forbidden', `peer ${from} does not hold the cluster's keys`);
       }
       const bytes = sendOwn(geo, objects.view, requestSchema.parse(header));
-      await pipeline(withIdleTimeout(bytes, clock, IDLE_TIMEOUT_MS), stream);
+      await pipeline(withIdleTimeout(bytes, clock, IDLE_TIMEOUT_MS), withTrailer, stream);
     };
     stream.on('error', () => undefined).resume();
     send().catch((error: Error) => {
@@ -82,7 +83,7 @@ async function* fetchSnapshot(
   }
   try {
     const stream = unwrap(await mesh.openStream(member.peer, SNAPSHOT_PROTOCOL, request));
-    yield* addAbortSignal(signal, stream.end());
+    yield* withoutTrailer(addAbortSignal(signal, stream.end()));
   } catch (error) {
     const why = `node ${node} did not send it (${(error as Error).message}); see its peer log`;
     throw new SkeinError('unavailable', why, {}, error);
