@@ -20,7 +20,7 @@ import { median } from './consensus/contender.ts';
 
 const { values: options } = parseArgs({
   options: {
-    /** Also: nodatacow, zeroed, buffered, nodes-4k, nodes-16k. */
+    /** Also: nodatacow, zeroed, buffered, nodes-16k. */
     ways: { type: 'string', default: 'plain,geo' },
     rounds: { type: 'string', default: '3' },
     seconds: { type: 'string', default: '30' },
@@ -53,9 +53,7 @@ async function createVolume(top: string, settings: readonly string[]): Promise<S
     await sh(`dd if=/dev/zero of=${file} bs=1M count=${bytes / 2 ** 20} oflag=direct conv=fsync`);
   }
   if (settings.includes('zeroed') || nodes !== undefined) {
-    await sh(
-      `fallocate -l ${bytes} ${file}; mkfs.btrfs -qK -m single -n ${nodes ?? '16k'} ${file}`,
-    );
+    await sh(`fallocate -l ${bytes} ${file}; mkfs.btrfs -qK -m single -n ${nodes ?? '4k'} ${file}`);
   }
   unwrap(await store.create(ID, CLAIM_BYTES));
   unwrap(await store.createLive(ID, 0));

@@ -35,7 +35,10 @@ export async function createLoopFile(file: string, bytes: number): Promise<void>
   await replaceFile(file, async (temporary) => {
     await writeFile(temporary, '', { mode: 0o600 });
     await allocate(temporary, bytes);
-    await run('mkfs.btrfs', '--quiet', '--nodiscard', '--metadata', 'single', temporary);
+    // Each fsync rewrites several tree nodes, so the smallest size, one page, halves the bytes of a small commit.
+    const nodeBytes = await run('getconf', 'PAGESIZE').catch(() => '16384');
+    const layout = ['--metadata', 'single', '--nodesize', nodeBytes.trim()];
+    await run('mkfs.btrfs', '--quiet', '--nodiscard', ...layout, temporary);
     await syncPath(temporary);
   });
   await syncPath(dirname(file));
