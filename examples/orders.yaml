@@ -82,7 +82,7 @@ spec:
       volumes:
         - { name: tools, emptyDir: {} }
         - name: app
-          configMap: { name: app, defaultMode: 0755, items: [{ key: order, path: index.cgi }] }
+          configMap: { name: app, defaultMode: 0755, items: [{ key: order, path: order }] }
 ---
 apiVersion: v1
 kind: Service

@@ -10,6 +10,8 @@ const NAME = 'spread';
 /** If the zones have not agreed within this time, the user is told so. */
 const AGREEMENT_TIMEOUT_MS = 10_000;
 const POLL_INTERVAL_MS = 250;
+/** A zone that has just got the namespace has not reported its features yet. */
+const TRANSIENT_REASONS = ['Pending', 'UpgradeNeeded'];
 
 interface Placement {
   readonly metadata: { readonly generation?: number };
@@ -17,7 +19,6 @@ interface Placement {
     readonly prefer?: string;
     readonly atLeast?: number;
     readonly zones?: string[];
-    readonly jobs?: string;
   };
   readonly status?: {
     readonly observedGeneration?: number;
@@ -58,6 +59,13 @@ async function put<T>(client: Client, path: string, name: string, body: object):
   }
 }
 
+async function currentZones(client: Client, namespace: string): Promise<string[] | undefined> {
+  const { items } = await client.json<{ readonly items: readonly Placement[] }>({
+    path: placementsIn(namespace),
+  });
+  return items[0]?.spec.zones;
+}
+
 async function ensureNamespace(client: Client, name: string): Promise<void> {
   const path = '/api/v1/namespaces';
   try {
@@ -95,7 +103,8 @@ async function answered(client: Client, path: string, placed: Placement): Promis
   let found = placed;
   const isAnswered = (): boolean =>
     (found.status?.observedGeneration ?? 0) >= (placed.metadata.generation ?? 0) &&
-    found.status?.conditions?.some(({ reason }) => reason === 'Pending') !== true;
+    found.status?.conditions?.some(({ reason = '' }) => TRANSIENT_REASONS.includes(reason)) !==
+      true;
   for (let waited = 0; waited < AGREEMENT_TIMEOUT_MS && !isAnswered(); waited += POLL_INTERVAL_MS) {
     await delay(POLL_INTERVAL_MS);
     found = await client.json<Placement>({ path: `${path}/placement` });
@@ -155,16 +164,24 @@ export const spreadCommand: Command = {
       path: '/apis/skein.dev/v1/zones',
     });
     const known = items.map(({ metadata }) => metadata?.name ?? '');
-    const zones = args
+    const named = args
       .text('over')
       ?.split(',')
       .map((zone) => zone.trim());
-    const stranger = zones?.find((zone) => !known.includes(zone));
+    const stranger = named?.find((zone) => !known.includes(zone));
     if (stranger !== undefined) {
       throw refused(
         `There is no zone ${JSON.stringify(stranger)}. Known zones: ${known.join(', ')}.`,
       );
     }
+    const settings = {
+      singleWriters: args.text('single-writers'),
+      maxDataLoss: args.text('max-data-loss'),
+      jobs: args.text('jobs'),
+    };
+    // Changing one of these settings must not spread the namespace to further zones.
+    const keepsZones = Object.values(settings).some((value) => value !== undefined);
+    const zones = named ?? (keepsZones ? await currentZones(client, namespace) : undefined);
     const isHome = ({ status }: ZoneObject): boolean =>
       status?.homeOf?.includes(namespace) === true;
     const home = items.find(isHome) ?? items.find(({ status }) => status?.state === 'here');
@@ -173,7 +190,7 @@ export const spreadCommand: Command = {
     const annotations = {
       ...(args.isSet('adopt') === true && { 'skein.dev/adopt': others.join(',') }),
       // The flag also confirms a value that release 0.2.0 has stored.
-      ...(args.text('single-writers') === 'move' && { 'skein.dev/confirm-singleWriters': 'move' }),
+      ...(settings.singleWriters === 'move' && { 'skein.dev/confirm-singleWriters': 'move' }),
     };
     const path = placementsIn(namespace);
     const placed = await put<Placement>(client, path, 'placement', {
@@ -183,9 +200,7 @@ export const spreadCommand: Command = {
       spec: {
         zones: zones ?? null,
         ...(args.text('prefer') && { prefer: args.text('prefer') }),
-        singleWriters: args.text('single-writers'),
-        maxDataLoss: args.text('max-data-loss'),
-        ...(args.text('jobs') && { jobs: args.text('jobs') }),
+        ...settings,
       },
     });
     if (args.isSet('no-admins') !== true) {
@@ -206,10 +221,12 @@ export const spreadCommand: Command = {
     }
     const placement = await answered(client, path, placed);
     terminal.out(spreadText(namespace, placement));
-    if (args.text('jobs') && placed.spec.jobs === undefined)
-      terminal.err(
-        'Warning: --jobs has no effect until the home zone is upgraded: repeat it then\n',
-      );
+    for (const [field, value] of Object.entries(settings)) {
+      if (value !== undefined && !(field in placed.spec))
+        terminal.err(
+          `Warning: ${field} has no effect until the home zone is upgraded: repeat this command then\n`,
+        );
+    }
     for (const { type, status, message } of placement.status?.conditions ?? []) {
       const isWarning = type === 'Volumes' || (type !== 'Ready' && status === 'False');
       if (isWarning) terminal.err(`Warning: ${message}\n`);

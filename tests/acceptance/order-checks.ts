@@ -13,7 +13,7 @@ import type { Site } from './site.ts';
 const CUSTOMER = `${USE_LAPTOP_RESOLVER}; echo ready >&2
 while sleep 0.1; do
   sent=$(date +%s%3N)
-  if order=$(curl -fs -m 3 -X POST https://orders.apps.example.org/cgi-bin/); then
+  if order=$(curl -fs -m 3 -X POST https://orders.apps.example.org/cgi-bin/order); then
     echo "$sent $(date +%s%3N) $order" >> orders.log
   fi
 done`;

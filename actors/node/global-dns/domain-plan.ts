@@ -3,12 +3,11 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import { confirmedKey } from '../../objects/federation/home-zone.ts';
+import { writersOf } from '../../objects/federation/writers.ts';
 import { isWithin } from '../../objects/global-dns/delegated-domain.ts';
 import type { DelegatedDomain } from '../../objects/global-dns/delegated-domain.ts';
 import { zonesOfNamespace } from '../../objects/global-dns/domains.ts';
 import type { ZoneEndpoint } from '../../objects/global-dns/domains.ts';
-import type { ObjectView } from '../../objects/objects.ts';
-import { isGeoVolume } from '../../objects/storage/geo-volumes.ts';
 import { selectTargets, targetKey } from './endpoint-selection.ts';
 import type { HealthTable, SelectedTarget } from './endpoint-selection.ts';
 import type { DomainData, ProbeTarget } from './name-server.ts';
@@ -19,7 +18,6 @@ const TARGETS_LIMIT = 512;
 
 export interface PlanInputs {
   readonly records: Pick<StoreView, 'get'>;
-  readonly view: Pick<ObjectView, 'list'>;
   readonly endpoints: readonly ZoneEndpoint[];
 }
 
@@ -28,25 +26,26 @@ export interface NameGroup {
   readonly targets: readonly SelectedTarget[];
 }
 
-/** The namespaces whose single writers this zone may have stopped, because its lease is not confirmed. */
-function unleasedNamespaces({ records, view }: PlanInputs): ReadonlySet<string | undefined> {
-  const volumes = records.get(confirmedKey) === undefined ? view.list('PersistentVolume') : [];
-  return new Set(volumes.filter(isGeoVolume).map(({ spec }) => spec?.claimRef?.namespace));
+/** Whether this zone is cut off from the voting zones, and therefore from the namespace's database. */
+function lacksWriters(records: PlanInputs['records'], namespace: string): boolean {
+  const writers =
+    records.get(confirmedKey) === undefined ? writersOf(records, namespace) : undefined;
+  return (
+    writers !== undefined && (writers.fence !== undefined || writers.zone !== ownZone(records))
+  );
 }
 
 /** Groups the names that resolve. */
 export function groupNames(
-  inputs: PlanInputs,
+  { records, endpoints }: PlanInputs,
   names: readonly PublicName[],
   health: HealthTable,
 ): readonly NameGroup[] {
-  const { records, endpoints } = inputs;
-  const unleased = unleasedNamespaces(inputs);
   const groups = new Map<string, NameGroup & { readonly names: PublicName[] }>();
   for (const name of names.filter(({ excluded }) => excluded === undefined)) {
     const { namespace, probe } = name;
     const zones = zonesOfNamespace(records, namespace);
-    const isUnleased = zones.length > 1 && unleased.has(namespace);
+    const isUnleased = lacksWriters(records, namespace);
     const key = `${zones.join()} ${probe.port} ${probe.protocol} ${isUnleased}`;
     if (!groups.has(key)) {
       const targets = endpoints

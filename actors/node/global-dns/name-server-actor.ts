@@ -37,7 +37,6 @@ export interface DomainSources {
   readonly routes: RouteWatch;
   /** The public endpoints that each zone last published, whether or not it is reachable now. */
   readonly endpoints: () => readonly ZoneEndpoint[];
-  readonly host: NameServerHost;
 }
 
 export interface NameServerStatus {
@@ -47,6 +46,7 @@ export interface NameServerStatus {
 }
 
 export interface NameServerOptions extends DomainSources {
+  readonly host: NameServerHost;
   readonly nodeName: string;
   /** Resolves once the local replica has caught up with its zone. */
   readonly caughtUp: Promise<unknown>;
@@ -155,11 +155,11 @@ export function namesOf(
 }
 
 export const groupsOf = (
-  { store, view, endpoints }: DomainSources,
+  { store, endpoints }: DomainSources,
   names: readonly PublicName[],
   health: HealthTable = new Map(),
 ): readonly NameGroup[] =>
-  groupNames({ records: store.view, view, endpoints: endpoints() }, names, health);
+  groupNames({ records: store.view, endpoints: endpoints() }, names, health);
 
 export const probeAll = (
   host: NameServerHost,

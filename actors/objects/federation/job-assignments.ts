@@ -9,13 +9,18 @@
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import { z } from 'zod';
 import { hasLevelFeature, levelKey, prefixEnd } from '../../../consensus/index.ts';
-import type { Compare, Store, StoreView } from '../../../consensus/index.ts';
+import type { Compare, KeyValue, Store, StoreView } from '../../../consensus/index.ts';
+import { isManagedHere } from '../../kinds/batch/job.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { PLACEMENT_NAME } from '../../kinds/skein/placement.ts';
-import { storeKey, storePrefix } from '../store/object-keys.ts';
+import type { Placement } from '../../kinds/skein/placement-fields.ts';
+import type { ObjectView } from '../objects.ts';
+import { objectKey, storeKey, storePrefix } from '../store/object-keys.ts';
 import { watchAlways } from '../store/resumable-watch.ts';
 import { charterKey, charterOf, ownZone, sharingOf } from './charter.ts';
+import { runsElsewhere } from './mirror-origins.ts';
+import { isMirrorable } from './mirrored-kinds.ts';
 import { kindsReport } from './optional-kinds.ts';
 import { ALL_COUNTS_PREFIX, countsPrefix, readReport } from './zone-records.ts';
 
@@ -133,16 +138,15 @@ export const jobKey = ({ metadata }: KubernetesObject): string =>
 /** Whether the Job controller has never acted on the Job. */
 export const isNewJob = ({ status }: Job): boolean => Object.keys(status ?? {}).length === 0;
 
-function storedObject<T>(records: Records, kind: KindId, namespace: string, name: string) {
-  const kv = records.get(storeKey({ kind, namespace, name }));
-  return kv && (JSON.parse(kv.value) as T);
-}
+const jobsSettingIn = (placement: KeyValue | undefined): string | undefined =>
+  placement && (JSON.parse(placement.value) as Placement).spec?.jobs;
 
 /** Whether the Job belongs to a CronJob that follows the home zone. */
 export function isRunOfFollowingCronJob(records: Records, namespace: string, job: Job): boolean {
   const owner = controllerOf(job);
   if (owner?.kind !== 'CronJob' || sharingOf(records, namespace) === undefined) return false;
-  const cronJob = storedObject<KubernetesObject>(records, 'CronJob', namespace, owner.name);
+  const kv = records.get(storeKey({ kind: 'CronJob', namespace, name: owner.name }));
+  const cronJob = kv && (JSON.parse(kv.value) as KubernetesObject);
   return cronJob !== undefined && assignmentOf(records, 'CronJob', cronJob) !== undefined;
 }
 
@@ -159,9 +163,24 @@ export function zonesWithoutAssignments(records: Records, namespace: string): re
 /** Whether `jobs: anywhere` is set and in effect. */
 export const runsJobsAnywhere = (records: Records, namespace: string): boolean =>
   sharingOf(records, namespace) !== undefined &&
-  storedObject<{ spec?: { jobs?: string } }>(records, 'Placement', namespace, PLACEMENT_NAME)?.spec
-    ?.jobs === 'anywhere' &&
+  jobsSettingIn(records.get(storeKey({ kind: 'Placement', namespace, name: PLACEMENT_NAME }))) ===
+    'anywhere' &&
   zonesWithoutAssignments(records, namespace).length === 0;
+
+/** Whether this zone created the Job, and must record an assignment before the Job controller acts on it. */
+export const needsAssignment = (records: Records, job: Job): boolean =>
+  isNewJob(job) &&
+  isManagedHere(job) &&
+  isMirrorable('Job', job) &&
+  !runsElsewhere(records, objectKey('Job', job)) &&
+  runsJobsAnywhere(records, job.metadata?.namespace ?? '');
+
+/** Whether the assignment is about this very object, and not about a mirror of the Job that was deleted since. */
+export const isAcceptedAs = (records: Records, job: Job, { revision }: Assignment): boolean =>
+  revision === records.get(jobKey(job))?.createRevision;
+
+export const hasBoundPod = (view: ObjectView, { metadata }: Job): boolean =>
+  view.listOwnedBy('Pod', metadata?.uid ?? '').some(({ spec }) => (spec?.nodeName ?? '') !== '');
 
 /** Whether the workload has an assignment, or is about to get one. */
 export function isAssignable(records: Records, kind: KindId, workload: KubernetesObject): boolean {
@@ -177,8 +196,25 @@ export function watchAssignments(
   one: (namespace: string, name: string) => void,
   all: () => void,
 ): () => void {
+  const placements = storePrefix('Placement');
+  /** The last setting of each Placement. Its status changes far more often. */
+  const settings = new Map<string, string>();
   const stops = [
-    ...[charterKey, levelKey, storePrefix('Placement')].map((prefix) =>
+    watchAlways(store, placements, prefixEnd(placements), {
+      events: (events) => {
+        for (const { type, kv } of events) {
+          const setting = type === 'delete' ? undefined : (jobsSettingIn(kv) ?? 'home');
+          if (setting === undefined || setting !== settings.get(kv.key)) all();
+          if (setting === undefined) settings.delete(kv.key);
+          else settings.set(kv.key, setting);
+        }
+      },
+      skipped: () => {
+        settings.clear();
+        all();
+      },
+    }),
+    ...[charterKey, levelKey].map((prefix) =>
       watchAlways(store, prefix, prefixEnd(prefix), { events: all, skipped: all }),
     ),
     watchAlways(store, ALL_COUNTS_PREFIX, prefixEnd(ALL_COUNTS_PREFIX), {
