@@ -55,7 +55,7 @@ export function createParentSearch(
   return async (file) => {
     for (const other of backupsOf(await list(), clusterOf(backup))
       .filter(isBefore)
-      .reverse()) {
+      .toReversed()) {
       if ((await list(volumeFolder(other))).includes(file)) return other;
     }
     return undefined;

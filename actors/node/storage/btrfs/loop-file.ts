@@ -16,7 +16,11 @@ const MIB = 1024 ** 2;
 
 async function syncPath(path: string): Promise<void> {
   const handle = await open(path);
-  await handle.sync().finally(() => handle.close());
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
 }
 
 /** Checks the free space first, because a failing `fallocate` fills the host's disk for a moment. */

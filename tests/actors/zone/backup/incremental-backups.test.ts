@@ -74,6 +74,10 @@ describe('a chain of incremental backups', () => {
     const server = await startBucketServer('secret');
     const keys = { AWS_ACCESS_KEY_ID: 'me', AWS_SECRET_ACCESS_KEY: 'secret' };
     const access = { ...keys, AWS_ENDPOINT_URL: server.endpoint };
-    await check(openBackupDestination('s3://cellar/skein', access, signal)).finally(server.close);
+    try {
+      await check(openBackupDestination('s3://cellar/skein', access, signal));
+    } finally {
+      await server.close();
+    }
   });
 });
