@@ -16,7 +16,11 @@ const MIB = 1024 ** 2;
 
 async function syncPath(path: string): Promise<void> {
   const handle = await open(path);
-  await handle.sync().finally(() => handle.close());
+  try {
+    await handle.sync();
+  } finally {
+    await handle.close();
+  }
 }
 
 /** Checks the free space first, because a failing `fallocate` fills the host's disk for a moment. */
@@ -35,7 +39,10 @@ export async function createLoopFile(file: string, bytes: number): Promise<void>
   await replaceFile(file, async (temporary) => {
     await writeFile(temporary, '', { mode: 0o600 });
     await allocate(temporary, bytes);
-    await run('mkfs.btrfs', '--quiet', '--nodiscard', '--metadata', 'single', temporary);
+    // Each fsync rewrites several tree nodes, so the smallest size, one page, halves the bytes of a small commit.
+    const nodeBytes = await run('getconf', 'PAGESIZE').catch(() => '16384');
+    const layout = ['--metadata', 'single', '--nodesize', nodeBytes.trim()];
+    await run('mkfs.btrfs', '--quiet', '--nodiscard', ...layout, temporary);
     await syncPath(temporary);
   });
   await syncPath(dirname(file));
