@@ -72,8 +72,6 @@ const shape = {
   sourcesContent: false,
   logLevel: 'warning',
   metafile: true,
-  // The single executable starts each program with `require`, which refuses a module with a top-level await.
-  supported: { 'top-level-await': false },
 };
 
 /** Large libraries that few commands need, or need only late. Each is a separate script, loaded at its first use. */
@@ -194,7 +192,12 @@ const onlyWhatIsUsed = {
 };
 
 // Helper programs that outlive a peer are bundled separately, and share no file with the peer's program.
-const small = { ...shape, plugins: [onlyWhatIsUsed, zodByName] };
+const small = {
+  ...shape,
+  plugins: [onlyWhatIsUsed, zodByName],
+  // The single executable starts each program with `require`, which refuses a module with a top-level await.
+  supported: { 'top-level-await': false },
+};
 const keeper = 'dist/actors/node/containers/keeper/main.js';
 // The keeper is CommonJS: Node's ES module loader would take a quarter of its start time and a tenth of its memory.
 // So is the name server, whose DNS library requires Node's modules.
