@@ -5,6 +5,7 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { askedSeed } from '../../seeds.ts';
+import { withSourceEdit } from '../source-edit.ts';
 import { runGeoStorm } from './geo-storm.ts';
 import type { StormResult } from './geo-storm.ts';
 import { plantedBugs } from './planted-bugs.ts';
@@ -23,9 +24,9 @@ describe('geo-replicated volumes in a storm', () => {
     });
   }
 
-  for (const { rule, says, episode, breaks, seed } of plantedBugs) {
+  for (const { rule, says, edit, episode, breaks, seed } of plantedBugs) {
     it(`need the rule ${rule}: ${says}`, async () => {
-      const env = { ...process.env, SKEIN_WITHOUT_RULE: rule };
+      const env = withSourceEdit(edit);
       const args = [RUNNER, String(seed), '1', episode];
       const { stdout } = await promisify(execFile)(process.execPath, args, { env });
       match(

@@ -1,12 +1,10 @@
-// Runs storms and prints each result as JSON: [SKEIN_WITHOUT_RULE=RULE] node run-storm.js SEEDS EPISODES [EPISODE]
+// Runs storms and prints each result as JSON: node run-storm.js SEEDS EPISODES [EPISODE]
 //
 // SEEDS is a number or a range such as 1-20.
 
-import { register } from 'node:module';
+import { runGeoStorm } from './geo-storm.ts';
 import type { Episode } from './geo-storm.ts';
 
-if (process.env['SKEIN_WITHOUT_RULE'] !== undefined) register('./planted-bugs.js', import.meta.url);
-const { runGeoStorm } = await import('./geo-storm.ts');
 const [seeds = '1', count = '5', episode] = process.argv.slice(2);
 const [first = 1, last = first] = seeds.split('-').map(Number);
 for (let seed = first; seed <= last; seed++) {

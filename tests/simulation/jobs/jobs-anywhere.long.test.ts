@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { withSourceEdit } from '../source-edit.ts';
 import { runJobStorm } from './job-storm.ts';
 import { SAFETY_RULES } from './safety-rules.ts';
 
@@ -19,19 +20,15 @@ describe('1,000 Jobs in storms', () => {
 });
 
 describe('a kept seed fails without the rule that', () => {
-  const register = `import{register}from'node:module';register('${beside('safety-rules.js').href}')`;
-  const hook = `data:text/javascript,${encodeURIComponent(register)}`;
-  // Mocha loads tests with require(), which passes no loader hook, so the program is imported before.
-  const options = `--import=${hook} --import=${beside('job-storm.js').href}`;
   const mocha = fileURLToPath(import.meta.resolve('mocha/bin/mocha.js'));
   const tests = fileURLToPath(beside('../spread/jobs-anywhere.test.js'));
-  for (const [rule, { test, finds }] of Object.entries(SAFETY_RULES)) {
+  for (const [rule, { file, edit, test, finds }] of Object.entries(SAFETY_RULES)) {
     it(rule, () => {
       const { status, stdout, stderr } = spawnSync(
         process.execPath,
         [mocha, '--reporter', 'dot', '--fgrep', test, tests],
         {
-          env: { ...process.env, SKEIN_WITHOUT: rule, NODE_OPTIONS: options },
+          env: withSourceEdit([file, ...edit], beside('job-storm.js')),
           encoding: 'utf8',
         },
       );

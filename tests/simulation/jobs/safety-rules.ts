@@ -1,8 +1,4 @@
 // The safety rules of `jobs: anywhere`, each with the edit that leaves it out and the seeded test that must then fail.
-//
-// This file is also a module loader hook, which applies the edit of the rule in SKEIN_WITHOUT to the compiled program.
-
-import type { LoadHook } from 'node:module';
 
 export interface SafetyRule {
   readonly file: string;
@@ -75,13 +71,4 @@ export const SAFETY_RULES: Readonly<Record<string, SafetyRule>> = {
     test: 'count the runs',
     finds: /Forbid was ignored/,
   },
-};
-
-export const load: LoadHook = async (url, context, nextLoad) => {
-  const loaded = await nextLoad(url, context);
-  const { file, edit } = SAFETY_RULES[process.env['SKEIN_WITHOUT'] ?? '']!;
-  if (!url.endsWith(`/${file}`)) return loaded;
-  const source = Buffer.from(loaded.source as Uint8Array).toString();
-  if (!source.includes(edit[0])) throw new Error(`${file} no longer contains ${edit[0]}`);
-  return { ...loaded, source: source.replace(...edit) };
 };
