@@ -34,7 +34,7 @@ export function openGeoVolumes(
     if (claim?.id !== id) return promote(snapshots, id, undefined);
     if (writers?.zone === ownZone(store.view)) return promote(snapshots, id, claim.promoted);
     return failed(
-      new SkeinError('not-found', `volume ${id} is a standby of zone ${writers?.zone}`),
+      new SkeinError('conflict', `volume ${id} is a standby of zone ${writers?.zone}`),
     );
   };
   const attacher = createGeoAttacher(snapshots, writableTerm);

@@ -110,6 +110,28 @@ describe('a database on a geo-replicated volume', () => {
     deepEqual(checker.violations, []);
   });
 
+  for (const [what, isLost, leastMs, mostMs] of [
+    ['its machine is lost, but not its zone', (hasVolume: boolean) => hasVolume, 27_000, 45_000],
+    ['its zone stays without a quorum', (hasVolume: boolean) => !hasVolume, 140_000, 190_000],
+  ] as const) {
+    it(`fails over when ${what}`, async () => {
+      const shop = await openGeoShop(9, true, 3);
+      const office = shop.zones.of('office');
+      await shop.move('office');
+      await shop.writesIn('office');
+      await shop.isProtected('AutomaticFailover');
+      for (const member of office.members())
+        if (isLost(member.machine.snapshots.volumes().length > 0)) office.crash(member, 'power');
+      const tookMs = await shop.writesIn('aws', mostMs);
+      ok(tookMs > leastMs, `${tookMs} ms`);
+      shop.powerOn('office');
+      await shop.until('the lost writes are kept', () => shop.checker.unkept().length === 0);
+      await shop.move('office', false, 'aws');
+      await shop.writesIn('office');
+      deepEqual(shop.checker.violations, []);
+    });
+  }
+
   it('waits for a person without automatic failover, and keeps writing while it is cut off', async () => {
     const shop = await openGeoShop(3, false);
     const { checker, zones } = shop;
@@ -168,6 +190,17 @@ describe('a database on a geo-replicated volume', () => {
       'the record is gone',
       () => shop.writers() === undefined && view('aws').list('PersistentVolume').length === 0,
     );
+  });
+
+  it('is seen by other zones at once, however often it has moved', async () => {
+    const shop = await openGeoShop(10, false);
+    for (const zone of ['office', 'aws', 'office', 'aws', 'office']) {
+      await shop.move(zone);
+      await shop.writesIn(zone);
+      const reported = (): string | undefined =>
+        shop.peer('paris').store.view.get(`/skein/zones/counts/${zone}/shop/claims/data-db-0`)?.value;
+      await shop.until('paris has the report', () => /"hasVolume":true/.test(reported() ?? ''), 2_000);
+    }
   });
 
   it('takes a Deployment along, starts new StatefulSets in the primary zone, and leaves with the namespace', async () => {

@@ -145,6 +145,8 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     const writers = writersOf(records, namespace);
     if (writers?.fence === undefined || writers.zone !== ownZone(records) || writers.move?.isForced)
       return Promise.resolve();
+    // A zone that stays without a quorum for longer than a restart takes is lost, and its writers give way.
+    if (sinceBootMs() - (quorumMs ?? Infinity) > EXTENDED_WRITER_LEASE_MS) return Promise.resolve();
     const known = leasesOf(namespace, writers);
     const ttlMs = action === 'renew' ? WRITER_LEASE_MS : EXTENDED_WRITER_LEASE_MS;
     const untilMs = heldLease({ id: 0, ttlMs }, '', sinceBootMs()).killAtMs;
@@ -172,15 +174,16 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     if (namespaces.length === 0) return undefined;
     if ((await store.barrier(BARRIER_TIMEOUT_MS)).ok) quorumMs = sinceBootMs();
     if (quorumMs === undefined) return RETRY_MS;
-    // A zone that stays without a quorum for longer than a restart takes is lost, and its writers give way.
-    if (sinceBootMs() - quorumMs > EXTENDED_WRITER_LEASE_MS) return RETRY_MS;
     await Promise.all(
       namespaces.map(async (namespace) => {
         await requestWithin(namespace, 'renew');
         await armAll(namespace);
       }),
     );
-    const fenced = namespaces.filter((one) => writersOf(records, one)?.fence !== undefined);
+    const fenced = namespaces.filter((one) => {
+      const writers = writersOf(records, one);
+      return writers?.fence !== undefined && writers.zone === ownZone(records);
+    });
     if (fenced.length === 0) return undefined;
     return fenced.every((one) => proof(one).isLeaseHeld) ? RENEW_INTERVAL_MS : RETRY_MS;
   });
@@ -194,7 +197,10 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
 
   const stops = [
     watchAlways(store, charterKey, `${charterKey}\0`, { events: loop.wake, skipped: loop.wake }),
-    objects.view.watch(['PersistentVolume'], loop.wake),
+    objects.view.watch(['PersistentVolume'], ({ key }) => {
+      const volume = objects.view.get('PersistentVolume', '', key.name);
+      if (volume !== undefined && nodeOfGeoVolume(volume) === node) loop.wake();
+    }),
     loop.stop,
   ];
   const stop = (): void => {

@@ -58,9 +58,9 @@ async function clearTrees(
   deps: GeoDependencies,
   volume: LocalVolume,
   claim: ReplicatedClaim,
+  terms: readonly number[],
   isPrimary: boolean,
 ): Promise<boolean> {
-  const { terms } = unwrap(await deps.volumes.inspect(volume.id));
   const superseded = terms.filter((term) => term < (claim.promoted?.term ?? 0));
   if (superseded.length === 0) return false;
   if (!isPrimary && (await isInUse(deps, volume))) return true;
@@ -123,7 +123,7 @@ export function createVolumeLoop(deps: GeoDependencies, volume: LocalVolume): Vo
     if (!(await refresh())) return RETRY_MS;
     const { writers, claim } = replicationOf(deps, volume) ?? {};
     const isPrimary = writers?.zone === ownZone(store.view);
-    const isLeft = claim !== undefined && (await clearTrees(deps, volume, claim, isPrimary));
+    const isLeft = claim !== undefined && (await clearTrees(deps, volume, claim, stored?.terms ?? [], isPrimary));
     await refresh();
     return isLeft ? RETRY_MS : undefined;
   });

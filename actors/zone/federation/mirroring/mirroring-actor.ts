@@ -6,6 +6,7 @@ import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Store } from '../../../../consensus/index.ts';
 import { openMessageStream } from '../../../../mesh/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
+import { ok } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
@@ -45,7 +46,7 @@ type MirroringMessage =
   | { readonly type: 'look' }
   | { readonly type: 'deleted' }
   | { readonly type: 'left'; readonly outcome: Result<unknown> }
-  | { readonly type: 'ended'; readonly zone: string; readonly outcome: Result<unknown> };
+  | { readonly type: 'ended'; readonly zone: string; readonly outcome: Result<unknown>; readonly lastedMs: number };
 
 interface Subscription {
   /** Ends the stream. */
@@ -84,6 +85,7 @@ function open(state: MirroringState, zone: string, ctx: MirroringContext): void 
       end();
     },
   });
+  const openedMs = ctx.clock.monotonicMs();
   ctx.run(
     async () => {
       const opened = await federation.open(zone, 'follow', header);
@@ -97,7 +99,13 @@ function open(state: MirroringState, zone: string, ctx: MirroringContext): void 
         stream.destroy();
       }
     },
-    (outcome) => ({ type: 'ended', zone, outcome }),
+    (outcome) => ({
+      type: 'ended',
+      zone,
+      // A stream that this zone has closed has not failed.
+      outcome: isStopped ? ok(undefined) : outcome,
+      lastedMs: ctx.clock.monotonicMs() - openedMs,
+    }),
   );
 }
 
@@ -188,6 +196,7 @@ const mirroringActor: Actor<MirroringMessage, MirroringState, MirroringArguments
   receive: (state, message, ctx) => {
     if (message.type === 'ended') {
       state.followed.delete(message.zone);
+      if (message.lastedMs > RETRY_LIMIT_MS) state.failures.delete(message.zone);
       again(state, message.zone, message.outcome, ctx);
     } else if (message.type === 'left') {
       state.isLeaving = false;

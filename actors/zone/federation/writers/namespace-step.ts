@@ -39,7 +39,7 @@ const CHECK_INTERVAL_MS = 2_000;
 /** While the old writers' leases run out. */
 const WATCH_INTERVAL_MS = 1_000;
 const MOVE_INTERVAL_MS = 200;
-/** A move is cancelled when its writers have been stopped for this long, and no other begins for as long. */
+/** A move is cancelled when its writers have been stopped for this long, and no evacuation repeats it for as long. */
 const STOP_TIMEOUT_MS = 300_000;
 
 export interface WritersDependencies {
@@ -153,6 +153,7 @@ export function createNamespaceStep(
   /** Retained across attempts, so that a slow vote does not raise the bound on the data loss. */
   let evidence: { readonly freeAt: FenceEvidence['freeAt']; readonly atMs: number } | undefined;
   let stopped: { readonly at: number; readonly sinceMs: number } | undefined;
+  let restsUntilMs = -Infinity;
   let failure = '';
 
   const write = async (writes: readonly ObjectWrite[], report: ReturnType<typeof updateRecord>) => {
@@ -191,11 +192,10 @@ export function createNamespaceStep(
   async function asPrimary(charter: Charter, known: Writers | undefined): Promise<void> {
     const monotonicMs = clock.monotonicMs();
     const at = known?.move?.stoppedAt;
-    if (at !== undefined && at !== stopped?.at) stopped = { at, sinceMs: monotonicMs };
-    const stoppedMs = monotonicMs - (stopped?.sinceMs ?? Infinity);
-    const isMoveStuck =
-      stoppedMs > STOP_TIMEOUT_MS &&
-      (at !== undefined || (known?.move === undefined && stoppedMs < 2 * STOP_TIMEOUT_MS));
+    if (at !== stopped?.at) stopped = at === undefined ? undefined : { at, sinceMs: monotonicMs };
+    const isLate = monotonicMs - (stopped?.sinceMs ?? Infinity) > STOP_TIMEOUT_MS;
+    if (isLate) restsUntilMs = monotonicMs + STOP_TIMEOUT_MS;
+    const isMoveStuck = isLate || (known?.move === undefined && monotonicMs < restsUntilMs);
     const facts = {
       view: objects.view,
       records,
