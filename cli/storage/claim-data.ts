@@ -100,7 +100,11 @@ async function saveClaim(
   const { isGeoVolume } = await load();
   const fetch = (request: ReadRequest) => fetchTo(invocation, file, { ...claim, request }, seal);
   const path = `/api/v1/persistentvolumes/${claim.spec.volumeName}`;
-  if (isGeoVolume(await client.json({ path }))) {
+  const volume = await client.json<object>({ path }).catch((error: unknown) => {
+    if (isNotFound(error)) return {};
+    throw error;
+  });
+  if (isGeoVolume(volume)) {
     return (await fetch({ claim: claim.name, freeze: false })) ? AT_ONE_MOMENT : undefined;
   }
   return withSnapshot(invocation, claim, async (held, isSnapshot) => {
