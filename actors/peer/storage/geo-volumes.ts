@@ -33,9 +33,7 @@ export function openGeoVolumes(
     const claim = replicatedClaim(writers, spec?.claimRef?.name ?? '');
     if (claim?.id !== id) return promote(snapshots, id, undefined);
     if (writers?.zone === ownZone(store.view)) return promote(snapshots, id, claim.promoted);
-    return failed(
-      new SkeinError('conflict', `volume ${id} is a standby of zone ${writers?.zone}`),
-    );
+    return failed(new SkeinError('conflict', `volume ${id} is a standby of zone ${writers?.zone}`));
   };
   const attacher = createGeoAttacher(snapshots, writableTerm);
   const refusalOf = (asked: RequestedVolume) => {

@@ -198,8 +198,13 @@ describe('a database on a geo-replicated volume', () => {
       await shop.move(zone);
       await shop.writesIn(zone);
       const reported = (): string | undefined =>
-        shop.peer('paris').store.view.get(`/skein/zones/counts/${zone}/shop/claims/data-db-0`)?.value;
-      await shop.until('paris has the report', () => /"hasVolume":true/.test(reported() ?? ''), 2_000);
+        shop.peer('paris').store.view.get(`/skein/zones/counts/${zone}/shop/claims/data-db-0`)
+          ?.value;
+      await shop.until(
+        'paris has the report',
+        () => /"hasVolume":true/.test(reported() ?? ''),
+        2_000,
+      );
     }
   });
 

@@ -123,7 +123,9 @@ export function createVolumeLoop(deps: GeoDependencies, volume: LocalVolume): Vo
     if (!(await refresh())) return RETRY_MS;
     const { writers, claim } = replicationOf(deps, volume) ?? {};
     const isPrimary = writers?.zone === ownZone(store.view);
-    const isLeft = claim !== undefined && (await clearTrees(deps, volume, claim, stored?.terms ?? [], isPrimary));
+    const isLeft =
+      claim !== undefined &&
+      (await clearTrees(deps, volume, claim, stored?.terms ?? [], isPrimary));
     await refresh();
     return isLeft ? RETRY_MS : undefined;
   });

@@ -46,7 +46,12 @@ type MirroringMessage =
   | { readonly type: 'look' }
   | { readonly type: 'deleted' }
   | { readonly type: 'left'; readonly outcome: Result<unknown> }
-  | { readonly type: 'ended'; readonly zone: string; readonly outcome: Result<unknown>; readonly lastedMs: number };
+  | {
+      readonly type: 'ended';
+      readonly zone: string;
+      readonly outcome: Result<unknown>;
+      readonly lastedMs: number;
+    };
 
 interface Subscription {
   /** Ends the stream. */
