@@ -38,7 +38,7 @@ const STREAMS: readonly string[] = ['log', 'exec', 'attach', 'portforward', 'pro
 const QUERIES = /^\/prometheus\/api\/v1\/(query|query_range|series|labels|metadata|label\/.*)$/;
 const OF_ONE_ZONE = /^\/prometheus\/(federate|api\/v1\/(alerts|rules))$/;
 /** The resources of skein.dev whose content is about the whole federation. */
-const FEDERATION_WIDE: readonly string[] = ['zones', 'evacuations', 'delegateddomains'];
+const FEDERATION_WIDE: readonly string[] = ['zones', 'evacuations', 'moves', 'delegateddomains'];
 
 function exchangeOf(
   { objects, extras }: ApiOptions,

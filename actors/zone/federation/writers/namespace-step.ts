@@ -140,8 +140,6 @@ function takeoverNotes({ view }: Objects, namespace: string, writers: Writers): 
 }
 
 const OUTDATED = failed(new SkeinError('conflict', 'the charter has changed meanwhile'));
-const plain = (writers: Writers | undefined): never =>
-  JSON.parse(JSON.stringify(writers ?? null)) as never;
 
 /** The step resolves with the time until the next one. */
 export function createNamespaceStep(
@@ -177,8 +175,7 @@ export function createNamespaceStep(
     next: (charter: Charter) => Writers | undefined,
   ) {
     const changed = await deps.charter.change((charter) =>
-      Object.hasOwn(charter.namespaces, namespace) &&
-      sameJson(plain(writersIn(charter, namespace)), plain(known))
+      Object.hasOwn(charter.namespaces, namespace) && sameJson(writersIn(charter, namespace), known)
         ? ok(withWriters(charter, namespace, next(charter)))
         : OUTDATED,
     );
@@ -205,7 +202,7 @@ export function createNamespaceStep(
       isMoveStuck,
     };
     const next = desiredWriters(facts, charter);
-    if (!sameJson(plain(next), plain(known))) await propose(known, () => next);
+    if (!sameJson(next, known)) await propose(known, () => next);
   }
 
   /** Resolves with whether the old writers may be about to lose their leases. */
@@ -234,7 +231,10 @@ export function createNamespaceStep(
     const isDecided = await propose(known, next);
     const writers = writersOf(records, namespace);
     if (isDecided && writers?.zone === self) {
-      log.warn(takeoverText(self, writers.takeover!), { namespace });
+      log[writers.takeover?.type === 'move' ? 'info' : 'warn'](
+        takeoverText(self, writers.takeover!),
+        { namespace },
+      );
       const moment = { nowMs: clock.wallMs(), random };
       await write(
         noteWrites(objects.view, takeoverNotes(objects, namespace, writers), WRITERS_DUTY, moment),
