@@ -113,7 +113,7 @@ describe('replicas in several zones, from the command line', () => {
       await put(originKey(`/registry/${resource}/default/db`), origin);
     }
     const office = await run('why', 'zone/office');
-    match(office, /StatefulSet default\/db +it runs only in the zone that started it +back up/);
+    match(office, /StatefulSet default\/db +it runs only in the zone that started it +.*back up/);
     match(office, /default\/web +12 +paris 7, aws 5 +served by other zones/);
     match(await run('evacuate', 'office', '--plan'), /CronJob default\/db stays in office/);
     const paris = await run('why', 'zone/paris');

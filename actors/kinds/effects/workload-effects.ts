@@ -38,9 +38,9 @@ export const WORKLOAD_EFFECTS: EffectTable = {
   'batch.v1.Job': { 'zone/replication': 'spec' },
   'batch.v1.JobSpec': {
     'zone/replication':
-      'activeDeadlineSeconds backoffLimit backoffLimitPerIndex completionMode completions managedBy maxFailedIndexes ' +
+      'activeDeadlineSeconds backoffLimit backoffLimitPerIndex completionMode completions maxFailedIndexes ' +
       'parallelism podFailurePolicy podReplacementPolicy selector successPolicy suspend template ttlSecondsAfterFinished',
-    kinds: 'manualSelector',
+    kinds: 'managedBy manualSelector',
     nobody: { scheduling: { instead: 'use the annotation `skein.dev/gang`' } },
   },
   'batch.v1.PodFailurePolicy': { 'zone/replication': 'rules' },

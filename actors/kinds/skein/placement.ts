@@ -31,9 +31,8 @@ export const adoptsAt = (placement: KubernetesObject | undefined, zone: string):
   (placement?.metadata?.annotations?.[ADOPT] ?? '').split(',').includes(zone);
 
 /** Zero if the value is invalid. */
-export const maxDataLossMs = (
-  spec: { readonly maxDataLoss?: string | undefined } | undefined,
-): number => Number((nanosOf(spec?.maxDataLoss ?? '60s') ?? 0n) / 1_000_000n);
+export const maxDataLossMs = (maxDataLoss = '60s'): number =>
+  Number((nanosOf(maxDataLoss) ?? 0n) / 1_000_000n);
 
 /** Why a namespace cannot be spread; undefined when it can. */
 export const whyNotSpread = (namespace: string): string | undefined =>
@@ -132,7 +131,7 @@ function validateSpec({
     ...invalidBecause(
       'spec.maxDataLoss',
       maxDataLoss,
-      maxDataLossMs({ maxDataLoss }) > 0 ? [] : ['must be a positive duration, such as 60s or 5m'],
+      maxDataLossMs(maxDataLoss) > 0 ? [] : ['must be a positive duration, such as 60s or 5m'],
     ),
     ...oneOf('spec.rebalance', rebalance, ['never', 'slowly']),
     ...notNegative('spec.budgetPerHour', budgetPerHour),

@@ -149,7 +149,10 @@ export function desiredWriters(facts: PrimaryFacts, charter: Charter): Writers |
     standby !== undefined &&
     failoverObstacle(workloads, charter.voters) === undefined;
   const fence = isAutomatic
-    ? { maxDataLossMs: maxDataLossMs(placement?.spec), version: known?.fence?.version ?? 0 }
+    ? {
+        maxDataLossMs: maxDataLossMs(placement?.spec?.maxDataLoss),
+        version: known?.fence?.version ?? 0,
+      }
     : undefined;
   const next = { ...known, zone: self, standby, claims, statefulSets, fence };
   return { ...next, move: moveOf(facts, charter, next, moveObstacle(workloads)) };
