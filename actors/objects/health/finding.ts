@@ -1,0 +1,79 @@
+// A finding: one root cause with its evidence, its consequences and its remedies. The diagnoser produces findings, and
+// `skein why`, `skein doctor`, alerts and the dashboard show them.
+
+/** An object that a finding names. */
+export interface Subject {
+  readonly kind: string;
+  /** Empty for an object without a namespace. */
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/**
+ * What users lose, worst first.
+ *
+ * - `outage`: something that should serve does not
+ * - `degraded`: something serves with fewer replicas, or a Job fails
+ * - `risk`: everything works, but may stop soon
+ * - `note`: no action is needed
+ */
+export const IMPACTS = ['outage', 'degraded', 'risk', 'note'] as const;
+export type Impact = (typeof IMPACTS)[number];
+
+/** Text that was observed, such as the last lines of a log. Show it verbatim. */
+export interface Evidence {
+  readonly label: string;
+  readonly lines: readonly string[];
+}
+
+/** An object that suffers from the cause. */
+export interface Consequence extends Subject {
+  readonly text: string;
+}
+
+/** An API request that applies a remedy, with the permissions of the user who sends it. */
+export interface RemedyRequest {
+  /** The text of a button. */
+  readonly label: string;
+  readonly method: 'POST' | 'PATCH' | 'DELETE';
+  readonly path: string;
+  readonly contentType?: string;
+  readonly body?: unknown;
+}
+
+export interface Remedy {
+  readonly text: string;
+  /** A shell command that works as it is written. */
+  readonly command?: string;
+  /** Has the same effect as the command. */
+  readonly request?: RemedyRequest;
+  /** The command opens this object in an editor, because only the user knows the right value. */
+  readonly edit?: Subject;
+}
+
+export interface FindingStatus {
+  /** The object that is at fault. Its kind is `Doctor` for a finding about no single object. */
+  readonly subject: Subject;
+  /** The rule that detected the fault, such as `crashing`. */
+  readonly rule: string;
+  readonly impact: Impact;
+  /** Names the subject and its fault, in one line. */
+  readonly title: string;
+  readonly cause?: string;
+  readonly evidence: readonly Evidence[];
+  readonly affects: readonly Consequence[];
+  /** The most likely remedy is first. */
+  readonly remedies: readonly Remedy[];
+  /** When the fault began, in RFC 3339. */
+  readonly since?: string;
+  /** Whether an alert fires for this finding. */
+  readonly isAlerting?: boolean;
+  /** Who silenced the alert, and why. */
+  readonly silencedBy?: string;
+}
+
+/** An object of kind Finding in skein.dev/v1. Its name stays the same while the fault lasts. */
+export interface FindingObject {
+  readonly metadata: { readonly name: string; readonly namespace?: string };
+  readonly status: FindingStatus;
+}
