@@ -25,8 +25,12 @@ export interface SimulatedSnapshotHost {
   readonly volumes: () => readonly string[];
   /** Discards the writes that were not synced. */
   readonly cutPower: () => void;
-  /** For checkers: the last result of `livePath`, the content of each sent snapshot, and the writes of `copyLive`. */
-  readonly history: { mounted: string; readonly sent: Set<string>; readonly copied: number[] };
+  /** For checkers: each volume's last `livePath`, the content of each sent snapshot, and the writes of `copyLive`. */
+  readonly history: {
+    readonly mounted: Map<string, string>;
+    readonly sent: Set<string>;
+    readonly copied: number[];
+  };
   /** A test may change these at any time. */
   readonly faults: {
     unsupported: string | undefined;
@@ -115,7 +119,11 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
     brokenSends: 0,
     delayMs: 10,
   };
-  const history: SimulatedSnapshotHost['history'] = { mounted: '', sent: new Set(), copied: [] };
+  const history: SimulatedSnapshotHost['history'] = {
+    mounted: new Map(),
+    sent: new Set(),
+    copied: [],
+  };
   const values = (writes: readonly Write[] | undefined) => writes?.map(([value]) => value);
   let taken = 0;
   const volumeOf = (id: string): Volume =>
@@ -167,7 +175,7 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
           const writes = from === undefined ? [] : snapshotOf(volume, from).writes;
           volume.trees.set(term, { writes, synced: writes });
         }),
-      livePath: (id, term) => (history.mounted = livePath(id, term)),
+      livePath: (id, term) => history.mounted.set(id, livePath(id, term)).get(id)!,
       copyLive: (id, term, directory) =>
         use(id, (volume) => {
           copies.set(directory, treeOf(volume, term).writes);

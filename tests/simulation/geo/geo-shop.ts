@@ -30,16 +30,20 @@ export type GeoShop = Awaited<ReturnType<typeof openEmptyShop>>;
 /** The office has so many peers. No workload runs yet. */
 export async function openEmptyShop(seed: number, spec: object, officePeers = 1) {
   const shop = await openThreeZones(seed, spec, officePeers, true);
-  const { zones, peer, until, settle } = shop;
+  const { zones, peer, until, settle, view } = shop;
   const upZones = (): readonly string[] => ZONES.filter((zone) => zones.of(zone).up().length > 0);
   /** The record in the newest charter that any running peer knows. */
   const writers = (): Writers | undefined => {
     const charters = upZones().map((zone) => charterOf(peer(zone).store.view)!);
     return writersIn(charters.sort((a, b) => b.version - a.version)[0], 'shop');
   };
-  const checker = checkWrites(zones, writers);
+  const checker = checkWrites(zones, writers, (zone, pod) => {
+    const { volumes = [] } = view(zone).get('Pod', 'shop', pod)!.spec!;
+    const { claimName } = volumes.flatMap((one) => one.persistentVolumeClaim ?? [])[0]!;
+    return view(zone).get('PersistentVolumeClaim', 'shop', claimName)!.spec!.volumeName!;
+  });
   const protection = (zone = writers()?.zone ?? 'aws') =>
-    protectionOf(shop.view(zone), peer(zone).store.view, 'shop');
+    protectionOf(view(zone), peer(zone).store.view, 'shop');
   /** Simulated peers have no HTTP server for their own resources, so this calls the handler. */
   const ask = (zone: string, verb: 'get' | 'create', spec?: object) => {
     const { host, peer: one } = zones.of(zone).up()[0]!.life;

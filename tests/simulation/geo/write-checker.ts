@@ -20,7 +20,11 @@ export interface WriteChecker {
   readonly unkept: () => readonly number[];
 }
 
-export function checkWrites(zones: TiedZones, writers: () => Writers | undefined): WriteChecker {
+export function checkWrites(
+  zones: TiedZones,
+  writers: () => Writers | undefined,
+  volumeOf: (zone: string, pod: string) => string,
+): WriteChecker {
   const { simulation } = zones.world;
   const { clock } = simulation.peer('database');
   const violations: string[] = [];
@@ -44,9 +48,9 @@ export function checkWrites(zones: TiedZones, writers: () => Writers | undefined
       violations.push(`limit: an automatic takeover may have lost ${boundMs} ms`);
   };
 
-  const started = (member: Member, zone: string): void => {
+  const started = (member: Member, zone: string, volume: string): void => {
     noteTakeover();
-    const path = member.machine.snapshots.history.mounted;
+    const path = member.machine.snapshots.history.mounted.get(volume)!;
     const other = [...running.keys()].find((one) => one !== member);
     if (other !== undefined) violations.push(`overlap: ${member.name} writes beside ${other.name}`);
     running.set(member, { zone, path });
@@ -72,7 +76,7 @@ export function checkWrites(zones: TiedZones, writers: () => Writers | undefined
     cluster.onContainer((machine, { state }, pod) => {
       const member = cluster.members().find(({ name }) => name === machine)!;
       if (!pod.name.startsWith('db-')) return;
-      if (state === 'running') started(member, zone);
+      if (state === 'running') started(member, zone, volumeOf(zone, pod.name));
       else running.delete(member);
     });
   }

@@ -221,6 +221,12 @@ describe('Jobs that run in any zone', () => {
   it('fail instead of starting again when a home zone that never knew them had them deleted', async () => {
     world = await openJobZones(11);
     world.isolate('office');
+    await world.until('the link is down', () =>
+      world
+        .peer('office')
+        .federation.zones()
+        .every(({ isHeard }) => !isHeard),
+    );
     await submit('orphan', jobSpec(600_000));
     assert.deepEqual(await started('orphan'), ['paris']);
     // An evacuated zone does not become the home zone, although it has mirrored furthest.
