@@ -26,6 +26,7 @@ export {
   removeVolumes,
 } from './peer/host/host-removal.ts';
 export type { Finding } from './node/health/finding.ts';
+export type { FindingObject } from './objects/health/finding.ts';
 export { makeAdministrator } from './zone/pki/recovered-member.ts';
 export { summarizeState } from './peer/state-summary.ts';
 export type { StateSummary } from './peer/state-summary.ts';

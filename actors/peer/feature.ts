@@ -17,6 +17,7 @@ import type { LeafSource } from '../promql/leaf.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
 import type { Fencing } from './containers/fencing.ts';
 import type { PodAccess } from './containers/node-basics.ts';
+import type { LogSearch } from '../node/logs/log-search.ts';
 import type { Measuring } from './metrics/measuring.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { OpenedParts, PeerParts, NodeParts } from './peer-parts.ts';
@@ -54,7 +55,8 @@ export interface OpenedPeer {
   readonly ask: CallService;
   readonly convert: Convert;
   readonly series: () => LeafSource;
-  readonly readLog: PodStreams['logs'];
+  readonly streams: Pick<PodStreams, 'logs' | 'connect'>;
+  readonly logSearch: () => LogSearch;
 }
 
 export interface GuardContext {
@@ -82,6 +84,7 @@ export interface RunningPeer {
   readonly access: PodAccess | undefined;
   /** Logs, exec and connections for the pods of all nodes. */
   readonly streams: PodStreams;
+  readonly logSearch: LogSearch;
   readonly measuring: Measuring;
   readonly ask: CallService;
   readonly extensions: ExtensionMemory;

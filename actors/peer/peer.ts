@@ -18,7 +18,8 @@ import { dutyActor } from '../zone/duties/duty-actor.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
 import { gatedByFormatLevel } from '../zone/duties/format-level-gate.ts';
 import { createPeerApi } from './api-server.ts';
-import type { RunningPeer, StartedFeature } from './feature.ts';
+import type { OpenedPeer, RunningPeer, StartedFeature } from './feature.ts';
+import { openLogSearch } from './logs/feature.ts';
 import { FEATURES } from './features.ts';
 import { startMeasuring } from './metrics/measuring.ts';
 import type { Measuring } from './metrics/measuring.ts';
@@ -74,13 +75,25 @@ async function compose(
   const known: LateParts & { ask?: CallService; streams?: PodStreams } = {};
   const ask: CallService = (request) =>
     known.ask?.(request) ?? Promise.resolve(failed(stillOpening()));
-  const readLog: PodStreams['logs'] = (...asked) =>
-    known.streams?.logs(...asked) ?? Promise.resolve(failed(stillOpening()));
+  const lateStreams: OpenedPeer['streams'] = {
+    logs: (...asked) => known.streams?.logs(...asked) ?? Promise.resolve(failed(stillOpening())),
+    connect: (...asked) =>
+      known.streams?.connect(...asked) ?? Promise.resolve(failed(stillOpening())),
+  };
   const series = (): LeafSource => measuring.series;
   const zone = await openZone(options, ports, known, ask, opened);
   const { parts: zoneParts, admission, authorization, convert, extensions, webhooks } = zone;
   const { mesh, store, objects } = zoneParts;
-  const openedPeer = { options, ports, parts: zoneParts, ask, convert, series, readLog };
+  const openedPeer: OpenedPeer = {
+    options,
+    ports,
+    parts: zoneParts,
+    ask,
+    convert,
+    series,
+    streams: lateStreams,
+    logSearch: () => logSearch,
+  };
   const duties = FEATURES.flatMap((feature) => feature.duties?.(openedPeer) ?? []);
   known.writeGuard = createPeerWriteGuard({
     store,
@@ -106,6 +119,7 @@ async function compose(
   const measuring: Measuring = startMeasuring(options, ports, { ...parts, webhooks, counters });
 
   const node = runningNode(options.name, parts, openedNode);
+  const logSearch = openLogSearch(options.name, parts, node, clock);
   const survey = (): Promise<Partial<MachineSurvey>> => surveyOf(features);
   const running = {
     options,
@@ -114,6 +128,7 @@ async function compose(
     node,
     access,
     streams,
+    logSearch,
     measuring,
     ask,
     extensions,

@@ -20,6 +20,8 @@ export interface AlertObject {
     readonly remedy?: string;
   };
   readonly status: {
+    /** Absent at peers of earlier releases. */
+    readonly state?: 'firing' | 'recovering';
     readonly since: string;
     readonly told: readonly { readonly receiver: string; readonly at: string }[];
     readonly partOf?: string;
@@ -31,7 +33,7 @@ interface List<T> {
   readonly items: readonly T[];
 }
 
-const HEADER = ['SEVERITY', 'SINCE', 'RULE', 'WHAT', 'TOLD'];
+const HEADER = ['SEVERITY', 'SINCE', 'RULE', 'WHAT', 'NOTIFIED'];
 
 function notifiedText({ status }: AlertObject, nowMs: number): string {
   const { told, partOf, silencedBy } = status;
@@ -52,18 +54,20 @@ const inOrder = (alerts: readonly AlertObject[]): readonly AlertObject[] =>
 export function alertsText(alerts: readonly AlertObject[], nowMs: number): string {
   const ordered = inOrder(alerts);
   const rows = ordered.map((one) => [
-    one.spec.severity,
+    one.status.state === 'recovering' ? 'recovering' : one.spec.severity,
     agoText(one.status.since, nowMs),
     one.spec.rule,
     one.spec.title,
     notifiedText(one, nowMs),
   ]);
-  const details = ordered.map(({ spec: { title, why = '', remedy = '' } }) =>
-    [title, why, remedy === '' ? '' : `-> ${remedy}`]
-      .filter((line) => line !== '')
-      .map((line, i) => `${i === 0 ? '' : '  '}${visible(line)}\n`)
-      .join(''),
-  );
+  const details = ordered
+    .filter(({ status }) => status.state !== 'recovering')
+    .map(({ spec: { title, why = '', remedy = '' } }) =>
+      [title, why, remedy === '' ? '' : `-> ${remedy}`]
+        .filter((line) => line !== '')
+        .map((line, i) => `${i === 0 ? '' : '  '}${visible(line)}\n`)
+        .join(''),
+    );
   return `${formatTable([HEADER, ...rows])}\n${details.join('')}`;
 }
 

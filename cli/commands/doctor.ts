@@ -1,10 +1,11 @@
-// `skein doctor`: finds problems between the peers, each with its reason and what to do.
+// `skein doctor`: finds problems of machines, links and workloads, each with its reason and what to do.
 
 import type { Command } from '../shell/command.ts';
 import { agoText } from '../shell/durations.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { probeText, requestProbe } from './doctor-probe.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
+import { visible } from '../output/table.ts';
 
 export interface Finding {
   readonly severity: 'fault' | 'note';
@@ -35,7 +36,7 @@ const DIAGNOSIS_TIMEOUT_MS = 15_000;
 const plural = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;
 
 export const findingLine = ({ severity, sentence, remedy }: Finding): string =>
-  `${severity === 'fault' ? 'fault' : 'note '}  ${sentence}${remedy === undefined ? '' : ` -> ${remedy}`}\n`;
+  `${severity === 'fault' ? 'fault' : 'note '}  ${visible(`${sentence}${remedy === undefined ? '' : ` -> ${remedy}`}`)}\n`;
 
 function lastProbesText({ status: { probes = [] } }: Diagnosis): string {
   if (probes.length === 0) return '';

@@ -1,6 +1,9 @@
 // `skein rollout`: shows the progress of a workload's change, and undoes it.
 
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '../client/client.ts';
+import { listFindings } from '../client/findings.ts';
+import { findingText } from '../output/finding-text.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { namespaceFlag } from '../shell/command.ts';
 import { EXIT, refused, wrongUsage } from '../shell/failure.ts';
@@ -16,6 +19,7 @@ import { waitUntil } from '../client/watch.ts';
 import { parseSeconds } from '../shell/durations.ts';
 
 const DEFAULT_WAIT_SECONDS = 600;
+const FINDINGS_INTERVAL_MS = 3_000;
 
 interface Workload {
   readonly kind: RolledKind;
@@ -47,6 +51,45 @@ async function workloadOf({ args, command, session }: Invocation): Promise<Workl
   return { kind, client, resources: known, resource, namespace, name, path, label };
 }
 
+/** Prints each cause that holds the rollout up, once. It goes to standard error, because scripts read the progress. */
+function causePrinter(
+  { client, namespace, kind, name }: Workload,
+  { terminal }: Invocation,
+): () => Promise<void> {
+  const printed = new Set<string>();
+  return async () => {
+    // The wait reports an unreachable peer, and peers of earlier releases have no findings.
+    const findings = await listFindings(client, namespace, { about: `${kind}/${name}` }).catch(
+      () => [],
+    );
+    for (const finding of findings) {
+      const key = `${finding.metadata.name} ${finding.status.rule}`;
+      if (!printed.has(key)) terminal.err(findingText(finding, Date.now()));
+      printed.add(key);
+    }
+  };
+}
+
+/** Calls `print` at intervals while `wait` runs, and once more if it fails. */
+async function waitWithCauses(
+  wait: () => Promise<void>,
+  print: () => Promise<void>,
+): Promise<void> {
+  const ended = new AbortController();
+  void (async () => {
+    while (await delay(FINDINGS_INTERVAL_MS, true, { signal: ended.signal }).catch(() => false))
+      await print();
+  })();
+  try {
+    await wait();
+  } catch (error) {
+    await print();
+    throw error;
+  } finally {
+    ended.abort();
+  }
+}
+
 const statusCommand: Command = {
   name: 'rollout status',
   summary: 'Wait until the rollout of a workload is complete',
@@ -75,11 +118,16 @@ const statusCommand: Command = {
       printed = progress ?? printed;
       return progress === undefined;
     };
-    if (!isDone(await client.json<ApiObject>({ path }))) {
-      if (args.isSet('watch') === false) return EXIT.done;
+    const printCauses = causePrinter(workload, invocation);
+    let isComplete = true;
+    await waitWithCauses(async () => {
+      if (isDone(await client.json<ApiObject>({ path }))) return;
+      isComplete = args.isSet('watch') !== false;
+      if (!isComplete) return printCauses();
       const wait = { timeoutMs: seconds * 1_000, interrupted: terminal.interrupted };
       await waitUntil(client, { ...workload, ...wait }, isDone, `${label} to roll out`);
-    }
+    }, printCauses);
+    if (!isComplete) return EXIT.done;
     terminal.out(`${label} successfully rolled out\n`);
     return EXIT.done;
   },

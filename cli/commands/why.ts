@@ -1,18 +1,23 @@
-// `skein why`: explains why an object is pending and what would help on each node, in which zones a spread Deployment
-// runs, what the loss of a zone would stop, and whether network policies let one pod connect to another.
+// `skein why`: shows the diagnoser's findings about the cluster, an object or a URL. It also explains where a pod can
+// run, how a Deployment is spread over zones, what the loss of a zone would stop, and whether policies allow a connection.
 
-import type { Command } from '../shell/command.ts';
+import type { FindingObject } from '../../actors/index.ts';
+import { listFindings } from '../client/findings.ts';
+import { findingText } from '../output/finding-text.ts';
+import type { Command, Invocation } from '../shell/command.ts';
 import { namespaceFlag } from '../shell/command.ts';
 import { agoText } from '../shell/durations.ts';
-import { wrongUsage } from '../shell/failure.ts';
+import { isForbidden, isNotFound, wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
-import { targetsOf } from '../client/resources.ts';
+import { fullName, pathOf, targetsOf } from '../client/resources.ts';
 import { EVACUATIONS, replicasText, priceText } from './evacuate.ts';
 import type { Evacuation } from './evacuate.ts';
 import { zoneLossText } from './why-zone.ts';
 
 const NAME = 'why';
+/** The kinds whose scheduling the resource `explanations` describes. */
+const SCHEDULED = new Set(['pods', 'jobs', 'deployments']);
 
 /** An object of kind Explanation in skein.dev/v1. */
 interface Explanation {
@@ -41,7 +46,7 @@ interface Explanation {
   };
 }
 
-function explanationText({ status }: Explanation, nowMs: number): string {
+function explanationText({ status }: Explanation, hasFindings: boolean, nowMs: number): string {
   const { summary, nodes, events, zones = [] } = status;
   const ofNodes = nodes.map(({ node, reason = 'the pod fits', remedy = '' }) => [
     node,
@@ -66,19 +71,66 @@ function explanationText({ status }: Explanation, nowMs: number): string {
       : [],
   );
   const zoneHeader = ['ZONE', 'COPIES', 'READY', 'PRICE OF ONE', 'IF IT IS LOST'];
+  // Findings quote the verdicts and the Events that matter.
   const tables = [
     ...(ofZones.length === 0 ? [] : [formatTable([zoneHeader, ...ofZones]) + lost.join('')]),
-    ...(ofNodes.length === 0 ? [] : [formatTable([['NODE', 'REASON', 'WHAT HELPS'], ...ofNodes])]),
-    ...(ofEvents.length === 0 ? [] : [formatTable([['WHEN', 'EVENT', 'MESSAGE'], ...ofEvents])]),
+    ...(ofNodes.length === 0 || hasFindings
+      ? []
+      : [formatTable([['NODE', 'REASON', 'WHAT HELPS'], ...ofNodes])]),
+    ...(ofEvents.length === 0 || hasFindings
+      ? []
+      : [formatTable([['WHEN', 'EVENT', 'MESSAGE'], ...ofEvents])]),
   ];
   return [`${summary}\n`, ...tables].join('\n');
 }
 
+const findingsText = (findings: readonly FindingObject[]): string =>
+  findings.map((finding) => findingText(finding, Date.now())).join('\n');
+
+function printFindings(
+  { args, terminal }: Invocation,
+  items: readonly FindingObject[],
+  what: string,
+): void {
+  const format = outputFormat(args.text('output'), NAME);
+  if (format === 'json' || format === 'yaml') {
+    return terminal.out(
+      formatValue({ kind: 'FindingList', apiVersion: 'skein.dev/v1', items }, format),
+    );
+  }
+  const isWell = items.every(({ status }) => status.impact === 'note');
+  terminal.out(
+    [findingsText(items), isWell ? `No problem found ${what}.\n` : ''].filter(Boolean).join('\n'),
+  );
+}
+
+/** Covers all namespaces, unless the user names one or may not see the others. */
+async function whyAnything(invocation: Invocation, url: string | undefined): Promise<void> {
+  const { client, namespace } = await invocation.session();
+  const query = url === undefined ? {} : { about: url };
+  const inNamespace = async (): Promise<void> =>
+    printFindings(
+      invocation,
+      await listFindings(client, namespace, query),
+      `in namespace ${namespace}`,
+    );
+  if (invocation.args.text('namespace') !== undefined) return inNamespace();
+  try {
+    printFindings(
+      invocation,
+      await listFindings(client, '', query),
+      url === undefined ? 'in the cluster' : 'on this path',
+    );
+  } catch (error) {
+    if (!isForbidden(error)) throw error;
+    await inNamespace();
+  }
+}
+
 export const whyCommand: Command = {
   name: NAME,
-  summary:
-    'Explain why a pod, a Job or a Deployment is pending, or what the loss of a zone would stop',
-  usage: 'pod/NAME|job/NAME|deployment/NAME|zone/NAME',
+  summary: 'Find out what is wrong with the cluster, an object or a URL, and what to do',
+  usage: '[KIND/NAME | URL]',
   flags: {
     ...namespaceFlag,
     from: {
@@ -90,18 +142,24 @@ export const whyCommand: Command = {
   },
   asksPeer: true,
   examples: [
-    'skein why pod/web',
-    'skein why job/report',
+    'skein why',
+    'skein why https://shop.example.org/cart',
+    'skein why statefulset/db',
     'skein why deployment/web -o json',
     'skein why zone/paris',
     'skein why pod/web --from shop/cart --port 80',
   ],
-  run: async ({ args, terminal, session }) => {
+  run: async (invocation) => {
+    const { args, terminal, session } = invocation;
     const format = outputFormat(args.text('output'), NAME);
+    const [first, second] = args.positionals;
+    const isGeneral = first === undefined || (/^https?:\/\//i.test(first) && second === undefined);
+    if (isGeneral && (args.text('from') ?? args.text('port')) === undefined)
+      return whyAnything(invocation, first);
     const { client, resources, namespace } = await session();
     const [target, ...more] = targetsOf(await resources(), args.positionals, NAME);
     if (target === undefined || target.name === '' || more.length > 0) {
-      throw wrongUsage('Specify one object, such as pod/web.', NAME);
+      throw wrongUsage('Specify one object, such as pod/web, or a URL.', NAME);
     }
     const isValue = format === 'json' || format === 'yaml';
     if (target.resource.plural === 'zones') {
@@ -119,10 +177,29 @@ export const whyCommand: Command = {
     if (query.has('port') && !query.has('from')) {
       throw wrongUsage('--port needs --from, the pod that connects.', NAME);
     }
+    const { resource } = target;
+    const about = { about: `${resource.kind}/${target.name}`, starting: 'true' };
+    if (!SCHEDULED.has(resource.plural) && !query.has('from')) {
+      await client.json({ path: pathOf(resource, namespace, target.name) });
+      const findings = await listFindings(client, resource.namespaced ? namespace : '', about);
+      return printFindings(invocation, findings, `with ${fullName(resource, target.name)}`);
+    }
     const path = `/apis/skein.dev/v1/namespaces/${namespace}/explanations/${name}?${query.toString()}`;
     const explanation = await client.json<Explanation>({ path });
+    // Peers of earlier releases have no findings, and roles written for them do not allow any.
+    const findings = query.has('from')
+      ? []
+      : await listFindings(client, namespace, about).catch((error: unknown) => {
+          if (isNotFound(error) || isForbidden(error)) return [];
+          throw error;
+        });
+    const status = { ...explanation.status, ...(findings.length > 0 && { findings }) };
+    const texts = [
+      explanationText(explanation, findings.length > 0, Date.now()),
+      findingsText(findings),
+    ];
     terminal.out(
-      isValue ? formatValue(explanation, format) : explanationText(explanation, Date.now()),
+      isValue ? formatValue({ ...explanation, status }, format) : texts.filter(Boolean).join('\n'),
     );
   },
 };

@@ -15,7 +15,7 @@ export const zoneOfServerName = (name = ''): string | undefined =>
   /^(.+)\.zone\.skein\.internal$/.exec(name)?.[1];
 
 /** The annotation that records the zone in which an object was found, when several zones are queried. */
-const ZONE_ANNOTATION = 'skein.dev/zone';
+export const ZONE_ANNOTATION = 'skein.dev/zone';
 
 export const zoneOf = (object: ApiObject | undefined): string =>
   object?.metadata?.annotations?.[ZONE_ANNOTATION] ?? '';

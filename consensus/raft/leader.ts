@@ -2,13 +2,12 @@
 
 import { assert } from '../../runtime/index.ts';
 import { membersOf } from './conf-change/draft.ts';
-import { becomeFollower, resetRole } from './roles.ts';
+import { becomeFollower, resetRole, ticksSinceQuorum } from './roles.ts';
 import { currentElectionTicks } from './core.ts';
 import type { RaftCore } from './core.ts';
 import { proposeAutoLeave } from './membership.ts';
 import type { Message } from './messages.ts';
 import { createProgress, snapshotDelivered, snapshotFailed, becomeProbe } from './progress.ts';
-import { committedIndex } from './quorum/joint.ts';
 import { bytesOf, lastIndex } from './raft-log.ts';
 import { startPatientRound, stepReadRequest } from './read-index.ts';
 import {
@@ -57,14 +56,6 @@ export function tickLeader(core: RaftCore): void {
   core.heartbeatElapsed = 0;
   startPatientRound(core);
   broadcastHeartbeat(core);
-}
-
-/** The number of ticks since the leader last had contact with a quorum, counting itself. */
-export function ticksSinceQuorum(core: RaftCore): number {
-  const contact = committedIndex(core.conf, (id) =>
-    id === core.config.id ? core.now : core.progress.get(id)?.lastContact,
-  );
-  return core.now - Math.min(contact, core.now);
 }
 
 type ToLeader = 'append-accepted' | 'append-rejected' | 'heartbeat-reply' | 'read-index';

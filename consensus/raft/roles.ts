@@ -1,6 +1,7 @@
 // Changes a replica's role, and clears the state of the role it had.
 
 import { assert } from '../../runtime/index.ts';
+import { committedIndex } from './quorum/joint.ts';
 import { abandonReads } from './read-queue.ts';
 import type { RaftCore } from './core.ts';
 import type { ReplicaId } from './types.ts';
@@ -25,7 +26,17 @@ export function resetRole(core: RaftCore, term: number): void {
   abandonReads(core);
 }
 
+/** The number of ticks since the leader last had contact with a quorum, counting itself. */
+export function ticksSinceQuorum(core: RaftCore): number {
+  const contact = committedIndex(core.conf, (id) =>
+    id === core.config.id ? core.now : core.progress.get(id)?.lastContact,
+  );
+  return core.now - Math.min(contact, core.now);
+}
+
 export function becomeFollower(core: RaftCore, term: number, leader: ReplicaId): void {
+  // Without this, a former leader would count its time without a quorum from before its election.
+  if (core.role === 'leader') core.leaderContact = core.now - ticksSinceQuorum(core);
   resetRole(core, term);
   core.role = 'follower';
   core.leader = leader;

@@ -1,7 +1,7 @@
 // The status report of a Raft replica.
 
 import type { RaftCore } from './core.ts';
-import { ticksSinceQuorum } from './leader.ts';
+import { ticksSinceQuorum } from './roles.ts';
 import { inflightOf, isPaused } from './progress.ts';
 import type { ProgressState } from './progress.ts';
 import { firstIndex, lastIndex } from './raft-log.ts';

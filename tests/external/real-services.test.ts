@@ -172,7 +172,7 @@ describe('external services', () => {
       aloneMs: new Map(),
     };
     const repeat = async (...args: Parameters<typeof repeatedNotification>) => {
-      const notice = notificationOf(repeatedNotification(...args)!, source, new Map(), Date.now());
+      const notice = notificationOf(repeatedNotification(...args)!, source, [], Date.now());
       unwrap(await notify(receiver, notice, signal));
       return count();
     };

@@ -3,6 +3,8 @@
 //   first page    asks all zones at once, which fixes a revision for each; holds as many of their pages as fit
 //   later pages   read one source after the other, each at its revision
 
+import { mergeFindings } from '../../objects/health/finding.ts';
+import type { FindingObject } from '../../objects/health/finding.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { wholeNumber } from '../request/parameters.ts';
@@ -125,6 +127,9 @@ async function firstPage(exchange: ListExchange, limit: number): Promise<MergedP
     if (at > 0 && sources[at]!.revision !== '' && entries.length + more.length > limit) break;
     entries = entries.concat(more);
     next = after(sources, at, tokenOf(found[at]!));
+  }
+  if (found[0]!.body['kind'] === 'FindingList') {
+    entries = mergeFindings(entries as readonly (JsonObject & FindingObject)[]);
   }
   return {
     head: headOf(found[0]!.body),

@@ -7,6 +7,8 @@ export interface PodTarget {
   /** The node that the pod is bound to. */
   readonly node: string;
   readonly uid: string;
+  /** For `connect`: only through the pod's address, as a Service does, and not through the engine. */
+  readonly isDirect?: boolean | undefined;
 }
 
 export interface LogOptions {

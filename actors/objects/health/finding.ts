@@ -74,6 +74,35 @@ export interface FindingStatus {
 
 /** An object of kind Finding in skein.dev/v1. Its name stays the same while the fault lasts. */
 export interface FindingObject {
-  readonly metadata: { readonly name: string; readonly namespace?: string };
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+  };
   readonly status: FindingStatus;
+}
+
+const ROUTES = /^(Ingress|Gateway|\w+Route|URL)$/;
+
+const isPublic = ({ subject, affects }: FindingStatus): boolean =>
+  [subject, ...affects].some(({ kind }) => ROUTES.test(kind));
+
+/** Orders findings by what users lose: by impact, then those that reach visitors, then the newest. */
+export const compareFindings = (a: FindingStatus, b: FindingStatus): number =>
+  IMPACTS.indexOf(a.impact) - IMPACTS.indexOf(b.impact) ||
+  Number(isPublic(b)) - Number(isPublic(a)) ||
+  (b.since ?? '').localeCompare(a.since ?? '');
+
+/** Orders the findings of several zones. Of those with the same name and rule, the worst stays. */
+export function mergeFindings<F extends FindingObject>(items: readonly F[]): readonly F[] {
+  // A zone that does not share the namespace of a URL knows no route for it.
+  const isRouted = items.some(({ status }) => status.rule !== 'no-route');
+  const merged = new Map<string, F>();
+  for (const item of items.toSorted((a, b) => compareFindings(a.status, b.status))) {
+    const { subject, rule, title } = item.status;
+    // Machines and the doctor's checks belong to one zone each.
+    const key = `${item.metadata.name} ${rule} ${subject.namespace === '' ? title : ''}`;
+    if (!merged.has(key) && !(isRouted && rule === 'no-route')) merged.set(key, item);
+  }
+  return [...merged.values()];
 }

@@ -124,7 +124,17 @@ function alertObject(
   silenced: string | undefined,
   cause: string | undefined,
 ) {
-  const { sinceMs, firedAtMs, because: _because, log: _log, namespaceUid: _uid, ...spec } = alert;
+  // Release 0.2.0 stored the log's address in the alert.
+  const stored: Alert & { readonly log?: unknown } = alert;
+  const {
+    sinceMs,
+    firedAtMs,
+    recoveredAtMs,
+    because: _because,
+    log: _log,
+    namespaceUid: _uid,
+    ...spec
+  } = stored;
   const { namespace } = spec;
   return {
     kind: 'Alert',
@@ -136,6 +146,7 @@ function alertObject(
     },
     spec,
     status: {
+      state: recoveredAtMs === undefined ? 'firing' : 'recovering',
       since: timeText(sinceMs),
       told: Object.entries(told?.by ?? {}).map(([receiver, { atMs }]) => ({
         receiver,

@@ -32,11 +32,11 @@ export function clusterIdentityOf({
 export const alertWork = (
   deps: OpenedParts,
   notify: NotifyReceiver,
-  readLog: AlertWork['readLog'],
+  diagnoser: AlertWork['diagnoser'],
   clock: Clock,
 ): AlertWork => ({
   notify,
-  readLog,
+  diagnoser,
   source: () => clusterIdentityOf(deps),
   examine: async () => {
     const examination = await examine(examinationDependencies(deps, clock));

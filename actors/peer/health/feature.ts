@@ -1,4 +1,4 @@
-// The health feature: `skein doctor`, its probe, and alerts.
+// The health feature: the diagnoser, `skein doctor`, its probe, and alerts.
 
 import type { ApiCounters } from '../../api/options.ts';
 import { doctorActor, doctorProtocol } from '../../node/health/doctor-actor.ts';
@@ -14,19 +14,25 @@ import { alertResources } from './alert-resources.ts';
 import { alertWork, clusterIdentityOf, watchQuorum } from './alerts.ts';
 import { componentStatuses } from './component-statuses.ts';
 import { examinationDependencies } from './doctor-dependencies.ts';
-import { diagnoses } from './doctor-resource.ts';
+import { diagnoserSources } from './diagnoser-sources.ts';
+import { diagnosisResources } from './diagnosis-resources.ts';
 import { surveyNode } from './node-survey.ts';
 import { probes } from './probe/probe-resource.ts';
 
 export const healthFeature: Feature = {
-  duties: ({ parts, ports: { api, clock }, readLog }) =>
+  duties: ({ parts, ports: { api, clock }, streams, logSearch }) =>
     api.notifyReceiver === undefined
       ? []
       : [
           ...alertDuties(
             parts.store,
             parts.objects,
-            alertWork(parts, api.notifyReceiver, readLog, clock),
+            alertWork(
+              parts,
+              api.notifyReceiver,
+              diagnoserSources(parts, streams, logSearch, clock),
+              clock,
+            ),
           ),
           zoneAlertsDuty(
             {
@@ -46,9 +52,10 @@ export const healthFeature: Feature = {
     if (options.safeMode === undefined) watchQuorum(parts, notify);
     const alerts =
       notify && alertResources({ ...parts, clock, notify, source: () => clusterIdentityOf(parts) });
+    const diagnoser = diagnoserSources(parts, peer.streams, () => peer.logSearch, clock);
     return {
       resources: [
-        diagnoses(examinationDependencies(parts, clock)),
+        ...diagnosisResources(examinationDependencies(parts, clock), diagnoser, parts.store),
         probes({ ...parts, clock }),
         componentStatuses(parts.store),
         ...(alerts ?? []),

@@ -19,27 +19,30 @@ import { gatewayRule } from '../../zone/ingress/gateway/definitions-bootstrap.ts
 import { gatewayClassBootstrap } from '../../zone/ingress/gateway/gateway-controller.ts';
 import { ingressClassBootstrap } from '../../zone/ingress/ingress-class-bootstrap.ts';
 import { ingressDuties } from '../../zone/ingress/ingress-duties.ts';
+import type { PolicyCheck } from '../../zone/ingress/ingress-events.ts';
 import type { Feature, RunningNode } from '../feature.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import { supervision } from '../supervision.ts';
 import { ingressSettings } from './settings-resource.ts';
 
+/** Finds the network policies that keep the proxy from the pods of an Ingress. */
+export const proxyPolicyProblems =
+  ({ view: records }: Pick<OpenedParts['store'], 'view'>): PolicyCheck['problemsOf'] =>
+  (view, ingress, service) =>
+    policyProblems(
+      view,
+      ingress,
+      readIngressConfig(records),
+      service,
+      (namespace) =>
+        sharingOf(records, namespace) && { ...remoteEnd(networkOf(records)), isProxy: true },
+    );
+
 export const ingressFeature: Feature = {
   duties: ({ parts: { store, objects, federation }, ports }) =>
     ingressDuties({ store, objects, federation }, ports.api.acme, {
       kinds: ['NetworkPolicy', CLUSTER_POLICY],
-      problemsOf: (view, ingress, service) =>
-        policyProblems(
-          view,
-          ingress,
-          readIngressConfig(store.view),
-          service,
-          (namespace) =>
-            sharingOf(store.view, namespace) && {
-              ...remoteEnd(networkOf(store.view)),
-              isProxy: true,
-            },
-        ),
+      problemsOf: proxyPolicyProblems(store),
     }),
   recordRules: () => [
     bootstrapRule(ingressClassBootstrap),

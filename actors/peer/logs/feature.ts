@@ -17,8 +17,7 @@ import { supervision } from '../supervision.ts';
 import { logResource } from './resources.ts';
 
 export const logsFeature: Feature = {
-  start: ({ options, ports: { clock }, parts, node }) => {
-    const logSearch = openLogSearch(options.name, parts, node, clock);
+  start: ({ options, ports: { clock }, parts, node, logSearch }) => {
     if (node !== undefined) spawnArchive(options.name, parts, node);
     return {
       resources: [logResource({ view: parts.objects.view, logSearch, clock })],
@@ -55,7 +54,7 @@ function searchHere({ driver, logs }: NodeParts): SearchHere | undefined {
   };
 }
 
-const openLogSearch = (
+export const openLogSearch = (
   node: string,
   { mesh }: OpenedParts,
   work: NodeParts | undefined,

@@ -7,6 +7,7 @@
 // A symptom's age is read from the objects, so the duty's next holder continues where this one stopped.
 
 import type { Operation, StoreView } from '../../../consensus/index.ts';
+import type { Subject } from '../../objects/health/finding.ts';
 import { uidOfNamespace } from '../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
@@ -22,14 +23,17 @@ import {
   isOrphan,
   parseAlert,
 } from './alert.ts';
-import type { Alert, Symptom, AlertSubject } from './alert.ts';
+import type { Alert, AlertProblem } from './alert.ts';
+import { observe } from './diagnoser.ts';
+import type { ObservationSources } from './diagnoser.ts';
+import { PORT_RETRY_MS } from './port-checks.ts';
+import { createCauseFinder } from './root-causes.ts';
+import type { CauseFinder } from './root-causes.ts';
+import { remedyText } from './symptoms/remedies.ts';
+import { NEVER, subjectOf as subjectOfObject } from './symptoms/symptom.ts';
+import type { Symptom } from './symptoms/symptom.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
-import {
-  allSubjects,
-  createSymptoms,
-  CHECKED_KINDS,
-  subjectsOfChange,
-} from './symptoms/symptoms.ts';
+import { SUBJECT_KINDS, subjectsIn, subjectsOfChange, WATCHED_KINDS } from './symptoms/symptoms.ts';
 
 export const ALERT_DUTY = 'alerts';
 /** An alert resolves after the object has been healthy for this long, so that a flapping symptom is one alert. */
@@ -41,10 +45,12 @@ const LEAST_MS = 1_000;
 /** The maximum delay between checks, because timers cannot be longer than a few weeks. */
 const LONGEST_MS = 86_400_000;
 const FULL_MS = 60_000;
+/** Reconciling this key updates the route table, which then names the Ingresses whose problems have changed. */
+const ROUTE_TABLE = 'routes';
 
-const keyOf = ({ kind, namespace, name }: AlertSubject): string => `${kind}/${namespace}/${name}`;
+const keyOf = ({ kind, namespace, name }: Subject): string => `${kind}/${namespace}/${name}`;
 
-function subjectOf(key: string): AlertSubject {
+function subjectOf(key: string): Subject {
   const [kind = '', namespace = '', name = ''] = key.split('/');
   return { kind, namespace, name };
 }
@@ -53,87 +59,136 @@ function subjectOf(key: string): AlertSubject {
 export const hasReceivers = (view: Pick<ObjectView, 'list'>): boolean =>
   view.list('AlertReceiver').length > 0;
 
-export function alertController(records: Pick<StoreView, 'count' | 'get' | 'range'>): Controller {
-  const symptomsOf = createSymptoms();
-  /** By key: when a symptom without a start time was first seen, and since when a subject has been healthy. */
+/** What an alert stores of a symptom. Notifications look up the evidence when they are sent. */
+export function problemOf(symptom: Symptom, causes: readonly Subject[] = []): AlertProblem {
+  const { kind, namespace, name, rule, severity = 'warning', title, why, machines } = symptom;
+  const [remedy] = symptom.remedies;
+  return {
+    ...{ kind, namespace, name, rule, severity, title, why, machines },
+    remedy: remedy && remedyText(remedy),
+    ...(causes.length > 0 && { because: [...new Set(causes.map(idOf))] }),
+  };
+}
+
+/** The objects whose alerts would explain this symptom: its chain of causes, and its other possible causes. */
+const causesOf = (symptom: Symptom, finder: CauseFinder): readonly Subject[] => [
+  ...(finder.chainsOf([symptom])[0]?.slice(1) ?? []),
+  ...(symptom.causes ?? []),
+];
+
+export function alertController(
+  records: Pick<StoreView, 'count' | 'get' | 'range'>,
+  sources: ObservationSources,
+): Controller {
+  /** By key: when a symptom without a start time was first seen. */
   const seenMs = new Map<string, number>();
-  const wellMs = new Map<string, number>();
 
   const allKeys = (view: ObjectView): readonly string[] => {
     const firing = [...firingIn(records).values()].filter(({ kind }) => isChecked(kind));
-    const things = hasReceivers(view) ? allSubjects(view) : [];
-    return [...new Set([...firing, ...things].map(keyOf))];
+    if (!hasReceivers(view)) return firing.map(keyOf);
+    const namespaces = view.list('Namespace').map(({ metadata }) => metadata?.name ?? '');
+    const subjects = ['', ...namespaces].flatMap((namespace) => subjectsIn(view, namespace));
+    return [...new Set([...firing, ...subjects].map(keyOf))];
   };
 
   const reconcile = (view: ObjectView, key: string, { nowMs }: Moment): Plan => {
+    if (key === ROUTE_TABLE) {
+      if (hasReceivers(view)) sources.routes.table();
+      return NO_PLAN;
+    }
     const thing = subjectOf(key);
     const recordKey = firingKey(idOf(thing));
     const kv = records.get(recordKey);
     const before = kv && parseAlert(kv);
-    const symptoms = hasReceivers(view) ? symptomsOf(thing, view, nowMs) : [];
+    const finder = createCauseFinder(observe(sources, nowMs), {
+      namespace: '',
+      includesNormal: false,
+    });
+    const symptoms = hasReceivers(view) ? finder.symptomsOf(thing) : [];
     const ages = agesOf(symptoms, key, seenMs, nowMs);
     const lasting = symptoms.filter((one) => ages.get(one)! + one.afterMs <= nowMs);
     // An alert continues as long as its rule matches, whatever other symptoms appear.
     const found = lasting.find(({ rule }) => rule === before?.rule) ?? lasting[0];
+    const checkMs = nextCheck(symptoms, ages, nowMs);
     const write = (operation: Operation): Plan => ({
       writes: [],
       also: {
         compare: [{ target: 'mod', key: recordKey, is: '=', to: kv?.modRevision ?? 0 }],
         success: [operation],
       },
-      requeueAfterMs: nextCheck(symptoms, ages, nowMs),
+      requeueAfterMs: checkMs,
     });
     if (before !== undefined && isOrphan(before, view)) {
       // A problem in a new namespace of the same name gets an alert of its own.
       return { ...write({ type: 'delete', key: recordKey }), requeueAfterMs: LEAST_MS };
     }
+    const put = (alert: Alert): Plan =>
+      write({ type: 'put', key: recordKey, value: JSON.stringify(alert) });
     if (found === undefined) {
-      if (before === undefined) {
-        wellMs.delete(key);
-        return { ...NO_PLAN, requeueAfterMs: nextCheck(symptoms, ages, nowMs) };
-      }
-      const sinceMs = wellMs.get(key) ?? nowMs;
-      wellMs.set(key, sinceMs);
+      if (before === undefined) return { ...NO_PLAN, requeueAfterMs: checkMs };
       const pauseMs = before.rule === MACHINE_LOST ? MACHINE_RESOLVE_AFTER_MS : RESOLVE_AFTER_MS;
-      const leftMs = sinceMs + pauseMs - nowMs;
-      if (leftMs > 0) return { ...NO_PLAN, requeueAfterMs: Math.max(leftMs, LEAST_MS) };
-      return write({ type: 'delete', key: recordKey });
+      const leftMs = (before.recoveredAtMs ?? nowMs) + pauseMs - nowMs;
+      if (leftMs <= 0) return write({ type: 'delete', key: recordKey });
+      const plan =
+        before.recoveredAtMs === undefined ? put({ ...before, recoveredAtMs: nowMs }) : NO_PLAN;
+      return { ...plan, requeueAfterMs: Math.min(checkMs ?? Infinity, Math.max(leftMs, LEAST_MS)) };
     }
-    wellMs.delete(key);
-    if (before?.rule === found.rule && before.severity === found.severity) {
-      return { ...NO_PLAN, requeueAfterMs: nextCheck(symptoms, ages, nowMs) };
+    if (before?.rule === found.rule && before.severity === (found.severity ?? 'warning')) {
+      const { recoveredAtMs, ...again } = before;
+      return recoveredAtMs === undefined ? { ...NO_PLAN, requeueAfterMs: checkMs } : put(again);
     }
     // A user who creates many broken pods must not crowd out alerts about lost machines.
     if (
       before === undefined &&
       thing.namespace !== '' &&
-      !hasAlertCapacity(records, thing.namespace, CHECKED_KINDS)
+      !hasAlertCapacity(records, thing.namespace, SUBJECT_KINDS)
     ) {
       return { ...NO_PLAN, requeueAfterMs: FULL_MS };
     }
-    const alert: Alert = {
-      ...alertOf(found, ages.get(found)!, before?.firedAtMs ?? nowMs),
+    return put({
+      ...alertOf(
+        problemOf(found, causesOf(found, finder)),
+        ages.get(found)!,
+        before?.firedAtMs ?? nowMs,
+      ),
       ...(thing.namespace !== '' && { namespaceUid: uidOfNamespace(view, thing.namespace) }),
-    };
-    return write({ type: 'put', key: recordKey, value: JSON.stringify(alert) });
+    });
   };
 
   return {
     name: ALERT_DUTY,
     writes: {},
     awaits: ['AlertReceiver'],
-    kinds: [...CHECKED_KINDS, 'AlertReceiver'],
+    kinds: [...WATCHED_KINDS, 'AlertReceiver'],
     keysOf: (change, view) => {
-      if (change.kind !== 'AlertReceiver') return subjectsOfChange(change, view).map(keyOf);
+      if (change.kind !== 'AlertReceiver')
+        return hasReceivers(view) ? subjectsOfChange(change, view).map(keyOf) : [];
       const isSame = change.object !== undefined && change.previous !== undefined;
       return isSame ? [] : allKeys(view);
+    },
+    watchRecords: (view, concerned) => {
+      const stops = [
+        sources.routes.watch({
+          outdated: () => concerned([ROUTE_TABLE]),
+          problemsChanged: (owners) => concerned(owners.map(keyOf)),
+        }),
+        sources.ports.watch(({ metadata }) => {
+          const services = view.listSelecting(
+            'Service',
+            metadata?.namespace ?? '',
+            metadata?.labels,
+          );
+          concerned(services.map((service) => keyOf(subjectOfObject('Service', service))));
+        }),
+      ];
+      return () => stops.forEach((stop) => stop());
     },
     allKeys,
     reconcile,
   };
 }
 
-const isChecked = (kind: string): boolean => (CHECKED_KINDS as readonly string[]).includes(kind);
+const isChecked = (kind: string): boolean => SUBJECT_KINDS.includes(kind);
 
 /** The start time of each symptom. A symptom without a start time counts from when this controller first saw it. */
 function agesOf(
@@ -142,9 +197,10 @@ function agesOf(
   seenMs: Map<string, number>,
   nowMs: number,
 ): ReadonlyMap<Symptom, number> {
-  if (symptoms.every(({ sinceMs }) => sinceMs !== undefined)) seenMs.delete(key);
+  if (symptoms.every(({ sinceMs, afterMs }) => sinceMs !== undefined || afterMs === NEVER))
+    seenMs.delete(key);
   else if (!seenMs.has(key)) seenMs.set(key, nowMs);
-  return new Map(symptoms.map((one) => [one, one.sinceMs ?? seenMs.get(key)!]));
+  return new Map(symptoms.map((one) => [one, one.sinceMs ?? seenMs.get(key) ?? nowMs]));
 }
 
 /** The next time at which the result changes by itself: a symptom will have lasted long enough, or will expire. */
@@ -155,7 +211,12 @@ function nextCheck(
 ): number | undefined {
   const moments = symptoms.flatMap((one) => {
     const dueMs = ages.get(one)! + one.afterMs;
-    return dueMs > nowMs ? [dueMs] : (one.untilMs ?? []);
+    // No object changes when a program begins to listen.
+    const recheckMs =
+      one.rule === 'wrong-port' && one.afterMs !== NEVER ? nowMs + 3 * PORT_RETRY_MS : NEVER;
+    return [dueMs, one.untilMs ?? NEVER, recheckMs].filter(
+      (atMs) => atMs > nowMs && atMs !== NEVER,
+    );
   });
   if (moments.length === 0) return undefined;
   return Math.min(LONGEST_MS, Math.max(LEAST_MS, Math.min(...moments) - nowMs));

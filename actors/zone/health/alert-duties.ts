@@ -23,7 +23,7 @@ export const alertDuties = (
   objects: Objects,
   work: AlertWork,
 ): readonly DutyDefinition[] => [
-  controllerDuty(alertController(store.view), objects),
+  controllerDuty(alertController(store.view, work.diagnoser), objects),
   examinationDuty(store, objects, work.examine),
   notifierDuty(store, objects, work),
 ];

@@ -1,4 +1,4 @@
-// Symptoms and alerts: their types, and their records in the store.
+// Alerts, and their records in the store.
 //
 //   symptom    a problem seen now, in an object or by the doctor; it may pass
 //   alert      a symptom that has lasted: one record in the store for each subject
@@ -7,26 +7,11 @@
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { KeyValue, StoreView } from '../../../consensus/index.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
+import type { Subject } from '../../objects/health/finding.ts';
 import { uidOfNamespace } from '../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 
-/** The subject of an alert. */
-export interface AlertSubject {
-  readonly kind: string;
-  /** Empty for a subject without a namespace. */
-  readonly namespace: string;
-  readonly name: string;
-}
-
-/** The log of a container. */
-export interface ContainerLogRef {
-  readonly node: string;
-  /** The pod's uid. */
-  readonly uid: string;
-  readonly container: string;
-}
-
-export interface AlertProblem extends AlertSubject {
+export interface AlertProblem extends Subject {
   /**
    * The rule that detected the problem, such as `machine-lost`. Alerts with the same rule and namespace are sent
    * together.
@@ -39,24 +24,15 @@ export interface AlertProblem extends AlertSubject {
   readonly remedy?: string | undefined;
   /** The machines concerned. */
   readonly machines?: readonly string[] | undefined;
-  /** The container log whose last lines explain more. */
-  readonly log?: ContainerLogRef | undefined;
   /** The ids of the alerts that would explain this problem if they are firing. */
   readonly because?: readonly string[] | undefined;
-}
-
-export interface Symptom extends AlertProblem {
-  /** When the symptom began; undefined if unknown. */
-  readonly sinceMs?: number | undefined;
-  /** The symptom becomes an alert when it has lasted this long. */
-  readonly afterMs: number;
-  /** The symptom expires at this time, even if nothing changes. */
-  readonly untilMs?: number | undefined;
 }
 
 export interface Alert extends AlertProblem {
   readonly sinceMs: number;
   readonly firedAtMs: number;
+  /** Set while the problem is gone, and the alert waits whether it returns. */
+  readonly recoveredAtMs?: number | undefined;
   /** Distinguishes the namespace from a later namespace of the same name. */
   readonly namespaceUid?: string | undefined;
 }
@@ -69,7 +45,7 @@ export const alertsEnd = prefixEnd(PREFIX);
 export const alertsPrefix = PREFIX;
 
 /** An alert's id, such as `deployment.shop.web` or `node.p3`. Kinds and namespaces have no dots, so ids are unique. */
-export const idOf = ({ kind, namespace, name }: AlertSubject): string =>
+export const idOf = ({ kind, namespace, name }: Subject): string =>
   [kind.toLowerCase(), namespace, name].filter((part) => part !== '').join('.');
 
 export const firingKey = (id: string): string => `${firingPrefix}${id}`;
@@ -114,8 +90,7 @@ const shortened = (text: string): string =>
   text.length > TEXT_LIMIT ? `${text.slice(0, TEXT_LIMIT)}…` : text;
 
 /** The record of a symptom that has lasted. */
-export function alertOf(symptom: Symptom, sinceMs: number, firedAtMs: number): Alert {
-  const { afterMs: _after, untilMs: _until, ...problem } = symptom;
+export function alertOf(problem: AlertProblem, sinceMs: number, firedAtMs: number): Alert {
   const { title, why, remedy } = problem;
   return {
     ...problem,

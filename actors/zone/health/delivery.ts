@@ -6,7 +6,6 @@ import { ok, wait } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
 import type { Objects } from '../../objects/objects.ts';
-import type { PodStreams } from '../../objects/containers/pod-streams.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { Fence } from '../duties/duty.ts';
@@ -14,7 +13,8 @@ import { fenceCompare } from '../duties/duty.ts';
 import { deliveriesPrefix } from './alert.ts';
 import { deliveriesAfter } from './pending-notifications.ts';
 import type { Listener, PendingNotification, AlertDelivery } from './pending-notifications.ts';
-import { detailsOf } from './notification-details.ts';
+import { diagnoseObjects } from './diagnoser.ts';
+import type { DiagnoserSources } from './diagnoser.ts';
 import { notificationOf } from './notification.ts';
 import type { NotificationSource } from './notification.ts';
 import { receiverOf } from './receivers/receiver.ts';
@@ -30,7 +30,7 @@ const WRITES_LIMIT = 50;
 export interface NotifierWork {
   readonly notify: NotifyReceiver;
   readonly source: () => NotificationSource;
-  readonly readLog: PodStreams['logs'];
+  readonly diagnoser: DiagnoserSources;
 }
 
 export interface Notifier extends NotifierWork {
@@ -68,12 +68,17 @@ export async function deliver(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Result<void>> {
-  const { objects, notify, source, readLog } = notifier;
+  const { objects, notify, source, diagnoser } = notifier;
   const object = objects.view.get('AlertReceiver', '', name);
   if (object === undefined) return ok(undefined);
   const receiver = receiverOf(object, objects.view);
-  const details = pending && (await detailsOf(pending.firing, objects.view, readLog, clock));
-  const notice = pending && details && notificationOf(pending, source(), details, clock.wallMs());
+  // All alerts of a notification are in one namespace, or have none.
+  const namespace = pending?.firing[0]?.alert.namespace;
+  const findings =
+    namespace === undefined
+      ? []
+      : await diagnoseObjects(diagnoser, { namespace, mayReadLogs: () => true });
+  const notice = pending && notificationOf(pending, source(), findings, clock.wallMs());
   const sent = receiver.ok ? await notify(receiver.value, notice, signal) : receiver;
   await recordReachability(notifier, name, sent, clock);
   if (sent.ok && pending !== undefined && pending.isRepeat !== true) {

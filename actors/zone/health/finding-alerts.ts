@@ -71,6 +71,8 @@ export interface ObservedFault {
 
 /** A fault is resolved when two examinations have not found it. */
 const MISSES_LIMIT = 2;
+/** The second of them follows the first after this time. */
+const CONFIRM_MS = 2 * MINUTE_MS;
 
 export const seenBefore = (
   firing: ReadonlyMap<string, Alert>,
@@ -79,8 +81,8 @@ export const seenBefore = (
     [...firing]
       .filter(([, { kind }]) => kind === DOCTOR)
       .map(([id, alert]) => {
-        const { sinceMs, firedAtMs: _, ...problem } = alert;
-        return [id, { problem, sinceMs, afterMs: 0, misses: 0 }];
+        const { sinceMs, firedAtMs: _, recoveredAtMs, ...problem } = alert;
+        return [id, { problem, sinceMs, afterMs: 0, misses: recoveredAtMs === undefined ? 0 : 1 }];
       }),
   );
 
@@ -90,7 +92,7 @@ const titleOf = (sentence: string, peers: readonly string[]): string =>
     ? sentence
     : sentence.slice(0, 1).toUpperCase() + sentence.slice(1);
 
-function problemOf(findings: readonly Finding[]): AlertProblem {
+export function problemOf(findings: readonly Finding[]): AlertProblem {
   const { check, peers, about, sentence, remedy } = findings[0]!;
   const rule = check.replaceAll(' ', '-');
   const more = findings.slice(1).map((one) => one.sentence);
@@ -146,8 +148,17 @@ export function findingWrites(
   nowMs: number,
 ): readonly Operation[] {
   const puts = [...seen].flatMap(([id, one]): Operation[] => {
-    if (firing.has(id) || !isDue(one, nowMs)) return [];
-    const alert: Alert = { ...one.problem, sinceMs: one.sinceMs, firedAtMs: nowMs };
+    const before = firing.get(id);
+    const isRecovering = one.misses > 0;
+    const isCurrent =
+      before === undefined
+        ? !isDue(one, nowMs)
+        : isRecovering === (before.recoveredAtMs !== undefined);
+    if (isCurrent) return [];
+    const alert: Alert = {
+      ...(before ?? { ...one.problem, sinceMs: one.sinceMs, firedAtMs: nowMs }),
+      recoveredAtMs: isRecovering ? nowMs : undefined,
+    };
     return [{ type: 'put', key: firingKey(id), value: JSON.stringify(alert) }];
   });
   const deletes = [...firing].flatMap(([id, { kind }]): Operation[] =>
@@ -158,14 +169,14 @@ export function findingWrites(
   return [...deletes, ...puts.slice(0, Math.max(0, FIRING_LIMIT - known))];
 }
 
-/** The time of the next examination: when a fault will have lasted long enough, or after the usual interval. */
+/** The time of the next examination: when a fault will have lasted or recovered long enough, or after the usual interval. */
 export function nextExaminationMs(
   seen: ReadonlyMap<string, ObservedFault>,
   nowMs: number,
   usualMs: number,
 ): number {
   const waits = [...seen.values()]
-    .map(({ sinceMs, afterMs }) => sinceMs + afterMs - nowMs)
+    .map(({ sinceMs, afterMs, misses }) => (misses > 0 ? CONFIRM_MS : sinceMs + afterMs - nowMs))
     .filter((leftMs) => leftMs > 0);
   return Math.min(usualMs, ...waits);
 }

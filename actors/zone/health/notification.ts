@@ -3,8 +3,11 @@
 
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
+import type { FindingStatus, Subject } from '../../objects/health/finding.ts';
+import { idOf } from './alert.ts';
 import type { Alert } from './alert.ts';
 import type { PendingNotification, Topic } from './pending-notifications.ts';
+import { remedyText } from './symptoms/remedies.ts';
 
 export interface NotificationSource {
   readonly cluster: string;
@@ -29,6 +32,8 @@ export interface AlertNotification extends NotificationSource {
   /** Whether all alerts of the notification are resolved. */
   readonly isOver: boolean;
   readonly group: string;
+  /** The dashboard's page for the first alert. */
+  readonly link: string;
   readonly atMs: number;
   /** Includes firing alerts that were sent before, for programs that keep count. */
   readonly alerts: readonly NotifiedAlert[];
@@ -44,31 +49,43 @@ const listed = (lines: readonly string[], limit: number): readonly string[] =>
 /** Replaces control characters, which container output may contain, with spaces. */
 const plain = (text: string): string => text.replaceAll(/[^\P{Cc}\n]/gu, ' ');
 
-/** The details that are looked up when a topic is sent, as lines of text. */
-export interface Details {
-  /** For a lost machine: the workloads that lack pods now. */
-  readonly consequences: readonly string[];
-  /** The tail of a pod log. */
-  readonly lastLines: readonly string[];
-}
+/** The dashboard's page for the object that an alert is about. */
+export const linkTo = (
+  { dashboard }: NotificationSource,
+  { kind, namespace, name }: Subject,
+): string =>
+  `${dashboard}#/about/${[kind, namespace || '-', name].map(encodeURIComponent).join('/')}`;
 
-const NO_DETAILS: Details = { consequences: [], lastLines: [] };
-
+/** The diagnoser's current finding is preferred to the alert's stored text, because it has the root cause. */
 function topicText(
-  { alert, followers }: Topic,
-  { consequences, lastLines }: Details = NO_DETAILS,
+  { id, alert, followers }: Topic,
+  findings: readonly FindingStatus[] = [],
 ): string {
-  const { why = '', remedy = '', sinceMs } = alert;
-  const follows = [...followers.map(({ title }) => title), ...consequences];
-  return [
-    ...(why === '' ? [] : [plain(why)]),
-    ...(lastLines.length === 0 ? [] : ['Last log lines:']),
-    ...lastLines.map((line) => `> ${plain(line)}`),
-    ...(follows.length === 0 ? [] : ['Consequences:']),
-    ...listed(follows, FOLLOWERS_LIMIT).map((line) => `- ${line}`),
-    ...(remedy === '' ? [] : [`To do: ${remedy}`]),
-    `Since ${timestamp(sinceMs)}`,
-  ].join('\n');
+  const finding =
+    findings.find(({ subject }) => idOf(subject) === id) ??
+    findings.find(({ affects }) => affects.some((one) => idOf(one) === id));
+  const { cause = alert.why, evidence = [], affects = [] } = finding ?? {};
+  const named = new Set([alert, finding?.subject ?? alert, ...affects].map(idOf));
+  const consequences = [
+    ...affects.filter((one) => idOf(one) !== id).map(({ text }) => text),
+    ...followers.filter((one) => !named.has(idOf(one))).map(({ title }) => title),
+  ];
+  const remedies = finding?.remedies.map(remedyText) ?? [alert.remedy ?? []].flat();
+  const lines = [
+    ...(finding === undefined || finding.title === alert.title
+      ? []
+      : [`${idOf(finding.subject) === id ? 'Now' : 'Cause'}: ${finding.title}`]),
+    ...(cause ? [cause] : []),
+    ...evidence.flatMap(({ label, lines: quoted }) => [
+      `${label}:`,
+      ...quoted.map((line) => `> ${line}`),
+    ]),
+    ...(consequences.length === 0 ? [] : ['Consequences:']),
+    ...listed(consequences, FOLLOWERS_LIMIT).map((line) => `- ${line}`),
+    ...remedies.map((remedy, at) => `${at === 0 ? 'To do' : 'Or'}: ${remedy}`),
+    `Since ${timestamp(alert.sinceMs)}`,
+  ];
+  return plain(lines.join('\n'));
 }
 
 const resolvedText = ({ sinceMs }: Alert, atMs: number): string =>
@@ -77,13 +94,13 @@ const resolvedText = ({ sinceMs }: Alert, atMs: number): string =>
 export function notificationOf(
   { group, firing, over, known }: PendingNotification,
   source: NotificationSource,
-  details: ReadonlyMap<string, Details>,
+  findings: readonly FindingStatus[],
   atMs: number,
 ): AlertNotification {
   const fired = firing.map((topic) => ({
     id: topic.id,
     alert: topic.alert,
-    text: topicText(topic, details.get(topic.id)),
+    text: topicText(topic, findings),
     isOver: false,
   }));
   const ended = over.map((one) => ({
@@ -112,6 +129,10 @@ export function notificationOf(
     severity: firing.some(({ severity }) => severity === 'critical') ? 'critical' : 'warning',
     isOver: fired.length === 0 && going.length === 0,
     group,
+    link:
+      first === undefined || first.alert.rule === 'test'
+        ? source.dashboard
+        : linkTo(source, first.alert),
     atMs,
     alerts: [...updates, ...going],
   };
@@ -142,5 +163,5 @@ export function testNotification(
     over: [],
     known: [],
   };
-  return notificationOf(pending, source, new Map(), atMs);
+  return notificationOf(pending, source, [], atMs);
 }

@@ -17,15 +17,8 @@ const REPEAT_INTERVAL_MS = 4 * 3_600_000;
 const FOLLOWS_MS = 15 * 60_000;
 const BEFORE_MS = 60_000;
 
-/** The rules that a lost machine may trigger. */
-const MACHINE_LOSS_RULES = new Set([
-  'no-room',
-  'too-few-pods',
-  'service-down',
-  'copies',
-  'volumes',
-  'margin',
-]);
+/** The doctor's checks that a lost machine may trigger without being named. Symptoms name their causes. */
+const MACHINE_LOSS_RULES = new Set(['copies', 'volumes', 'margin']);
 
 /** The delivery record of an alert: what each receiver has been sent. */
 export interface AlertDelivery {
@@ -88,12 +81,12 @@ function causeOf(
 ): string | undefined {
   const named = alert.because?.find((one) => one !== id && unsilenced.has(one));
   if (named !== undefined) return named;
-  if (alert.rule === MACHINE_LOST) return undefined;
+  if (alert.rule === MACHINE_LOST || alert.namespace !== '') return undefined;
   for (const [lostId, lost] of unsilenced) {
     if (lost.rule !== MACHINE_LOST) continue;
     const laterMs = alert.sinceMs - lost.sinceMs;
     const isSoonAfter = laterMs >= -BEFORE_MS && laterMs <= FOLLOWS_MS;
-    const isAboutIt = alert.namespace === '' && alert.machines?.includes(lost.name) === true;
+    const isAboutIt = alert.machines?.includes(lost.name) === true;
     if (isAboutIt || (isSoonAfter && MACHINE_LOSS_RULES.has(alert.rule))) return lostId;
   }
   return undefined;
@@ -174,6 +167,11 @@ export function pendingNotifications(
       for (const topic of topics) {
         if (isWorse(severity, topic.severity)) continue;
         const last = snapshot.deliveries.get(topic.id)?.by[receiver];
+        // A problem that is gone is neither announced nor repeated.
+        if (topic.alert.recoveredAtMs !== undefined) {
+          if (last !== undefined) groupFor(topic.alert).known.push(topic);
+          continue;
+        }
         // A changed rule counts as a new alert: for example, a machine that was short of memory may have been lost
         // since.
         const isNew =

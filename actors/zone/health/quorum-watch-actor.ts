@@ -122,12 +122,7 @@ function noticeFor(
   const [id, group] = [idOf(alert), 'no-quorum/'];
   const firing = isOver ? [] : [{ id, alert, followers: [], severity: alert.severity }];
   const over = isOver ? [{ id, alert }] : [];
-  return notificationOf(
-    { receiver: '', group, firing, over, known: [] },
-    args.source(),
-    new Map(),
-    nowMs,
-  );
+  return notificationOf({ receiver: '', group, firing, over, known: [] }, args.source(), [], nowMs);
 }
 
 function notifyAll(state: WatchState, ctx: Context<WatchMessage>): void {

@@ -79,7 +79,6 @@ function raise(outage: ZoneOutage, nowMs: number): Operation {
     title: title.replace(/^z/, 'Z'),
     why: effect,
     remedy,
-    afterMs: 0,
   } as const;
   const value = JSON.stringify(alertOf(symptom, sinceMs, nowMs));
   return { type: 'put', key: firingKey(idOf(symptom)), value };

@@ -129,6 +129,9 @@ function taintRemedy({ demand }: PendingPod, { nodeState }: FilterVerdict): stri
       taint.effect !== 'PreferNoSchedule' &&
       !demand.tolerations.some((toleration) => tolerates(toleration, taint)),
   );
+  // Such a taint reports a fault of the machine, which the pod should not ignore.
+  if (taints.some(({ key }) => key.startsWith('node.kubernetes.io/')))
+    return `fix the machine: skein why node/${nodeState.node.traits.name}`;
   const names = taints.map(({ key, value = '', effect }) =>
     value === '' ? `${key}:${effect}` : `${key}=${value}:${effect}`,
   );
@@ -140,6 +143,8 @@ function selectorRemedy({ demand }: PendingPod, { nodeState }: FilterVerdict): s
   const missing = Object.entries(demand.nodeSelector)
     .filter(([key, value]) => labels[key] !== value)
     .map(([key, value]) => `${key}=${value}`);
+  const host = demand.nodeSelector['kubernetes.io/hostname'] ?? name;
+  if (host !== name) return `the pod waits for the machine ${host}`;
   return missing.length > 0
     ? `label it: skein label node ${name} ${missing.join(' ')}`
     : 'none of the terms of its required node affinity matches';

@@ -77,7 +77,7 @@ export function createLocalPodStreams(driver: ContainerDriver): PodStreams {
       const found = await running(target, container);
       return found.ok ? driver.attach(found.value.id, stdin) : found;
     },
-    connect: async ({ uid }, port, _client, protocol = 'TCP') => {
+    connect: async ({ uid, isDirect = false }, port, _client, protocol = 'TCP') => {
       const pods = await driver.pods();
       if (!pods.ok) return pods;
       const sandbox = pods.value.find(({ config }) => config.uid === uid);
@@ -92,7 +92,9 @@ export function createLocalPodStreams(driver: ContainerDriver): PodStreams {
       const servedPort = mapped?.servedPort ?? port;
       if (protocol === 'UDP') return dialDatagrams(sandbox.address, servedPort);
       const dialled = await dial(sandbox.address, servedPort);
-      return dialled.ok || driver.connect === undefined ? dialled : driver.connect(uid, port);
+      return dialled.ok || isDirect || driver.connect === undefined
+        ? dialled
+        : driver.connect(uid, port);
     },
   };
 }

@@ -135,8 +135,9 @@ const isCount = (value: unknown): value is number =>
   typeof value === 'number' && Number.isFinite(value) && value >= 0;
 
 function targetOf(header: unknown): PodTarget | undefined {
-  const { node, uid } = fieldsOf(fieldsOf(header)['target']);
-  return typeof node === 'string' && typeof uid === 'string' ? { node, uid } : undefined;
+  const { node, uid, isDirect } = fieldsOf(fieldsOf(header)['target']);
+  if (typeof node !== 'string' || typeof uid !== 'string') return undefined;
+  return { node, uid, ...(isDirect === true && { isDirect }) };
 }
 
 const malformed = (): Result<never> =>

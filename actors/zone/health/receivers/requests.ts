@@ -2,6 +2,7 @@
 
 import { unreachable } from '../../../../runtime/index.ts';
 import { labelsOf } from '../silences.ts';
+import { linkTo } from '../notification.ts';
 import type { AlertNotification, NotifiedAlert } from '../notification.ts';
 import type { Receiver } from './receiver.ts';
 
@@ -71,7 +72,7 @@ function webhookBody(notice: AlertNotification, { name: receiver }: Receiver): u
       annotations: annotationsOf(one),
       startsAt: timeText(one.alert.sinceMs),
       endsAt: one.isOver ? timeText(atMs) : NO_TIME,
-      generatorURL: dashboard,
+      generatorURL: linkTo(notice, one.alert),
       fingerprint: one.id,
     })),
   };
@@ -84,7 +85,7 @@ const alertmanagerBody = (notice: AlertNotification): unknown =>
     annotations: annotationsOf(one),
     startsAt: timeText(one.alert.sinceMs),
     endsAt: timeText(one.isOver ? (one.endedMs ?? notice.atMs) : notice.atMs + LASTING_MS),
-    generatorURL: notice.dashboard,
+    generatorURL: linkTo(notice, one.alert),
   }));
 
 /** Truncates at a character boundary. */
@@ -97,7 +98,7 @@ function within(text: string, bytes: number): string {
 }
 
 /** ntfy accepts a message as JSON at its root, with the topic as a field. Headers could not carry every character. */
-function ntfy(url: URL, { title, text, severity, isOver, dashboard }: AlertNotification) {
+function ntfy(url: URL, { title, text, severity, isOver, link }: AlertNotification) {
   const [, path = '', topic = ''] = /^(.*\/)([^/]+)\/*$/.exec(url.pathname) ?? [];
   const root = new URL(url);
   root.pathname = path;
@@ -106,19 +107,21 @@ function ntfy(url: URL, { title, text, severity, isOver, dashboard }: AlertNotif
     isOver ? 'white_check_mark' : severity === 'critical' ? 'rotating_light' : 'warning',
   ];
   const message = within(text, NTFY_BYTES);
-  return { url: root, content: { topic, title, message, priority, tags, click: dashboard } };
+  return { url: root, content: { topic, title, message, priority, tags, click: link } };
 }
 
 /** In Slack's texts these three characters begin a link or a mention. */
 const slackText = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 
-const slackBody = ({ title, text, severity, isOver }: AlertNotification): unknown => ({
+const slackBody = ({ title, text, severity, isOver, link }: AlertNotification): unknown => ({
   text: slackText(title),
   attachments: [
     {
       color: isOver ? 'good' : severity === 'critical' ? 'danger' : 'warning',
       text: slackText(text.slice(0, SLACK_LENGTH_LIMIT)),
+      title: 'Open in the dashboard',
+      title_link: link,
       mrkdwn_in: [],
     },
   ],

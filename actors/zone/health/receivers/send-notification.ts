@@ -62,7 +62,7 @@ async function post(
 /** Loaded when first needed: few zones send e-mail. */
 async function mail(
   receiver: Receiver,
-  { title, text, dashboard }: AlertNotification,
+  { title, text, link }: AlertNotification,
 ): Promise<Result<void>> {
   const { url, username, password = '', ca, to, from } = receiver;
   const scheme = url.protocol as keyof typeof USUAL_PORTS;
@@ -82,7 +82,7 @@ async function mail(
     disableUrlAccess: true,
   });
   try {
-    const mailBody = `${text}\n\n${dashboard}\n`;
+    const mailBody = `${text}\n\n${link}\n`;
     await transport.sendMail({ from, to: [...to], subject: title, text: mailBody });
     return ok(undefined);
   } catch (error) {

@@ -3,8 +3,9 @@
 import { X509Certificate } from 'node:crypto';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
-import type { ObjectView } from '../../../objects/objects.ts';
-import type { Symptom } from '../alert.ts';
+import { describeRemedy } from './remedies.ts';
+import { subjectOf } from './symptom.ts';
+import type { Observations, Problem } from './symptom.ts';
 
 const DAY_MS = 86_400_000;
 /** A certificate that expires within this time causes a warning. Automatic renewal happens well before that. */
@@ -35,10 +36,10 @@ function readEnd({ data }: Secret): number | undefined {
 export const secretsOf = ({ spec }: Stored<'Ingress'>): readonly string[] =>
   (spec?.tls ?? []).flatMap(({ secretName = '' }) => (secretName === '' ? [] : [secretName]));
 
-export function certificateSymptoms(
+export function certificateProblems(
   secret: Secret,
-  view: Pick<ObjectView, 'list'>,
-): readonly Symptom[] {
+  { view, nowMs }: Observations,
+): readonly Problem[] {
   if (secret.type !== 'kubernetes.io/tls') return [];
   const { name = '', namespace = '' } = secret.metadata ?? {};
   const users = view.list('Ingress', namespace).filter((one) => secretsOf(one).includes(name));
@@ -48,19 +49,30 @@ export function certificateSymptoms(
     (spec?.tls ?? []).filter(({ secretName }) => secretName === name).flatMap((one) => one.hosts),
   );
   const named = hosts.filter((host) => host !== undefined).join(', ');
-  const thing = { kind: 'Secret', namespace, name };
-  const symptom = {
-    ...thing,
+  const problem = {
     rule: 'certificate-ends',
+    impact: nowMs < endsMs ? 'risk' : 'outage',
     // An alert keeps its text, even after the certificate has expired.
     title: `The certificate for ${named === '' ? `${namespace}/${name}` : named} is valid only until ${timestamp(endsMs)}`,
-    why: `it is in Secret ${namespace}/${name}, and browsers will reject it after that`,
-    remedy: `See why it was not renewed: skein describe ingress/${users[0]!.metadata?.name ?? ''} -n ${namespace}`,
+    why: `it is in Secret ${namespace}/${name}, and browsers reject it after that`,
+    remedies: [
+      describeRemedy(
+        'Replace the certificate in the Secret, or see why ACME did not renew it',
+        subjectOf('Ingress', users[0]!),
+      ),
+    ],
     afterMs: 0,
-  };
+  } as const;
   // The critical symptom replaces the warning once its start time is reached.
-  return [
-    { ...symptom, severity: 'critical', sinceMs: endsMs - URGENT_MS },
-    { ...symptom, severity: 'warning', sinceMs: endsMs - SOON_MS },
-  ];
+  return (
+    [
+      ['critical', URGENT_MS],
+      ['warning', SOON_MS],
+    ] as const
+  ).map(([severity, leadMs]) => ({
+    ...problem,
+    severity,
+    sinceMs: endsMs - leadMs,
+    normalUntilMs: endsMs - leadMs,
+  }));
 }

@@ -1,80 +1,102 @@
-// Symptoms of failed Jobs: standalone Jobs, and the latest Job of a CronJob.
+// Symptoms of Jobs and CronJobs: pods that cannot run, and a failure of the Job, or of the latest Job of a CronJob.
 
 import { findCondition, isConditionTrue } from '../../../kinds/meta/conditions.ts';
-import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
+import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import type { ObjectView } from '../../../objects/objects.ts';
-import type { Symptom, AlertSubject } from '../alert.ts';
-import { podSymptoms, subjectText } from './pod-symptoms.ts';
+import { isPodActive } from '../../../kinds/pod/pod-status.ts';
+import type { Subject } from '../../../objects/health/finding.ts';
+import { ownerOf } from './owners.ts';
+import { failureOf, podProblems } from './pod-symptoms.ts';
+import { deleteRemedy, editRemedy, runRemedy } from './remedies.ts';
+import { createdMs, subjectOf, subjectText } from './symptom.ts';
+import type { Observations, Problem } from './symptom.ts';
+import { refusalProblem } from './workload-symptoms.ts';
 
 /** A failure that has not been cleaned up after this time is assumed to be known. */
 const FAILURE_TTL_MS = 24 * 3_600_000;
+const SAMPLE_LIMIT = 10;
 
 type Job = Stored<'Job'>;
 
-/** The subject of a Job's alerts: its CronJob, if it has one. */
-export function ownerOfJob(job: Job): AlertSubject {
-  const owner = controllerOf(job);
-  return owner?.kind === 'CronJob'
-    ? { ...subjectOf(job), kind: 'CronJob', name: owner.name }
-    : subjectOf(job);
-}
+const hasEnded = ({ status }: Job): boolean =>
+  ['Complete', 'Failed'].some((type) => isConditionTrue(status?.conditions, type));
 
-const subjectOf = ({ metadata }: Job): AlertSubject => ({
-  kind: 'Job',
-  namespace: metadata?.namespace ?? '',
-  name: metadata?.name ?? '',
-});
-
-export function jobSymptoms(job: Job, view: ObjectView, nowMs: number): readonly Symptom[] {
-  const thing = subjectOf(job);
-  const ofPods = view
-    .listOwnedBy('Pod', job.metadata?.uid ?? '')
-    .flatMap((pod) => podSymptoms(pod, thing, nowMs));
-  // A Job of a CronJob is reported through the CronJob.
-  const isOwned = controllerOf(job)?.kind === 'CronJob';
-  return [...ofPods, ...(isOwned ? [] : failure(job, thing, nowMs))];
-}
-
-/** A CronJob is healthy again once a later Job succeeds. */
-export function cronJobSymptoms(
-  cronJob: Stored<'CronJob'>,
-  view: ObjectView,
-  nowMs: number,
-): readonly Symptom[] {
-  const { name = '', namespace = '', uid = '' } = cronJob.metadata ?? {};
-  const made = (job: Job): number => parseTimestamp(job.metadata?.creationTimestamp) ?? 0;
-  const ended = view
-    .listOwnedBy('Job', uid)
-    .filter(({ status }) =>
-      ['Complete', 'Failed'].some((type) => isConditionTrue(status?.conditions, type)),
-    );
-  const latest = ended.reduce<Job | undefined>(
-    (last, job) => (last === undefined || made(job) >= made(last) ? job : last),
-    undefined,
+function runningProblems(job: Job, seen: Observations): readonly Problem[] {
+  if (hasEnded(job) || job.spec?.suspend === true) return [];
+  const owner = ownerOf('Job', job);
+  const pods = seen.view.listOwnedBy('Pod', job.metadata?.uid ?? '').filter(isPodActive);
+  const problems =
+    pods.length === 0
+      ? [refusalProblem(owner, job, seen.view) ?? []].flat()
+      : pods.slice(0, SAMPLE_LIMIT).flatMap((pod) => podProblems(owner, pod, seen));
+  return (
+    problems
+      // The pod of a Job need not be ready, for example while one of its containers has finished.
+      .filter(({ rule, machines, causes }) => rule !== 'too-few-pods' || !machines || causes)
+      .map((problem) =>
+        problem.impact === 'outage' ? { ...problem, impact: 'degraded' } : problem,
+      )
   );
-  return latest === undefined ? [] : failure(latest, { kind: 'CronJob', namespace, name }, nowMs);
 }
 
-function failure(
-  { metadata, status }: Job,
-  thing: AlertSubject,
-  nowMs: number,
-): readonly Symptom[] {
-  const failed = findCondition(status?.conditions, 'Failed');
-  const failedMs = parseTimestamp(failed?.lastTransitionTime) ?? nowMs;
-  if (failed?.status !== 'True' || nowMs - failedMs >= FAILURE_TTL_MS) return [];
+function failure(job: Job, owner: Subject, seen: Observations): readonly Problem[] {
+  const failed = findCondition(job.status?.conditions, 'Failed');
+  const failedMs = parseTimestamp(failed?.lastTransitionTime) ?? seen.nowMs;
+  if (failed?.status !== 'True' || seen.nowMs - failedMs >= FAILURE_TTL_MS) return [];
+  const run = subjectOf('Job', job);
+  const { namespace, name } = run;
+  const [pod] = seen.view
+    .listOwnedBy('Pod', job.metadata?.uid ?? '')
+    .filter(({ status }) => status?.phase === 'Failed')
+    .toSorted((a, b) => createdMs(b) - createdMs(a));
+  const isLate = failed.reason === 'DeadlineExceeded';
+  const ofPod = isLate || pod === undefined ? undefined : failureOf(owner, pod, seen);
+  const summary = isLate
+    ? `it ran longer than its activeDeadlineSeconds of ${job.spec?.activeDeadlineSeconds}`
+    : failed.message;
   return [
     {
-      ...thing,
       rule: 'job-failed',
-      severity: 'warning',
-      title: `${subjectText(thing)} failed`,
-      why: failed.message,
-      remedy: `Read its logs: skein logs job/${metadata?.name ?? ''} -n ${thing.namespace} --since 24h`,
+      impact: 'degraded',
+      title: `${subjectText(owner)} failed`,
+      why: [owner.kind === 'Job' ? [] : `Job ${name}`, summary ?? [], ofPod?.why ?? []]
+        .flat()
+        .join(': '),
+      log: ofPod?.log ?? { namespace, job: name },
+      remedies: [
+        ...(ofPod?.remedies ?? []),
+        runRemedy('Read its logs', namespace, 'logs', `job/${name}`, '--since', '24h'),
+        owner.kind === 'Job'
+          ? deleteRemedy(
+              'Delete the Job, and create it again once the cause is fixed',
+              'Delete Job',
+              run,
+            )
+          : editRemedy('Correct the CronJob; its next successful run ends this finding', owner),
+      ],
       sinceMs: failedMs,
       afterMs: 0,
       untilMs: failedMs + FAILURE_TTL_MS,
     },
+  ];
+}
+
+export const jobProblems = (job: Job, seen: Observations): readonly Problem[] => [
+  ...runningProblems(job, seen),
+  ...failure(job, ownerOf('Job', job), seen),
+];
+
+/** A CronJob is healthy again once a later Job succeeds. */
+export function cronJobProblems(
+  cronJob: Stored<'CronJob'>,
+  seen: Observations,
+): readonly Problem[] {
+  const jobs = seen.view
+    .listOwnedBy('Job', cronJob.metadata?.uid ?? '')
+    .toSorted((a, b) => createdMs(a) - createdMs(b));
+  const latest = jobs.findLast(hasEnded);
+  return [
+    ...(latest === undefined ? [] : failure(latest, subjectOf('CronJob', cronJob), seen)),
+    ...jobs.slice(-SAMPLE_LIMIT).flatMap((job) => runningProblems(job, seen)),
   ];
 }

@@ -1,13 +1,16 @@
-// Symptoms of a machine, read from its Node.
+// Symptoms of a machine, read from its Node, and of a federated zone.
 
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import type { Symptom } from '../alert.ts';
+import type { ZoneOutage } from '../../../objects/federation/failover-records.ts';
+import { describeRemedy, runRemedy } from './remedies.ts';
+import { MINUTE_MS, NEVER, subjectOf } from './symptom.ts';
+import type { Problem } from './symptom.ts';
 
 /** A machine counts as lost after this time. A peer restart or a brief outage takes less. */
-const LOST_AFTER_MS = 60_000;
-const SHORT_AFTER_MS = 300_000;
+const LOST_AFTER_MS = MINUTE_MS;
+const SHORT_AFTER_MS = 5 * MINUTE_MS;
 
 export const MACHINE_LOST = 'machine-lost';
 
@@ -17,41 +20,70 @@ const SHORTAGES = [
   ['PIDPressure', 'processes'],
 ] as const;
 
-export function machineSymptoms({ metadata, status }: Stored<'Node'>): readonly Symptom[] {
-  const name = metadata?.name ?? '';
-  const thing = { kind: 'Node', namespace: '', name, machines: [name] };
-  const ready = findCondition(status?.conditions, 'Ready');
+export function machineProblems(node: Stored<'Node'>): readonly Problem[] {
+  const subject = subjectOf('Node', node);
+  const { name } = subject;
+  const conditions = node.status?.conditions;
+  const ready = findCondition(conditions, 'Ready');
   if (ready !== undefined && ready.status !== 'True') {
     const isAway = ready.status === 'Unknown';
     return [
       {
-        ...thing,
         rule: MACHINE_LOST,
-        severity: 'warning',
+        impact: 'degraded',
         title: `Machine ${name} is ${isAway ? 'lost' : 'not ready'}`,
         why: ready.message,
-        remedy: isAway
-          ? `Start the machine or its peer. If it is permanently gone: skein peers remove ${name}`
-          : `Check its conditions: skein describe node ${name}`,
+        remedies: isAway
+          ? [
+              { text: 'Start the machine or its peer' },
+              runRemedy(
+                'If it is permanently gone, with its data, remove it',
+                '',
+                'peers',
+                'remove',
+                name,
+              ),
+            ]
+          : [describeRemedy('Check its conditions', subject)],
+        machines: [name],
         sinceMs: parseTimestamp(ready.lastTransitionTime),
         afterMs: LOST_AFTER_MS,
       },
     ];
   }
-  return SHORTAGES.flatMap(([type, what]): readonly Symptom[] => {
-    const found = findCondition(status?.conditions, type);
+  return SHORTAGES.flatMap(([type, what]): readonly Problem[] => {
+    const found = findCondition(conditions, type);
     if (found?.status !== 'True') return [];
     return [
       {
-        ...thing,
         rule: 'machine-short',
-        severity: 'warning',
+        impact: 'degraded',
         title: `Machine ${name} is low on ${what}`,
         why: found.message,
-        remedy: `See what is using it: skein describe node ${name}; skein top pods -A`,
+        remedies: [
+          describeRemedy('See what runs there', subject),
+          runRemedy('See what the pods use', '', 'top', 'pods', '-A'),
+        ],
+        machines: [name],
         sinceMs: parseTimestamp(found.lastTransitionTime),
         afterMs: SHORT_AFTER_MS,
       },
     ];
   });
 }
+
+/** `zone-alerts-actor.ts` raises the alert, because only one of the remaining zones should send it. */
+export const zoneProblem = ({ title, remedy, sinceMs, isCritical }: ZoneOutage): Problem => ({
+  rule: 'zone-unreachable',
+  impact: isCritical ? 'degraded' : 'risk',
+  title: title.replace(/^z/, 'Z'),
+  remedies: [
+    runRemedy(
+      remedy.replace(/^./, (first) => first.toUpperCase()),
+      '',
+      'zones',
+    ),
+  ],
+  sinceMs,
+  afterMs: NEVER,
+});

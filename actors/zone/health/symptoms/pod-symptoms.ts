@@ -1,146 +1,247 @@
-// Symptoms of pods, reported against the workload that owns them.
+// Symptoms of a pod, reported against the workload that owns it.
 
 import type { ContainerStatus } from 'kubernetes-types/core/v1.d.ts';
-import { findCondition } from '../../../kinds/meta/conditions.ts';
-import { parseTimestamp } from '../../../kinds/meta/meta.ts';
+import { isNodeReady } from '../../../kinds/core/node-status.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { isPodActive, isPodReady } from '../../../kinds/pod/pod-status.ts';
-import type { Symptom, AlertSubject } from '../alert.ts';
+import { findCondition, isConditionTrue } from '../../../kinds/meta/conditions.ts';
+import { parseTimestamp } from '../../../kinds/meta/meta.ts';
+import { isPodActive, isPodReady, isSuperseded } from '../../../kinds/pod/pod-status.ts';
+import type { Subject } from '../../../objects/health/finding.ts';
+import {
+  containerText,
+  exitProblem,
+  exitText,
+  logOf,
+  outOfMemory,
+  PROGRESS_MS,
+  readinessProblem,
+} from './container-symptoms.ts';
+import type { ContainerCase } from './container-symptoms.ts';
+import { editRemedy, patchRemedy, runRemedy } from './remedies.ts';
+import { schedulingProblem } from './scheduling-symptoms.ts';
+import { containerStartProblem, setupProblem } from './start-symptoms.ts';
+import {
+  createdMs,
+  eventsAbout,
+  MINUTE_MS,
+  NEVER,
+  shortened,
+  subjectOf,
+  subjectText,
+} from './symptom.ts';
+import type { Observations, Problem } from './symptom.ts';
 
-const MINUTE_MS = 60_000;
-/**
- * A container that ran for longer than this did not crash at startup, and a container that last exited longer ago is
- * stable again.
- */
-const RECENT_MS = 10 * MINUTE_MS;
-const RESTARTS_LIMIT = 3;
-const MEMORY_MS = 60 * MINUTE_MS;
-/** How long a pod may take to start before it causes an alert. Large images and slow registries are common. */
-const START_AFTER_MS = 5 * MINUTE_MS;
-const UNSCHEDULABLE_AFTER_MS = 10 * MINUTE_MS;
-const MESSAGE_LENGTH_LIMIT = 300;
-
-/** Waiting reasons that pass by themselves. */
-const TRANSIENT_REASONS = new Set(['', 'ContainerCreating', 'PodInitializing', 'CrashLoopBackOff']);
+/** An init container or an image pull that takes longer is worth a look. */
+const SLOW_START_MS = 3 * MINUTE_MS;
 
 type Pod = Stored<'Pod'>;
-type Found = Omit<Symptom, keyof AlertSubject>;
 
-const containersOf = ({ status }: Pod): readonly ContainerStatus[] => [
+const statusesOf = ({ status }: Pod): readonly ContainerStatus[] => [
   ...(status?.initContainerStatuses ?? []),
   ...(status?.containerStatuses ?? []),
 ];
 
-const endOf = ({ lastState, state }: ContainerStatus) => state?.terminated ?? lastState?.terminated;
-
 /** Whether the pod may have symptoms. Most pods are healthy, and cost no more than this check. */
-export const mayHaveSymptoms = (pod: Pod | undefined): boolean =>
-  pod !== undefined &&
-  isPodActive(pod) &&
-  (!isPodReady(pod) ||
-    containersOf(pod).some(
-      (one) =>
-        (one.restartCount ?? 0) >= RESTARTS_LIMIT ||
-        one.lastState?.terminated?.reason === 'OOMKilled',
-    ));
+export const mayHaveSymptoms = (pod: Pod): boolean =>
+  pod.metadata?.deletionTimestamp !== undefined ||
+  (pod.status?.phase !== 'Succeeded' &&
+    (!isPodReady(pod) || statusesOf(pod).some(({ restartCount }) => restartCount > 0)));
 
-const short = (text: string): string =>
-  text.length > MESSAGE_LENGTH_LIMIT ? `${text.slice(0, MESSAGE_LENGTH_LIMIT)}…` : text;
+/** Since when the pod has been ready or unready. */
+export const readinessSinceMs = (pod: Pod): number =>
+  parseTimestamp(findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime) ??
+  createdMs(pod);
 
-/** The name of a subject in a title: `Deployment shop/web`. */
-export const subjectText = ({ kind, namespace, name }: AlertSubject): string =>
-  `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
-
-/** The symptoms of a pod, worst first. `thing` is the pod's workload, or the pod itself. */
-export function podSymptoms(pod: Pod, thing: AlertSubject, nowMs: number): readonly Symptom[] {
-  if (!isPodActive(pod)) return [];
-  const { nodeName = '' } = pod.spec ?? {};
-  const machines = nodeName === '' ? undefined : [nodeName];
-  const found = [...endings(pod, thing, nowMs), ...waitings(pod, thing)];
-  return found.map((one) => ({ ...one, ...thing, machines }));
-}
-
-function endings(pod: Pod, thing: AlertSubject, nowMs: number): readonly Found[] {
-  const { name = '', namespace = '', uid = '' } = pod.metadata ?? {};
-  const { nodeName: node = '' } = pod.spec ?? {};
-  const where = `on ${node}`;
-  return containersOf(pod).flatMap((container): readonly Found[] => {
-    const ended = endOf(container);
-    const endedMs = parseTimestamp(ended?.finishedAt);
-    if (ended === undefined || endedMs === undefined) return [];
-    if (ended.reason === 'OOMKilled' && nowMs - endedMs < MEMORY_MS) {
-      return [
-        {
-          rule: 'out-of-memory',
-          severity: 'warning',
-          title: `${subjectText(thing)} ran out of memory ${where}`,
-          why: `container ${container.name} of pod ${name} used too much memory, and was killed`,
-          remedy: `Raise its memory limit, or find out what uses the memory: skein top pods -n ${namespace}`,
-          sinceMs: endedMs,
-          afterMs: 0,
-          untilMs: endedMs + MEMORY_MS,
-        },
-      ];
-    }
-    const ranMs = endedMs - (parseTimestamp(ended.startedAt) ?? endedMs);
-    const isOften = container.restartCount >= RESTARTS_LIMIT && ranMs < RECENT_MS;
-    if (!isOften || nowMs - endedMs >= RECENT_MS) return [];
-    const terminationMessage = (ended.message ?? '').trim();
-    return [
-      {
-        rule: 'crashing',
-        severity: 'warning',
-        title: `${subjectText(thing)} keeps crashing ${where}`,
-        why: `container ${container.name} of pod ${name} exited with code ${ended.exitCode}, after ${container.restartCount} restarts${terminationMessage === '' ? '' : `: ${short(terminationMessage)}`}`,
-        remedy: `Read its logs: skein logs ${name} -n ${namespace} -c ${container.name} --previous`,
-        log: { node, uid, container: container.name },
-        sinceMs: endedMs,
-        afterMs: 0,
-        untilMs: endedMs + RECENT_MS,
-      },
-    ];
+function containersOf(
+  owner: Subject,
+  pod: Pod,
+  { view, nowMs }: Observations,
+): readonly ContainerCase[] {
+  let read: readonly Stored<'Event'>[] | undefined;
+  const events = (): readonly Stored<'Event'>[] => (read ??= eventsAbout(view, pod));
+  return statusesOf(pod).map((status) => {
+    const isNamed = ({ name }: { readonly name: string }): boolean => name === status.name;
+    const init = pod.spec?.initContainers?.find(isNamed);
+    const spec = init ?? pod.spec?.containers?.find(isNamed) ?? { name: status.name };
+    return { owner, pod, spec, status, isInit: init !== undefined, events, nowMs };
   });
 }
 
-function waitings(pod: Pod, thing: AlertSubject): readonly Found[] {
-  const { name = '', namespace = '', creationTimestamp } = pod.metadata ?? {};
-  const placed = findCondition(pod.status?.conditions, 'PodScheduled');
-  if ((pod.spec?.nodeName ?? '') === '') {
-    // A pod with scheduling gates, such as those of a Job queue, waits on purpose.
-    const isHeld = (pod.spec?.schedulingGates ?? []).length > 0;
-    if (placed?.status !== 'False' || isHeld) return [];
-    return [
-      {
-        rule: 'no-room',
-        severity: 'warning',
-        title: `${subjectText(thing)} has an unschedulable pod`,
-        why: short(placed.message ?? ''),
-        remedy: `See what would help: skein why pod/${name} -n ${namespace}`,
-        sinceMs: parseTimestamp(placed.lastTransitionTime ?? creationTimestamp),
-        afterMs: UNSCHEDULABLE_AFTER_MS,
-      },
+/** Why a pod has failed permanently. */
+export function failureOf(
+  owner: Subject,
+  pod: Pod,
+  seen: Observations,
+): Pick<Problem, 'why' | 'log' | 'remedies'> {
+  const { reason, message = '' } = pod.status ?? {};
+  if (reason === 'Evicted') {
+    const remedies = [
+      editRemedy('Raise its request and limit for that resource, or let it use less', owner),
     ];
+    return { why: `pod ${pod.metadata?.name ?? ''} was evicted: ${shortened(message)}`, remedies };
   }
-  return containersOf(pod).flatMap((container): readonly Found[] => {
-    const { reason = '', message = '' } = container.state?.waiting ?? {};
-    if (TRANSIENT_REASONS.has(reason)) return [];
-    const began = parseTimestamp(pod.status?.startTime ?? creationTimestamp) ?? 0;
-    return [
-      {
-        rule: 'cannot-start',
-        severity: 'warning',
-        title: `${subjectText(thing)} cannot start on ${pod.spec?.nodeName ?? ''}`,
-        why: `container ${container.name} of pod ${name}: ${short(message === '' ? reason : message)}`,
-        remedy: `Check its image and its settings: skein describe pod/${name} -n ${namespace}`,
-        sinceMs: Math.max(began, parseTimestamp(endOf(container)?.finishedAt) ?? 0),
-        afterMs: START_AFTER_MS,
-      },
-    ];
-  });
+  const failed = containersOf(owner, pod, seen).find(
+    ({ status }) => (status.state?.terminated?.exitCode ?? 0) !== 0,
+  );
+  const exit = failed?.status.state?.terminated;
+  if (failed === undefined || exit === undefined) return { why: shortened(message), remedies: [] };
+  if (exit.reason === 'OOMKilled') return outOfMemory(failed);
+  const why =
+    reason === undefined ? `${containerText(failed)} ${exitText(exit)}` : shortened(message);
+  return { why, log: logOf(failed), remedies: [] };
 }
 
-/** Since when the pod has been unready: since its creation, if it was never ready. */
-export const unreadySinceMs = ({ metadata, status }: Pod): number => {
-  const ready = findCondition(status?.conditions, 'Ready');
-  return parseTimestamp(ready?.lastTransitionTime ?? metadata?.creationTimestamp) ?? 0;
-};
+function terminationProblem(owner: Subject, pod: Pod, { view }: Observations): Problem | undefined {
+  const { deletionTimestamp, finalizers = [], name = '' } = pod.metadata ?? {};
+  // The deletion timestamp is the end of the grace period.
+  const sinceMs = parseTimestamp(deletionTimestamp);
+  if (sinceMs === undefined) return undefined;
+  const node = view.get('Node', '', pod.spec?.nodeName ?? '');
+  const isLost = node !== undefined && !isNodeReady(node);
+  const isHeld = finalizers.length > 0 && !isLost;
+  const removal = { metadata: { finalizers: null } };
+  return {
+    rule: 'stuck-terminating',
+    impact: owner.kind === 'StatefulSet' ? 'outage' : 'risk',
+    title: `${subjectText(owner)} has a pod that does not terminate`,
+    why: isHeld
+      ? `pod ${name} waits for the finalizer ${finalizers.join(', ')}`
+      : `the machine ${pod.spec?.nodeName ?? ''} has not confirmed that pod ${name} has stopped`,
+    remedies: [
+      isHeld
+        ? patchRemedy(
+            'Start the controller of that finalizer. If it is gone, remove the finalizer',
+            'Remove finalizers',
+            subjectOf('Pod', pod),
+            removal,
+          )
+        : runRemedy('Check the machine', '', 'doctor'),
+    ],
+    causes: isLost ? [subjectOf('Node', node)] : [],
+    sinceMs,
+    normalUntilMs: sinceMs + (isLost && owner.kind === 'StatefulSet' ? 0 : 30_000),
+    afterMs: isLost ? NEVER : PROGRESS_MS,
+  };
+}
+
+/** Why an unready pod is waiting, although nothing has failed. */
+function waitingProblem(
+  owner: Subject,
+  pod: Pod,
+  containers: readonly ContainerCase[],
+  { view }: Observations,
+): Problem {
+  const { name = '' } = pod.metadata ?? {};
+  const sinceMs = readinessSinceMs(pod);
+  const base = {
+    rule: 'too-few-pods',
+    impact: 'outage',
+    title: `${subjectText(owner)} has a pod that is not ready`,
+    sinceMs,
+  } as const;
+  const node = view.get('Node', '', pod.spec?.nodeName ?? '');
+  if (node !== undefined && !isNodeReady(node)) {
+    const machine = subjectOf('Node', node);
+    // A DaemonSet's pod stays on a machine that is off for maintenance.
+    const isPlanned = owner.kind === 'DaemonSet' && node.spec?.unschedulable === true;
+    const why = `pod ${name} is on the machine ${machine.name}, which is down`;
+    return {
+      ...base,
+      why,
+      remedies: [{ text: `Start ${machine.name}` }],
+      causes: [machine],
+      afterMs: isPlanned ? NEVER : PROGRESS_MS,
+    };
+  }
+  const slow = { ...base, normalUntilMs: sinceMs + SLOW_START_MS, afterMs: PROGRESS_MS };
+  const init = containers.find(
+    ({ isInit, spec, status }) =>
+      isInit && spec.restartPolicy === undefined && status.state?.running,
+  );
+  if (init !== undefined) {
+    const remedies = [editRemedy('Provide what it waits for, or correct its command', owner)];
+    return {
+      ...slow,
+      why: `${containerText(init)} has not finished`,
+      log: logOf(init, false),
+      remedies,
+    };
+  }
+  const gate = pod.spec?.readinessGates?.find(
+    ({ conditionType }) => !isConditionTrue(pod.status?.conditions, conditionType),
+  );
+  if (gate !== undefined && containers.every(({ status, isInit }) => isInit || status.ready)) {
+    const remedies = [
+      editRemedy('Start the controller that sets this condition, or remove the gate', owner),
+    ];
+    return {
+      ...slow,
+      why: `pod ${name} waits for its readiness gate ${gate.conditionType}`,
+      remedies,
+    };
+  }
+  const last = containers[0]?.events()[0]?.message;
+  const why = `pod ${name} is starting${last === undefined ? '' : `: ${shortened(last)}`}`;
+  return {
+    ...slow,
+    why,
+    remedies: [runRemedy('See its Events', owner.namespace, 'describe', `pod/${name}`)],
+  };
+}
+
+/** The symptoms of a pod, worst first. `owner` is the pod's workload, or the pod itself. */
+export function podProblems(owner: Subject, pod: Pod, seen: Observations): readonly Problem[] {
+  if (!mayHaveSymptoms(pod) || isSuperseded(pod)) return [];
+  const node = pod.spec?.nodeName ?? '';
+  const found = (): readonly (Problem | undefined)[] => {
+    if (!isPodActive(pod)) return [terminationProblem(owner, pod, seen)];
+    if (node === '') return [schedulingProblem(owner, pod, seen.view)];
+    const containers = containersOf(owner, pod, seen);
+    const own = containers.flatMap(
+      (one) => containerStartProblem(one, seen) ?? exitProblem(one) ?? [],
+    );
+    if (isPodReady(pod)) return own;
+    const isPending = pod.status?.phase === 'Pending';
+    const waiting = waitingProblem(owner, pod, containers, seen);
+    if (waiting.causes !== undefined) return [...own, waiting];
+    const causes = [
+      ...own,
+      ...containers.flatMap((one) => readinessProblem(one, readinessSinceMs(pod)) ?? []),
+      (isPending && setupProblem(owner, pod, eventsAbout(seen.view, pod))) || [],
+    ].flat();
+    return causes.some(({ impact }) => impact === 'outage') ? causes : [waiting, ...causes];
+  };
+  return found()
+    .flatMap((problem) => problem ?? [])
+    .filter(({ untilMs = Infinity }) => seen.nowMs < untilMs)
+    .map((problem) => (node === '' ? problem : { ...problem, machines: [node] }));
+}
+
+/** A pod without a workload, or one that a user asks about. */
+export function singlePodProblems(
+  owner: Subject,
+  pod: Pod,
+  seen: Observations,
+): readonly Problem[] {
+  if (pod.status?.phase !== 'Failed' || pod.metadata?.deletionTimestamp !== undefined)
+    return podProblems(owner, pod, seen);
+  const subject = subjectOf('Pod', pod);
+  const failure = failureOf(owner, pod, seen);
+  const removal = runRemedy(
+    'When you have seen enough, delete the pod',
+    subject.namespace,
+    'delete',
+    `pod/${subject.name}`,
+  );
+  return [
+    {
+      rule: 'pod-failed',
+      impact: 'degraded',
+      title: `${subjectText(subject)} failed`,
+      ...failure,
+      remedies: [...failure.remedies, removal],
+      sinceMs: readinessSinceMs(pod),
+      afterMs: NEVER,
+    },
+  ];
+}

@@ -1,137 +1,183 @@
-// Finds the alert subjects that a change may affect, and computes the symptoms of each.
+// The symptoms of any subject, which subjects there are, and which of them a change may affect.
 
-import type { Stored } from '../../../kinds/kinds.ts';
-import { controllerOf } from '../../../kinds/meta/meta.ts';
+import type { KindId, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
+import type { Subject } from '../../../objects/health/finding.ts';
+import { GATEWAY_KINDS, ROUTE_KINDS } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { serviceOfSlice } from '../../../objects/routing/service-slices.ts';
-import type { Symptom, AlertSubject } from '../alert.ts';
-import { certificateSymptoms, secretsOf } from './certificate-symptoms.ts';
-import { cronJobSymptoms, jobSymptoms, ownerOfJob } from './job-symptoms.ts';
-import { machineSymptoms } from './machine-symptoms.ts';
-import { mayHaveSymptoms, podSymptoms } from './pod-symptoms.ts';
-import { createServiceSymptoms } from './service-symptoms.ts';
-import {
-  isWorkload,
-  ownerOfPod,
-  ownerOfSet,
-  WORKLOADS,
-  workloadSymptoms,
-} from './workload-symptoms.ts';
+import { certificateProblems, secretsOf } from './certificate-symptoms.ts';
+import { claimProblems } from './claim-symptoms.ts';
+import { autoscalerProblems, namespaceProblems } from './controller-symptoms.ts';
+import { cronJobProblems, jobProblems } from './job-symptoms.ts';
+import { machineProblems, zoneProblem } from './machine-symptoms.ts';
+import { isWorkload, ownerOf, ownerOfPod, WORKLOADS } from './owners.ts';
+import { mayHaveSymptoms, singlePodProblems } from './pod-symptoms.ts';
+import { gatewayProblems, ingressProblems, routeProblems } from './route-symptoms.ts';
+import { serviceProblems } from './service-symptoms.ts';
+import { subjectOf } from './symptom.ts';
+import type { Observations, Problem, Symptom } from './symptom.ts';
+import { workloadProblems } from './workload-symptoms.ts';
 
-/** The kinds that are checked for symptoms. */
-export const CHECKED_KINDS = [
-  'Node',
-  'Pod',
-  ...WORKLOADS,
-  'Job',
-  'CronJob',
-  'Service',
+type Examiner = (object: never, seen: Observations) => readonly Problem[];
+
+/** The examiner of each kind of subject. */
+const EXAMINERS: Readonly<Record<string, Examiner>> = {
+  Node: machineProblems,
+  Namespace: namespaceProblems,
+  Pod: (pod: Stored<'Pod'>, seen) =>
+    singlePodProblems(ownerOfPod(pod, seen.view) ?? subjectOf('Pod', pod), pod, seen),
+  ...Object.fromEntries(
+    WORKLOADS.map((kind): [string, Examiner] => [
+      kind,
+      (object, seen) => workloadProblems(kind, object, seen),
+    ]),
+  ),
+  Job: jobProblems,
+  CronJob: cronJobProblems,
+  HorizontalPodAutoscaler: autoscalerProblems,
+  PersistentVolumeClaim: claimProblems,
+  Service: serviceProblems,
+  Ingress: ingressProblems,
+  Secret: certificateProblems,
+  Gateway: gatewayProblems,
+  ...Object.fromEntries(
+    ROUTE_KINDS.map((kind): [string, Examiner] => [
+      kind,
+      (route, seen) => routeProblems(kind, route, seen),
+    ]),
+  ),
+};
+
+export const SUBJECT_KINDS: readonly string[] = Object.keys(EXAMINERS);
+
+const storedKind = (kind: string): KindId =>
+  Object.hasOwn(GATEWAY_KINDS, kind)
+    ? GATEWAY_KINDS[kind as keyof typeof GATEWAY_KINDS]
+    : (kind as KindId);
+
+/** The kinds whose changes may change symptoms. */
+export const WATCHED_KINDS: readonly KindId[] = [
+  ...SUBJECT_KINDS.map(storedKind),
   'EndpointSlice',
-  'Ingress',
-  'Secret',
-] as const;
+  'Event',
+  'NetworkPolicy',
+  'StorageClass',
+];
 
-type Kind = (typeof CHECKED_KINDS)[number];
-
-const inNamespace = (
-  kind: string,
-  namespace: string,
-  names: readonly string[],
-): readonly AlertSubject[] => names.map((name) => ({ kind, namespace, name }));
-
-/** The pod's workload, and the Services that select it: a pod without an address is in none of their slices. */
-function subjectsOfPod(pod: Stored<'Pod'>, view: ObjectView): readonly AlertSubject[] {
-  const { namespace = '', labels } = pod.metadata ?? {};
-  const services = view.listSelecting('Service', namespace, labels);
-  const names = services.map(({ metadata }) => metadata?.name ?? '');
-  const owner = ownerOfPod(pod, view);
-  return [...(owner === undefined ? [] : [owner]), ...inNamespace('Service', namespace, names)];
+/** The symptoms of a subject, the worst first. A subject that does not exist has none. */
+export function symptomsOf(subject: Subject, seen: Observations): readonly Symptom[] {
+  const { kind, namespace, name } = subject;
+  const object = Object.hasOwn(EXAMINERS, kind)
+    ? seen.view.get(storedKind(kind), namespace, name)
+    : undefined;
+  const problems =
+    kind === 'Zone'
+      ? seen
+          .outages()
+          .filter(({ zone }) => zone === name)
+          .map(zoneProblem)
+      : object && EXAMINERS[kind]!(object as never, seen);
+  return (problems ?? []).map((problem) => ({ ...problem, kind, namespace, name }));
 }
 
-/** The subjects whose symptoms depend on an object. */
-function subjectsOf(kind: Kind, object: Stored<Kind>, view: ObjectView): readonly AlertSubject[] {
-  const { namespace = '', name = '' } = object.metadata ?? {};
+/** The subject that reports an object's symptoms. */
+function reporterOf(kind: string, object: KubernetesObject, view: ObjectView): readonly Subject[] {
+  if (kind === 'ReplicaSet' || kind === 'Job') return [ownerOf(kind, object)];
+  if (kind !== 'Pod') return [subjectOf(kind, object)];
+  const pod = object as Stored<'Pod'>;
+  return mayHaveSymptoms(pod) ? [ownerOfPod(pod, view) ?? []].flat() : [];
+}
+
+const certificatesOf = (ingress: Stored<'Ingress'>): readonly Subject[] =>
+  secretsOf(ingress).map((name) => ({ ...subjectOf('Secret', ingress), name }));
+
+/** The subjects in a namespace, or the subjects without a namespace if it is empty. May repeat a subject. */
+export const subjectsIn = (view: ObjectView, namespace: string): readonly Subject[] =>
+  namespace === ''
+    ? (['Node', 'Namespace'] as const).flatMap((kind) =>
+        view.list(kind).map((object) => subjectOf(kind, object)),
+      )
+    : [
+        ...SUBJECT_KINDS.filter((kind) => !['Node', 'Namespace', 'Secret'].includes(kind)).flatMap(
+          (kind) =>
+            view
+              .list(storedKind(kind), namespace)
+              .flatMap((object) => reporterOf(kind, object, view)),
+        ),
+        ...view.list('Ingress', namespace).flatMap(certificatesOf),
+      ];
+
+const allOf = (kind: string, view: ObjectView, namespace?: string): readonly Subject[] =>
+  view.list(storedKind(kind), namespace).map((object) => subjectOf(kind, object));
+
+function affectedBy(
+  kind: string,
+  object: KubernetesObject,
+  isUpdate: boolean,
+  view: ObjectView,
+): readonly Subject[] {
+  const { namespace = '', labels } = object.metadata ?? {};
+  const selecting = (wanted: typeof labels): readonly Subject[] =>
+    view
+      .listSelecting('Service', namespace, wanted)
+      .map((service) => subjectOf('Service', service));
   switch (kind) {
     case 'Pod':
+      // A pod without an address is in no EndpointSlice.
       return mayHaveSymptoms(object as Stored<'Pod'>)
-        ? subjectsOfPod(object as Stored<'Pod'>, view)
+        ? [...reporterOf(kind, object, view), ...selecting(labels)]
         : [];
-    case 'ReplicaSet':
-      return [ownerOfSet(object as Stored<'ReplicaSet'>)];
-    case 'Job':
-      return [ownerOfJob(object as Stored<'Job'>), { kind, namespace, name }];
+    case 'Event': {
+      const { type, reason, involvedObject: about } = object as Stored<'Event'>;
+      const isEvidence =
+        type === 'Warning' || reason === 'Killing' || about?.kind === 'PersistentVolumeClaim';
+      if (!isEvidence || !SUBJECT_KINDS.includes(about?.kind ?? '')) return [];
+      const regarding = view.get(storedKind(about.kind!), namespace, about.name ?? '');
+      return regarding === undefined ? [] : reporterOf(about.kind!, regarding, view);
+    }
     case 'EndpointSlice':
-      return serviceOfSlice(object).map((key) => ({
-        kind: 'Service',
-        namespace,
-        name: key.slice(key.indexOf('/') + 1),
-      }));
+      return [
+        ...serviceOfSlice(object).map((key) => ({
+          kind: 'Service',
+          namespace,
+          name: key.slice(key.indexOf('/') + 1),
+        })),
+        ...(view.texts('NetworkPolicy', namespace).length === 0
+          ? []
+          : allOf('Ingress', view, namespace)),
+      ];
+    case 'NetworkPolicy':
+      return allOf('Ingress', view, namespace);
+    case 'StorageClass':
+      return allOf('PersistentVolumeClaim', view);
     case 'Ingress':
-      return inNamespace('Secret', namespace, secretsOf(object as Stored<'Ingress'>));
+      return [subjectOf(kind, object), ...certificatesOf(object as Stored<'Ingress'>)];
     case 'Secret':
       return (object as Stored<'Secret'>).type === 'kubernetes.io/tls'
-        ? [{ kind, namespace, name }]
+        ? [subjectOf(kind, object)]
         : [];
-    default:
-      return [{ kind, namespace, name }];
+    case 'Gateway':
+      return [
+        subjectOf(kind, object),
+        ...(isUpdate ? [] : ROUTE_KINDS.flatMap((route) => allOf(route, view))),
+      ];
+    default: {
+      const template = isWorkload(kind)
+        ? (object as Stored<'Deployment'>).spec?.template
+        : undefined;
+      return [
+        ...reporterOf(kind, object, view),
+        ...(template === undefined ? [] : selecting(template.metadata?.labels)),
+      ];
+    }
   }
 }
 
-export const subjectsOfChange = (
+export function subjectsOfChange(
   { kind, object, previous }: ObjectChange,
   view: ObjectView,
-): readonly AlertSubject[] =>
-  [object, previous].flatMap((one) =>
-    one === undefined ? [] : subjectsOf(kind as Kind, one as Stored<Kind>, view),
-  );
-
-export const allSubjects = (view: ObjectView): readonly AlertSubject[] =>
-  CHECKED_KINDS.filter((kind) => kind !== 'EndpointSlice' && kind !== 'Secret').flatMap((kind) =>
-    view.list(kind).flatMap((object) => subjectsOf(kind, object, view)),
-  );
-
-export type SymptomsOf = (
-  thing: AlertSubject,
-  view: ObjectView,
-  nowMs: number,
-) => readonly Symptom[];
-
-/** The symptoms of a subject, the worst first. A deleted subject has none. */
-export function createSymptoms(): SymptomsOf {
-  const serviceSymptoms = createServiceSymptoms();
-  return (thing, view, nowMs) => {
-    const { kind, namespace, name } = thing;
-    const get = <K extends Kind>(of: K): Stored<K> | undefined => view.get(of, namespace, name);
-    const from = <K extends Kind>(
-      of: K,
-      evaluate: (object: Stored<K>) => readonly Symptom[],
-    ): readonly Symptom[] => {
-      const object = get(of);
-      return object === undefined ? [] : evaluate(object);
-    };
-    if (isWorkload(kind)) {
-      return from(kind, (object) =>
-        // The ReplicaSet is reported through its Deployment.
-        kind === 'ReplicaSet' && controllerOf(object) !== undefined
-          ? []
-          : workloadSymptoms(kind, object, view, nowMs),
-      );
-    }
-    switch (kind) {
-      case 'Node':
-        return from(kind, machineSymptoms);
-      case 'Pod':
-        return from(kind, (pod) => podSymptoms(pod, thing, nowMs));
-      case 'Job':
-        return from(kind, (job) => jobSymptoms(job, view, nowMs));
-      case 'CronJob':
-        return from(kind, (job) => cronJobSymptoms(job, view, nowMs));
-      case 'Service':
-        return from(kind, (service) => serviceSymptoms(service, view, nowMs));
-      case 'Secret':
-        return from(kind, (secret) => certificateSymptoms(secret, view));
-      default:
-        return [];
-    }
-  };
+): readonly Subject[] {
+  const named = SUBJECT_KINDS.find((one) => storedKind(one) === kind) ?? kind;
+  const versions = [object, previous].filter((one) => one !== undefined);
+  return versions.flatMap((one) => affectedBy(named, one, versions.length === 2, view));
 }

@@ -1,73 +1,50 @@
-// Symptoms of a workload: first those of its pods, then that it has too few pods.
+// Symptoms of a workload: those of its pods, pods that cannot be created, and a rollout that makes no progress.
 
-import { findCondition, isConditionTrue } from '../../../kinds/meta/conditions.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
-import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
+import { isPodActive, isPodReady } from '../../../kinds/pod/pod-status.ts';
 import { ZONE_UNREACHABLE } from '../../../objects/federation/run-once-zones.ts';
+import type { Impact, Remedy, Subject } from '../../../objects/health/finding.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { Symptom, AlertSubject } from '../alert.ts';
-import { podSymptoms, unreadySinceMs, subjectText } from './pod-symptoms.ts';
+import { PROGRESS_MS } from './container-symptoms.ts';
+import { podsOf } from './owners.ts';
+import type { WorkloadKind } from './owners.ts';
+import { failureOf, mayHaveSymptoms, podProblems, readinessSinceMs } from './pod-symptoms.ts';
+import {
+  createRemedy,
+  deleteRemedy,
+  describeRemedy,
+  editRemedy,
+  patchRemedy,
+  targetOf,
+} from './remedies.ts';
+import {
+  APPLY_MS,
+  createdMs,
+  eventsAbout,
+  MINUTE_MS,
+  NEVER,
+  shortened,
+  subjectOf,
+  subjectText,
+} from './symptom.ts';
+import type { Observations, Problem } from './symptom.ts';
 
-/** How long a workload may lack pods without progress. This is also the default progress deadline of Deployments. */
-const PROGRESS_MS = 600_000;
+/** The pods of one workload fail alike, so only this many are examined. */
+const SAMPLE_LIMIT = 10;
+const EVICTION_TTL_MS = 60 * MINUTE_MS;
+const REVISION = 'deployment.kubernetes.io/revision';
 
-export const WORKLOADS = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'] as const;
-export type WorkloadKind = (typeof WORKLOADS)[number];
-
-export const isWorkload = (kind: string): kind is WorkloadKind =>
-  (WORKLOADS as readonly string[]).includes(kind);
-
-const subjectOf = (kind: string, { metadata }: KubernetesObject): AlertSubject => ({
-  kind,
-  namespace: metadata?.namespace ?? '',
-  name: metadata?.name ?? '',
-});
-
-/**
- * The subject of a pod's alerts: its Deployment, its StatefulSet, or the pod itself. Undefined while its owner is
- * unknown.
- */
-export function ownerOfPod(
-  pod: Stored<'Pod'>,
-  view: Pick<ObjectView, 'getByUid'>,
-): AlertSubject | undefined {
-  const owner = controllerOf(pod);
-  const { namespace = '' } = pod.metadata ?? {};
-  if (owner === undefined) return subjectOf('Pod', pod);
-  if (owner.kind === 'ReplicaSet') {
-    const set = view.getByUid('ReplicaSet', owner.uid);
-    return set && ownerOfSet(set);
-  }
-  const isKnown = isWorkload(owner.kind) || owner.kind === 'Job';
-  return isKnown ? { kind: owner.kind, namespace, name: owner.name } : subjectOf('Pod', pod);
-}
-
-export function ownerOfSet(set: Stored<'ReplicaSet'>): AlertSubject {
-  const owner = controllerOf(set);
-  return owner?.kind === 'Deployment'
-    ? { kind: owner.kind, namespace: set.metadata?.namespace ?? '', name: owner.name }
-    : subjectOf('ReplicaSet', set);
-}
-
-function podsOf(
-  kind: WorkloadKind,
-  { metadata }: KubernetesObject,
-  view: ObjectView,
-): readonly Stored<'Pod'>[] {
-  const uid = metadata?.uid ?? '';
-  if (kind !== 'Deployment') return view.listOwnedBy('Pod', uid);
-  return view
-    .listOwnedBy('ReplicaSet', uid)
-    .filter(({ spec, status }) => (spec?.replicas ?? 1) > 0 || (status?.replicas ?? 0) > 0)
-    .flatMap((set) => view.listOwnedBy('Pod', set.metadata?.uid ?? ''));
-}
+type Pod = Stored<'Pod'>;
+type Workload = Stored<WorkloadKind>;
 
 interface Count {
   readonly wanted: number;
   readonly ready: number;
 }
 
-function countOf(kind: WorkloadKind, object: Stored<WorkloadKind>): Count {
+export function countOf(kind: WorkloadKind, object: Workload): Count {
   if (kind === 'DaemonSet') {
     const { status } = object as Stored<'DaemonSet'>;
     return { wanted: status?.desiredNumberScheduled ?? 0, ready: status?.numberReady ?? 0 };
@@ -76,61 +53,214 @@ function countOf(kind: WorkloadKind, object: Stored<WorkloadKind>): Count {
   return { wanted: spec?.replicas ?? 1, ready: status?.readyReplicas ?? 0 };
 }
 
-export function workloadSymptoms(
-  kind: WorkloadKind,
-  object: Stored<WorkloadKind>,
+const impactOf = ({ wanted, ready }: Count): Impact =>
+  ready >= wanted ? 'risk' : ready > 0 ? 'degraded' : 'outage';
+
+const revisionOf = ({ metadata }: Stored<'ReplicaSet'>): number =>
+  Number(metadata?.annotations?.[REVISION] ?? 0);
+
+/** Adds the rollback of a Deployment whose newest revision has the faulty pod: first if the revision before still serves. */
+function withRollback(
+  owner: Subject,
+  object: Workload,
+  pod: Pod,
+  remedies: readonly Remedy[],
   view: ObjectView,
-  nowMs: number,
-): readonly Symptom[] {
-  if (object.metadata?.deletionTimestamp !== undefined) return [];
-  const thing = subjectOf(kind, object);
-  const pods = podsOf(kind, object, view);
-  const ofPods = pods.flatMap((pod) => podSymptoms(pod, thing, nowMs));
-  return [...ofPods, ...tooFew(thing, object, countOf(kind, object), pods)];
+): readonly Remedy[] {
+  const [newest, before] = view
+    .listOwnedBy('ReplicaSet', object.metadata?.uid ?? '')
+    .toSorted((a, b) => revisionOf(b) - revisionOf(a));
+  const template = before?.spec?.template;
+  if (template === undefined || newest?.metadata?.uid !== controllerOf(pod)?.uid) return remedies;
+  const { 'pod-template-hash': _hash, ...labels } = template.metadata?.labels ?? {};
+  const value = { ...template, metadata: { ...template.metadata, labels } };
+  const isServing = (before!.status?.readyReplicas ?? 0) > 0;
+  const revision = revisionOf(before!);
+  const rollback = patchRemedy(
+    isServing
+      ? `Roll back to revision ${revision}, which still serves`
+      : `If the last change caused this, roll back to revision ${revision}`,
+    'Roll back',
+    owner,
+    [{ op: 'replace', path: '/spec/template', value }],
+    ['rollout', 'undo', targetOf(owner), `--to-revision=${revision}`],
+  );
+  return isServing ? [rollback, ...remedies] : [...remedies, rollback];
 }
 
-/** The symptom counts from the last progress: when a pod was last created, became ready or became unready. */
-function tooFew(
-  thing: AlertSubject,
-  object: Stored<WorkloadKind>,
-  { wanted, ready }: Count,
-  pods: readonly Stored<'Pod'>[],
-): readonly Symptom[] {
+/** A StatefulSet does not update a pod that never became ready, even after its template was corrected. */
+function withReplacement(
+  object: Stored<'StatefulSet'>,
+  pod: Pod,
+  remedies: readonly Remedy[],
+): readonly Remedy[] {
+  const { updateRevision } = object.status ?? {};
+  const revision = pod.metadata?.labels?.['controller-revision-hash'] ?? updateRevision;
+  if (revision === updateRevision || isPodReady(pod) || !isPodActive(pod)) return remedies;
+  const text =
+    'The pod still has an earlier template. Delete it, so that it is created from the current one';
+  return [deleteRemedy(text, 'Replace pod', subjectOf('Pod', pod)), ...remedies];
+}
+
+/** The remedies for a pod that the API refuses. */
+function refusalRemedies(owner: Subject, message: string): readonly Remedy[] {
+  const { namespace } = owner;
+  const account = /serviceaccounts? "([^"]+)" not found/.exec(message)?.[1];
+  if (account !== undefined) {
+    const subject = { kind: 'ServiceAccount', namespace, name: account };
+    return [
+      createRemedy(`Create the ServiceAccount ${account}`, 'Create ServiceAccount', subject, {}),
+    ];
+  }
+  const quota = /exceeded quota: ([^,\s]+)/.exec(message)?.[1];
+  const correct = editRemedy('Change the pod template so that it is accepted', owner);
+  return quota === undefined
+    ? [correct]
+    : [
+        editRemedy(`Raise the ResourceQuota ${quota}`, {
+          kind: 'ResourceQuota',
+          namespace,
+          name: quota,
+        }),
+        correct,
+      ];
+}
+
+/** The symptom of a workload that lacks pods because the API refuses them. */
+export function refusalProblem(
+  owner: Subject,
+  object: Workload | Stored<'Job'>,
+  view: ObjectView,
+): Problem | undefined {
+  const condition = findCondition(
+    (object as Stored<'Deployment'>).status?.conditions,
+    'ReplicaFailure',
+  );
+  const hasCondition = owner.kind === 'Deployment' || owner.kind === 'ReplicaSet';
+  const last = hasCondition
+    ? undefined
+    : eventsAbout(view, object).find(({ reason }) => reason?.endsWith('Create'));
+  const isRefused = condition?.status === 'True' || last?.reason === 'FailedCreate';
+  if (!isRefused) return undefined;
+  const message = (condition ?? last)?.message ?? '';
+  const sinceMs = parseTimestamp(condition?.lastTransitionTime) ?? createdMs(last ?? object);
+  return {
+    rule: 'too-few-pods',
+    impact: 'outage',
+    title: `${subjectText(owner)} cannot create its pods`,
+    why: shortened(message),
+    remedies: refusalRemedies(owner, message),
+    sinceMs,
+    normalUntilMs: sinceMs + APPLY_MS,
+    afterMs: PROGRESS_MS,
+  };
+}
+
+/** A pod of the current template that was evicted lately, and replaced. */
+function evictionProblem(
+  owner: Subject,
+  pods: readonly Pod[],
+  seen: Observations,
+): Problem | undefined {
+  const current = new Set(pods.filter(isPodActive).map((pod) => controllerOf(pod)?.uid));
+  const pod = pods.find(
+    (one) =>
+      one.status?.reason === 'Evicted' &&
+      current.has(controllerOf(one)?.uid) &&
+      seen.nowMs < readinessSinceMs(one) + EVICTION_TTL_MS,
+  );
+  if (pod === undefined) return undefined;
+  const sinceMs = readinessSinceMs(pod);
+  return {
+    rule: 'evicted',
+    impact: 'risk',
+    title: `${subjectText(owner)} had a pod evicted from ${pod.spec?.nodeName ?? ''}`,
+    ...failureOf(owner, pod, seen),
+    causes: [{ kind: 'Node', namespace: '', name: pod.spec?.nodeName ?? '' }],
+    sinceMs,
+    afterMs: 0,
+    untilMs: sinceMs + EVICTION_TTL_MS,
+  };
+}
+
+/** The symptom of a workload that lacks pods or is stuck, if no pod explains it. */
+function shortageProblem(owner: Subject, object: Workload, count: Count): Problem | undefined {
   const { conditions } = (object as Stored<'Deployment'>).status ?? {};
+  const zone = findCondition(conditions, ZONE_UNREACHABLE);
+  const title = `${subjectText(owner)} has ${count.ready} of ${count.wanted} pods ready`;
+  const base = { rule: 'too-few-pods', impact: 'outage', title } as const;
+  if (zone?.status === 'True') {
+    const name = /in zone (\S+),/.exec(zone.message ?? '')?.[1] ?? '';
+    const causes = [{ kind: 'Zone', namespace: '', name }];
+    // The alert about the lost zone names this workload.
+    return {
+      ...base,
+      why: zone.message,
+      remedies: [],
+      causes,
+      sinceMs: parseTimestamp(zone.lastTransitionTime),
+      afterMs: NEVER,
+    };
+  }
   const progress = findCondition(conditions, 'Progressing');
-  const isStuck = progress?.status === 'False';
-  // The alert about a lost zone names the workloads that stopped with it.
-  if ((ready >= wanted && !isStuck) || isConditionTrue(conditions, ZONE_UNREACHABLE)) return [];
-  const refusal = findCondition(conditions, 'ReplicaFailure');
-  const condition = refusal?.status === 'True' ? refusal : isStuck ? progress : undefined;
-  const moves = pods.map(unreadySinceMs);
-  const subject = subjectText(thing);
-  return [
-    {
-      ...thing,
-      rule: 'too-few-pods',
-      severity: 'warning',
-      title:
-        ready >= wanted
-          ? `${subject} has a stalled rollout`
-          : `${subject} has ${ready} of ${wanted} pods ready`,
-      why: condition?.message,
-      remedy: `See why: skein describe ${thing.kind.toLowerCase()}/${thing.name} -n ${thing.namespace}`,
-      sinceMs:
-        moves.length === 0 ? parseTimestamp(condition?.lastTransitionTime) : Math.max(...moves),
-      afterMs: PROGRESS_MS,
-    },
-  ];
+  const remedies = [describeRemedy('See its Events', owner)];
+  if (progress?.status === 'False') {
+    const stalled =
+      count.ready >= count.wanted ? `${subjectText(owner)} has a stalled rollout` : title;
+    return { ...base, title: stalled, why: progress.message, remedies, afterMs: PROGRESS_MS };
+  }
+  // The pods are about to be created, or are in another zone. The objects do not tell since when.
+  return count.ready < count.wanted
+    ? { ...base, remedies, normalUntilMs: NEVER, afterMs: PROGRESS_MS }
+    : undefined;
 }
 
-/** The workloads that lack pods now, each described in a few words. */
-export const shortWorkloads = (view: Pick<ObjectView, 'list'>): readonly string[] =>
-  WORKLOADS.flatMap((kind) =>
-    view.list(kind).flatMap((object) => {
-      const { wanted, ready } = countOf(kind, object);
-      if (ready >= wanted || (kind === 'ReplicaSet' && controllerOf(object) !== undefined)) {
-        return [];
-      }
-      return [`${subjectText(subjectOf(kind, object))}: ${ready} of ${wanted} pods ready`];
+export function workloadProblems(
+  kind: WorkloadKind,
+  object: Workload,
+  seen: Observations,
+): readonly Problem[] {
+  if (object.metadata?.deletionTimestamp !== undefined) return [];
+  const { view, nowMs } = seen;
+  const owner = subjectOf(kind, object);
+  const pods = podsOf(kind, object, view);
+  const suspects = pods
+    .filter((pod) => mayHaveSymptoms(pod) && pod.status?.phase !== 'Failed')
+    .toSorted((a, b) => Number(isPodReady(a)) - Number(isPodReady(b)))
+    .slice(0, SAMPLE_LIMIT)
+    .map((pod) => ({ pod, problems: podProblems(owner, pod, seen) }));
+  const { wanted, ready } = countOf(kind, object);
+  // A crashing container without a readiness probe is ready for a moment after each restart.
+  const flapping = suspects.filter(
+    ({ pod, problems }) => isPodReady(pod) && problems[0]?.impact === 'outage',
+  );
+  const count = { wanted, ready: ready - flapping.length };
+  const ofPods = suspects.flatMap(({ pod, problems }) =>
+    problems.map((problem) => {
+      if ((problem.causes ?? []).some((cause) => cause.kind === 'Node')) return problem;
+      const remedies =
+        kind === 'StatefulSet'
+          ? withReplacement(object as Stored<'StatefulSet'>, pod, problem.remedies)
+          : withRollback(owner, object, pod, problem.remedies, view);
+      return { ...problem, remedies };
     }),
   );
+  const isShort = pods.filter(isPodActive).length < wanted || kind === 'Deployment';
+  const explained = [...ofPods, (isShort && refusalProblem(owner, object, view)) || []].flat();
+  const isBlocking = ({ impact }: Problem): boolean => impact === 'outage';
+  const isNormal = ({ normalUntilMs = 0 }: Problem): boolean => nowMs < normalUntilMs;
+  return [
+    ...explained,
+    (!explained.some(isBlocking) && shortageProblem(owner, object, count)) || [],
+    evictionProblem(owner, pods, seen) ?? [],
+  ]
+    .flat()
+    .toSorted(
+      (a, b) =>
+        Number(isNormal(a)) - Number(isNormal(b)) ||
+        Number(isBlocking(b)) - Number(isBlocking(a)) ||
+        // The workload's own faults come before what a lost machine adds.
+        Number(a.rule === 'too-few-pods') - Number(b.rule === 'too-few-pods'),
+    )
+    .map((problem) => (isBlocking(problem) ? { ...problem, impact: impactOf(count) } : problem));
+}

@@ -144,7 +144,7 @@ const peerRules: PolicyRule[] = [
   rule(
     READ,
     'skein.dev',
-    'alerts allocations diagnoses explanations peers peerstatuses placements',
+    'alerts allocations diagnoses explanations findings peers peerstatuses placements',
   ),
 ];
 
@@ -163,7 +163,7 @@ export const DEFAULT_ROLES: readonly ClusterRole[] = [
   ),
   role(
     'skein:explanation-reader',
-    [rule(['get'], 'skein.dev', 'explanations')],
+    [rule(['get'], 'skein.dev', 'explanations'), rule(['list'], 'skein.dev', 'findings')],
     ['admin', 'edit', 'view'],
   ),
   role('system:discovery', [

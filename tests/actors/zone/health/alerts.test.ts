@@ -2,7 +2,6 @@
 // cause no notification.
 
 import assert from 'node:assert/strict';
-import { Readable } from 'node:stream';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Store, Transaction } from '../../../../consensus/index.ts';
 import {
@@ -23,6 +22,7 @@ import type { AlertReceiver } from '../../../../actors/kinds/skein/alert-receive
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Cluster } from '../replication/cluster.ts';
 import { createCluster, testDeployment, testService } from '../replication/cluster.ts';
+import { testSources } from './sources.ts';
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
@@ -50,7 +50,7 @@ async function watched(
   const world: Watched['world'] = { isAway: false, found: { findings: [], absent: [] } };
   const cluster = await createCluster(seed, names, {
     isBroken,
-    duties: ({ store, objects }) =>
+    duties: ({ store, objects, simulated }) =>
       alertDuties(withStore(store), objects, {
         notify: async (_receiver, notice) => {
           if (world.isAway || notice?.title.includes('refused') === true)
@@ -64,7 +64,7 @@ async function watched(
         },
         source: () => ({ cluster: 'office', dashboard: 'https://one.test/ui/' }),
         examine: async () => world.found,
-        readLog: async () => ok(Readable.from([Buffer.from('first\nno \u001bdatabase\n')])),
+        diagnoser: testSources(store, objects.view, simulated.clock),
       }),
   });
   await cluster.create('AlertReceiver', phone);

@@ -8,9 +8,10 @@ import type { ObjectWrite } from '../../../../actors/objects/objects.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { firingIn } from '../../../../actors/zone/health/alert.ts';
 import { alertController } from '../../../../actors/zone/health/alert-controller.ts';
-import { createSeededRandom } from '../../../../runtime/index.ts';
+import { createSeededRandom, createSystemClock } from '../../../../runtime/index.ts';
 import { createAuthority } from '../../api/certificates.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import { testSources } from './sources.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -23,7 +24,7 @@ const WELL = 2 * MINUTE;
 async function watched() {
   const store = createMemoryStore();
   const { view, write } = createObjects(store);
-  const controller = alertController(store.view);
+  const controller = alertController(store.view, testSources(store, view, createSystemClock()));
   const random = createSeededRandom(1);
   const due = new Map<string, number>();
   let nowMs = BEGIN;

@@ -1,0 +1,172 @@
+// The diagnoser: answers what is wrong with the cluster, a namespace, an object or a URL. It gathers observations for
+// the pure rules in symptoms/ and root-causes.ts, and then looks up the evidence for what they found.
+
+import { wait } from '../../../runtime/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { timestamp } from '../../kinds/meta/meta.ts';
+import { compareFindings } from '../../objects/health/finding.ts';
+import type { Evidence, FindingStatus, Subject } from '../../objects/health/finding.ts';
+import type { RouteWatch, ZoneRoutes } from '../../objects/ingress/route-watch.ts';
+import { idOf } from './alert.ts';
+import { lastLines } from './log-evidence.ts';
+import type { LogReaders } from './log-evidence.ts';
+import type { PortChecks } from './port-checks.ts';
+import { createCauseFinder, rootCauses } from './root-causes.ts';
+import type { RootCause } from './root-causes.ts';
+import type { Observations, Symptom } from './symptoms/symptom.ts';
+import { subjectsIn } from './symptoms/symptoms.ts';
+import { urlSymptoms } from './url-symptoms.ts';
+
+const FINDINGS_LIMIT = 200;
+const CONSEQUENCES_LIMIT = 50;
+/** Logs and the scheduler's verdicts are looked up for this many findings, the worst first. */
+const LOOKUPS_LIMIT = 20;
+/** After so many subjects, the event loop gets a turn. */
+const SUBJECTS_PER_TURN = 200;
+const PORTS_TIMEOUT_MS = 2_000;
+
+export interface ObservationSources extends Pick<
+  Observations,
+  'view' | 'records' | 'policyProblems' | 'outages'
+> {
+  readonly ports: PortChecks;
+  readonly routes: RouteWatch;
+}
+
+export interface DiagnoserSources extends ObservationSources, LogReaders {
+  readonly clock: Clock;
+  /** For each of a few nodes, why it refuses a pending pod. */
+  readonly verdictsOn: (pod: Stored<'Pod'>) => readonly string[];
+}
+
+export interface DiagnosisQuery {
+  /** Empty for the whole zone. */
+  readonly namespace: string;
+  /** Only the findings that this object or URL causes or suffers from. */
+  readonly about?: Subject | URL | undefined;
+  /** Includes what is still normal, such as a pod that is starting. */
+  readonly includesNormal?: boolean;
+  readonly mayReadLogs: (namespace: string) => boolean;
+}
+
+/** A finding, with the symptom of its root cause. */
+export type Diagnosed = FindingStatus & { readonly symptom: Symptom };
+
+export function observe(
+  { routes, ports, ...sources }: ObservationSources,
+  nowMs: number,
+): Observations {
+  let table: ZoneRoutes | undefined;
+  return { ...sources, nowMs, refuses: ports.refuses, routes: () => (table ??= routes.table()) };
+}
+
+async function findCauses(
+  sources: DiagnoserSources,
+  { namespace, about, includesNormal = false }: DiagnosisQuery,
+): Promise<readonly RootCause[]> {
+  const { view, clock } = sources;
+  const seen = observe(sources, clock.wallMs());
+  const finder = createCauseFinder(seen, { namespace, includesNormal: false });
+  const namespaces =
+    namespace === ''
+      ? ['', ...view.list('Namespace').map(({ metadata }) => metadata?.name ?? '')]
+      : [namespace];
+  const zones =
+    namespace === ''
+      ? seen.outages().map(({ zone }) => ({ kind: 'Zone', namespace, name: zone }))
+      : [];
+  const chains = [...finder.chainsOf(zones.flatMap(finder.symptomsOf))];
+  const examined = new Set<string>();
+  for (const one of namespaces) {
+    for (const subject of subjectsIn(view, one)) {
+      if (examined.has(idOf(subject))) continue;
+      examined.add(idOf(subject));
+      chains.push(...finder.chainsOf(finder.symptomsOf(subject)));
+      if (examined.size % SUBJECTS_PER_TURN === 0) await wait(clock, 0);
+    }
+  }
+  const all = rootCauses(chains);
+  if (about === undefined) return all;
+  const own =
+    about instanceof URL ? urlSymptoms(about, namespace, seen, finder) : finder.symptomsOf(about);
+  const faults = finder.chainsOf(own);
+  const asked =
+    faults.length > 0 || !includesNormal
+      ? faults
+      : createCauseFinder(seen, { namespace, includesNormal }).chainsOf(own);
+  // The whole namespace was examined to know what else each cause affects.
+  return rootCauses(asked).map(
+    (root) => all.find(({ symptom }) => idOf(symptom) === idOf(root.symptom)) ?? root,
+  );
+}
+
+function findingOf({ symptom, consequences, impact }: RootCause): Diagnosed {
+  const { kind, namespace, name, rule, title, why, evidence = [], remedies, sinceMs } = symptom;
+  return {
+    symptom,
+    subject: { kind, namespace, name },
+    rule,
+    impact,
+    title,
+    ...(why !== undefined && why !== '' && { cause: why }),
+    evidence,
+    affects: consequences.slice(0, CONSEQUENCES_LIMIT).map((effect) => ({
+      kind: effect.kind,
+      namespace: effect.namespace,
+      name: effect.name,
+      text:
+        effect.why === undefined || effect.kind === 'Service'
+          ? effect.title
+          : `${effect.title}: ${effect.why}`,
+    })),
+    remedies,
+    ...(sinceMs !== undefined && { since: timestamp(sinceMs) }),
+  };
+}
+
+async function withEvidence(
+  finding: Diagnosed,
+  sources: DiagnoserSources,
+  query: DiagnosisQuery,
+): Promise<Diagnosed> {
+  const { log, pendingPod, namespace } = finding.symptom;
+  const found: readonly Evidence[] = [
+    {
+      label: 'Last log lines',
+      lines:
+        log && query.mayReadLogs(namespace) ? await lastLines(log, sources, sources.clock) : [],
+    },
+    { label: 'Machines', lines: pendingPod ? sources.verdictsOn(pendingPod) : [] },
+  ];
+  return {
+    ...finding,
+    evidence: [...finding.evidence, ...found.filter(({ lines }) => lines.length > 0)],
+  };
+}
+
+/** The findings, ordered by what users lose. */
+export async function diagnoseObjects(
+  sources: DiagnoserSources,
+  query: DiagnosisQuery,
+): Promise<readonly Diagnosed[]> {
+  let causes = await findCauses(sources, query);
+  // A pass asks about ports. After a closed port, the next pass asks which other port is open.
+  for (let pass = 0; pass < 2; pass++) {
+    if (
+      (await Promise.race([sources.ports.settled(), wait(sources.clock, PORTS_TIMEOUT_MS)])) !==
+      true
+    )
+      break;
+    causes = await findCauses(sources, query);
+  }
+  const findings = causes.map(findingOf).sort(compareFindings).slice(0, FINDINGS_LIMIT);
+  let lookups = 0;
+  return Promise.all(
+    findings.map(async (finding) =>
+      (finding.symptom.log ?? finding.symptom.pendingPod) && lookups++ < LOOKUPS_LIMIT
+        ? withEvidence(finding, sources, query)
+        : finding,
+    ),
+  );
+}

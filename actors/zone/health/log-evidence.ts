@@ -1,0 +1,65 @@
+// Reads the last lines of a pod log as evidence, within a timeout.
+
+import type { Readable } from 'node:stream';
+import { wait } from '../../../runtime/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
+import type { PodStreams } from '../../objects/containers/pod-streams.ts';
+import type { LogSource } from './symptoms/symptom.ts';
+
+const LINES = 5;
+const LINE_LENGTH_LIMIT = 300;
+const LOG_LIMIT_BYTES = 16 << 10;
+const LOG_TIMEOUT_MS = 3_000;
+
+export interface LogReaders {
+  readonly readLog: PodStreams['logs'];
+  /** The last lines of a Job's pods, which may be gone. */
+  readonly searchJobLog: (
+    namespace: string,
+    job: string,
+    lines: number,
+  ) => Promise<readonly string[]>;
+}
+
+/** Empty if the log cannot be read: other findings report an unreachable machine. */
+export async function lastLines(
+  source: LogSource,
+  readers: LogReaders,
+  clock: Clock,
+): Promise<readonly string[]> {
+  const late = wait(clock, LOG_TIMEOUT_MS);
+  const reading =
+    'job' in source
+      ? readers.searchJobLog(source.namespace, source.job, LINES)
+      : containerLines(source, readers, late);
+  const lines = (await Promise.race([reading.catch(() => undefined), late])) ?? [];
+  return lines
+    .filter((line, at) => line.trim() !== '' && line !== lines[at - 1])
+    .slice(-LINES)
+    .map((line) => line.slice(0, LINE_LENGTH_LIMIT));
+}
+
+async function containerLines(
+  { node, uid, container, previous }: Exclude<LogSource, { readonly job: string }>,
+  { readLog }: LogReaders,
+  late: Promise<void>,
+): Promise<readonly string[]> {
+  const limits = { tailLines: LINES, limitBytes: LOG_LIMIT_BYTES };
+  const opened = await readLog(
+    { node, uid },
+    { container, follow: false, previous, timestamps: false, ...limits },
+  );
+  if (!opened.ok) return [];
+  void late.then(() => opened.value.destroy());
+  return (await textOf(opened.value)).split('\n');
+}
+
+async function textOf(stream: Readable): Promise<string> {
+  const chunks: Buffer[] = [];
+  try {
+    for await (const chunk of stream) chunks.push(chunk as Buffer);
+  } catch {
+    // A partial log is better than none.
+  }
+  return Buffer.concat(chunks).toString();
+}

@@ -1,0 +1,151 @@
+// The first link of the chain: which route or Service answers a URL, and which of their symptoms concern it. Pure.
+
+import type { Stored } from '../../kinds/kinds.ts';
+import type { Subject } from '../../objects/health/finding.ts';
+import type { HttpRoute } from '../../objects/ingress/http-routes.ts';
+import { routeOf } from '../../objects/ingress/route-table.ts';
+import { slicesOfService } from '../../objects/routing/service-slices.ts';
+import { idOf } from './alert.ts';
+import type { CauseFinder } from './root-causes.ts';
+import { secretsOf } from './symptoms/certificate-symptoms.ts';
+import { runRemedy } from './symptoms/remedies.ts';
+import { BACKEND_MISSING, CERTIFICATE_MISSING, ROUTE_DOWN } from './symptoms/route-symptoms.ts';
+import { closestTo } from './symptoms/spelling.ts';
+import { NEVER, subjectOf, subjectText } from './symptoms/symptom.ts';
+import type { Observations, Symptom } from './symptoms/symptom.ts';
+
+const portOf = ({ port, protocol }: URL): number =>
+  Number(port) || (protocol === 'https:' ? 443 : 80);
+
+function routeAt(url: URL, { routes }: Observations): HttpRoute | undefined {
+  const table = routes();
+  const labels = url.hostname.split('.');
+  // The wildcard of a Gateway stands for any number of labels.
+  const names = [
+    url.hostname,
+    ...labels.slice(1).map((_, at) => `**.${labels.slice(at + 1).join('.')}`),
+  ];
+  const ports = [
+    ...table.doors.filter(({ shown }) => shown === portOf(url)).map(({ port }) => port),
+  ];
+  // A route that is missing at the HTTPS port is explained by its certificate.
+  for (const port of [...ports, ...(portOf(url) === 443 ? [80] : [])]) {
+    const host = names.find((name) =>
+      table.hosts.some((one) => one.port === port && one.host === name),
+    );
+    const route = routeOf(table, host ?? url.hostname, url.pathname, port);
+    if (route !== undefined) return route;
+  }
+  return undefined;
+}
+
+function answersAt(url: URL, { metadata, spec, status }: Stored<'Service'>): boolean {
+  const host = url.hostname.replaceAll(/^\[|\]$/g, '');
+  const isNamed =
+    `${host}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`) &&
+    /^[^.]+\.[^.]+(\.svc\b.*)?$/.test(host);
+  const addresses = [
+    ...(spec?.clusterIPs ?? []),
+    ...(status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip),
+  ];
+  return (spec?.ports ?? []).some(
+    ({ port, nodePort }) =>
+      nodePort === portOf(url) || (port === portOf(url) && (isNamed || addresses.includes(host))),
+  );
+}
+
+function serviceText(service: Subject, { view }: Observations): string {
+  const pods = slicesOfService(view, service.namespace, service.name)
+    .flatMap(({ endpoints }) => endpoints)
+    .filter(({ conditions }) => conditions?.ready !== false)
+    .map(({ targetRef, addresses }) => targetRef?.uid ?? addresses[0]);
+  return `${subjectText(service)}, ready endpoints in this zone: ${new Set(pods).size}`;
+}
+
+/** The symptoms that concern a URL, and a note that shows its path. `namespace` limits the search unless it is empty. */
+export function urlSymptoms(
+  url: URL,
+  namespace: string,
+  seen: Observations,
+  finder: CauseFinder,
+): readonly Symptom[] {
+  const { view } = seen;
+  const base = { kind: 'URL', namespace, name: url.host, remedies: [], afterMs: NEVER };
+  const path = (lines: readonly string[]): Symptom => ({
+    ...base,
+    rule: 'url-path',
+    impact: 'note',
+    title: `${url.href} is routed`,
+    evidence: [{ label: 'Path', lines }],
+  });
+  const isVisible = (subject: Subject): boolean =>
+    namespace === '' || subject.namespace === namespace;
+  const route = routeAt(url, seen);
+  if (route !== undefined && isVisible(route.owner)) {
+    const { owner } = route;
+    const services = route.backends
+      .map((backend) => ({ kind: 'Service', namespace: backend.namespace, name: backend.service }))
+      .filter(isVisible);
+    const isHttps = url.protocol === 'https:';
+    const concerns = ({ rule, causes = [] }: Symptom): boolean => {
+      if (rule === ROUTE_DOWN)
+        return causes.some(
+          (cause) => cause.kind !== 'Service' || services.some((one) => idOf(one) === idOf(cause)),
+        );
+      return rule === BACKEND_MISSING
+        ? route.backends.length === 0
+        : rule !== CERTIFICATE_MISSING || isHttps;
+    };
+    const ingress =
+      isHttps && owner.kind === 'Ingress'
+        ? view.get('Ingress', owner.namespace, owner.name)
+        : undefined;
+    const secrets = (ingress ? secretsOf(ingress) : []).map((name) => ({
+      ...owner,
+      kind: 'Secret',
+      name,
+    }));
+    return [
+      ...finder.symptomsOf(owner).filter(concerns),
+      ...[...services, ...secrets].flatMap(finder.symptomsOf),
+      path([subjectText(owner), ...services.map((service) => serviceText(service, seen))]),
+    ];
+  }
+  const service = view.list('Service', namespace || undefined).find((one) => answersAt(url, one));
+  if (service !== undefined) {
+    const subject = subjectOf('Service', service);
+    return [...finder.symptomsOf(subject), path([serviceText(subject, seen)])];
+  }
+  // An Ingress that is not served at all is in no route table.
+  const ingresses = view.list('Ingress', namespace || undefined);
+  const hostsOf = ({ spec }: Stored<'Ingress'>): readonly string[] =>
+    (spec?.rules ?? []).flatMap(({ host }) => host ?? []);
+  const named = ingresses.filter((ingress) => hostsOf(ingress).includes(url.hostname));
+  const rejected = named
+    .flatMap((ingress) => finder.symptomsOf(subjectOf('Ingress', ingress)))
+    .filter(({ rule }) => rule === 'route-rejected');
+  if (rejected.length > 0) return rejected;
+  const similar = closestTo(url.hostname, [...new Set(ingresses.flatMap(hostsOf))], (host) => host);
+  const hint =
+    named.length > 0
+      ? `no rule for this host matches the path ${url.pathname}`
+      : similar && `there is one for ${similar}`;
+  return [
+    {
+      ...base,
+      rule: 'no-route',
+      impact: 'outage',
+      title: `No Ingress, route or Service${namespace && ` in namespace ${namespace}`} answers ${url.href}`,
+      why: hint,
+      remedies: [
+        runRemedy(
+          'See the hosts that are served',
+          namespace,
+          'get',
+          'ingresses',
+          ...(namespace === '' ? ['-A'] : []),
+        ),
+      ],
+    },
+  ];
+}

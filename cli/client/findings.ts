@@ -1,0 +1,22 @@
+// Asks a peer's diagnoser for its findings.
+
+import type { FindingObject } from '../../actors/index.ts';
+import type { Client } from './client.ts';
+
+/** The peer may wait for other peers, for ports and for logs. */
+const FINDINGS_TIMEOUT_MS = 20_000;
+
+/** The findings of a namespace, or of all if it is empty. `query` has the parameters of the resource. */
+export async function listFindings(
+  client: Client,
+  namespace: string,
+  query: Readonly<Record<string, string>> = {},
+): Promise<readonly FindingObject[]> {
+  const within = namespace === '' ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
+  const path = `/apis/skein.dev/v1${within}/findings?${new URLSearchParams(query).toString()}`;
+  const { items } = await client.json<{ readonly items: readonly FindingObject[] }>({
+    path,
+    timeoutMs: FINDINGS_TIMEOUT_MS,
+  });
+  return items;
+}

@@ -1,0 +1,27 @@
+// The diagnoser's sources for tests: objects in a store, without other zones, network policies or a scheduler.
+
+import { Readable } from 'node:stream';
+import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
+import type { ObjectView } from '../../../../actors/objects/objects.ts';
+import type { DiagnoserSources } from '../../../../actors/zone/health/diagnoser.ts';
+import { createPortChecks } from '../../../../actors/zone/health/port-checks.ts';
+import type { Store } from '../../../../consensus/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Clock } from '../../../../runtime/index.ts';
+
+export const testSources = (
+  store: Pick<Store, 'view' | 'watch'>,
+  view: ObjectView,
+  clock: Clock,
+): DiagnoserSources => ({
+  view,
+  records: store.view,
+  clock,
+  routes: createRouteWatch(store, view),
+  ports: createPortChecks(async () => failed(new SkeinError('unavailable', 'no network')), clock),
+  policyProblems: () => [],
+  outages: () => [],
+  verdictsOn: () => [],
+  readLog: async () => ok(Readable.from([Buffer.from('first\nno \u001bdatabase\n')])),
+  searchJobLog: async () => [],
+});
