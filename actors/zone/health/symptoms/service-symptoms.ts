@@ -192,7 +192,7 @@ const declaredPorts = ({ spec }: Pod) =>
 function portProblems(
   service: Service,
   pods: readonly Pod[],
-  { refuses }: Observations,
+  { view, refuses }: Observations,
 ): readonly Problem[] {
   // Clients of a headless Service choose their ports themselves.
   if (service.spec?.clusterIP === 'None') return [];
@@ -200,6 +200,7 @@ function portProblems(
   const pod = pods.reduce((oldest, one) =>
     readinessSinceMs(one) < readinessSinceMs(oldest) ? one : oldest,
   );
+  const owner = ownerOfPod(pod, view);
   const declared = declaredPorts(pod);
   const ports = (service.spec?.ports ?? [])
     .map((port, index) => ({ ...port, index }))
@@ -226,6 +227,9 @@ function portProblems(
     const fault = isUnknownName
       ? `pod ${pod.metadata?.name} has no port named ${targetPort}`
       : `pod ${pod.metadata?.name} refuses connections at port ${targetPort}`;
+    const guess = isUnknownName
+      ? ''
+      : ': its program uses another port, or listens only on 127.0.0.1';
     const patch = [{ op: 'add', path: `/spec/ports/${index}/targetPort`, value: open }];
     return {
       rule: 'wrong-port',
@@ -233,17 +237,16 @@ function portProblems(
       impact: isTotal ? 'outage' : open === undefined ? 'note' : 'degraded',
       severity: isTotal ? 'critical' : 'warning',
       title: `${subjectText(subject)} leads to a closed port`,
-      why: `port ${port} has the targetPort ${targetPort}, but ${fault}${open === undefined ? '' : `; it accepts them at port ${open}`}`,
+      why: `port ${port} has the targetPort ${targetPort}, but ${fault}${open === undefined ? guess : `; it ${isUnknownName ? 'listens' : 'accepts them'} at port ${open}`}`,
       remedies: [
         ...(open === undefined
           ? []
           : [patchRemedy(`Set the targetPort to ${open}`, `Use port ${open}`, subject, patch)]),
-        editRemedy(
-          'Set the targetPort to the port of the program, which must listen on all addresses and not only on 127.0.0.1',
-          subject,
-        ),
+        editRemedy('Set the targetPort to the port at which the program listens', subject),
+        ...(open === undefined && !isUnknownName && owner
+          ? [editRemedy('Make the program listen at that port, on all addresses', owner)]
+          : []),
       ],
-      causes: [],
       normalUntilMs: readinessSinceMs(pod) + (open === undefined ? LISTEN_MS : APPLY_MS),
       afterMs: isTotal
         ? open === undefined

@@ -44,7 +44,7 @@ interface Count {
   readonly ready: number;
 }
 
-export function countOf(kind: WorkloadKind, object: Workload): Count {
+function countOf(kind: WorkloadKind, object: Workload): Count {
   if (kind === 'DaemonSet') {
     const { status } = object as Stored<'DaemonSet'>;
     return { wanted: status?.desiredNumberScheduled ?? 0, ready: status?.numberReady ?? 0 };
@@ -52,6 +52,9 @@ export function countOf(kind: WorkloadKind, object: Workload): Count {
   const { spec, status } = object as Stored<'Deployment'>;
   return { wanted: spec?.replicas ?? 1, ready: status?.readyReplicas ?? 0 };
 }
+
+const countText = (owner: Subject, { ready, wanted }: Count): string =>
+  `${subjectText(owner)} has ${ready} of ${wanted} pods ready`;
 
 const impactOf = ({ wanted, ready }: Count): Impact =>
   ready >= wanted ? 'risk' : ready > 0 ? 'degraded' : 'outage';
@@ -187,7 +190,7 @@ function evictionProblem(
 function shortageProblem(owner: Subject, object: Workload, count: Count): Problem | undefined {
   const { conditions } = (object as Stored<'Deployment'>).status ?? {};
   const zone = findCondition(conditions, ZONE_UNREACHABLE);
-  const title = `${subjectText(owner)} has ${count.ready} of ${count.wanted} pods ready`;
+  const title = countText(owner, count);
   const base = { rule: 'too-few-pods', impact: 'outage', title } as const;
   if (zone?.status === 'True') {
     const name = /in zone (\S+),/.exec(zone.message ?? '')?.[1] ?? '';
@@ -249,6 +252,10 @@ export function workloadProblems(
   const explained = [...ofPods, (isShort && refusalProblem(owner, object, view)) || []].flat();
   const isBlocking = ({ impact }: Problem): boolean => impact === 'outage';
   const isNormal = ({ normalUntilMs = 0 }: Problem): boolean => nowMs < normalUntilMs;
+  const countedTitle = ({ rule, machines }: Problem): { readonly title?: string } =>
+    rule === 'too-few-pods' && machines !== undefined && ready < wanted
+      ? { title: countText(owner, count) }
+      : {};
   return [
     ...explained,
     (!explained.some(isBlocking) && shortageProblem(owner, object, count)) || [],
@@ -262,5 +269,9 @@ export function workloadProblems(
         // The workload's own faults come before what a lost machine adds.
         Number(a.rule === 'too-few-pods') - Number(b.rule === 'too-few-pods'),
     )
-    .map((problem) => (isBlocking(problem) ? { ...problem, impact: impactOf(count) } : problem));
+    .map((problem) =>
+      isBlocking(problem)
+        ? { ...problem, impact: impactOf(count), ...countedTitle(problem) }
+        : problem,
+    );
 }

@@ -190,7 +190,7 @@ describe('alerts', () => {
   });
 
   it('quote the last log lines of a crashing container, without terminal control characters', async () => {
-    const { cluster, heard } = await watched(5, ['one', 'two']);
+    const { cluster, heard } = await watched(5, ['one', 'two'], () => true);
     const nowMs = cluster.eye().simulated.clock.wallMs();
     const [startedAt, finishedAt] = [timestamp(nowMs - 5 * SECOND), timestamp(nowMs)];
     const ended = { exitCode: 3, startedAt, finishedAt };

@@ -123,8 +123,8 @@ describe('the notifications for a receiver', () => {
   it('of a lost machine include its consequences, and nothing else', () => {
     const { fires, ends, at } = ear();
     fires(lost);
-    fires(alert('db', { rule: 'no-room', sinceMs: 110 * SECOND }));
-    fires(alert('old', { rule: 'no-room', sinceMs: 0 }));
+    fires(alert('db', { rule: 'no-room', sinceMs: 110 * SECOND, because: [idOf(lost)] }));
+    fires(alert('old', { rule: 'no-room', sinceMs: 110 * SECOND }));
     fires(alert('web'));
     assert.deepEqual(at(HOUR), ['p3<db', 'old', 'web']);
     ends(lost);

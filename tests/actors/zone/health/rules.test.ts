@@ -75,7 +75,7 @@ const condition = (type: string, status: string, message = '', afterMs = 0) => (
 });
 
 const pod = (container: Partial<ContainerStatus>) => ({
-  spec: { nodeName: 'one' },
+  spec: { nodeName: 'one', containers: [{ name: 'main', image: 'web:2' }] },
   status: {
     phase: 'Running',
     startTime: timestamp(BEGIN),
@@ -109,7 +109,8 @@ describe('the rule', () => {
     await put('Pod', 'slow', pod({ state: { waiting: { reason: 'ContainerCreating' } } }));
     assert.deepEqual(told(5 * MINUTE - 1), []);
     assert.deepEqual(told(5 * MINUTE), ['warning cannot-start: Pod shop/web cannot start on one']);
-    assert.equal(at(HOUR)[0]!.why, 'container main of pod web: there is no image web:2');
+    assert.equal(at(6 * MINUTE)[0]!.why, 'container main of pod web cannot get the image web:2');
+    await put('Pod', 'slow', pod({ ready: true, state: { running: {} } }));
     await put('Pod', 'web', pod({ ready: true, state: { running: {} } }));
     assert.deepEqual(told(HOUR + WELL), []);
   });
@@ -168,7 +169,7 @@ describe('the rule', () => {
     await put('CronJob', 'save');
     await run('save-1', 'Failed', 0);
     assert.deepEqual(told(0), ['warning job-failed: CronJob shop/save failed']);
-    assert.match(at(HOUR)[0]!.remedy!, /skein logs job\/save-1 -n shop/);
+    assert.match(at(HOUR)[0]!.remedy!, /skein logs job\/save-1 --since 24h -n shop/);
     await run('save-2', 'Complete', HOUR);
     assert.deepEqual(told(HOUR + WELL), []);
   });

@@ -1,0 +1,161 @@
+// The whole catalogue of faults on real containers: each in all four outputs, and then fixed by its own remedy.
+
+import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
+import { MACHINES } from '../torture/containers/shop.ts';
+import { eventually } from '../until.ts';
+import { openFaultCluster, subjectOf } from './faults/fault-cluster.ts';
+import type { FaultCluster, NotifiedAlert } from './faults/fault-cluster.ts';
+import { claim, CLAIMED, ingress, mounting, service, web } from './faults/fault.ts';
+import type { Fault } from './faults/fault.ts';
+import { ROUTING_FAULTS } from './faults/routing-faults.ts';
+import { CONTAINER_FAULTS, JOB_FAULTS, PLACEMENT_FAULTS } from './faults/workload-faults.ts';
+import { useSite } from './site-fixture.ts';
+
+/** The longest delay of a rule, and the wait for similar alerts. */
+const ALERT_DELAY_MS = 11 * 60_000;
+
+const FAULTS = [...ROUTING_FAULTS, ...CONTAINER_FAULTS, ...PLACEMENT_FAULTS, ...JOB_FAULTS];
+const onM3 = { nodeSelector: { 'kubernetes.io/hostname': 'm3' } };
+
+describe('the catalogue of faults', function () {
+  const site = useSite(this, MACHINES);
+  let cluster: FaultCluster;
+  let causedMs: number;
+  before(async () => {
+    cluster = await openFaultCluster(site());
+    await cluster.cause(FAULTS);
+    causedMs = Date.now();
+  });
+
+  const notifiedIn = (namespace: string | undefined): readonly NotifiedAlert[] =>
+    cluster
+      .notified()
+      .filter(({ labels, status }) => labels['namespace'] === namespace && status === 'firing');
+  const textOf = ({ annotations }: NotifiedAlert): string =>
+    `${annotations.summary}\n${annotations.description}`;
+
+  describe('in skein why', () => {
+    for (const fault of FAULTS) {
+      it(fault.name, async () => {
+        await cluster.found(fault);
+        await cluster.assertWhy(fault);
+      });
+    }
+  });
+
+  describe('in skein doctor', () => {
+    for (const fault of FAULTS) {
+      it(fault.name, async () => {
+        const subject = subjectOf(fault).replace('/', ` ${fault.name}/`);
+        await eventually(
+          async () =>
+            (await site().machine('m2').tryRun('skein doctor')).output
+              .split('\n')
+              .find((line) => line.startsWith(`fault  ${subject} `)),
+          (line) => fault.says.test(line ?? ''),
+        );
+      });
+    }
+  });
+
+  describe('in alerts', () => {
+    before(() => delay(Math.max(0, causedMs + ALERT_DELAY_MS - Date.now())));
+    for (const fault of FAULTS) {
+      it(fault.name, async () => {
+        if (fault.isNotAlerted === true) return assert.deepEqual(notifiedIn(fault.name), []);
+        await eventually(
+          async () => notifiedIn(fault.name).map(textOf),
+          (texts) => texts.some((text) => fault.says.test(text)),
+        );
+      });
+    }
+  });
+
+  describe('in the dashboard', () => {
+    let texts: readonly string[];
+    before(async () => {
+      texts = await cluster.pages(
+        FAULTS.map(
+          (fault) =>
+            `${cluster.server}/ui/#/about/${subjectOf(fault).replace('/', `/${fault.name}/`)}`,
+        ),
+      );
+    });
+    for (const [at, fault] of FAULTS.entries())
+      it(fault.name, () => assert.match(texts[at]!, fault.says));
+  });
+
+  describe('beside a machine that is powered off', () => {
+    const database: Fault = {
+      name: 'database',
+      objects: [claim(), mounting(CLAIMED, 'StatefulSet'), service(), ingress('database')],
+      rule: '',
+      says: /./,
+    };
+
+    it('puts the database first, blames the machine for nothing older, and is quiet after its return', async () => {
+      await cluster.run('skein cordon m1; skein cordon m2');
+      await cluster.cause([database]);
+      await cluster.run(
+        'skein rollout status sts/web -n database; skein uncordon m1; skein uncordon m2',
+      );
+      await site().machine('m3').powerOff();
+      const [first] = await eventually(
+        cluster.findings,
+        ([one]) =>
+          one?.status.affects.some(({ kind }) => kind === 'Ingress') === true &&
+          one.status.rule === 'machine-lost',
+      );
+      const namespaces = first!.status.affects.map(({ namespace }) => namespace).filter(Boolean);
+      assert.deepEqual(
+        [...new Set(namespaces)].filter((name) =>
+          FAULTS.some((one) => one.name === name && one.subject === undefined),
+        ),
+        [],
+      );
+      const why = await cluster.run('skein why http://database.example.org/');
+      assert.match(why, /Machine m3 is lost[^]*StatefulSet database\/web.*m3, which is down/);
+      assert.doesNotMatch(why, /label|taint/);
+      await eventually(
+        async () => notifiedIn(undefined).map(textOf).join(),
+        (text) => /Machine m3 is lost[^]*database\/web/.test(text),
+      );
+      await site().machine('m3').boot();
+      await cluster.assertFixed(database);
+      await eventually(
+        () => cluster.run('skein alerts'),
+        (text) => /^recovering .* machine-lost/m.test(text),
+      );
+    });
+  });
+
+  describe('with their remedies', () => {
+    for (const fault of FAULTS) it(`${fault.name} is applied`, () => cluster.applyRemedy(fault));
+    for (const fault of FAULTS) it(`${fault.name} is gone`, () => cluster.assertFixed(fault));
+  });
+
+  describe('of nodes', () => {
+    const pinned = (name: string, says: RegExp): Fault => ({
+      name,
+      objects: [web({}, onM3)],
+      rule: 'no-room',
+      says,
+    });
+    for (const [fault, script] of [
+      [pinned('cordon', /m3, which could run it, is cordoned/), 'skein cordon m3'],
+      [
+        pinned('taint', /has the taint gpu=only:NoSchedule/),
+        `skein patch node/m3 -p '{"spec":{"taints":[{"key":"gpu","value":"only","effect":"NoSchedule"}]}}'`,
+      ],
+    ] as const) {
+      it(fault.name, async () => {
+        await cluster.run(script);
+        await cluster.cause([fault]);
+        await cluster.assertWhy(fault);
+        await cluster.applyRemedy(fault);
+        await cluster.assertFixed(fault);
+      });
+    }
+  });
+});
