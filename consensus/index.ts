@@ -9,7 +9,7 @@ export { refoundLog } from './recover/refound-log.ts';
 export { rejoinLog } from './recover/rejoin-log.ts';
 export { surveyLog } from './recover/survey-log.ts';
 export type { Member, Survey } from './recover/survey-log.ts';
-export { epochKey, epochOf, formatEpoch } from './replica/epoch.ts';
+export { epochKey, epochOf, formatEpoch, foundingEpoch } from './replica/epoch.ts';
 export { isFenced } from './replica/fence.ts';
 export type { ZoneMemory } from './replica/memory.ts';
 export { openZoneLog } from './replica/open-zone-log.ts';

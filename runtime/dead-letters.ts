@@ -34,7 +34,7 @@ export function createDeadLetters(clock: Clock, log: Logger): DeadLetters {
       count++;
       const nowMs = clock.monotonicMs();
       if (nowMs - windowStartMs >= WINDOW_MS) {
-        if (suppressed > 0) log.info('more dead letters', { suppressed });
+        if (suppressed > 0) log.debug('more dead letters', { suppressed });
         windowStartMs = nowMs;
         lines = 0;
         suppressed = 0;

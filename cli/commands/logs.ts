@@ -147,8 +147,9 @@ async function podsOrPast(
     // A peer of an older version cannot search archived logs.
     const found = await printFound(invocation, session).catch(() => 0);
     if (found === 0) throw error;
+    const hasNoPods = (error as CommandFailure).status?.reason === 'NoPods';
     terminal.err(
-      `${target} ${isUnknown ? 'was not found' : 'no longer exists'}; these are its retained logs.\n`,
+      `${target} ${isUnknown ? 'was not found' : hasNoPods ? 'has no pods now' : 'no longer exists'}; these are its retained logs.\n`,
     );
     return undefined;
   }

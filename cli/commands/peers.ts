@@ -46,7 +46,7 @@ const roleText = (peer: PeerObject): string | undefined =>
 const percent = (part: number | undefined): string =>
   part === undefined ? '' : `${Math.round(part * 100)}%`;
 
-const HEADER = 'NAME STATE ROLE ZONE CPU MEMORY DRIVERS PRICE VERSION TOLD'.split(' ');
+const HEADER = 'NAME STATE ROLE ZONE CPU MEMORY DRIVERS PRICE VERSION UPDATED'.split(' ');
 const WIDE = ['JOINED', 'API', 'NODE-ADDRESS', 'ADDRESSES', 'PEER-ID', 'LABELS'];
 
 /** Like a Node's status, the state also shows why no new pods are scheduled on the peer. */

@@ -1,7 +1,7 @@
 // `skein upgrade`: shows the progress of an upgrade and the next step. `skein upgrade finish`: raises the format level.
 
 import type { Command } from '../shell/command.ts';
-import { EXIT, wrongUsage } from '../shell/failure.ts';
+import { EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { cellText, formatTable } from '../output/table.ts';
 
@@ -50,6 +50,13 @@ export function upgradeText({ status }: Upgrade): string {
   return `${table}\n${levels}\n${gains}${nextStep(status)}\n`;
 }
 
+function explainOldPeer(error: unknown): never {
+  if (!isNotFound(error)) throw error;
+  throw refused(
+    'This peer runs release 0.1.0, which cannot report on upgrades. Upgrade it, or ask a peer that is upgraded. `skein peers` shows their versions.',
+  );
+}
+
 export const upgradeCommand: Command = {
   name: 'upgrade',
   summary: 'Show which version each peer runs, and the next step of an upgrade',
@@ -65,7 +72,9 @@ export const upgradeCommand: Command = {
       );
     }
     const { client } = await session();
-    const upgrade = await client.json<Upgrade>({ path: `${UPGRADES_PATH}/self` });
+    const upgrade = await client
+      .json<Upgrade>({ path: `${UPGRADES_PATH}/self` })
+      .catch(explainOldPeer);
     const isValue = format === 'json' || format === 'yaml';
     terminal.out(isValue ? formatValue(upgrade, format) : upgradeText(upgrade));
     return EXIT.done;
@@ -86,11 +95,13 @@ export const upgradeFinishCommand: Command = {
       );
     }
     const { client } = await session();
-    const { status } = await client.json<Upgrade>({
-      method: 'POST',
-      path: UPGRADES_PATH,
-      body: { apiVersion: 'skein.dev/v1', kind: 'Upgrade' },
-    });
+    const { status } = await client
+      .json<Upgrade>({
+        method: 'POST',
+        path: UPGRADES_PATH,
+        body: { apiVersion: 'skein.dev/v1', kind: 'Upgrade' },
+      })
+      .catch(explainOldPeer);
     terminal.out(`The cluster is at format level ${status.level}.\n`);
     return EXIT.done;
   },

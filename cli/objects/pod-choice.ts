@@ -82,6 +82,7 @@ export async function findPods(
   const found = podSelectorOf({ kind: resource.kind, ...object });
   if (found === undefined) throw refused(`${target} has no pod selector.`);
   const chosen = await select(found);
-  if (chosen.length === 0) throw refused(`${target} has no pods now.`);
+  if (chosen.length === 0)
+    throw refused(`${target} has no pods now.`, { code: 404, reason: 'NoPods' });
   return chosen;
 }

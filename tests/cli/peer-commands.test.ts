@@ -157,7 +157,7 @@ describe('commands about peers', function () {
       .split('\n')
       .map((line) => line.split(/ {3,}/));
     assert.deepEqual(lines, [
-      'NAME STATE ROLE ZONE CPU MEMORY DRIVERS PRICE VERSION TOLD'.split(' '),
+      'NAME STATE ROLE ZONE CPU MEMORY DRIVERS PRICE VERSION UPDATED'.split(' '),
       'peer-1 alive voter home 26% 50% process 0.5 0.1.0 47h'.split(' '),
       'peer-2 dead voter home 26% 50% process 0.5 0.1.0 47h'.split(' '),
     ]);

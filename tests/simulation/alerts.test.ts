@@ -62,5 +62,17 @@ describe('alerts of a simulated zone', () => {
     cluster.start(next);
     const isOver = (): boolean => titles().some((one) => one.includes('Over: Nothing can be'));
     await until('it is over', isOver, 5 * MINUTE);
+
+    cluster.start(dead);
+    await until('all are back', () => cluster.up().length === PEERS, MINUTE);
+    const before = heard.length;
+    await run(15 * MINUTE);
+    assert.deepEqual(
+      titles()
+        .slice(before)
+        .filter((one) => !one.includes('Over: ')),
+      [],
+    );
+    assert.ok(titles().includes(`[sim] Over: Machine ${dead.name} is lost`));
   });
 });

@@ -137,6 +137,8 @@ export interface ZoneExamination {
   /** The voters that are not alive. */
   readonly missingVoters: readonly PeerId[];
   readonly hasLeader: boolean;
+  /** Whether the zone was continued by `skein recover`. */
+  readonly wasRecovered?: boolean;
   /** Peers that answered, run pods, and have no Node. */
   readonly nodeless: readonly PeerId[];
 }
@@ -145,6 +147,7 @@ export interface ZoneExamination {
 export interface RaftMembership {
   readonly members: () => readonly { readonly peer: PeerId; readonly name: string }[];
   readonly status: () => Pick<StoreStatus, 'leader' | 'voters' | 'witnesses'>;
+  readonly wasRecovered?: () => boolean;
 }
 
 export interface ExaminationDependencies {
@@ -241,6 +244,7 @@ function zoneOf(
     voters,
     missingVoters: voters.filter((peer) => !isHere(peer)),
     hasLeader: leader !== undefined,
+    wasRecovered: register.wasRecovered?.() === true,
     nodeless: ofZone.map(({ peer }) => peer).filter((peer) => !nodes.includes(peer)),
   };
 }

@@ -1,5 +1,6 @@
 // The dependencies with which the doctor examines the cluster, for API requests and for alerts.
 
+import { epochOf, foundingEpoch } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExaminationDependencies } from '../../node/health/examination.ts';
@@ -35,7 +36,11 @@ export const examinationDependencies = (
   mesh,
   clock,
   view: objects.view,
-  register: { status: store.status, members: () => membersIn(store) },
+  register: {
+    status: store.status,
+    members: () => membersIn(store),
+    wasRecovered: () => epochOf(store.view) !== foundingEpoch,
+  },
   backup: () => backupProblemOf(store.view, clock.wallMs()),
   losses: () => lossesExceedingCapacity(objects.view, store.view, federation),
   federation: () =>

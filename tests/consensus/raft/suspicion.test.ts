@@ -27,6 +27,18 @@ function tickSuspecting(cluster: Cluster, ids: readonly number[], suspecting: re
   }
 }
 
+describe('a leader that loses its quorum', () => {
+  it('counts its time without contact from the loss, however long it has led', () => {
+    const cluster = ledBy1(1);
+    for (let ticks = 0; ticks < 20 * electionTicks; ticks++) tickSuspecting(cluster, [1, 2, 3], []);
+    cluster.isCut = () => true;
+    for (let ticks = 0; ticks < 3 * electionTicks; ticks++) tickSuspecting(cluster, [1], []);
+    const { role, ticksSinceContact } = cluster.replicas.get(1)!.raft!.status();
+    assert.notEqual(role, 'leader');
+    assert.ok(ticksSinceContact >= 3 * electionTicks && ticksSinceContact < 4 * electionTicks);
+  });
+});
+
 describe('a reluctant replica', () => {
   /** The first to lead after the leader was lost, when these are reluctant. */
   const heirOf = (seed: number, reluctant: readonly number[], alive: readonly number[]): number => {

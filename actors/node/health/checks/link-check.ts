@@ -18,7 +18,11 @@ interface Pair {
 }
 
 export const linkCheck: Check = (examination) => {
-  const findings = pairsOf(examination).flatMap((pair) => findingOf(examination, pair));
+  // A peer that is too slow to answer also misses dials, and has a finding of its own.
+  const slow = new Set(examination.silent.map(({ peer }) => peer));
+  const findings = pairsOf(examination)
+    .filter(({ one, other }) => !slow.has(one) && !slow.has(other))
+    .flatMap((pair) => findingOf(examination, pair));
   const omitted = examination.peers.filter((peer) => peer.omitted > 0);
   return [
     ...findings,

@@ -41,6 +41,16 @@ export const zoneCheck: Check = ({ zone, nameOf }) => {
       remedy: `start ${names(missingVoters.map(nameOf))}, or add a machine to take over as a voter`,
     });
   }
+  // One machine may be all that its owner wants, so this is no fault.
+  if (zone.wasRecovered === true && voters.length < 3) {
+    findings.push({
+      check: 'recovery',
+      severity: 'note',
+      peers: [],
+      sentence: `since its recovery the zone has ${voters.length} of the 3 voters that it needs to survive a lost machine`,
+      remedy: 'add machines, with a token from skein token create',
+    });
+  }
   return [
     ...findings,
     ...nodeless.map((peer): Finding => ({

@@ -189,6 +189,19 @@ describe('alerts', () => {
     );
   });
 
+  it('do not fire when a Deployment that has long been healthy is scaled up', async () => {
+    const { cluster, heard } = await watched(9, ['one', 'two']);
+    await cluster.create('Deployment', testDeployment('web', 1));
+    await cluster.run(15 * MINUTE);
+    const records = () => cluster.memory.view.range(alertsPrefix, alertsEnd).kvs.length;
+    await cluster.change('Deployment', 'web', (old) => ({
+      ...old,
+      spec: { ...old.spec!, replicas: 2 },
+    }));
+    await cluster.run(MINUTE);
+    assert.deepEqual([heard, records()], [[], 0]);
+  });
+
   it('quote the last log lines of a crashing container, without terminal control characters', async () => {
     const { cluster, heard } = await watched(5, ['one', 'two'], () => true);
     const nowMs = cluster.eye().simulated.clock.wallMs();

@@ -1,0 +1,174 @@
+// The diagnoser over the controllers of a simulated zone: chains of causes, their order, and what users may see.
+
+import assert from 'node:assert/strict';
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { mergeFindings } from '../../../../actors/objects/health/finding.ts';
+import type { FindingStatus } from '../../../../actors/objects/health/finding.ts';
+import { diagnoseObjects } from '../../../../actors/zone/health/diagnoser.ts';
+import type { DiagnosisQuery } from '../../../../actors/zone/health/diagnoser.ts';
+import { withChecks } from '../../../../actors/zone/health/doctor-findings.ts';
+import { closestTo } from '../../../../actors/zone/health/symptoms/spelling.ts';
+import { createCluster, testDeployment, testService } from '../replication/cluster.ts';
+import { testSources } from './sources.ts';
+
+const MINUTE = 60_000;
+
+async function openZone(seed: number) {
+  const isBroken = ({ metadata }: Pod): boolean => metadata!.name!.startsWith('broken');
+  const cluster = await createCluster(seed, ['one', 'two', 'three'], { isBroken });
+  const diagnose = async (query: Partial<DiagnosisQuery> = {}) => {
+    const { store, objects, simulated } = cluster.eye();
+    let found: Awaited<ReturnType<typeof diagnoseObjects>> | undefined;
+    const sources = testSources(store, objects.view, simulated.clock);
+    void diagnoseObjects(sources, { namespace: '', mayReadLogs: () => true, ...query }).then(
+      (all) => (found = all),
+    );
+    await cluster.until('it is diagnosed', () => found !== undefined);
+    return found!;
+  };
+  const deploy = (name: string, replicas: number, pod: object = {}, container: object = {}) => {
+    const deployment = testDeployment(name, replicas);
+    const { spec } = deployment.spec!.template;
+    Object.assign(spec!, pod, { containers: [{ ...spec!.containers[0], ...container }] });
+    return cluster.create('Deployment', deployment);
+  };
+  const outline = async (query?: Partial<DiagnosisQuery>): Promise<readonly string[]> =>
+    (await diagnose(query)).map(({ impact, rule, subject, affects }) =>
+      [impact, rule, subject.name, ...affects.map(({ kind, name }) => `${kind}/${name}`)].join(' '),
+    );
+  return { cluster, diagnose, deploy, outline };
+}
+
+describe('the diagnoser', () => {
+  it('finds nothing at any moment of scaling and of a rollout', async () => {
+    const { cluster, deploy, outline } = await openZone(1);
+    await deploy('web', 2);
+    await cluster.create('Service', testService('web'));
+    await cluster.run(15 * MINUTE);
+    for (const [replicas, version] of [
+      [5, 'v1'],
+      [5, 'v2'],
+      [1, 'v2'],
+    ] as const) {
+      await cluster.change('Deployment', 'web', (old) => ({
+        ...old,
+        spec: testDeployment('web', replicas, {}, version).spec!,
+      }));
+      for (let step = 0; step < 30; step++) {
+        assert.deepEqual(await outline(), []);
+        await cluster.run(100);
+      }
+    }
+  });
+
+  it('blames a lost machine for what is pinned to it, puts it first, and leaves other faults their own causes', async () => {
+    const { cluster, deploy, diagnose, outline } = await openZone(2);
+    await cluster.change('Node', 'three', (old) => ({
+      ...old,
+      metadata: { ...old.metadata, labels: { disk: 'ssd' } },
+    }));
+    await deploy('db', 1, { nodeSelector: { disk: 'ssd' } });
+    await cluster.create('Service', testService('db'));
+    const huge = { resources: { requests: { memory: '200Ti' } } };
+    await deploy('older', 1, {}, huge);
+    await cluster.run(15 * MINUTE);
+    cluster.setMember('three', 'dead');
+    await cluster.run(MINUTE);
+    assert.deepEqual(await outline(), [
+      'outage machine-lost three Deployment/db Service/db',
+      'outage no-room older',
+    ]);
+    await deploy('newer', 1, {}, huge);
+    await cluster.run(MINUTE);
+    assert.deepEqual(
+      await outline({ about: { kind: 'Deployment', namespace: 'default', name: 'newer' } }),
+      ['outage no-room newer'],
+    );
+    assert.deepEqual(await outline({ namespace: 'other' }), []);
+
+    const check = { severity: 'fault', peers: ['three'] } as const;
+    const listed = withChecks(await diagnose(), [
+      { ...check, check: 'answers', sentence: 'three is dead' },
+      { ...check, check: 'margin', sentence: 'no margin' },
+      { ...check, check: 'clocks', peers: ['one'], sentence: 'one is late' },
+    ]).map(({ status }) => status);
+    assert.deepEqual(
+      listed.map(({ rule }) => rule),
+      ['no-room', 'machine-lost', 'no-room', 'clocks'],
+    );
+    assert.equal(listed[1]!.affects.at(-1)!.text, 'No margin');
+  });
+
+  it('tells of a starting pod only if asked about it, and of a pod that stays unready in any case', async () => {
+    const { cluster, deploy, outline } = await openZone(3);
+    await deploy('broken', 2);
+    await cluster.create('Service', testService('broken'));
+    await cluster.run(10_000);
+    const about = { kind: 'Service', namespace: 'default', name: 'broken' };
+    const expected = ['outage too-few-pods broken Service/broken'];
+    assert.deepEqual(await outline(), []);
+    assert.deepEqual(await outline({ about, includesNormal: true }), expected);
+    await cluster.run(4 * MINUTE);
+    assert.deepEqual(await outline(), expected);
+  });
+
+  it('quotes log lines only to users who may read them', async () => {
+    const { cluster, diagnose } = await openZone(4);
+    const main = { name: 'main', image: '', imageID: '', ready: false, restartCount: 0 };
+    await cluster.create('Pod', {
+      metadata: { name: 'once', namespace: 'default', uid: 'once' },
+      spec: { nodeName: 'absent', containers: [{ name: 'main' }] },
+      status: {
+        phase: 'Failed',
+        containerStatuses: [{ ...main, state: { terminated: { exitCode: 3 } } }],
+      },
+    });
+    assert.equal((await diagnose())[0]!.evidence[0]!.lines[0], 'first');
+    assert.deepEqual((await diagnose({ mayReadLogs: () => false }))[0]!.evidence, []);
+  });
+
+  it('says that nothing serves an unknown URL', async () => {
+    const { outline } = await openZone(5);
+    assert.deepEqual(await outline({ about: new URL('https://absent.test/') }), [
+      'outage no-route absent.test',
+    ]);
+  });
+});
+
+describe('the findings of several zones', () => {
+  const finding = (name: string, impact: FindingStatus['impact'], rule = 'crashing') => ({
+    metadata: { name },
+    status: {
+      subject: { kind: 'Deployment', namespace: 'shop', name },
+      rule,
+      impact,
+      title: name,
+      evidence: [],
+      affects: [],
+      remedies: [],
+    },
+  });
+
+  it('are ordered as one list, in which a fault appears once', () => {
+    const [web, db, worse] = [
+      finding('web', 'risk'),
+      finding('db', 'degraded'),
+      finding('web', 'outage'),
+    ];
+    assert.deepEqual(mergeFindings([web, db, worse, finding('url', 'outage', 'no-route')]), [
+      worse,
+      db,
+    ]);
+  });
+});
+
+describe('a suggested name', () => {
+  it('differs by a typing error, and has no rival', () => {
+    const suggest = (wanted: string, ...names: string[]) =>
+      closestTo(wanted, names, (name) => name);
+    assert.deepEqual(
+      [suggest('webb', 'db', 'web'), suggest('cart', 'shop'), suggest('web3', 'web1', 'web2')],
+      ['web', undefined, undefined],
+    );
+  });
+});
