@@ -5,10 +5,10 @@ export type Route =
   /** `find` is the text of the filter field. */
   | { readonly page: 'workloads'; readonly find: string }
   /** The id of a workload is `NAMESPACE/KIND/NAME`. */
-  | { readonly page: 'workload'; readonly id: string }
+  | { readonly page: 'workload'; readonly id: string; readonly query: URLSearchParams }
   | { readonly page: 'logs'; readonly typed: string; readonly since: string }
   /** The YAML of one object, by its path in the API. */
-  | { readonly page: 'object'; readonly path: string }
+  | { readonly page: 'object'; readonly path: string; readonly query: URLSearchParams }
   | { readonly page: 'nowhere' };
 
 const PLURALS: Readonly<Record<string, string>> = {
@@ -17,8 +17,29 @@ const PLURALS: Readonly<Record<string, string>> = {
   DaemonSet: '/apis/apps/v1/daemonsets',
   ReplicaSet: '/apis/apps/v1/replicasets',
   Job: '/apis/batch/v1/jobs',
+  CronJob: '/apis/batch/v1/cronjobs',
   Pod: '/api/v1/pods',
   Node: '/api/v1/nodes',
+  Namespace: '/api/v1/namespaces',
+  Service: '/api/v1/services',
+  ConfigMap: '/api/v1/configmaps',
+  Secret: '/api/v1/secrets',
+  ServiceAccount: '/api/v1/serviceaccounts',
+  ResourceQuota: '/api/v1/resourcequotas',
+  LimitRange: '/api/v1/limitranges',
+  PersistentVolumeClaim: '/api/v1/persistentvolumeclaims',
+  PersistentVolume: '/api/v1/persistentvolumes',
+  StorageClass: '/apis/storage.k8s.io/v1/storageclasses',
+  Ingress: '/apis/networking.k8s.io/v1/ingresses',
+  NetworkPolicy: '/apis/networking.k8s.io/v1/networkpolicies',
+  Gateway: '/apis/gateway.networking.k8s.io/v1/gateways',
+  HTTPRoute: '/apis/gateway.networking.k8s.io/v1/httproutes',
+  GRPCRoute: '/apis/gateway.networking.k8s.io/v1/grpcroutes',
+  HorizontalPodAutoscaler: '/apis/autoscaling/v2/horizontalpodautoscalers',
+  PodDisruptionBudget: '/apis/policy/v1/poddisruptionbudgets',
+  Zone: '/apis/skein.dev/v1/zones',
+  Placement: '/apis/skein.dev/v1/placements',
+  AlertReceiver: '/apis/skein.dev/v1/alertreceivers',
 };
 
 /** The default time range of a log search. */
@@ -44,9 +65,10 @@ export function parseRoute(hash: string): Route {
     return { page: 'logs', typed: asked.get('find') ?? '', since: asked.get('since') ?? SINCE };
   }
   const id = /^\/workloads\/([\w.-]+\/[A-Z]\w*\/[\w.:-]+)$/.exec(pathname)?.[1];
-  if (id !== undefined) return { page: 'workload', id };
-  const object = /^\/object(\/apis?\/[\w./%:-]+)$/.exec(path)?.[1];
-  return object === undefined ? { page: 'nowhere' } : { page: 'object', path: object };
+  if (id !== undefined) return { page: 'workload', id, query: asked };
+  const object = /^\/object(\/apis?\/[\w./%:-]+)$/.exec(pathname)?.[1];
+  if (object === undefined) return { page: 'nowhere' };
+  return { page: 'object', path: object, query: asked };
 }
 
 /** The link to the page with an object's YAML. */

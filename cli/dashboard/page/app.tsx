@@ -40,11 +40,11 @@ function Page({ cluster }: { cluster: Cluster }): VNode {
     case 'workloads':
       return <WorkloadsPage cluster={cluster} find={shown.find} />;
     case 'workload':
-      return <WorkloadPage key={shown.id} cluster={cluster} id={shown.id} />;
+      return <WorkloadPage key={shown.id} cluster={cluster} id={shown.id} query={shown.query} />;
     case 'logs':
       return <LogsPage typed={shown.typed} since={shown.since} />;
     case 'object':
-      return <ObjectPage path={shown.path} />;
+      return <ObjectPage path={shown.path} query={shown.query} />;
     case 'nowhere':
       return (
         <section>

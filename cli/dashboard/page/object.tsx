@@ -14,7 +14,7 @@ function lineFor(path: string): string {
   return `skein get ${plural} ${name}${where} -o yaml`;
 }
 
-export function ObjectPage({ path }: { path: string }): VNode {
+export function ObjectPage({ path }: { path: string; query: URLSearchParams }): VNode {
   const [text, setText] = useState<string | undefined>(undefined);
   const [failure, setFailure] = useState('');
   useEffect(() => {

@@ -71,7 +71,14 @@ function Events({ events, nowMs }: { events: readonly ShownEvent[]; nowMs: numbe
   );
 }
 
-export function WorkloadPage({ cluster, id }: { cluster: Cluster; id: string }): VNode {
+export function WorkloadPage({
+  cluster,
+  id,
+}: {
+  cluster: Cluster;
+  id: string;
+  query: URLSearchParams;
+}): VNode {
   const nowMs = cluster.nowMs.value;
   const workload = cluster.workloads.value.find((one) => one.id === id);
   const [namespace = '', kind = '', name = ''] = id.split('/');
