@@ -2,7 +2,7 @@
 // than the whole rest of its start.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { DESCRIPTIONS_PACKAGE, formatDescriptions } from './api-descriptions.mjs';
@@ -220,22 +220,32 @@ await build({
   },
 });
 
-// The dashboard, which a browser loads from /ui/.
+// The dashboard, which a browser loads from /ui/. Each `import()` becomes a chunk that is loaded on demand.
 const page = join('cli', 'dashboard', 'page');
 const dashboard = join(outdir, 'dashboard');
 const { metafile: ofPage } = await build({
   ...shape,
   outdir: dashboard,
-  entryPoints: ['main.tsx', 'page.css'].map((name) => ({ in: join(page, name), out: 'page' })),
+  entryPoints: [
+    ...['main.tsx', 'page.css'].map((name) => ({ in: join(page, name), out: 'page' })),
+    { in: join(page, 'application', 'application.css'), out: 'application' },
+  ],
+  splitting: true,
+  // `skein dashboard` of release 0.2.0 passes on only file names without hyphens.
+  chunkNames: 'chunk_[hash]',
   platform: 'browser',
   target: 'es2022',
   minify: true,
   sourcemap: false,
   legalComments: 'none',
 });
-for (const name of ['page.html', 'icon.svg']) {
-  copyFileSync(join(page, name), join(dashboard, name));
-}
+copyFileSync(join(page, 'icon.svg'), join(dashboard, 'icon.svg'));
+// The chunks that the first page shares with others are preloaded, which saves a round trip.
+const preloads = ofPage.outputs['dist/program/dashboard/page.js'].imports
+  .filter(({ kind }) => kind === 'import-statement')
+  .map(({ path }) => `  <link rel="modulepreload" href="${basename(path)}" />\n  `);
+const html = readFileSync(join(page, 'page.html'), 'utf8');
+writeFileSync(join(dashboard, 'page.html'), html.replace('</head>', `${preloads.join('')}</head>`));
 
 const { DEFINITIONS } = await import('../dist/actors/kinds/schema/schema.generated.js');
 writeFileSync(join(outdir, 'descriptions.json'), formatDescriptions(Object.keys(DEFINITIONS)));

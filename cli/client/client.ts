@@ -22,6 +22,8 @@ export interface Request {
   /** The path with its query. */
   readonly path: string;
   readonly body?: unknown;
+  /** A body that is sent as it is, instead of `body` as JSON. */
+  readonly text?: string;
   readonly contentType?: string;
   readonly accept?: string;
   readonly timeoutMs?: number;
@@ -101,10 +103,9 @@ function send(
   hasNext: boolean,
   signal?: AbortSignal,
 ): Promise<IncomingMessage> {
-  const body =
-    request.body === undefined
-      ? undefined
-      : Buffer.from(withInt64Bounds(JSON.stringify(request.body)));
+  const text =
+    request.body === undefined ? request.text : withInt64Bounds(JSON.stringify(request.body));
+  const body = text === undefined ? undefined : Buffer.from(text);
   return new Promise((resolve, reject) => {
     let connected = false;
     const fail = (message: string, cause?: unknown): void => {

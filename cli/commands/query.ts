@@ -5,6 +5,7 @@ import type { Command, Invocation } from '../shell/command.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { seriesRows, type FoundSeries, type Span } from '../metrics/found-series.ts';
+import { unitOfQuery } from '../metrics/query-unit.ts';
 import { formatTable } from '../output/table.ts';
 import { withQuery } from '../client/watch.ts';
 
@@ -97,7 +98,7 @@ export const queryCommand: Command = {
     else if (!isSeries(result)) terminal.out(`${result[1]}\n`);
     else if (result.length === 0) terminal.err('No matching series.\n');
     else {
-      const rows = seriesRows(result, format === 'wide', span);
+      const rows = seriesRows(result, format === 'wide', span, unitOfQuery(text));
       terminal.out(formatTable(args.isSet('no-headers') === true ? rows.slice(1) : rows));
     }
   },

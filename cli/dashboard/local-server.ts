@@ -3,7 +3,7 @@
 //   link with a one-time code --redeemed by the page--> token --in each request--> the first peer that answers
 //
 // Browsers open six connections at most to a server without TLS, and a page has more watches than that. So long-running
-// responses are sent over WebSockets, which have no such limit.
+// responses are sent over WebSockets, which have no such limit. The terminal's WebSocket is relayed to a peer's.
 
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
@@ -15,13 +15,14 @@ import { WebSocketServer } from 'ws';
 import type { WebSocket } from 'ws';
 import type { Client, Request } from '../client/client.ts';
 import { asFailure, refused } from '../shell/failure.ts';
+import { EXEC_PROTOCOL, relayExec } from './application/exec-relay.ts';
 
 const HOST = '127.0.0.1';
 const ROOT = '/ui/';
 /** Matches the page's files. `/ui/../api` does not match: it is an API path, which requires the token. */
 const FILE = /^\/ui\/(?:\w+\.\w+)?$/;
 const NONCE_BYTES = 24;
-const BODY_LIMIT_BYTES = 1024 * 1024;
+const BODY_LIMIT_BYTES = 3 * 1024 * 1024;
 /** The timeout for a peer to begin its response. The doctor queries all machines first. */
 const RESPONSE_TIMEOUT_MS = 60_000;
 /** A stream that a peer refused closes with this code plus the HTTP status. */
@@ -31,6 +32,8 @@ const BROKEN = 1_011;
 /** The WebSocket subprotocol that is spoken, and the prefix of a second subprotocol that only carries the token. */
 const SPOKEN = 'skein.lines';
 const TOKEN_PREFIX = 'skein.token.';
+/** The terminal passes the token as it does to a peer. */
+const BEARER_PREFIX = 'base64url.bearer.authorization.k8s.io.';
 
 /** The response headers that the page needs. */
 const PASSED_HEADERS = [
@@ -85,7 +88,7 @@ async function requestOf(message: IncomingMessage): Promise<Request> {
     timeoutMs: RESPONSE_TIMEOUT_MS,
     ...(accept !== undefined && { accept }),
     ...(contentType !== undefined && { contentType }),
-    ...(text !== '' && { body: JSON.parse(text) as unknown }),
+    ...(text !== '' && { text }),
   };
 }
 
@@ -125,11 +128,20 @@ async function tell(socket: WebSocket, client: Client, message: IncomingMessage)
   }
 }
 
+function tokenIn(offers: readonly string[]): string {
+  const after = (prefix: string): string | undefined =>
+    offers.find((one) => one.startsWith(prefix))?.slice(prefix.length);
+  return after(TOKEN_PREFIX) ?? Buffer.from(after(BEARER_PREFIX) ?? '', 'base64url').toString();
+}
+
 /** Starts the server. With port 0 the system chooses one. */
 export async function startLocalServer(client: Client, wantedPort: number): Promise<LocalServer> {
   const token = newNonce();
   const nonces = new Set<string>();
-  const sockets = new WebSocketServer({ noServer: true, handleProtocols: () => SPOKEN });
+  const sockets = new WebSocketServer({
+    noServer: true,
+    handleProtocols: (offers) => (offers.has(EXEC_PROTOCOL) ? EXEC_PROTOCOL : SPOKEN),
+  });
   const server = createServer();
   const port = await listen(server, wantedPort);
   /** Prevents DNS rebinding: under another host name, a foreign page would have the same origin as this server. */
@@ -173,12 +185,17 @@ export async function startLocalServer(client: Client, wantedPort: number): Prom
   server.on('upgrade', (message: IncomingMessage, socket: Duplex, head: Buffer) => {
     socket.on('error', () => socket.destroy());
     const offers = (message.headers['sec-websocket-protocol'] ?? '').split(/, */);
-    const given = offers.find((one) => one.startsWith(TOKEN_PREFIX)) ?? '';
-    if (!isMeant(message) || !isSame(given.slice(TOKEN_PREFIX.length), token)) {
-      socket.end('HTTP/1.1 401 Unauthorized\r\nConnection: close\r\n\r\n');
+    const { host, origin = `http://${host}` } = message.headers;
+    const isAllowed = isMeant(message) && isSame(tokenIn(offers), token);
+    if (!isAllowed || origin !== `http://${host}`) {
+      const status = isAllowed ? '403 Forbidden' : '401 Unauthorized';
+      socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\n\r\n`);
       return;
     }
-    sockets.handleUpgrade(message, socket, head, (opened) => void tell(opened, client, message));
+    sockets.handleUpgrade(message, socket, head, (opened) => {
+      if (opened.protocol === SPOKEN) void tell(opened, client, message);
+      else relayExec(opened, client.peer(), message.url ?? '/');
+    });
   });
 
   return {

@@ -19,6 +19,8 @@ export interface Usage {
 
 /** The response of Prometheus' API to a range query. */
 export interface RangeAnswer {
+  /** Names the peers and zones whose series are missing. */
+  readonly warnings?: readonly string[];
   readonly data?: {
     readonly result?: readonly {
       readonly metric: Readonly<Record<string, string>>;

@@ -32,3 +32,13 @@ export function bytesText(bytes: number): string {
   const [size, unit] = bytes < 1e9 ? [bytes / 1e6, 'MB'] : [bytes / 1e9, 'GB'];
   return `${size.toFixed(1)} ${unit}`;
 }
+
+const BINARY_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const;
+
+/** A size in the units of Kubernetes' requests and limits, with three significant digits: `43.2 MiB`. */
+export function binaryBytesText(bytes: number): string {
+  const power = Math.floor(Math.log2(Math.max(1, Math.abs(bytes))) / 10);
+  const at = Math.min(power, BINARY_UNITS.length - 1);
+  const size = bytes / 1_024 ** at;
+  return `${Math.abs(size) < 100 ? Number(size.toPrecision(3)) : Math.round(size)} ${BINARY_UNITS[at]}`;
+}

@@ -11,8 +11,9 @@ export const ZONES_HEADER = 'skein-zones';
 /** `all` covers everything in every zone. `spread` covers this zone, and its spread namespaces in the other zones. */
 export type ZoneScope = 'all' | 'spread';
 
-export function scopeOf({ headers, kubeletOf }: ApiRequest): ZoneScope | undefined {
-  const scope = headers[ZONES_HEADER];
+export function scopeOf({ headers, query, kubeletOf }: ApiRequest): ZoneScope | undefined {
+  // A browser cannot set headers on a WebSocket.
+  const scope = headers[ZONES_HEADER] ?? (headers['upgrade'] && query.get(ZONES_HEADER));
   return kubeletOf === undefined && (scope === 'all' || scope === 'spread') ? scope : undefined;
 }
 

@@ -9,12 +9,15 @@ import { text } from '../request/api-request.ts';
 const ROOT = '/ui/';
 const FOLDER = 'dist/program/dashboard';
 
-/** The dashboard's files, by their names below /ui/. */
-const FILES: Readonly<Record<string, { readonly name: string; readonly type: string }>> = {
-  '': { name: 'page.html', type: 'text/html; charset=utf-8' },
-  'page.js': { name: 'page.js', type: 'text/javascript; charset=utf-8' },
-  'page.css': { name: 'page.css', type: 'text/css; charset=utf-8' },
-  'icon.svg': { name: 'icon.svg', type: 'image/svg+xml' },
+const PAGE = 'page.html';
+/** The names of the other files below /ui/. The build chooses the names of the scripts that are loaded on demand. */
+const ASSET = /^\w+\.(?:js|css|svg)$/;
+
+const TYPES: Readonly<Record<string, string>> = {
+  html: 'text/html; charset=utf-8',
+  js: 'text/javascript; charset=utf-8',
+  css: 'text/css; charset=utf-8',
+  svg: 'image/svg+xml',
 };
 
 /**
@@ -66,16 +69,16 @@ export function createDashboardPages(read: (name: string) => string): DashboardP
     if (path === '/ui' || (path === '/' && isPerson)) return text('', 307, { location: ROOT });
     if (!path.startsWith(ROOT)) return undefined;
     if (method !== 'GET' && method !== 'HEAD') return text('only GET is allowed here\n', 405);
-    const name = path.slice(ROOT.length);
-    const file = Object.hasOwn(FILES, name) ? FILES[name] : undefined;
-    if (file === undefined) return text(`the dashboard is at ${ROOT}\n`, 404);
+    const name = path === ROOT ? PAGE : path.slice(ROOT.length);
+    const missing = text(`the dashboard is at ${ROOT}\n`, 404);
+    if (path !== ROOT && !ASSET.test(name)) return missing;
     let found: Kept;
     try {
-      found = cache.get(file.name) ?? load(file.name);
+      found = cache.get(name) ?? load(name);
     } catch {
-      return text('the dashboard is not built: npm run build\n', 404);
+      return path === ROOT ? text('the dashboard is not built: npm run build\n', 404) : missing;
     }
-    const common = { ...HEADERS, 'content-type': file.type, etag: found.tag };
+    const common = { ...HEADERS, 'content-type': TYPES[name.split('.')[1]!]!, etag: found.tag };
     if (headers['if-none-match'] === found.tag) return text('', 304, common);
     const isPacked = /\bgzip\b/.test(headers['accept-encoding'] ?? '');
     return {

@@ -3,6 +3,7 @@
 import type { Result } from '../../../runtime/index.ts';
 import type { HostResolver } from './external-hosts.ts';
 import type { ProxySite } from './proxy-site.ts';
+import type { TrafficTotals } from './proxy-traffic.ts';
 
 export interface HttpProxy {
   /**
@@ -16,6 +17,8 @@ export interface HttpProxy {
   readonly resolver?: HostResolver;
   /** The uid of the proxy's worker processes, if they have a user of their own. */
   readonly workerUid?: () => number | undefined;
+  /** The requests of each Service since this peer started. Never fails: without an answer, the totals stay the same. */
+  readonly traffic?: () => Promise<TrafficTotals>;
   /** Calls back when the proxy exits unexpectedly. Returns a function that unsubscribes. */
   readonly onEnd: (ended: () => void) => () => void;
   /** Stops the proxy if it is running. Requests in flight are completed. */

@@ -9,6 +9,7 @@ import { digest, mapFile, pemFile, quoted } from './proxy-text.ts';
 import { certificateFile, parseSiteName } from './proxy-site.ts';
 import type { ProxyServer } from './proxy-site.ts';
 import { isStreamListener, STREAM_DEFAULTS, streamParts, webSocket } from './proxy-streams.ts';
+import { LATENCY_MAP, LATENCY_MAP_TEXT, LATENCY_RULES, LATENCY_TABLE } from './proxy-traffic.ts';
 import { hasExact, MAPS, slotName } from './proxy-update.ts';
 import type { LoadedSection, LoadedSite } from './proxy-update.ts';
 
@@ -83,6 +84,7 @@ export function filesOf(
       (pem) => [pemFile(pem), pem] as const,
     ),
     [SCRIPT_FILE, SCRIPT],
+    [LATENCY_MAP, LATENCY_MAP_TEXT],
     ...doors
       .filter(({ type }) => type === 'https' || type === 'tls')
       .map(({ port }) => [certificateList(port), listAt(port)] as const),
@@ -154,6 +156,7 @@ function configuration(site: LoadedSite, environment: ProxyEnvironment): readonl
           '  use_backend %[var(txn.section)]',
         ]
       : []),
+    ...LATENCY_TABLE,
     'backend nothing',
     '  http-request return status 404 content-type text/plain string "Nothing is served at this address.\\n"',
     ...site.sections.filter(({ isStream }) => isStream !== true).flatMap(sectionText),
@@ -312,6 +315,7 @@ function frontend(site: LoadedSite, environment: ProxyEnvironment): readonly str
     ...doors.flatMap((listener) => httpListener(listener, site, environment)),
     ...(hasSelf ? [self] : []),
     ...connectionLines(site.options),
+    ...LATENCY_RULES,
     // Paths with dot segments resolve to a different path than the one that selects the route.
     String.raw`http-request deny deny_status 400 if { path -m sub /. %2e %2E } { path,url_dec -m reg (^|/)\.\.?(/|$) }`,
     // Letters and digits never need percent-encoding, so this may be an attempt to bypass a protected route.

@@ -21,6 +21,7 @@ import type { Rejection } from '../../objects/ingress/rejections.ts';
 import { LOOP_LINES, userlistLines } from './access-lines.ts';
 import { choiceLines, patternsOf, sectionLines, serverWords } from './proxy-lines.ts';
 import { digest } from './proxy-text.ts';
+import { countedServiceOf } from './proxy-traffic.ts';
 import type { ProxyStream } from './proxy-streams.ts';
 
 /** A backend server. */
@@ -35,6 +36,8 @@ export interface ProxyServer {
 export interface ProxySection {
   readonly name: string;
   readonly lines: readonly string[];
+  /** `NAMESPACE/SERVICE` in the request metrics; absent if the section's requests are not counted. */
+  readonly service?: string;
   /** Whether the backend carries TCP streams rather than HTTP requests. */
   readonly isStream?: boolean;
   /** The options after each server's address. */
@@ -123,7 +126,11 @@ export function siteOf(
     const authSection = auth && sectionOf(auth);
     if (!sections.has(name)) {
       const served = isClosed ? { owner, backends: [], settings: { answer: 503 } } : route;
-      sections.set(name, wantedSection(name, served, authSection));
+      const service = countedServiceOf(backends);
+      sections.set(name, {
+        ...wantedSection(name, served, authSection),
+        ...(service && { service }),
+      });
     }
     return name;
   };

@@ -47,8 +47,9 @@ export function updateOf(running: LoadedSite | undefined, site: ProxySite): Prox
   };
   if (running === undefined || !isSame(frameOf(running), frameOf(site))) return fresh;
   const wanted = new Map(site.sections.map((section) => [section.name, section]));
-  const known = new Set(running.sections.map(({ name }) => name));
-  if (site.sections.some(({ name }) => !known.has(name))) return fresh;
+  // The sections of a proxy that release 0.2.0 started name no Service, and the proxy lacks the rules for metrics.
+  const known = new Set(running.sections.map(({ name, service }) => `${name} ${service}`));
+  if (site.sections.some(({ name, service }) => !known.has(`${name} ${service}`))) return fresh;
   const sections: LoadedSection[] = [];
   const commands: ProxyCommand[] = [];
   const ends: ProxyCommand[] = [];

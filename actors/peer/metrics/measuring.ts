@@ -4,6 +4,7 @@
 import type { Mesh } from '../../../mesh/index.ts';
 import { createSingleFlight, wait } from '../../../runtime/index.ts';
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
+import { trafficSeries } from '../../node/ingress/proxy-traffic.ts';
 import { createCollector } from '../../node/metrics/collector.ts';
 import type { Collector } from '../../node/metrics/collector.ts';
 import { metricsActor } from '../../node/metrics/metrics-actor.ts';
@@ -100,7 +101,7 @@ function keepSeries(
   node: string,
   ports: PeerPorts,
   { system, mesh, store, objects }: OpenedParts,
-  { driver, volumes }: NodeParts,
+  { driver, volumes, proxy }: NodeParts,
   printPeer: () => string,
 ): StoredSeries | undefined {
   const { clock, metrics } = ports;
@@ -114,6 +115,7 @@ function keepSeries(
   if (metrics === undefined) return undefined;
   const { view } = objects;
   const series = lazyStore(metrics, ports);
+  const traffic = proxy?.traffic;
   const collector = createCollector({
     store: series.get,
     readOwn: createOwnExports({
@@ -121,6 +123,8 @@ function keepSeries(
       view,
       readMachine,
       readContainers: driver.usage,
+      readPodNetworks: driver.networkUsage,
+      measureIngress: traffic && (async () => trafficSeries(await traffic())),
       measureMachine: metrics.measureMachine,
       measureClaims: metrics.measureClaims,
       claimsInUse: volumes.claimsInUse,

@@ -15,6 +15,7 @@ import {
   undoAction,
   versionOf,
 } from '../actions.ts';
+import { revisionsPath } from '../application/revisions.ts';
 import type { Workload } from '../workloads.ts';
 import { ask } from './ask.ts';
 import { may } from './cluster.ts';
@@ -54,8 +55,7 @@ async function revisionBefore({
   namespace,
   controller,
 }: Workload): Promise<Revision | undefined> {
-  const plural = kind === 'Deployment' ? 'replicasets' : 'controllerrevisions';
-  const path = `/apis/apps/v1/namespaces/${namespace}/${plural}`;
+  const path = revisionsPath(kind, namespace)!;
   const { items } = await ask<{ readonly items: readonly Kept[] }>(path);
   const revisions = readRevisions(items, controller?.metadata?.uid);
   const now = presentRevision(controller ?? {}, revisions);

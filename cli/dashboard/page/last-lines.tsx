@@ -1,14 +1,18 @@
 // The tail of a pod's log, followed live.
 
 import type { VNode } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { plainText } from '../plain-text.ts';
-import type { SeenPod } from '../workloads.ts';
+import { logsLink } from '../route.ts';
+import type { Workload } from '../workloads.ts';
+import type { ChosenContainer } from './application/container-choice.tsx';
+import { chooseContainer, ContainerChoice } from './application/container-choice.tsx';
 import { linesOf } from './ask.ts';
 import { Command } from './parts.tsx';
 
-const LINES_LIMIT = 200;
-const TAIL = 50;
+const LINES_LIMIT = 1_000;
+const TAIL = 200;
+const END_MARGIN_PX = 24;
 /** Lines that arrive within this time are rendered together. */
 const GATHER_MS = 100;
 
@@ -17,7 +21,8 @@ interface Said {
   readonly trouble?: string;
 }
 
-function useLines(path: string): Said {
+/** Reads the log again when `run` changes, since the log of a container ends with it. */
+function useLines(path: string, run: string): Said {
   const [output, setOutput] = useState<Said>({ lines: [] });
   useEffect(() => {
     const left = new AbortController();
@@ -41,70 +46,83 @@ function useLines(path: string): Said {
       left.abort();
       clearTimeout(timer);
     };
-  }, [path]);
+  }, [path, run]);
   return output;
 }
 
 interface Props {
-  readonly namespace: string;
-  readonly pods: readonly SeenPod[];
-  /** The link to the log search over all pods of the workload, deleted ones too. */
-  readonly all: string;
+  readonly workload: Workload;
+  readonly query: URLSearchParams;
 }
 
 /** Shows the least healthy pod, unless the user chooses another. */
-export function LastLines({ namespace, pods, all }: Props): VNode | null {
-  const placed = pods.filter(({ pod }) => (pod.spec?.nodeName ?? '') !== '');
-  const [chosen, choose] = useState('');
-  const shown = placed.find(({ name }) => name === chosen) ?? placed[0];
-  return shown === undefined ? null : (
+export function LastLines({ workload, query }: Props): VNode {
+  const { namespace, kind, name } = workload;
+  const pods = workload.pods.filter(({ pod }) => (pod.spec?.nodeName ?? '') !== '');
+  const chosen = chooseContainer(pods, query);
+  const all = `namespace:${namespace} ${kind === 'Pod' ? 'pod:' : `${kind.toLowerCase()}/`}${name}`;
+  return (
     <section aria-labelledby="lines">
-      <div class="title">
+      <div class="app-heading">
         <h2 id="lines">Last lines</h2>
-        {placed.length > 1 && (
-          <select
-            aria-label="Pod"
-            value={shown.name}
-            onChange={({ currentTarget }) => choose(currentTarget.value)}
-          >
-            {placed.map(({ name }) => (
-              <option key={name}>{name}</option>
-            ))}
-          </select>
-        )}
+        {chosen && <ContainerChoice pods={pods} chosen={chosen} query={query} />}
       </div>
-      <PodLines key={shown.name} namespace={namespace} pod={shown} />
+      {chosen === undefined ? (
+        <p class="soft">No pod is on a machine now.</p>
+      ) : (
+        <PodLines key={chosen.target} namespace={namespace} chosen={chosen} />
+      )}
       <p class="more">
-        <a href={all}>Logs of all its pods, including deleted ones</a>
+        <a href={logsLink(all)}>Search the logs of all its pods, including deleted ones</a>
       </p>
     </section>
   );
 }
 
-function PodLines({ namespace, pod }: { namespace: string; pod: SeenPod }): VNode {
+function PodLines({ namespace, chosen }: { namespace: string; chosen: ChosenContainer }): VNode {
+  const { pod, container, target } = chosen;
+  const { containerStatuses = [], initContainerStatuses = [] } = pod.pod.status ?? {};
+  const status = [...containerStatuses, ...initContainerStatuses].find(
+    ({ name }) => name === container,
+  );
   // The output before a crash is in the log of the previous container.
-  const isCrashing = pod.state.cause === 'crash' || pod.state.cause === 'memory';
-  const container = pod.pod.spec?.containers?.[0]?.name ?? '';
-  const which = isCrashing ? 'previous=true' : 'follow=true';
+  const isPrevious =
+    status?.state?.waiting !== undefined && status.lastState?.terminated !== undefined;
+  const which = isPrevious ? 'previous=true' : 'follow=true';
   const log = `/api/v1/namespaces/${namespace}/pods/${pod.name}/log`;
   const path = `${log}?container=${container}&tailLines=${TAIL}&${which}`;
-  const { lines, trouble } = useLines(path);
+  const run = `${status?.restartCount} ${status?.state?.waiting === undefined}`;
+  const { lines, trouble } = useLines(path, run);
   const box = useRef<HTMLPreElement>(null);
-  useEffect(() => {
-    const { current } = box;
-    if (current !== null) current.scrollTop = current.scrollHeight;
+  /** New lines scroll into view, unless the user has scrolled up. */
+  const isAtEnd = useRef(true);
+  const onScroll = (): void => {
+    const { scrollTop, scrollHeight, clientHeight } = box.current!;
+    isAtEnd.current = scrollHeight - scrollTop - clientHeight < END_MARGIN_PX;
+  };
+  useLayoutEffect(() => {
+    if (box.current !== null && isAtEnd.current) box.current.scrollTop = box.current.scrollHeight;
   }, [lines]);
-  const where = namespace === 'default' ? '' : ` -n ${namespace}`;
   return (
     <>
+      {isPrevious && (
+        <p class="soft">The container has exited. These lines are from its last run.</p>
+      )}
       {lines.length === 0 ? (
         <p class="soft">{trouble ?? 'No log output yet.'}</p>
       ) : (
-        <pre ref={box} class="lines" tabIndex={0} role="log" aria-label={`Log of ${pod.name}`}>
+        <pre
+          ref={box}
+          class="lines"
+          tabIndex={0}
+          role="log"
+          aria-label={`Log of ${pod.name}`}
+          onScroll={onScroll}
+        >
           {lines.join('\n')}
         </pre>
       )}
-      <Command line={`skein logs ${pod.name}${where} ${isCrashing ? '--previous' : '-f'}`} />
+      <Command line={`skein logs ${target} ${isPrevious ? '--previous' : '-f'}`} />
     </>
   );
 }

@@ -5,13 +5,15 @@ import { eventsAbout } from '../../../cli/dashboard/events.ts';
 import type { ClusterEvent, Pod } from '../../../cli/dashboard/objects.ts';
 import { workloadsOf } from '../../../cli/dashboard/workloads.ts';
 
+const ownerReferences = [{ kind: 'StatefulSet', name: 'web', uid: '', controller: true }];
+
 describe('the events of a workload', () => {
   it('are those of its pods and their owners, the newest first, without duplicates', () => {
     const pod = (name: string): Pod => ({
       metadata: {
         name,
         namespace: 'shop',
-        ownerReferences: [{ kind: 'StatefulSet', name: 'web', uid: '', controller: true }],
+        ownerReferences,
       },
     });
     const pods = [pod('web-0'), pod('web-1')];
@@ -35,5 +37,23 @@ describe('the events of a workload', () => {
         ['Created', 1, '01Z'],
       ],
     );
+  });
+
+  it('are reworded so that the same step of several pods is one line, without routine steps', () => {
+    const pods = ['a', 'b'].map((name) => ({
+      metadata: { name, namespace: 'shop', ownerReferences },
+    }));
+    const [web] = workloadsOf({ pods, controllers: {} }, 0);
+    const events = pods.flatMap(({ metadata: { name } }) =>
+      [
+        `Successfully pulled image "web:1" in 1.${name}s`,
+        'Created container: main',
+        `Marking for deletion Pod shop/${name}: it may not stay on node peer-1`,
+      ].map((message) => ({ message, involvedObject: { kind: 'Pod', name, namespace: 'shop' } })),
+    );
+    const shown = eventsAbout(web!, events).map(
+      ({ message, pods: of }) => `${message}: ${of.length}`,
+    );
+    deepEqual(shown.sort(), ['Evicted from peer-1: 2', 'Pulled `web:1`: 2']);
   });
 });

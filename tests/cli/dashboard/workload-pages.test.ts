@@ -115,6 +115,10 @@ describe('the pages of workloads', function () {
     await page.keyboard.press('ArrowDown');
     await page.keyboard.press('Enter');
     await page.getByRole('heading', { level: 1, name: 'cart' }).waitFor();
+    await page
+      .getByRole('navigation', { name: 'cart' })
+      .getByRole('link', { name: 'Logs' })
+      .click();
     await page.getByText('ready to serve\nred').waitFor();
 
     const scale = async (): Promise<void> => {
@@ -185,11 +189,11 @@ describe('the pages of workloads', function () {
       subjects: [{ apiGroup: 'rbac.authorization.k8s.io', kind: 'User', name: 'bob' }],
     });
     const { page } = await openPage(browser, cluster.nowMs);
-    // Whether all may be listed, and for each of the three rights.
-    let reviews = 4;
+    // One review for each of the three rights on the Deployment.
+    let reviews = 3;
     const reviewed = new Promise<void>((resolve) => {
       page.on('response', (answer) => {
-        if (answer.url().endsWith('selfsubjectaccessreviews') && --reviews === 0) resolve();
+        if (answer.request().postData()?.includes('"deployments"') && --reviews === 0) resolve();
       });
     });
     await signIn(page, cluster.server, 'bob', '#/workloads/shop/Deployment/web');

@@ -28,6 +28,7 @@ import { createPodFences } from './pod-fences.ts';
 import { createPodCgroups } from './pod-groups.ts';
 import { createPodSandboxes } from './pod-sandboxes.ts';
 import { readUsage } from './engine-usage.ts';
+import { createPodTrafficReader } from './pod-traffic.ts';
 import { podLogDirectory } from './sandbox-config.ts';
 import { createEngineRegistries } from './engine-registries.ts';
 import { provideSandboxImage } from './sandbox-image.ts';
@@ -177,6 +178,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     },
     freeze: freezeContainers,
     usage: () => readUsage(client, owner),
+    networkUsage: createPodTrafficReader(client, table),
     diskUsage: async (uid) => {
       const [held] = table.sandboxes.of(uid);
       if (held === undefined) return 0;

@@ -98,6 +98,13 @@ export interface ContainerUsage {
   readonly pids?: number;
 }
 
+/** The bytes that have passed a pod's network interface since its sandbox started. */
+export interface PodNetworkUsage {
+  readonly podUid: string;
+  readonly receivedBytes: number;
+  readonly transmittedBytes: number;
+}
+
 /** A process that listens on all addresses of the machine, and not only on its pod's own. */
 export interface WildcardListener {
   readonly podUid: string;
@@ -198,6 +205,8 @@ export interface ContainerDriver {
   ) => Promise<{ readonly thaw: () => Promise<void> }>;
   /** The resource usage of all running containers. */
   readonly usage: () => Promise<readonly ContainerUsage[]>;
+  /** The traffic of the pods that have a network of their own. Absent if no pod has one. */
+  readonly networkUsage?: () => Promise<readonly PodNetworkUsage[]>;
   /**
    * The bytes that the pod has written outside of its volumes and that `usage` does not include: logs, and a directory
    * that its containers share. May take long.

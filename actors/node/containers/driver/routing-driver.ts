@@ -66,6 +66,7 @@ export function createRoutingDriver(
     attach: (id, stdin) => owner((driver) => driver.attach(id, stdin)),
     ...(engine.connect === undefined ? {} : { connect: engine.connect }),
     ...(engine.freeze === undefined ? {} : { freeze: engine.freeze }),
+    ...(engine.networkUsage === undefined ? {} : { networkUsage: engine.networkUsage }),
     usage: async () => (await Promise.all([processes.usage(), engine.usage()])).flat(),
     diskUsage: async (podUid) => {
       const used = [processes, engine].map(

@@ -34,6 +34,7 @@ import {
 } from './haproxy-program.ts';
 import { command, masterAt, watchEnd } from './proxy-console.ts';
 import type { ProxyMaster } from './proxy-console.ts';
+import { createTrafficMeter } from './traffic-meter.ts';
 
 const MASTER_SOCKET = 'master.sock';
 const PID_FILE = 'haproxy.pid';
@@ -64,6 +65,7 @@ interface Running {
 export function createHaproxy(options: HaproxyOptions): HttpProxy {
   const { directory, clock } = options;
   const at = (name: string): string => join(directory, name);
+  const meter = createTrafficMeter(at(ADMIN_SOCKET));
   let known: Running | undefined;
   let written: ReadonlyMap<string, string> = new Map();
   /** The pid of the master process when it last answered. */
@@ -146,6 +148,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   };
 
   const load = async (program: string, isRunning: boolean): Promise<Result<void>> => {
+    await meter.expectNewWorker();
     await rename(at(NEXT), at(CONFIGURATION));
     if (isRunning) return reload();
     const master = `unix@${MASTER_SOCKET},mode,600`;
@@ -233,10 +236,13 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
 
   return {
     workerUid,
+    traffic: meter.read,
     serve: (site) =>
       inTurn(async () => {
         const served = await serve(site);
-        if (served.ok) watch();
+        if (!served.ok) return served;
+        watch();
+        meter.follow(site.sections);
         return served;
       }),
     onEnd: (ended) => {
@@ -249,6 +255,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     end: () =>
       inTurn(async () => {
         ignoreEnd();
+        meter.follow([]);
         const master = await findMaster();
         known = undefined;
         lastPid = undefined;

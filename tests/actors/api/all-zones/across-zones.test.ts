@@ -286,6 +286,15 @@ describe('the API across zones', () => {
     });
   });
 
+  it("sends a browser's WebSocket, which names the scope in its query, to the pod's zone", async () => {
+    const exec = async (scope: string): Promise<string> => {
+      const target = `${PODS}/web-paris/exec?command=sh&stdout=true${scope}`;
+      const headers = { ...as(ADMIN_TOKEN), upgrade: 'websocket' };
+      return (await zones.aws.across.upgrade(request('GET', target, undefined, headers))).type;
+    };
+    assert.deepEqual([await exec('&skein-zones=spread'), await exec('')], ['proxy', 'refused']);
+  });
+
   describe('a PromQL query', () => {
     const query = async (text: string) => {
       const response = await ask(`/prometheus/api/v1/query?query=${encodeURIComponent(text)}`);

@@ -34,6 +34,12 @@ describe('the files of the dashboard', () => {
     equal(pages({ ...get('/ui/'), method: 'POST' })?.status, 405);
   });
 
+  it('include the scripts that the page loads on demand', () => {
+    const { status, headers } = pages(get('/ui/chunk_A1B2.js'))!;
+    equal(`${status} ${String(headers['content-type'])}`, '200 text/javascript; charset=utf-8');
+    for (const path of ['/ui/../skein.js', '/ui/a/b.js']) equal(pages(get(path))?.status, 404);
+  });
+
   it('say what to do when they were never built', () => {
     const unbuilt = createDashboardPages(() => {
       throw new Error('ENOENT');

@@ -13,6 +13,8 @@ import { createHaproxy } from '../../../../actors/node/ingress/haproxy/haproxy-h
 import type { HttpProxy } from '../../../../actors/node/ingress/http-proxy.ts';
 import { siteOf } from '../../../../actors/node/ingress/proxy-site.ts';
 import type { ProxyServer } from '../../../../actors/node/ingress/proxy-site.ts';
+import { trafficSeries } from '../../../../actors/node/ingress/proxy-traffic.ts';
+import type { MetricFamily } from '../../../../actors/node/metrics/telemetry/peer/metric-family.ts';
 import type { IngressConfig } from '../../../../actors/objects/ingress/nginx/zone-config.ts';
 import { httpRoutes } from '../../../../actors/objects/ingress/route-table.ts';
 import type { KindAndObject } from '../../../../actors/objects/objects.ts';
@@ -48,6 +50,7 @@ export interface IngressScene {
   /** How often the proxy was given a site. */
   readonly rounds: () => number;
   readonly ask: (url: string, options?: RequestOptions & { body?: string }) => Promise<Answer>;
+  readonly metrics: () => Promise<readonly MetricFamily[]>;
   /** Calls when the proxy has ended by itself. Returns a function that stops it. */
   readonly onEnd: (ended: () => void) => () => void;
   /** The proxy as a peer has it that starts now. */
@@ -169,6 +172,7 @@ export async function createIngressScene(own: Issued): Promise<IngressScene> {
     rejected: () => [...rejected],
     rounds: () => rounds,
     ask: (url, options = {}) => askAt(url, url.startsWith('https') ? httpsPort : httpPort, options),
+    metrics: async () => trafficSeries(await proxy.traffic!()),
     onEnd: (ended) => proxy.onEnd(ended),
     nextPeer: () => (proxy = proxyOfPeer()),
     close: async () => {

@@ -13,6 +13,38 @@ export interface MeasuredContainer {
   readonly pids?: number;
 }
 
+/** What a driver measures of a pod's network interface. */
+export interface MeasuredPodNetwork {
+  readonly podUid: string;
+  readonly receivedBytes: number;
+  readonly transmittedBytes: number;
+}
+
+export function podNetworkSeries(
+  measured: readonly MeasuredPodNetwork[],
+  pods: readonly Stored<'Pod'>[],
+): readonly MetricFamily[] {
+  const byUid = new Map(pods.map(({ metadata }) => [metadata?.uid, metadata]));
+  const family = (
+    direction: string,
+    help: string,
+    field: 'receivedBytes' | 'transmittedBytes',
+  ): MetricFamily => ({
+    name: `container_network_${direction}_bytes_total`,
+    help,
+    type: 'counter',
+    samples: measured.flatMap((one): readonly Sample[] => {
+      const { namespace = '', name } = byUid.get(one.podUid) ?? {};
+      if (name === undefined) return [];
+      return [{ labels: { namespace, pod: name, interface: 'eth0' }, value: one[field] }];
+    }),
+  });
+  return [
+    family('receive', 'Bytes that the pod has received.', 'receivedBytes'),
+    family('transmit', 'Bytes that the pod has sent.', 'transmittedBytes'),
+  ];
+}
+
 export function containerSeries(
   measured: readonly MeasuredContainer[],
   pods: readonly Stored<'Pod'>[],

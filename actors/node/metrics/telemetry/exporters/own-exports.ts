@@ -10,8 +10,8 @@ import type { Labels } from '../../../../promql/labels.ts';
 import { printMetrics } from '../peer/metric-family.ts';
 import type { MetricFamily, Sample } from '../peer/metric-family.ts';
 import type { UsageSample } from '../usage-report.ts';
-import { containerSeries } from './container-series.ts';
-import type { MeasuredContainer } from './container-series.ts';
+import { containerSeries, podNetworkSeries } from './container-series.ts';
+import type { MeasuredContainer, MeasuredPodNetwork } from './container-series.ts';
 import { quantityUnits } from '../../../../values/quantity.ts';
 import type { UsedClaim } from './machine-text.ts';
 import { nodeSeries } from './node-series.ts';
@@ -23,6 +23,9 @@ export interface OwnExportsDependencies {
   readonly view: Pick<ObjectView, 'get' | 'list' | 'podsOnNode'>;
   readonly readMachine: () => Promise<MachineState>;
   readonly readContainers: () => Promise<readonly MeasuredContainer[]>;
+  readonly readPodNetworks?: (() => Promise<readonly MeasuredPodNetwork[]>) | undefined;
+  /** The request metrics of this machine's ingress proxy. */
+  readonly measureIngress?: (() => Promise<readonly MetricFamily[]>) | undefined;
   readonly measureMachine: () => Promise<readonly MetricFamily[]>;
   readonly measureClaims: (claims: readonly UsedClaim[]) => Promise<readonly MetricFamily[]>;
   readonly claimsInUse: () => readonly UsedClaim[];
@@ -73,12 +76,15 @@ export function createOwnExports(
   const printed = (families: readonly MetricFamily[]): string =>
     printMetrics(families.map((family) => ({ ...family, samples: family.samples.map(withUid) })));
   return async () => {
-    const [machine, containers, machineFamilies, claims] = await Promise.all([
-      deps.readMachine(),
-      deps.readContainers(),
-      deps.measureMachine(),
-      deps.measureClaims(withClaimedSizes(view, deps.claimsInUse())),
-    ]);
+    const [machine, containers, machineFamilies, claims, networks = [], ingress] =
+      await Promise.all([
+        deps.readMachine(),
+        deps.readContainers(),
+        deps.measureMachine(),
+        deps.measureClaims(withClaimedSizes(view, deps.claimsInUse())),
+        deps.readPodNetworks?.(),
+        deps.measureIngress?.(),
+      ]);
     const memoryBytes = machine.memoryBytes - machine.memoryAvailableBytes;
     deps.reportUsage({
       atMs: clock.monotonicMs(),
@@ -92,12 +98,14 @@ export function createOwnExports(
       ...(known === undefined ? [] : nodeSeries(known)),
       ...(deps.exportsZoneSeries() ? zoneSeries(view) : []),
     ];
+    const usage = [...containerSeries(containers, pods), ...podNetworkSeries(networks, pods)];
     return [
       exported('apiserver', deps.printPeer()),
       exported('node-exporter', printMetrics(machineFamilies)),
       exported('kube-state-metrics', printed(states)),
       exported('kubelet', printed(claims)),
-      exported('kubelet', printed(containerSeries(containers, pods)), '/metrics/cadvisor'),
+      exported('kubelet', printed(usage), '/metrics/cadvisor'),
+      ...(ingress === undefined ? [] : [exported('ingress', printed(ingress))]),
     ];
   };
 }

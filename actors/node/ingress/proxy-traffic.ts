@@ -1,0 +1,167 @@
+// Request metrics of the ingress proxy: the rules that count requests, and the totals of each Service. Pure.
+//
+// HAProxy counts the responses of each section by status class. It has no histograms, so a stick table counts them by
+// section and latency bucket. Both start at zero in each new worker, and the totals add up their increases.
+
+import { fairShare } from '../../kinds/values/fair-share.ts';
+import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
+import type { MetricFamily, Sample } from '../metrics/telemetry/peer/metric-family.ts';
+
+/** The most Services that one proxy has metrics for. Namespaces get equal shares. */
+export const COUNTED_SERVICES_LIMIT = 500;
+/** The most Services that a `service` label lists. */
+const SPLIT_LIMIT = 16;
+
+const CLASSES = ['1xx', '2xx', '3xx', '4xx', '5xx'] as const;
+const BOUNDS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000] as const;
+const TABLE = 'latency';
+
+export const LATENCY_MAP = 'latency.map';
+/** Maps milliseconds to the index of their bucket. */
+export const LATENCY_MAP_TEXT: string = BOUNDS_MS.map(
+  (bound, i) => `${(BOUNDS_MS[i - 1] ?? -1) + 1}:${bound} ${i}\n`,
+).join('');
+
+/** The first rules of the HTTP frontend. Routes use the counter `sc0` for their rate limits. */
+export const LATENCY_RULES: readonly string[] = [
+  'http-request set-var(txn.began) date(0,ms)',
+  `http-response set-var(txn.bucket) date(0,ms),sub(txn.began),map_int(${LATENCY_MAP},${BOUNDS_MS.length})`,
+  `http-response track-sc1 be_name,concat(/,txn.bucket) table ${TABLE}`,
+];
+
+/** Only the entries in use take memory. A key is a section's name, of at most 146 characters, and a bucket. */
+export const LATENCY_TABLE: readonly string[] = [
+  `backend ${TABLE}`,
+  '  stick-table type string len 160 size 100k store http_req_cnt',
+];
+
+/** Prints the worker's pid, the statistics of all sections, and the stick table. */
+export const TRAFFIC_COMMAND: string = `show info;show stat -1 2 -1;show table ${TABLE}`;
+
+/**
+ * `NAMESPACE/SERVICE` under which the requests to these backends are counted. HAProxy counts per section, so Services
+ * that split a route are counted together, as `NAMESPACE/A,B`. Undefined if the counts would belong to no single
+ * namespace, and for subrequests to an authentication server.
+ */
+export function countedServiceOf(backends: readonly HttpBackend[]): string | undefined {
+  const used = backends.filter(({ weight }) => weight > 0);
+  const namespace = used[0]?.namespace;
+  const names = [...new Set(used.map(({ service }) => service))].sort();
+  if (namespace === undefined || names.length > SPLIT_LIMIT) return undefined;
+  const isOwn = used.every((one) => one.namespace === namespace && one.isAuthServer !== true);
+  return isOwn ? `${namespace}/${names.join(',')}` : undefined;
+}
+
+/** One count for each status class, followed by one for each latency bucket. */
+type Counts = readonly number[];
+
+const noCounts = (): number[] =>
+  Array.from({ length: CLASSES.length + BOUNDS_MS.length + 1 }, () => 0);
+
+/** The counters of one worker process, by section. */
+export interface TrafficReading {
+  readonly pid: number;
+  readonly sections: ReadonlyMap<string, Counts>;
+}
+
+/** The counts of each Service, by `NAMESPACE/SERVICE`. */
+export type TrafficTotals = ReadonlyMap<string, Counts>;
+
+/** Parses the output of `TRAFFIC_COMMAND`. Undefined if the output is incomplete. */
+export function parseTraffic(text: string): TrafficReading | undefined {
+  const pid = /^Pid: (\d+)$/m.exec(text)?.[1];
+  const first = /^# (pxname,.*)$/m.exec(text)?.[1]?.split(',').indexOf('hrsp_1xx');
+  if (pid === undefined || first === undefined || !text.endsWith('\n\n')) return undefined;
+  if (!text.includes(`# table: ${TABLE},`)) return undefined;
+  const sections = new Map<string, number[]>();
+  for (const [line, name] of text.matchAll(/^([^,\n]+),BACKEND,.*/gm)) {
+    const counts = line.split(',', first + CLASSES.length).slice(first);
+    sections.set(name!, Object.assign(noCounts(), counts.map(Number)));
+  }
+  for (const [, name, bucket, count] of text.matchAll(/ key=(\S+)\/(\d+) .*http_req_cnt=(\d+)/g)) {
+    const counts = sections.get(name!);
+    if (counts !== undefined) counts[CLASSES.length + Number(bucket)] = Number(count);
+  }
+  return { pid: Number(pid), sections };
+}
+
+interface CountedSection {
+  readonly name: string;
+  readonly service?: string;
+}
+
+/** The Services that get metrics, with their totals so far. Totals of other Services are dropped. */
+export function retainTotals(
+  totals: TrafficTotals,
+  sections: readonly CountedSection[],
+): TrafficTotals {
+  const byNamespace = new Map<string, string[]>();
+  // Services that have metrics keep them when others are added.
+  const wanted = new Set(sections.flatMap(({ service }) => service ?? []));
+  for (const service of new Set([...totals.keys(), ...wanted])) {
+    if (!wanted.has(service)) continue;
+    const [namespace] = service.split('/', 1) as [string];
+    if (!byNamespace.has(namespace)) byNamespace.set(namespace, []);
+    byNamespace.get(namespace)!.push(service);
+  }
+  const lists = [...byNamespace.values()];
+  const demands = lists.map(({ length }) => length);
+  const share = fairShare(demands, COUNTED_SERVICES_LIMIT) || 1;
+  const counted = lists.flatMap((list) => list.slice(0, share)).slice(0, COUNTED_SERVICES_LIMIT);
+  return new Map(counted.map((service) => [service, totals.get(service) ?? noCounts()]));
+}
+
+/** Adds what the proxy has counted between two readings. */
+export function addTraffic(
+  totals: TrafficTotals,
+  sections: readonly CountedSection[],
+  before: TrafficReading,
+  now: TrafficReading,
+): TrafficTotals {
+  const next = new Map(totals);
+  for (const { name, service = '' } of sections) {
+    const [total, counts] = [next.get(service), now.sections.get(name)];
+    if (total === undefined || counts === undefined) continue;
+    const earlier = before.pid === now.pid ? before.sections.get(name) : undefined;
+    const added = counts.map((count, i) => {
+      const increase = count - (earlier?.[i] ?? 0);
+      // A stick table's counters wrap at 32 bits, and a full table drops its oldest entries.
+      return total[i]! + (increase < 0 ? count : increase);
+    });
+    next.set(service, added);
+  }
+  return next;
+}
+
+export function trafficSeries(totals: TrafficTotals): readonly MetricFamily[] {
+  const requests: Sample[] = [];
+  const latencies: Sample[] = [];
+  for (const [key, counts] of totals) {
+    const [namespace, service] = key.split('/') as [string, string];
+    const labels = { namespace, service };
+    for (const [i, code] of CLASSES.entries()) {
+      requests.push({ labels: { ...labels, code }, value: counts[i]! });
+    }
+    let value = 0;
+    for (const [i, count] of counts.slice(CLASSES.length).entries()) {
+      const le = i < BOUNDS_MS.length ? String(BOUNDS_MS[i]! / 1_000) : '+Inf';
+      value += count;
+      latencies.push({ suffix: '_bucket', labels: { ...labels, le }, value });
+    }
+    latencies.push({ suffix: '_count', labels, value });
+  }
+  return [
+    {
+      name: 'skein_ingress_requests_total',
+      help: 'Completed requests through the ingress proxy, by status class.',
+      type: 'counter',
+      samples: requests,
+    },
+    {
+      name: 'skein_ingress_response_duration_seconds',
+      help: "Time from a request's headers to the headers of the pod's response.",
+      type: 'histogram',
+      samples: latencies,
+    },
+  ];
+}

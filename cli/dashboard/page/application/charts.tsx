@@ -1,0 +1,145 @@
+// The charts of the application page, with their time range. They query again at each new scrape.
+
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { Chart, Steps } from '../../application/charts.ts';
+import {
+  DEFAULT_RANGE,
+  FORMATS,
+  rangePath,
+  RANGES,
+  requestCharts,
+  resourceCharts,
+  stepsOf,
+  valuesOf,
+} from '../../application/charts.ts';
+import { workloadLink } from '../../route.ts';
+import type { RangeAnswer } from '../../usage.ts';
+import type { Workload } from '../../workloads.ts';
+import { ask } from '../ask.ts';
+import { useLoaded, useMay } from './hooks.ts';
+import { lazy } from './lazy.tsx';
+import type { Plotted } from './plot.tsx';
+
+const Plot = lazy(async () => (await import('./plot.tsx')).Plot);
+
+interface Loaded extends Plotted {
+  /** Errors, and the peers and zones whose series are missing. */
+  readonly problems: readonly string[];
+}
+
+async function loadChart(chart: Chart, steps: Steps, signal: AbortSignal): Promise<Loaded> {
+  const problems: string[] = [];
+  const values = await Promise.all(
+    chart.lines.map(async ({ source }) => {
+      if (typeof source === 'number') return Array.from({ length: steps.count }, () => source);
+      const answer = await ask<RangeAnswer>(rangePath(source, steps), { signal }).catch(
+        (error: unknown): RangeAnswer => ({ warnings: [(error as Error).message] }),
+      );
+      problems.push(...(answer.warnings ?? []));
+      return valuesOf(answer, steps);
+    }),
+  );
+  return { chart, steps, values, problems };
+}
+
+function ChartCard({ chart, plotted }: { chart: Chart; plotted: Plotted | undefined }): VNode {
+  const [cursor, setCursor] = useState<number | undefined>(undefined);
+  const { lines, unit, title } = plotted?.chart ?? chart;
+  const textAt = (line: number): string => {
+    const value = plotted?.values[line]?.at(cursor ?? -1) ?? null;
+    return value === null ? '–' : FORMATS[unit](value);
+  };
+  const hasData = plotted?.values[0]?.some((value) => value !== null) === true;
+  const time = plotted && cursor !== undefined && plotted.steps.start + cursor * plotted.steps.step;
+  return (
+    <figure class="app-card app-chart" aria-label={title}>
+      <figcaption>
+        <h3>{title}</h3>
+        {typeof time === 'number' && (
+          <time class="soft">
+            {new Date(time * 1_000).toLocaleString([], { dateStyle: 'short', timeStyle: 'short' })}
+          </time>
+        )}
+        <b>{textAt(0)}</b>
+      </figcaption>
+      <div class="app-plot">
+        {hasData && <Plot plotted={plotted} onCursor={setCursor} />}
+        {plotted !== undefined && !hasData && <p class="soft">No data in this period</p>}
+      </div>
+      <ul class="app-legend">
+        {lines.length > 1 &&
+          lines.map(({ label, colour, source }, at) => (
+            <li key={label}>
+              <i class={`app-${colour} ${typeof source === 'number' ? 'app-dashed' : ''}`} />
+              {label} {textAt(at)}
+            </li>
+          ))}
+      </ul>
+    </figure>
+  );
+}
+
+interface Props {
+  readonly workload: Workload;
+  /** The Services to which the ingress proxy sends requests. */
+  readonly services: readonly string[];
+  readonly query: URLSearchParams;
+  readonly nowMs: number;
+}
+
+export function Charts({ workload, services, query, nowMs }: Props): VNode | null {
+  const { id, namespace } = workload;
+  const isAllowed = useMay({ verb: 'get', group: 'metrics.k8s.io', resource: 'pods', namespace });
+  const range = RANGES.has(query.get('range') ?? '') ? query.get('range')! : DEFAULT_RANGE;
+  const steps = stepsOf(RANGES.get(range)!, nowMs);
+  const charts = [
+    ...(services.length === 0 ? [] : requestCharts(namespace, services, steps.step)),
+    ...resourceCharts(workload, steps.step),
+  ];
+  // A long range is queried again only when it has a new step, and a hidden page queries nothing.
+  const key = document.hidden ? '' : JSON.stringify([charts, Math.floor(steps.start / steps.step)]);
+  const loaded = useLoaded(key, async (signal) =>
+    key === '' ? [] : Promise.all(charts.map((chart) => loadChart(chart, steps, signal))),
+  );
+  const [, redraw] = useState(document.hidden);
+  useEffect(() => {
+    const onChange = (): void => redraw(document.hidden);
+    document.addEventListener('visibilitychange', onChange);
+    return () => document.removeEventListener('visibilitychange', onChange);
+  }, []);
+  if (isAllowed === false) return null;
+  const problems = new Set(loaded?.flatMap((one) => one.problems));
+  return (
+    <section aria-labelledby="metrics">
+      <div class="app-heading">
+        <h2 id="metrics">Metrics</h2>
+        <div class="app-ranges" role="group" aria-label="Time range">
+          {[...RANGES.keys()].map((one) => (
+            <a
+              key={one}
+              href={`${workloadLink(id)}?range=${one}`}
+              {...(one === range && { 'aria-current': 'true' })}
+            >
+              {one}
+            </a>
+          ))}
+        </div>
+      </div>
+      {[...problems].map((problem) => (
+        <p key={problem} class="app-notice" role="status">
+          The charts may be incomplete: {problem}
+        </p>
+      ))}
+      <div class="app-charts">
+        {charts.map((chart) => (
+          <ChartCard
+            key={chart.unit}
+            chart={chart}
+            plotted={loaded?.find((one) => one.chart.unit === chart.unit)}
+          />
+        ))}
+      </div>
+    </section>
+  );
+}

@@ -1,0 +1,93 @@
+// The request metrics of a real HAProxy: status classes and latencies per Service, across reloads and restarts.
+
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { missingPackages } from '../../../debian-packages.ts';
+import { skipBecause } from '../../../skip-because.ts';
+import { eventually } from '../../../until.ts';
+import { createAuthority } from '../../api/certificates.ts';
+import { createIngressScene, ingress, leading, nginx } from './ingress-scene.ts';
+import type { IngressScene } from './ingress-scene.ts';
+
+const SLOW_MS = 300;
+const SHOP = [
+  ingress('shop', leading({ 'x.org/': 'a', 'x.org/idle': 'b', 'x.org/down': 'down' })),
+  // A second section of the same Service, which tracks clients in another stick table.
+  ingress('limited', leading({ 'y.org/': 'a' }), nginx({ 'limit-rps': '1000' })),
+];
+
+describe('the request metrics of HAProxy', function () {
+  let scene: IngressScene;
+
+  before(async function () {
+    skipBecause(
+      this,
+      'haproxy',
+      missingPackages([{ name: 'haproxy', holds: '/usr/sbin/haproxy' }]),
+    );
+    const authority = await createAuthority();
+    scene = await createIngressScene(await authority.issue('CN=nobody', 'server', ['nobody']));
+    const pod = createServer(({ url = '' }, response) => {
+      response.statusCode = Number(url.slice(1)) || 200;
+      setTimeout(() => response.end(), url === '/slow' ? SLOW_MS : 0);
+    });
+    await scene.pod('a', pod);
+    await scene.pod('b');
+    await scene.pod(
+      'down',
+      createServer(({ socket }) => socket.destroy()),
+    );
+    assert.ok((await scene.serve(...SHOP)).ok);
+  });
+  after(() => scene?.close());
+
+  /** The values of a Service's samples, by their `code` or `le`. */
+  const read = async (service: string): Promise<Record<string, number>> =>
+    Object.fromEntries(
+      (await scene.metrics())
+        .flatMap(({ samples }) => samples)
+        .filter(
+          ({ labels }) => labels?.['namespace'] === 'default' && labels['service'] === service,
+        )
+        .map(({ labels, value }) => [labels?.['code'] ?? labels?.['le'] ?? 'count', value]),
+    );
+  /** HAProxy counts a request after the client has its response. */
+  const counted = (service: string, expected: Record<string, number>) =>
+    eventually(
+      () => read(service),
+      (now) => Object.entries(expected).every(([name, value]) => now[name] === value),
+    );
+
+  it('count the requests of all routes to a Service by status class, and their latencies', async () => {
+    for (const url of ['x.org/', 'y.org/', 'x.org/slow', 'x.org/302', 'x.org/404', 'y.org/500']) {
+      await scene.ask(`http://${url}`);
+    }
+    await scene.ask('http://unknown.org/');
+    const classes = { '1xx': 0, '2xx': 3, '3xx': 1, '4xx': 1, '5xx': 1 };
+    const a = await counted('a', { ...classes, '+Inf': 6, '10': 6, count: 6 });
+    assert.ok(a['0.25']! >= 1 && a['0.25']! <= 5, JSON.stringify(a));
+    assert.deepEqual(new Set(Object.values(await read('b'))), new Set([0]));
+  });
+
+  it("count the proxy's own error responses, which have no latency", async () => {
+    assert.equal((await scene.ask('http://x.org/down')).status, 502);
+    await counted('down', { '5xx': 1, count: 0 });
+  });
+
+  it('keep counting across a reload, and forget a Service that has no route', async () => {
+    await scene.ask('http://x.org/');
+    const added = ingress('added', leading({ 'z.org/': 'a' }), nginx({ 'limit-rps': '999' }));
+    assert.ok((await scene.serve(SHOP[1]!, added)).ok);
+    await scene.ask('http://z.org/');
+    await counted('a', { count: 8, '5xx': 1 });
+    assert.deepEqual(await read('b'), {});
+  });
+
+  it('start at zero in the next run of the peer, which finds the proxy running', async () => {
+    scene.nextPeer();
+    assert.ok((await scene.serve(SHOP[1]!)).ok);
+    assert.equal((await read('a'))['count'], 0);
+    await scene.ask('http://y.org/');
+    await counted('a', { count: 1, '2xx': 1 });
+  });
+});
