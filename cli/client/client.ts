@@ -27,6 +27,8 @@ export interface Request {
   readonly timeoutMs?: number;
   /** Leaves other zones out, whatever the peer's access says. */
   readonly isOfOwnZone?: boolean;
+  /** Covers all zones, whatever the peer's access says. */
+  readonly isOfAllZones?: boolean;
 }
 
 export interface Client {
@@ -120,6 +122,7 @@ function send(
         'user-agent': 'skein',
         ...headersOf(peer),
         ...(request.isOfOwnZone === true && { 'skein-zones': 'own' }),
+        ...(request.isOfAllZones === true && { 'skein-zones': 'all' }),
         ...(body === undefined
           ? {}
           : {

@@ -3,7 +3,6 @@
 import { plural } from './health.ts';
 import type { Controller, ClusterEvent, Node, Peer } from './objects.ts';
 import { conditionOf, lastTimeOf, timeOf } from './objects.ts';
-import { endText } from './pod-state.ts';
 import type { Workload } from './workloads.ts';
 import { nameOf } from './workloads.ts';
 
@@ -54,7 +53,8 @@ function restarts(workload: Workload): Change[] {
   const [last] = ended;
   if (last === undefined) return [];
   const times = workload.restarts > 1 ? `, ${plural(workload.restarts, 'time')} so far` : '';
-  return change(last.finishedAt, nameOf(workload), `restarted${times}: ${endText(last)}`);
+  const end = last.reason === 'OOMKilled' ? last.reason : `exit code ${last.exitCode ?? 0}`;
+  return change(last.finishedAt, nameOf(workload), `restarted${times} (${end})`);
 }
 
 function ofWorkload(workload: Workload): Change[] {

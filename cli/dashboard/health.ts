@@ -1,9 +1,18 @@
-// The four levels of health, and helpers for counts and sentences.
+// The levels of health, and helpers for counts and sentences.
 
-/** `busy`: changing as intended. `attention`: works, but degraded. `fault`: does not work. */
-export type Health = 'well' | 'busy' | 'attention' | 'fault';
+/**
+ * `busy`: changing as intended. `attention`: works, but degraded. `fault`: does not work. `unknown`: the findings are
+ * not available.
+ */
+export type Health = 'well' | 'unknown' | 'busy' | 'attention' | 'fault';
 
-const ORDER: readonly Health[] = ['fault', 'attention', 'busy', 'well'];
+const ORDER: readonly Health[] = ['fault', 'attention', 'busy', 'unknown', 'well'];
+
+/**
+ * The health that the findings give an object, by its id `NAMESPACE/KIND/NAME`. It is `well` if no finding names the
+ * object.
+ */
+export type HealthOf = (id: string) => Health;
 
 /** Compares health levels for sorting, the worst first. */
 export const byHealth = (one: Health, other: Health): number =>

@@ -83,6 +83,7 @@ async function requestOf(message: IncomingMessage): Promise<Request> {
     method: message.method ?? 'GET',
     path: message.url ?? '/',
     timeoutMs: RESPONSE_TIMEOUT_MS,
+    isOfAllZones: message.headers['skein-zones'] === 'all',
     ...(accept !== undefined && { accept }),
     ...(contentType !== undefined && { contentType }),
     ...(text !== '' && { body: JSON.parse(text) as unknown }),

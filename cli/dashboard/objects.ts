@@ -56,6 +56,12 @@ export interface ContainerStatus {
 interface PodSpec {
   readonly nodeName?: string;
   readonly containers?: readonly { readonly name: string; readonly image?: string }[];
+  readonly volumes?: readonly {
+    readonly name: string;
+    readonly emptyDir?: object;
+    readonly ephemeral?: object;
+    readonly persistentVolumeClaim?: { readonly claimName: string };
+  }[];
 }
 
 export interface Pod extends AnyObject {
@@ -91,6 +97,8 @@ export interface Controller extends AnyObject {
     readonly numberReady?: number;
     readonly ready?: number;
     readonly succeeded?: number;
+    readonly startTime?: string;
+    readonly completionTime?: string;
     readonly currentRevision?: string;
     readonly updateRevision?: string;
     readonly conditions?: readonly Condition[];
@@ -101,6 +109,7 @@ export interface Node extends AnyObject {
   readonly spec?: { readonly unschedulable?: boolean };
   readonly status?: {
     readonly conditions?: readonly Condition[];
+    readonly capacity?: Readonly<Record<string, string>>;
     readonly allocatable?: Readonly<Record<string, string>>;
   };
 }
@@ -123,30 +132,51 @@ export interface ClusterEvent extends AnyObject {
 
 /** An object of kind Peer in skein.dev/v1. */
 export interface Peer extends AnyObject {
-  readonly spec?: { readonly witness?: boolean };
+  readonly spec?: {
+    readonly zone?: string;
+    readonly witness?: boolean;
+    readonly labels?: Readonly<Record<string, string>>;
+  };
   readonly status?: {
     readonly state?: string;
+    /** The role in Raft: `leader`, `voter`, `learner` or `none`. */
+    readonly role?: string;
     readonly endedAt?: string;
     readonly unschedulable?: boolean;
+    readonly nodeAddress?: string;
+    readonly version?: string;
+    readonly price?: string;
     readonly load?: { readonly cpu?: number; readonly memory?: number };
+    readonly capacity?: Readonly<Record<string, string>>;
+    readonly allocatable?: Readonly<Record<string, string>>;
+    readonly allocated?: {
+      readonly cpuMillis: number;
+      readonly memoryBytes: number;
+      readonly pods: number;
+    };
   };
 }
 
-/** A finding of the doctor. */
-export interface DoctorFinding {
-  readonly check?: string;
-  readonly severity: 'fault' | 'note';
-  readonly peers?: readonly string[];
-  readonly sentence: string;
-  readonly remedy?: string;
+/** Names an object. The namespace is empty if the object has none. */
+export interface Subject {
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
 }
 
-/** The fields of an alert that say whether it is silenced. */
-export interface SilencedAlert {
-  readonly metadata?: { readonly namespace?: string };
-  readonly spec?: { readonly kind?: string; readonly name?: string };
-  readonly status?: { readonly silencedBy?: string };
-}
+export const idOf = ({ kind, namespace, name }: Subject): string => `${namespace}/${kind}/${name}`;
+
+export const subjectOf = (kind: string, { metadata }: AnyObject): Subject => ({
+  kind,
+  namespace: metadata?.namespace ?? '',
+  name: metadata?.name ?? '',
+});
+
+/** The owner that controls the object, if any. */
+export const ownerOf = ({
+  metadata,
+}: AnyObject): NonNullable<Metadata['ownerReferences']>[number] | undefined =>
+  metadata?.ownerReferences?.find(({ controller }) => controller === true);
 
 /** The object's condition of the given type, if present. */
 export const conditionOf = (

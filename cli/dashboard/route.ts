@@ -1,7 +1,17 @@
 // Parses and builds the URL fragment, which selects the page and its object.
 
+import type { Subject } from './objects.ts';
+import { idOf } from './objects.ts';
+
+/** The pages that have no parameter, by the name in their URL. */
+const PLAIN_PAGES = ['map', 'machines', 'services', 'storage', 'jobs', 'alerts'] as const;
+
+export type ListName = Exclude<(typeof PLAIN_PAGES)[number], 'map'>;
+
 export type Route =
-  | { readonly page: 'now' }
+  | { readonly page: 'now' | (typeof PLAIN_PAGES)[number] }
+  /** One object with its findings. */
+  | { readonly page: 'about'; readonly subject: Subject }
   /** `find` is the text of the filter field. */
   | { readonly page: 'workloads'; readonly find: string }
   /** The id of a workload is `NAMESPACE/KIND/NAME`. */
@@ -54,6 +64,23 @@ export function apiPath(kind: string, namespace: string, name: string): string |
   return `${collection.slice(0, at)}${within}${collection.slice(at)}/${encodeURIComponent(name)}`;
 }
 
+const WORKLOAD_KINDS = ['Deployment', 'StatefulSet', 'DaemonSet', 'Job'];
+
+/** The best page for an object. Notifications link to `#/about/KIND/NAMESPACE/NAME`, with `-` for no namespace. */
+function aboutRoute(pathname: string, query: URLSearchParams): Route | undefined {
+  const [, kind, space = '', encoded = ''] =
+    /^\/about\/([A-Z]\w*)\/([a-z0-9-]+)\/(.*)$/.exec(pathname) ?? [];
+  if (kind === undefined) return undefined;
+  if (kind === 'Doctor') return { page: 'now' };
+  if (kind === 'Zone') return { page: 'map' };
+  const name = encoded.replace(/%3A/gi, ':');
+  if (!/^\w[\w.:-]*$/.test(name)) return undefined;
+  const subject = { kind, namespace: space === '-' ? '' : space, name };
+  return WORKLOAD_KINDS.includes(kind)
+    ? { page: 'workload', id: idOf(subject), query }
+    : { page: 'about', subject };
+}
+
 export function parseRoute(hash: string): Route {
   // The one-time code in the link of `skein dashboard` is ignored, so the link opens the start page.
   const path = hash.replace(/^#(word=.*)?/, '');
@@ -61,6 +88,9 @@ export function parseRoute(hash: string): Route {
   const [pathname = '', query] = path.split('?', 2);
   const asked = new URLSearchParams(query);
   if (pathname === '/workloads') return { page: 'workloads', find: asked.get('find') ?? '' };
+  const page = PLAIN_PAGES.find((name) => pathname === `/${name}`);
+  if (page !== undefined) return { page };
+  if (pathname.startsWith('/about/')) return aboutRoute(pathname, asked) ?? { page: 'nowhere' };
   if (pathname === '/logs') {
     return { page: 'logs', typed: asked.get('find') ?? '', since: asked.get('since') ?? SINCE };
   }
@@ -79,8 +109,29 @@ export function objectLink(kind: string, namespace: string, name: string): strin
 
 export const workloadLink = (id: string): string => `#/workloads/${id}`;
 
+/** The link to the best page for an object. */
+export const aboutLink = (subject: Subject): string =>
+  WORKLOAD_KINDS.includes(subject.kind)
+    ? workloadLink(idOf(subject))
+    : `#/about/${subject.kind}/${subject.namespace || '-'}/${encodeURIComponent(subject.name)}`;
+
 export const findLink = (find: string): string =>
   find === '' ? '#/workloads' : `#/workloads?${new URLSearchParams({ find }).toString()}`;
 
 export const logsLink = (find: string, since = SINCE): string =>
   `#/logs?${new URLSearchParams({ find, since }).toString()}`;
+
+const LISTS: Readonly<Record<string, ListName>> = {
+  Node: 'machines',
+  Service: 'services',
+  Ingress: 'services',
+  HTTPRoute: 'services',
+  PersistentVolumeClaim: 'storage',
+  PersistentVolume: 'storage',
+  StorageClass: 'storage',
+  CronJob: 'jobs',
+};
+
+/** The page that lists objects of this kind, apart from workloads. */
+export const listOf = (kind: string): ListName | undefined =>
+  Object.hasOwn(LISTS, kind) ? LISTS[kind] : undefined;

@@ -1,10 +1,10 @@
-// Groups pods and their controllers into workloads: desired replicas, ready replicas, and why the rest is not ready.
+// Groups pods and their controllers into workloads, with their desired and ready replicas.
 
-import type { Health } from './health.ts';
-import { byHealth, plural } from './health.ts';
+import type { Health, HealthOf } from './health.ts';
+import { byHealth } from './health.ts';
 import type { Controller, Pod } from './objects.ts';
-import { conditionOf, timeOf } from './objects.ts';
-import type { Cause, PodState } from './pod-state.ts';
+import { conditionOf, ownerOf } from './objects.ts';
+import type { PodState } from './pod-state.ts';
 import { podState, restartsOf } from './pod-state.ts';
 
 export interface SeenPod {
@@ -31,9 +31,7 @@ export interface Workload {
   readonly pods: readonly SeenPod[];
   readonly health: Health;
   readonly word: string;
-  readonly why?: string;
-  readonly cause?: Cause | 'rollout' | 'refused' | 'zone';
-  /** The workload has completed, or failed long ago. */
+  /** The workload has completed or failed. */
   readonly isOver?: boolean;
 }
 
@@ -43,13 +41,12 @@ export interface Running {
   readonly controllers: Readonly<Record<string, Iterable<Controller>>>;
 }
 
-/** A Job that failed longer ago than this is history, not a finding. */
-const HISTORY_MS = 24 * 3_600_000;
 const TEMPLATE_HASH = 'pod-template-hash';
 
 /** The kind and name of the workload that a pod belongs to. */
-export function workloadOf({ metadata = {} }: Pod): readonly [kind: string, name: string] {
-  const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
+export function workloadOf(pod: Pod): readonly [kind: string, name: string] {
+  const { metadata = {} } = pod;
+  const owner = ownerOf(pod);
   if (owner === undefined) return ['Pod', metadata.name ?? ''];
   const hash = metadata.labels?.[TEMPLATE_HASH];
   const isOfDeployment = owner.kind === 'ReplicaSet' && hash !== undefined;
@@ -59,7 +56,7 @@ export function workloadOf({ metadata = {} }: Pod): readonly [kind: string, name
     : [owner.kind, owner.name];
 }
 
-type Judgement = Pick<Workload, 'health' | 'word' | 'why' | 'cause' | 'isOver'>;
+type State = Pick<Workload, 'health' | 'word' | 'isOver'>;
 
 interface Counts {
   readonly wanted: number;
@@ -98,70 +95,37 @@ function countsOf(
   return { wanted, ready: status.readyReplicas ?? 0, isNew, renewed };
 }
 
-function judgeJob(controller: Controller, nowMs: number): Judgement | undefined {
-  const failed = conditionOf(controller, 'Failed');
-  if (failed?.status === 'True') {
-    const atMs = timeOf(failed.lastTransitionTime) ?? nowMs;
-    const isOver = nowMs - atMs > HISTORY_MS;
-    const why = failed.message ?? 'its pods failed';
-    return { health: isOver ? 'well' : 'fault', word: 'failed', why, cause: 'failed', isOver };
+/** `done` or `failed` for a workload that has ended. */
+function endOf(controller: Controller | undefined, pods: readonly SeenPod[]): string | undefined {
+  if (controller !== undefined) {
+    if (conditionOf(controller, 'Failed')?.status === 'True') return 'failed';
+    return conditionOf(controller, 'Complete')?.status === 'True' ? 'done' : undefined;
   }
-  if (conditionOf(controller, 'Complete')?.status === 'True') {
-    return { health: 'well', word: 'done', isOver: true };
-  }
-  return controller.spec?.suspend === true ? { health: 'well', word: 'paused' } : undefined;
+  const words = pods.map(({ state }) => state.word);
+  if (!words.every((word) => word === 'done' || word === 'failed')) return undefined;
+  return words.includes('failed') ? 'failed' : 'done';
 }
 
-function judge(
-  kind: string,
+/** `found` is the health according to the findings. The counts only say whether the workload is changing. */
+function stateOf(
   controller: Controller | undefined,
   { wanted, ready, isNew }: Counts,
   pods: readonly SeenPod[],
-  nowMs: number,
-): Judgement {
-  const job = kind === 'Job' && controller ? judgeJob(controller, nowMs) : undefined;
-  if (job !== undefined) return job;
-  // A failed pod stays as an object, even after it was replaced.
-  const living = pods.filter(({ state }) => state.cause !== 'failed');
-  const present = kind !== 'Job' && living.length >= wanted ? living : pods;
-  const worst = present.find(({ state }) => state.why !== undefined)?.state;
-  const diagnosis = worst && {
-    ...(worst.why !== undefined && { why: worst.why }),
-    ...(worst.cause !== undefined && { cause: worst.cause }),
-  };
-  if (kind === 'Pod' && pods[0] !== undefined) {
-    const { state } = pods[0];
-    return { ...state, isOver: state.word === 'done' };
-  }
-  // The pods' owner is of a kind that the dashboard does not read.
-  if (controller === undefined && pods.every(({ state }) => state.word === 'done')) {
-    return { health: 'well', word: 'done', isOver: true };
-  }
-  if (wanted === 0) return { health: 'well', word: 'off' };
-  const partly = ready === 0 ? 'does not run' : 'partly ready';
-  const lost = controller && conditionOf(controller, 'ZoneUnreachable');
-  if (lost?.status === 'True')
-    return { health: 'fault', word: partly, why: lost.message ?? '', cause: 'zone' };
-  const refused = controller && conditionOf(controller, 'ReplicaFailure');
-  if (refused?.status === 'True' && ready < wanted) {
-    const health = ready === 0 ? 'fault' : 'attention';
-    const why = refused.message ?? 'its pods are rejected';
-    return { health, word: partly, why, cause: 'refused' };
-  }
-  const stuck = controller && conditionOf(controller, 'Progressing');
-  if (stuck?.reason === 'ProgressDeadlineExceeded' && (!isNew || ready < wanted)) {
-    const health = ready === 0 ? 'fault' : 'attention';
-    return { health, word: 'rollout is stuck', ...diagnosis, cause: 'rollout' };
-  }
-  const isTroubled = worst !== undefined && worst.health !== 'busy';
-  if (ready < wanted) {
-    const health = ready === 0 ? 'fault' : 'attention';
-    if (isTroubled) return { health, word: partly, ...diagnosis };
+  found: Health,
+): State {
+  const end = endOf(controller, pods);
+  if (end !== undefined) return { health: found, word: end, isOver: true };
+  if (controller?.spec?.suspend === true) return { health: found, word: 'suspended' };
+  if (wanted === 0) return { health: found, word: 'off' };
+  if (found === 'well') {
+    if (ready >= wanted && isNew) return { health: found, word: 'ready' };
     return { health: 'busy', word: isNew ? 'starting' : 'changing' };
   }
-  if (isTroubled)
-    return { health: 'attention', word: isNew ? 'unstable' : 'changing', ...diagnosis };
-  return isNew ? { health: 'well', word: 'ready' } : { health: 'busy', word: 'changing' };
+  if (ready === 0) return { health: found, word: 'not ready' };
+  if (found === 'unknown')
+    return { health: found, word: ready < wanted ? 'partly ready' : 'running' };
+  // One cause can stop some workloads and only degrade others.
+  return { health: 'attention', word: ready < wanted ? 'partly ready' : 'needs attention' };
 }
 
 const imagesOf = (controller: Controller | undefined, pods: readonly SeenPod[]): string[] => {
@@ -170,7 +134,10 @@ const imagesOf = (controller: Controller | undefined, pods: readonly SeenPod[]):
 };
 
 /** Sorted by namespace and name. */
-export function workloadsOf({ pods, controllers }: Running, nowMs: number): readonly Workload[] {
+export function workloadsOf(
+  { pods, controllers }: Running,
+  healthOf: HealthOf,
+): readonly Workload[] {
   const found = new Map<string, { controller?: Controller; pods: SeenPod[] }>();
   const at = (namespace: string, kind: string, name: string) => {
     const id = `${namespace}/${kind}/${name}`;
@@ -186,7 +153,7 @@ export function workloadsOf({ pods, controllers }: Running, nowMs: number): read
   }
   for (const pod of pods) {
     const { namespace = '', name = '' } = pod.metadata ?? {};
-    at(namespace, ...workloadOf(pod)).pods.push({ pod, name, state: podState(pod, nowMs) });
+    at(namespace, ...workloadOf(pod)).pods.push({ pod, name, state: podState(pod) });
   }
   return [...found]
     .map(([id, { controller, pods: seen }]): Workload => {
@@ -205,7 +172,7 @@ export function workloadsOf({ pods, controllers }: Running, nowMs: number): read
         images: imagesOf(controller, seen),
         restarts: seen.reduce((sum, { pod }) => sum + restartsOf(pod), 0),
         pods: seen,
-        ...judge(kind, controller, counts, seen, nowMs),
+        ...stateOf(controller, counts, seen, healthOf(id)),
       };
     })
     .sort((a, b) => (a.id < b.id ? -1 : 1));
@@ -214,17 +181,3 @@ export function workloadsOf({ pods, controllers }: Running, nowMs: number): read
 /** A workload's name for sentences, such as `web in shop`. */
 export const nameOf = ({ name, namespace }: Pick<Workload, 'name' | 'namespace'>): string =>
   namespace === 'default' ? name : `${name} in ${namespace}`;
-
-/** How many replicas are ready, as a sentence without a full stop. */
-export function stateText(workload: Workload): string {
-  const { kind, wanted, ready, word } = workload;
-  const name = nameOf(workload);
-  if (word === 'failed') return `${name} failed`;
-  if (kind === 'Pod' || word === 'does not run') {
-    return ready === 0 ? `${name} does not run` : `${name} is ${word}`;
-  }
-  if (word === 'rollout is stuck') return `The rollout of ${name} is stuck`;
-  return ready < wanted
-    ? `${name} runs ${ready} of ${plural(wanted, 'pod')}`
-    : `${name} runs, but is ${word}`;
-}

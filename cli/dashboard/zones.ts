@@ -12,6 +12,9 @@ export interface ZoneObject extends AnyObject {
     readonly peers?: string;
     readonly writable?: boolean;
     readonly homeOf?: readonly string[];
+    readonly votes?: boolean;
+    readonly price?: string;
+    readonly roundTripMs?: number;
   };
 }
 
@@ -26,11 +29,20 @@ export interface ShownZone {
   /** Such as `2 of 3`. Undefined while the number is not known. */
   readonly peers: string | undefined;
   readonly homeOf: readonly string[];
+  /** Whether the zone votes on the membership of the federation. */
+  readonly votes: boolean;
+  /** The hourly price of its cheapest machine with free capacity. */
+  readonly price: string | undefined;
+  readonly roundTripMs: number | undefined;
 }
 
 /** Undefined in a zone that is not federated. */
 export const zoneOf = ({ metadata }: AnyObject): string | undefined =>
   metadata?.annotations?.['skein.dev/zone'];
+
+/** True also if the object or the page does not know its zone. */
+export const isInZone = (object: AnyObject, zone: string | undefined): boolean =>
+  zone === undefined || (zoneOf(object) ?? zone) === zone;
 
 function stateOf({ spec, status = {} }: ZoneObject): Pick<ShownZone, 'health' | 'word'> {
   const { state, silentSince, writable, peers = '' } = status;
@@ -47,7 +59,14 @@ function stateOf({ spec, status = {} }: ZoneObject): Pick<ShownZone, 'health' | 
 /** Empty unless there are several zones. */
 export const shownZones = (zones: readonly ZoneObject[]): readonly ShownZone[] =>
   (zones.length < 2 ? [] : zones).map((zone) => {
-    const { silentSince: since, peers, homeOf = [] } = zone.status ?? {};
+    const {
+      silentSince: since,
+      peers,
+      homeOf = [],
+      votes = false,
+      price,
+      roundTripMs,
+    } = zone.status ?? {};
     return {
       name: zone.metadata?.name ?? '',
       isHere: zone.spec?.serverName === undefined,
@@ -55,5 +74,8 @@ export const shownZones = (zones: readonly ZoneObject[]): readonly ShownZone[] =
       since,
       peers: since === undefined ? peers?.replace('/', ' of ') : undefined,
       homeOf,
+      votes,
+      price,
+      roundTripMs: since === undefined ? roundTripMs : undefined,
     };
   });

@@ -5,6 +5,7 @@ import type { Mesh, PeerId } from '../../../mesh/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import type { ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
+import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
 import { recordsIn } from '../health/doctor-dependencies.ts';
 import type { NodeParts } from '../peer-parts.ts';
 import { authorityRotations } from '../pki/rotation-resource.ts';
@@ -154,6 +155,7 @@ function peerStatuses(deps: ResourceDependencies, ports: ResourcePorts): ExtraRe
         );
       const { leader, voters, learners, witnesses, fullDisks, ...status } = store.status();
       const nameOf = (peer: string): string => mesh.member(peer)?.facts.name ?? peer;
+      const cluster = store.view.get(clusterKey);
       return reply({
         kind: 'PeerStatus',
         apiVersion,
@@ -162,6 +164,7 @@ function peerStatuses(deps: ResourceDependencies, ports: ResourcePorts): ExtraRe
           peer: mesh.self,
           name: ports.name,
           zone: ports.zone,
+          cluster: cluster && parseCluster(cluster.value).name,
           version: ports.version,
           ...status,
           ...(leader === undefined ? {} : { leader: nameOf(leader) }),

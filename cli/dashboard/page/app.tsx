@@ -3,6 +3,7 @@
 import type { VNode } from 'preact';
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
+import { idOf } from '../objects.ts';
 import { parseRoute } from '../route.ts';
 import type { Cluster } from './cluster.ts';
 import { findPerson, openCluster } from './cluster.ts';
@@ -10,8 +11,10 @@ import { ActionBar } from './actions.tsx';
 import { Keys } from './keys.tsx';
 import { LogsPage } from './logs.tsx';
 import { Geese } from './marks.tsx';
+import { Navigation } from './navigation.tsx';
 import { NowPage } from './now.tsx';
 import { ObjectPage } from './object.tsx';
+import { onDemand } from './on-demand.tsx';
 import { Heading, Words } from './parts.tsx';
 import { isLocal, keepToken, token } from './session.ts';
 import { SignIn } from './sign-in.tsx';
@@ -26,11 +29,9 @@ addEventListener('hashchange', () => {
   route.value = next;
 });
 
-const PAGES = [
-  { pages: ['now'], href: '#/', title: 'Now' },
-  { pages: ['workloads', 'workload'], href: '#/workloads', title: 'Workloads' },
-  { pages: ['logs'], href: '#/logs', title: 'Logs' },
-] as const;
+const MapPage = onDemand(async () => (await import('./map/map-page.tsx')).MapPage);
+const AboutPage = onDemand(async () => (await import('./resources/about.tsx')).AboutPage);
+const ListPage = onDemand(async () => (await import('./resources/lists.tsx')).ListPage);
 
 function Page({ cluster }: { cluster: Cluster }): VNode {
   const shown = route.value;
@@ -41,6 +42,16 @@ function Page({ cluster }: { cluster: Cluster }): VNode {
       return <WorkloadsPage cluster={cluster} find={shown.find} />;
     case 'workload':
       return <WorkloadPage key={shown.id} cluster={cluster} id={shown.id} query={shown.query} />;
+    case 'map':
+      return <MapPage cluster={cluster} />;
+    case 'about':
+      return <AboutPage key={idOf(shown.subject)} cluster={cluster} subject={shown.subject} />;
+    case 'machines':
+    case 'services':
+    case 'storage':
+    case 'jobs':
+    case 'alerts':
+      return <ListPage key={shown.page} cluster={cluster} page={shown.page} />;
     case 'logs':
       return <LogsPage typed={shown.typed} since={shown.since} />;
     case 'object':
@@ -58,7 +69,7 @@ function Page({ cluster }: { cluster: Cluster }): VNode {
 }
 
 function Frame({ cluster }: { cluster: Cluster }): VNode {
-  const { sentence } = cluster.verdict.value;
+  const { sentence } = cluster.overview.value.verdict;
   const { name } = cluster.person;
   const isLost = cluster.state.value === 'lost';
   useEffect(() => {
@@ -70,21 +81,7 @@ function Frame({ cluster }: { cluster: Cluster }): VNode {
         <a class="brand" href="#/" aria-label="Skein">
           <Geese /> skein
         </a>
-        <nav aria-label="Pages">
-          {PAGES.map(({ pages, href, title }, at) => {
-            const isShown = pages.some((page) => page === route.value.page);
-            return (
-              <a
-                key={href}
-                href={href}
-                aria-keyshortcuts={String(at + 1)}
-                {...(isShown && { 'aria-current': 'page' })}
-              >
-                {title}
-              </a>
-            );
-          })}
-        </nav>
+        <Navigation route={route.value} hasMachines={cluster.machines.value.length > 0} />
         <p class="person">
           <span title={name}>{name.replace(/^system:serviceaccount:[^:]+:/, '')}</span>
           {!isLocal && token.value !== '' && (

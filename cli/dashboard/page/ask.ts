@@ -17,6 +17,8 @@ export interface ApiRequest {
   readonly type?: string;
   readonly accept?: string;
   readonly signal?: AbortSignal;
+  /** Covers everything in other zones, not only the spread namespaces. */
+  readonly isOfAllZones?: boolean;
   /** Gets the warnings about zones that the response lacks. */
   readonly onMissing?: (warnings: readonly string[]) => void;
 }
@@ -29,6 +31,7 @@ async function send(path: string, request: ApiRequest): Promise<Response> {
   const headers: Record<string, string> = { accept, 'skein-zones': 'spread' };
   if (token.value !== '') headers['authorization'] = `Bearer ${token.value}`;
   if (body !== undefined) headers['content-type'] = type;
+  if (request.isOfAllZones === true) headers['skein-zones'] = 'all';
   const response = await fetch(path, {
     method,
     headers,

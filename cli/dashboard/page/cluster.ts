@@ -4,31 +4,23 @@ import type { ReadonlySignal } from '@preact/signals';
 import { computed, signal } from '@preact/signals';
 import type { Change } from '../changes.ts';
 import { changesOf } from '../changes.ts';
-import type { Finding, Verdict } from '../findings.ts';
-import { findingsOf, verdictOf } from '../findings.ts';
+import type { Finding, FindingsGap, Overview, ServedFinding, Verdict } from '../findings.ts';
+import { findingsOf, healthFrom, overviewOf } from '../findings.ts';
+import type { HealthOf } from '../health.ts';
 import type { Machine } from '../machines.ts';
 import { machinesOf } from '../machines.ts';
-import type {
-  Controller,
-  DoctorFinding,
-  ClusterEvent,
-  Node,
-  Peer,
-  Pod,
-  SilencedAlert,
-} from '../objects.ts';
+import type { Controller, ClusterEvent, Node, Peer, Pod } from '../objects.ts';
+import { hasEnded } from '../pod-state.ts';
 import type { Workload } from '../workloads.ts';
 import { workloadsOf } from '../workloads.ts';
 import type { ShownZone, ZoneObject } from '../zones.ts';
-import { shownZones, zoneOf } from '../zones.ts';
+import { isInZone, shownZones } from '../zones.ts';
 import { ask, Refused } from './ask.ts';
-import type { LiveState } from './live.ts';
-import { follow, poll } from './live.ts';
+import type { List, LiveState } from './live.ts';
+import { follow, poll, POLL_INTERVAL_MS } from './live.ts';
 
 const TICK_MS = 10_000;
-const PEERS_MS = 5_000;
-/** The diagnosis is polled rarely, because it queries every machine. */
-const DOCTOR_MS = 60_000;
+export const SKEIN_API = '/apis/skein.dev/v1';
 
 /** The authenticated user, and the namespace that is shown; empty for all. */
 export interface Person {
@@ -38,6 +30,10 @@ export interface Person {
 
 export interface Cluster {
   readonly person: Person;
+  /** The part of an API path that selects the shown namespace; empty for all. */
+  readonly within: string;
+  /** The zone that serves the page. Undefined if the user may list neither zones nor peers. */
+  readonly here: ReadonlySignal<string | undefined>;
   readonly nowMs: ReadonlySignal<number>;
   readonly workloads: ReadonlySignal<readonly Workload[]>;
   readonly machines: ReadonlySignal<readonly Machine[]>;
@@ -45,13 +41,15 @@ export interface Cluster {
   /** A sentence for each zone whose pods are not shown. */
   readonly missingZones: ReadonlySignal<readonly string[]>;
   readonly findings: ReadonlySignal<readonly Finding[]>;
-  readonly verdict: ReadonlySignal<Verdict>;
+  /** Why `findings` may lack problems; undefined while it is current and complete. */
+  readonly findingsGap: ReadonlySignal<FindingsGap | undefined>;
+  readonly healthOf: ReadonlySignal<HealthOf>;
+  readonly overview: ReadonlySignal<Overview>;
   readonly changes: ReadonlySignal<readonly Change[]>;
   readonly events: ReadonlySignal<readonly ClusterEvent[]>;
   readonly state: ReadonlySignal<LiveState>;
   /** False until the first lists have arrived. Until then nothing is shown about the cluster. */
   readonly isKnown: ReadonlySignal<boolean>;
-  readonly doctor: ReadonlySignal<LiveState>;
 }
 
 const UNSEEN: Verdict = {
@@ -97,6 +95,34 @@ export async function findPerson(namespace: string): Promise<Person | undefined>
   }
 }
 
+/** Polls the server's findings. They are current only while the watches are too. */
+function pollFindings(
+  within: string,
+  { here, state }: Pick<Cluster, 'here' | 'state'>,
+  stopped: AbortSignal,
+): Pick<Cluster, 'findings' | 'findingsGap' | 'healthOf'> {
+  const isPartial = signal(false);
+  const served = poll<List<ServedFinding>>(
+    `${SKEIN_API}${within}/findings`,
+    POLL_INTERVAL_MS,
+    stopped,
+    { onMissing: (zones) => (isPartial.value = zones.length > 0) },
+  );
+  // An unchanged response must not make the page group thousands of pods again.
+  const text = computed(() => JSON.stringify(served.value.value?.items ?? []));
+  const findings = computed(() =>
+    findingsOf(JSON.parse(text.value) as ServedFinding[], here.value),
+  );
+  const findingsGap = computed((): FindingsGap | undefined => {
+    if (state.value === 'lost') return 'lost';
+    if (served.state.value !== 'live') return served.state.value;
+    return isPartial.value ? 'partial' : undefined;
+  });
+  const isCurrent = computed(() => (findingsGap.value ?? 'partial') === 'partial');
+  const healthOf = computed(() => healthFrom(findings.value, isCurrent.value));
+  return { findings, findingsGap, healthOf };
+}
+
 /** Starts to watch everything that the user may see. */
 export function openCluster(person: Person, stopped: AbortSignal): Cluster {
   const within = person.namespace === '' ? '' : `/namespaces/${person.namespace}`;
@@ -111,27 +137,14 @@ export function openCluster(person: Person, stopped: AbortSignal): Cluster {
   };
   const events = follow<ClusterEvent>(`${core}/events`, stopped);
   const nodes = follow<Node>('/api/v1/nodes', stopped);
-  const zoneList = poll<{ readonly items: readonly ZoneObject[] }>(
-    '/apis/skein.dev/v1/zones',
-    PEERS_MS,
-    stopped,
-  );
+  const zoneList = poll<List<ZoneObject>>(`${SKEIN_API}/zones`, POLL_INTERVAL_MS, stopped);
   const zones = computed(() => shownZones(zoneList.value.value?.items ?? []));
-  const peers = poll<{ readonly items: readonly Peer[] }>(
-    '/apis/skein.dev/v1/peers',
-    PEERS_MS,
-    stopped,
-  );
-  const diagnosis = poll<{ readonly status: { readonly findings: readonly DoctorFinding[] } }>(
-    '/apis/skein.dev/v1/diagnoses/self',
-    DOCTOR_MS,
-    stopped,
-  );
-
-  const alerts = poll<{ readonly items: readonly SilencedAlert[] }>(
-    `/apis/skein.dev/v1${within}/alerts`,
-    DOCTOR_MS,
-    stopped,
+  const peers = poll<List<Peer>>(`${SKEIN_API}/peers`, POLL_INTERVAL_MS, stopped);
+  const peerItems = computed(() => peers.value.value?.items ?? []);
+  const here = computed(
+    () =>
+      zones.value.find(({ isHere }) => isHere)?.name ??
+      peerItems.value.find(({ spec }) => spec?.zone !== undefined)?.spec?.zone,
   );
 
   const nowMs = signal(Date.now());
@@ -147,49 +160,44 @@ export function openCluster(person: Person, stopped: AbortSignal): Cluster {
   });
   const podsOn = computed(() => {
     const counts = new Map<string, number>();
-    const here = zones.value.find(({ isHere }) => isHere)?.name;
     for (const pod of pods.value.value.values()) {
-      if (here !== undefined && (zoneOf(pod) ?? here) !== here) continue;
-      const { spec, status } = pod;
-      const isThere = status?.phase !== 'Succeeded' && status?.phase !== 'Failed';
-      const node = spec?.nodeName ?? '';
-      if (isThere) counts.set(node, (counts.get(node) ?? 0) + 1);
+      if (hasEnded(pod) || !isInZone(pod, here.value)) continue;
+      const node = pod.spec?.nodeName ?? '';
+      counts.set(node, (counts.get(node) ?? 0) + 1);
     }
     return counts;
   });
-  const peerItems = computed(() => peers.value.value?.items ?? []);
+  const { findings, findingsGap, healthOf } = pollFindings(within, { here, state }, stopped);
   const workloads = computed(() => {
     const all = Object.entries(controllers).map(([kind, live]) => [
       kind,
       live.value.value.values(),
     ]);
     const running = { pods: pods.value.value.values(), controllers: Object.fromEntries(all) };
-    return workloadsOf(running, nowMs.value);
+    return workloadsOf(running, healthOf.value);
   });
   const machines = computed(() =>
-    machinesOf(nodes.value.value.values(), peerItems.value, podsOn.value),
+    machinesOf(nodes.value.value.values(), peerItems.value, podsOn.value, healthOf.value),
   );
-  const findings = computed(() =>
-    findingsOf(
-      machines.value,
-      workloads.value,
-      diagnosis.value.value?.status.findings ?? [],
-      alerts.value.value?.items,
-    ),
-  );
+  const overview = computed(() => {
+    const around = { machines: machines.value, workloads: workloads.value, gap: findingsGap.value };
+    const shown = overviewOf(findings.value, around);
+    const isUnseen = state.value === 'refused' && shown.problems.length === 0;
+    return isUnseen ? { ...shown, verdict: UNSEEN } : shown;
+  });
   return {
     person,
+    within,
+    here,
     nowMs,
     workloads,
     machines,
     zones,
     missingZones: pods.missing,
     findings,
-    verdict: computed(() =>
-      state.value === 'refused'
-        ? UNSEEN
-        : verdictOf(findings.value, machines.value, workloads.value),
-    ),
+    findingsGap,
+    healthOf,
+    overview,
     events: computed(() => [...events.value.value.values()]),
     changes: computed(() =>
       changesOf(
@@ -204,6 +212,5 @@ export function openCluster(person: Person, stopped: AbortSignal): Cluster {
     ),
     state,
     isKnown: computed(() => lists.every((one) => one.isKnown.value)),
-    doctor: diagnosis.state,
   };
 }

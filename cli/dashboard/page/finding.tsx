@@ -1,83 +1,149 @@
-// A finding as a card: what is wrong, why, and what to do.
+// A finding as a card: what is wrong, why, the evidence, what it affects, and what to do.
 
 import type { VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import type { Finding } from '../findings.ts';
-import { plural } from '../health.ts';
-import { workloadLink } from '../route.ts';
-import { ask } from './ask.ts';
+import { useState } from 'preact/hooks';
+import type { Finding, Remedy } from '../findings.ts';
+import { asSentence } from '../health.ts';
+import type { Subject } from '../objects.ts';
+import { idOf } from '../objects.ts';
+import { plainText } from '../plain-text.ts';
+import { permissionFor } from '../requests.ts';
+import { aboutLink, apiPath } from '../route.ts';
 import { HealthMark } from './marks.tsx';
 import { Ago, Command, Words } from './parts.tsx';
+import { RequestButton, usePermission } from './request-button.tsx';
 
-const REMEDIES_LIMIT = 3;
+/** Further cards and consequences are shown on request. */
+const CARDS_LIMIT = 20;
+const AFFECTED_LIMIT = 5;
 
-interface Explanation {
-  readonly status: {
-    readonly summary: string;
-    readonly nodes: readonly { readonly node: string; readonly remedy?: string }[];
-  };
+/** Opens the object's YAML editor. Hidden from users who may not change the object. */
+export function EditButton({ subject }: { subject: Subject }): VNode | null {
+  const path = apiPath(subject.kind, subject.namespace, subject.name);
+  const permission = path === undefined ? undefined : permissionFor({ method: 'PATCH', path });
+  return usePermission(permission) ? (
+    <a class="button" href={`#/object${path}?edit`}>
+      Edit {subject.name}
+    </a>
+  ) : null;
 }
 
-/** The scheduler's explanation for a pending pod: why it fits on no node, and what would help. */
-function Waiting({ of }: { of: NonNullable<Finding['waiting']> }): VNode | null {
-  const [explanation, setExplanation] = useState<Explanation['status'] | undefined>(undefined);
-  const path = `/apis/skein.dev/v1/namespaces/${of.namespace}/explanations/pods.${of.name}`;
-  useEffect(() => {
-    const left = new AbortController();
-    ask<Explanation>(path, { signal: left.signal }).then(
-      ({ status }) => setExplanation(status),
-      () => undefined,
-    );
-    return () => left.abort();
-  }, [path]);
-  const remedies = (explanation?.nodes ?? []).filter(({ remedy }) => remedy !== undefined);
-  if (remedies.length === 0) return null;
+function RemedyItem({ remedy, isFirst }: { remedy: Remedy; isFirst: boolean }): VNode {
+  const { text, request, edit, command } = remedy;
   return (
-    <ul class="remedies">
-      {remedies.slice(0, REMEDIES_LIMIT).map(({ node, remedy }) => (
-        <li key={node}>
-          <b>{node}</b> <Words text={remedy ?? ''} />
-        </li>
-      ))}
-      {remedies.length > REMEDIES_LIMIT && (
-        <li>and {plural(remedies.length - REMEDIES_LIMIT, 'more machine')}</li>
-      )}
-    </ul>
+    <li>
+      <p>
+        <Words text={asSentence(text)} />
+      </p>
+      <div class="buttons">
+        {request !== undefined && (
+          <RequestButton request={request} effect={asSentence(text)} isStrong={isFirst} />
+        )}
+        {edit !== undefined && <EditButton subject={edit} />}
+        {command !== undefined && <Command line={plainText(command)} />}
+      </div>
+    </li>
   );
 }
 
+function Affected({ affects }: Pick<Finding, 'affects'>): VNode | null {
+  const [isWhole, setWhole] = useState(false);
+  const shown = isWhole ? affects : affects.slice(0, AFFECTED_LIMIT);
+  return affects.length === 0 ? null : (
+    <div class="affected">
+      <h4>Also affected</h4>
+      <ul>
+        {shown.map((one) => (
+          <li key={`${idOf(one)} ${one.text}`}>
+            <a href={aboutLink(one)}>
+              {one.kind} {one.name}
+            </a>{' '}
+            <span class="soft">
+              <Words text={one.text} />
+            </span>
+          </li>
+        ))}
+      </ul>
+      {shown.length < affects.length && (
+        <button type="button" class="quiet" onClick={() => setWhole(true)}>
+          Show all {affects.length}
+        </button>
+      )}
+    </div>
+  );
+}
+
+const IMPACTS = { outage: 'Outage', degraded: 'Degraded', risk: 'Risk', note: 'Note' } as const;
+
 export function FindingCard({ finding, nowMs }: { finding: Finding; nowMs: number }): VNode {
-  const { health, title, why, remedy, command, waiting, since, workload, silencedBy } = finding;
-  const link = workload && workloadLink(workload);
-  const isHere = link === location.hash;
+  const { health, subject, impact, title, cause, evidence, remedies, since, silencedBy } = finding;
+  const link = aboutLink(subject);
+  const isLinked = subject.kind !== 'Doctor' && link !== location.hash.split('?')[0];
   return (
     <li class={`finding ${health}`}>
-      <HealthMark of={health} />
+      <HealthMark of={health} isSaid />
       <div>
-        {!isHere && <h3>{link === undefined ? title : <a href={link}>{title}</a>}</h3>}
-        {since !== undefined && (
-          <p class="soft">
-            since <Ago time={since} nowMs={nowMs} />
-          </p>
-        )}
-        {silencedBy !== undefined && (
-          <p class="soft">
-            No notifications: <Words text={silencedBy} />
-          </p>
-        )}
-        {why !== undefined && (
-          <p class="why">
-            <Words text={why} />
-          </p>
-        )}
-        {waiting !== undefined && <Waiting of={waiting} />}
-        {remedy !== undefined && (
+        <h3>{isLinked ? <a href={link}>{plainText(title)}</a> : plainText(title)}</h3>
+        <p class="soft separated">
+          <span>{IMPACTS[impact]}</span>
+          {since !== undefined && (
+            <span>
+              began <Ago time={since} nowMs={nowMs} />
+            </span>
+          )}
+          {silencedBy === undefined ? (
+            finding.isAlerting === true && <a href="#/alerts">alert is firing</a>
+          ) : (
+            <span>
+              silenced: <Words text={silencedBy} />
+            </span>
+          )}
+        </p>
+        {cause !== undefined && (
           <p>
-            <Words text={remedy} />
+            <Words text={asSentence(cause)} />
           </p>
         )}
-        {command !== undefined && <Command line={command} />}
+        {evidence.map(({ label, lines }) => (
+          <figure key={label} class="evidence">
+            <figcaption>{plainText(label)}</figcaption>
+            <pre>{plainText(lines.join('\n'))}</pre>
+          </figure>
+        ))}
+        <Affected affects={finding.affects} />
+        {remedies.length > 0 && (
+          <ul class="remedies" aria-label="Remedies">
+            {remedies.map((remedy, at) => (
+              <RemedyItem key={remedy.text} remedy={remedy} isFirst={at === 0} />
+            ))}
+          </ul>
+        )}
       </div>
     </li>
+  );
+}
+
+export function FindingList({
+  findings,
+  nowMs,
+}: {
+  findings: readonly Finding[];
+  nowMs: number;
+}): VNode | null {
+  const [isWhole, setWhole] = useState(false);
+  const shown = isWhole ? findings : findings.slice(0, CARDS_LIMIT);
+  return findings.length === 0 ? null : (
+    <>
+      <ol class="findings">
+        {shown.map((finding) => (
+          <FindingCard key={finding.id} finding={finding} nowMs={nowMs} />
+        ))}
+      </ol>
+      {shown.length < findings.length && (
+        <button type="button" class="more" onClick={() => setWhole(true)}>
+          Show all {findings.length}
+        </button>
+      )}
+    </>
   );
 }

@@ -29,7 +29,13 @@ export function Keys(): VNode {
     const press = (event: KeyboardEvent): void => {
       const isPlain = !event.ctrlKey && !event.metaKey && !event.altKey;
       if (event.key === 'Escape' && isTyping(event.target)) (event.target as HTMLElement).blur();
-      if (isOff || !isPlain || isTyping(event.target) || dialog.current?.open === true) return;
+      if (
+        isOff ||
+        !isPlain ||
+        isTyping(event.target) ||
+        document.querySelector('dialog[open]') !== null
+      )
+        return;
       if (event.key === '?') return list();
       const meant = holders().find((element) => keyOf(element) === event.key);
       if (meant === undefined) return;

@@ -83,7 +83,7 @@ export function LastLines({ namespace, pods, all }: Props): VNode | null {
 
 function PodLines({ namespace, pod }: { namespace: string; pod: SeenPod }): VNode {
   // The output before a crash is in the log of the previous container.
-  const isCrashing = pod.state.cause === 'crash' || pod.state.cause === 'memory';
+  const isCrashing = pod.state.word === 'crashing';
   const container = pod.pod.spec?.containers?.[0]?.name ?? '';
   const which = isCrashing ? 'previous=true' : 'follow=true';
   const log = `/api/v1/namespaces/${namespace}/pods/${pod.name}/log`;

@@ -5,11 +5,14 @@
 
 import type { ReadonlySignal } from '@preact/signals';
 import { signal } from '@preact/signals';
+import { useEffect, useMemo } from 'preact/hooks';
 import type { AnyObject } from '../objects.ts';
+import type { ApiRequest } from './ask.ts';
 import { ask, linesOf, Refused } from './ask.ts';
 import { keepToken, token } from './session.ts';
 
-export type LiveState = 'asking' | 'live' | 'lost' | 'refused';
+/** `absent`: the peer does not serve a polled resource. */
+export type LiveState = 'asking' | 'live' | 'lost' | 'refused' | 'absent';
 
 export interface Live<T> {
   readonly value: ReadonlySignal<T>;
@@ -23,7 +26,7 @@ export interface Followed<T> extends Live<ReadonlyMap<string, T>> {
   readonly missing: ReadonlySignal<readonly string[]>;
 }
 
-interface List<T> {
+export interface List<T> {
   readonly metadata?: { readonly resourceVersion?: string };
   readonly items: readonly T[];
 }
@@ -41,7 +44,15 @@ const gatherMs = (count: number): number => Math.max(50, count / 20);
 /** After the page has slept this long, its connections may be dead without an error. */
 const SLEEP_MS = 30_000;
 
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+export const POLL_INTERVAL_MS = 5_000;
+/** A peer that hangs must not leave its last response on the page as current. */
+const POLL_TIMEOUT_MS = 30_000;
+/** A role may be granted, or the peer upgraded, while the page is open. */
+const REFUSED_RETRY_MS = 60_000;
+const NO_ITEMS = [] as const;
+
+export const pause = (ms: number): Promise<void> =>
+  new Promise((resolve) => setTimeout(resolve, ms));
 
 const keyOf = ({ metadata = {} }: AnyObject): string =>
   metadata.uid ?? `${metadata.namespace}/${metadata.name}`;
@@ -135,25 +146,79 @@ export function follow<T extends AnyObject>(path: string, stopped: AbortSignal):
   return { value, state, isKnown, missing };
 }
 
+const refreshes = new EventTarget();
+
+/** Repeats all polls at once, to show the effect of an action. */
+export const refreshPolls = (): void => void refreshes.dispatchEvent(new Event('refresh'));
+document.addEventListener('visibilitychange', refreshPolls);
+
 /** Polls while the page is visible. */
-export function poll<T>(path: string, everyMs: number, stopped: AbortSignal): Live<T | undefined> {
+export function poll<T>(
+  path: string,
+  everyMs: number,
+  stopped: AbortSignal,
+  request: ApiRequest = {},
+): Live<T | undefined> {
   const value = signal<T | undefined>(undefined);
   const state = signal<LiveState>('asking');
+  let wake = (): void => undefined;
+  refreshes.addEventListener('refresh', () => wake(), { signal: stopped });
   const run = async (): Promise<void> => {
     while (!stopped.aborted) {
+      // A refresh during the request counts too, because the response may be from before the action.
+      const woken = new Promise<void>((resolve) => (wake = resolve));
+      let waitMs = everyMs;
       try {
-        if (!document.hidden || value.value === undefined) {
-          value.value = await ask<T>(path, { signal: stopped });
+        if (!document.hidden || state.value === 'asking') {
+          const signal = AbortSignal.any([stopped, AbortSignal.timeout(POLL_TIMEOUT_MS)]);
+          value.value = await ask<T>(path, { ...request, signal });
           state.value = 'live';
         }
       } catch (error) {
         const code = error instanceof Refused ? error.code : 0;
-        if (code === 403 || code === 404) return void (state.value = 'refused');
-        state.value = 'lost';
+        state.value = code === 403 ? 'refused' : code === 404 ? 'absent' : 'lost';
+        if (state.value !== 'lost') [value.value, waitMs] = [undefined, REFUSED_RETRY_MS];
       }
-      await pause(everyMs);
+      await Promise.race([woken, pause(waitMs)]);
     }
   };
   void run();
   return { value, state };
+}
+
+/** Runs `open` while the component is shown, and again when a dependency changes. */
+function useOpened<T>(open: (stopped: AbortSignal) => T, dependencies: readonly unknown[]): T {
+  const [opened, left] = useMemo(() => {
+    const controller = new AbortController();
+    return [open(controller.signal), controller] as const;
+  }, dependencies);
+  useEffect(() => () => left.abort(), [left]);
+  return opened;
+}
+
+export interface Items<T> {
+  readonly items: readonly T[];
+  /** `asking` until the items have arrived. */
+  readonly state: LiveState;
+}
+
+/** Follows a collection while the component is shown. */
+export function useFollowed<T extends AnyObject>(path: string): Items<T> {
+  const live = useOpened((stopped) => follow<T>(path, stopped), [path]);
+  const objects = live.value.value;
+  const items = useMemo(() => [...objects.values()], [objects]);
+  return { items, state: live.isKnown.value ? live.state.value : 'asking' };
+}
+
+/** Polls while the component is shown. */
+export const usePolled = <T>(
+  path: string,
+  everyMs: number,
+  request: ApiRequest = {},
+): Live<T | undefined> => useOpened((stopped) => poll<T>(path, everyMs, stopped, request), [path]);
+
+/** Polls a list that cannot be watched. */
+export function usePolledItems<T>(path: string, request: ApiRequest = {}): Items<T> {
+  const { value, state } = usePolled<List<T>>(path, POLL_INTERVAL_MS, request);
+  return { items: value.value?.items ?? NO_ITEMS, state: state.value };
 }

@@ -1,13 +1,13 @@
 // Icons for health states, so that colour is never the only signal, and Skein's logo.
 
 import type { VNode } from 'preact';
-import type { Finding } from '../findings.ts';
 import type { Health } from '../health.ts';
 
-type Mark = Health | Finding['health'] | 'off';
+export type Mark = Health | 'note' | 'off';
 
 const WORDS: Readonly<Record<Mark, string>> = {
   well: 'Healthy',
+  unknown: 'Health unknown',
   busy: 'In progress',
   attention: 'Needs attention',
   fault: 'Fault',
@@ -20,6 +20,15 @@ const SHAPES: Readonly<Record<Mark, VNode>> = {
     <>
       <circle cx="8" cy="8" r="7" />
       <path class="cut" d="M4.800 8.300l2.200 2.200 4.200-4.700" />
+    </>
+  ),
+  unknown: (
+    <>
+      <circle class="ring" cx="8" cy="8" r="6.500" />
+      <path
+        class="line"
+        d="M6.300 6.400C6.500 4.300 9.700 4.400 9.700 6.400 9.700 7.600 8 7.700 8 8.800M8 11.300v.1"
+      />
     </>
   ),
   busy: (

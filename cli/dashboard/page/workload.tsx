@@ -3,15 +3,13 @@
 import type { VNode } from 'preact';
 import type { ShownEvent } from '../events.ts';
 import { eventsAbout } from '../events.ts';
-import { targetText } from '../findings.ts';
-import { asSentence } from '../health.ts';
+import { findingsAbout, targetText } from '../findings.ts';
 import { logsLink, objectLink } from '../route.ts';
 import type { Workload } from '../workloads.ts';
-import { stateText } from '../workloads.ts';
 import { zoneOf } from '../zones.ts';
 import type { Cluster } from './cluster.ts';
 import { ActionButtons } from './action-buttons.tsx';
-import { FindingCard } from './finding.tsx';
+import { FindingList } from './finding.tsx';
 import { LastLines } from './last-lines.tsx';
 import { HealthMark } from './marks.tsx';
 import { Ago, Command, Heading, Words } from './parts.tsx';
@@ -39,11 +37,6 @@ function Pods({ workload, nowMs }: { workload: Workload; nowMs: number }): VNode
                   </>
                 )}
               </p>
-              {state.why !== undefined && (
-                <p>
-                  <Words text={asSentence(state.why)} />
-                </p>
-              )}
             </div>
           </li>
         ))}
@@ -93,7 +86,7 @@ export function WorkloadPage({
       </section>
     );
   }
-  const finding = cluster.findings.value.find((one) => one.workload === id);
+  const findings = findingsAbout(cluster.findings.value, id);
   const { health, ready, renewed, wanted, word, images } = workload;
   const yaml = objectLink(kind, namespace, name);
   const allLines = `namespace:${namespace} ${kind === 'Pod' ? 'pod:' : `${kind.toLowerCase()}/`}${name}`;
@@ -113,11 +106,7 @@ export function WorkloadPage({
           {renewed !== undefined && `, ${renewed} up to date`}. <code>{images.join(', ')}</code>
         </p>
         <ActionButtons key={id} workload={workload} />
-        {finding !== undefined && (
-          <ol class="findings" aria-label={stateText(workload)}>
-            <FindingCard finding={finding} nowMs={nowMs} />
-          </ol>
-        )}
+        <FindingList findings={findings} nowMs={nowMs} />
       </section>
       <Pods workload={workload} nowMs={nowMs} />
       <LastLines namespace={namespace} pods={workload.pods} all={logsLink(allLines)} />

@@ -14,7 +14,7 @@ import { workloadsOf } from '../../../cli/dashboard/workloads.ts';
 const workloadOf = (kind: string, namespace = 'shop') =>
   workloadsOf(
     { pods: [], controllers: { [kind]: [{ metadata: { name: 'web', namespace } }] } },
-    0,
+    () => 'well',
   )[0]!;
 
 describe('the actions of the dashboard', () => {

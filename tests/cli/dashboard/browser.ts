@@ -14,6 +14,8 @@ const PROGRAM = '/usr/bin/chromium';
 /** The size of a common phone. */
 export const PHONE = { width: 390, height: 844 } as const;
 
+const DESKTOP = { width: 1200, height: 720 } as const;
+
 export interface OpenedPage {
   readonly page: Page;
   /** The page's console errors, including everything that its content security policy blocked. */
@@ -31,10 +33,10 @@ export async function startBrowser(context: Context): Promise<Browser> {
   return chromium.launch({ executablePath: PROGRAM, args, timeout: HANG_MS });
 }
 
-/** A fresh page, as for a first-time visitor. `nowMs` sets its clock. */
+/** A fresh page, as for a first-time visitor. `nowMs` stops its clock at that time. */
 export async function openPage(
   browser: Browser,
-  nowMs: number,
+  nowMs: number | undefined,
   options: BrowserContextOptions = {},
 ): Promise<OpenedPage> {
   const context = await browser.newContext({ ignoreHTTPSErrors: true, ...options });
@@ -47,7 +49,7 @@ export async function openPage(
     if (message.type() === 'error' && !isAnswer) troubles.push(message.text());
   });
   page.on('pageerror', (error) => troubles.push(error.message));
-  await page.clock.setFixedTime(nowMs);
+  if (nowMs !== undefined) await page.clock.setFixedTime(nowMs);
   return { page, troubles };
 }
 
@@ -81,3 +83,37 @@ export async function assertFits(page: Page): Promise<void> {
     }).map(({ textContent }) => textContent)`);
   assert.deepEqual(broken, []);
 }
+
+/**
+ * Checks the page in the light theme on a desktop, and in the dark theme on a phone. If SKEIN_SCREENSHOTS names a
+ * directory, it checks the other two combinations too, and saves a picture of each there.
+ */
+export async function assertLooksRight(page: Page, name: string): Promise<void> {
+  const directory = process.env['SKEIN_SCREENSHOTS'];
+  const looks = [
+    ...(directory === undefined
+      ? []
+      : ([
+          ['light', PHONE],
+          ['dark', DESKTOP],
+        ] as const)),
+    ['dark', PHONE],
+    ['light', DESKTOP],
+  ] as const;
+  for (const [colorScheme, size] of looks) {
+    await page.setViewportSize(size);
+    await page.emulateMedia({ colorScheme });
+    // Colours in transition would fail the check of contrast.
+    await page.evaluate('Promise.allSettled(document.getAnimations().map((one) => one.finished))');
+    if (directory !== undefined) {
+      const path = `${directory}/${name}-${colorScheme}-${size.width}.png`;
+      await page.screenshot({ path, fullPage: true });
+    }
+    await assertFits(page);
+    await assertAccessible(page);
+  }
+}
+
+/** Makes the page poll at once, as it does when the user returns to its tab. */
+export const pollNow = (page: Page): Promise<unknown> =>
+  page.evaluate('document.dispatchEvent(new Event("visibilitychange"))');

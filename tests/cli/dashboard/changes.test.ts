@@ -17,7 +17,10 @@ describe('the changes of the last hour', () => {
   it('are grouped by time, the newest first, without older ones', () => {
     const metadata = { namespace: 'default', creationTimestamp: ago(30) };
     const deployments = ['web', 'cart'].map((name) => ({ metadata: { ...metadata, name } }));
-    const workloads = workloadsOf({ pods: [], controllers: { Deployment: deployments } }, NOW_MS);
+    const workloads = workloadsOf(
+      { pods: [], controllers: { Deployment: deployments } },
+      () => 'well',
+    );
     const nodes = [
       node('old', 600, 600),
       node('new', 20, 20),

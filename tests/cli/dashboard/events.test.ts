@@ -15,7 +15,7 @@ describe('the events of a workload', () => {
       },
     });
     const pods = [pod('web-0'), pod('web-1')];
-    const [web] = workloadsOf({ pods, controllers: {} }, 0);
+    const [web] = workloadsOf({ pods, controllers: {} }, () => 'well');
     const event = (second: number, kind: string, name: string, reason: string): ClusterEvent => ({
       reason,
       message: 'said',

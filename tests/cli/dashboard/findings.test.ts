@@ -1,216 +1,114 @@
-// What the dashboard concludes from pods, their controllers, machines and the doctor.
+// What the dashboard makes of the server's findings.
 
-import { deepEqual, equal, match } from 'node:assert/strict';
-import { canDelete } from '../../../cli/dashboard/actions.ts';
-import { findingsOf, verdictOf } from '../../../cli/dashboard/findings.ts';
-import type { Verdict } from '../../../cli/dashboard/findings.ts';
-import { machinesOf } from '../../../cli/dashboard/machines.ts';
-import type { Controller, DoctorFinding, Node, Pod } from '../../../cli/dashboard/objects.ts';
-import { workloadsOf } from '../../../cli/dashboard/workloads.ts';
+import { deepEqual, equal } from 'node:assert/strict';
+import type { ServedFinding, Surroundings } from '../../../cli/dashboard/findings.ts';
+import {
+  findingsAbout,
+  findingsOf,
+  healthFrom,
+  overviewOf,
+} from '../../../cli/dashboard/findings.ts';
+import { finding, subject } from './served-findings.ts';
 
-const NOW_MS = Date.parse('2026-11-22T12:00:00Z');
-const ago = (minutes: number): string => new Date(NOW_MS - minutes * 60_000).toISOString();
+const WEB = subject('Deployment', 'web');
+const MACHINE = subject('Node', 'b', '');
 
-const node = (name: string, status = 'True'): Node => ({
-  metadata: { name },
-  status: { conditions: [{ type: 'Ready', status }], allocatable: { pods: '110' } },
+const summary = (served: readonly ServedFinding[], around: Surroundings = {}): string => {
+  const { health, sentence } = overviewOf(findingsOf(served), around).verdict;
+  return `${health}: ${sentence}`;
+};
+
+const healthy = (...names: readonly string[]) =>
+  names.map((name) => ({ name, health: 'well', word: 'ready' }) as const);
+
+const inZone = (zone: string, served: ServedFinding): ServedFinding => ({
+  ...served,
+  metadata: { ...served.metadata, annotations: { 'skein.dev/zone': zone } },
 });
-
-const deployment = (name: string, replicas: number, ready: number): Controller => ({
-  metadata: { name, namespace: 'shop', generation: 1 },
-  spec: { replicas },
-  status: { observedGeneration: 1, updatedReplicas: replicas, readyReplicas: ready },
-});
-
-const podOf = (name: string, more: Pod): Pod => ({
-  ...more,
-  metadata: {
-    name: `${name}-5d-x`,
-    namespace: 'shop',
-    labels: { 'pod-template-hash': '5d' },
-    ownerReferences: [{ kind: 'ReplicaSet', name: `${name}-5d`, uid: '', controller: true }],
-  },
-});
-
-const crashing: Pod = {
-  spec: { nodeName: 'a' },
-  status: {
-    phase: 'Running',
-    containerStatuses: [
-      {
-        name: 'main',
-        restartCount: 4,
-        state: { waiting: { reason: 'CrashLoopBackOff' } },
-        lastState: { terminated: { exitCode: 3, message: 'no database', finishedAt: ago(1) } },
-      },
-    ],
-  },
-};
-
-const unplaced: Pod = {
-  status: { conditions: [{ type: 'PodScheduled', status: 'False', message: 'no room' }] },
-};
-
-const starting: Pod = {
-  spec: { nodeName: 'a' },
-  status: { phase: 'Pending', startTime: ago(1) },
-};
-
-const ready: Pod = {
-  spec: { nodeName: 'a' },
-  status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] },
-};
-
-const evicted: Pod = {
-  spec: { nodeName: 'a' },
-  status: { phase: 'Failed', reason: 'Evicted', message: 'the disk was full' },
-};
-
-interface Scene {
-  readonly nodes?: readonly Node[];
-  readonly pods?: readonly Pod[];
-  readonly deployments?: readonly Controller[];
-  readonly jobs?: readonly Controller[];
-  readonly told?: readonly DoctorFinding[];
-}
-
-function look({ nodes = [node('a'), node('b')], pods = [], told = [], ...scene }: Scene) {
-  const controllers = { Deployment: scene.deployments ?? [], Job: scene.jobs ?? [] };
-  const workloads = workloadsOf({ pods, controllers }, NOW_MS);
-  const machines = machinesOf(nodes, [], new Map());
-  const findings = findingsOf(machines, workloads, told);
-  const verdict: Verdict = verdictOf(findings, machines, workloads);
-  return { workloads, findings, ...verdict };
-}
 
 describe('the summary of the dashboard', () => {
-  it('is one sentence when everything is healthy', () => {
-    const [web, cart] = [deployment('web', 2, 2), deployment('cart', 1, 1)];
-    const well = (scene: Scene): string => look(scene).sentence;
-    equal(well({ deployments: [web, cart] }), 'All 2 machines and 2 workloads are healthy.');
-    equal(well({ deployments: [web] }), 'All 2 machines and the workload are healthy.');
-    equal(well({ nodes: [node('a')] }), 'The machine is healthy, and nothing runs yet.');
-    equal(well({ nodes: [] }), 'Nothing runs here yet.');
-  });
-
-  it('reports no problem during a start, and names a failing workload with cause and remedy', () => {
-    const web = deployment('web', 1, 0);
-    const calm = look({ deployments: [web], pods: [podOf('web', starting)] });
-    deepEqual([calm.health, calm.sentence], ['busy', 'No problems; web is rolling out.']);
-
-    const broken = look({ deployments: [web], pods: [podOf('web', crashing)] });
-    equal(broken.sentence, 'web in shop does not run.');
-    const [finding] = broken.findings;
-    equal(finding?.why, 'It exited with code 3: no database (4 restarts).');
-    equal(finding?.command, 'skein logs web-5d-x -n shop --previous');
-  });
-
-  it('ignores failed pods that were replaced, and finished pods of other controllers', () => {
-    const web = deployment('web', 1, 1);
-    const replaced = look({
-      deployments: [web],
-      pods: [podOf('web', evicted), podOf('web', ready)],
-    });
-    deepEqual([replaced.health, replaced.findings], ['well', []]);
-    const alone = look({ deployments: [deployment('web', 1, 0)], pods: [podOf('web', evicted)] });
-    equal(alone.sentence, 'web in shop does not run.');
-
-    const ownerReferences = [{ kind: 'Workflow', name: 'nightly', uid: '', controller: true }];
-    const metadata = { name: 'nightly-1', namespace: 'shop', ownerReferences };
-    const done = look({ pods: [{ metadata, status: { phase: 'Succeeded' } }] });
-    deepEqual([done.health, done.findings], ['well', []]);
-    equal(canDelete(done.workloads[0]!), false);
-  });
-
-  it('puts what does not run before what partly does, and counts the rest', () => {
-    const { sentence, findings } = look({
-      nodes: [node('a'), node('b', 'Unknown')],
-      deployments: [deployment('cart', 2, 1), deployment('web', 1, 0)],
-      pods: [podOf('cart', unplaced), podOf('web', crashing)],
-    });
-    equal(sentence, 'The machine b is unavailable, and 2 more problems need attention.');
-    deepEqual(
-      findings.map(({ title }) => title),
-      ['The machine b is unavailable', 'web in shop does not run', 'cart in shop runs 1 of 2 pods'],
+  it('is one sentence when there is no problem', () => {
+    const note = finding(MACHINE, 'b has no swap', { impact: 'note' });
+    const [machines, workloads] = [healthy('a', 'b'), healthy('web', 'cart')];
+    equal(
+      summary([note], { machines, workloads }),
+      'well: All 2 machines and 2 workloads are healthy.',
     );
-    deepEqual(findings[2]?.waiting, { namespace: 'shop', name: 'cart-5d-x' });
-  });
-
-  it("includes the doctor's findings, but reports an unavailable machine only once", () => {
-    const remedy = 'free some space, or `skein cordon a`';
-    const told: readonly DoctorFinding[] = [
-      { severity: 'note', sentence: 'no datagrams' },
-      { severity: 'fault', peers: ['b'], sentence: 'b does not answer' },
-      { severity: 'fault', peers: ['a'], sentence: 'the disk of a is full', remedy },
-    ];
-    const { findings } = look({ nodes: [node('a'), node('b', 'Unknown')], told });
-    deepEqual(
-      findings.map(({ title, command }) => [title, command]),
-      [
-        ['The machine b is unavailable', 'skein peers'],
-        ['The disk of a is full', 'skein cordon a'],
-        ['No datagrams', undefined],
-      ],
+    equal(
+      summary([], { machines, workloads: healthy('web') }),
+      'well: All 2 machines and the workload are healthy.',
+    );
+    equal(
+      summary([], { machines: healthy('a') }),
+      'well: The machine is healthy, and nothing runs yet.',
+    );
+    equal(summary([]), 'well: Nothing runs here yet.');
+    equal(
+      summary([], { workloads: [{ name: 'web', health: 'busy' }] }),
+      'busy: No problems; web is rolling out.',
     );
   });
 
-  it('shows a silenced problem as a note, with who silenced it', () => {
-    const web = deployment('web', 1, 0);
-    const { machines, workloads } = {
-      machines: machinesOf([node('a'), node('b', 'Unknown')], [], new Map()),
-      workloads: workloadsOf(
-        { pods: [podOf('web', crashing)], controllers: { Deployment: [web] } },
-        NOW_MS,
-      ),
-    };
-    const status = { silencedBy: 'anna: new disk' };
-    const silent = [
-      { spec: { kind: 'Node', name: 'b' }, status },
-      { metadata: { namespace: 'shop' }, spec: { kind: 'Deployment', name: 'web' }, status },
-    ];
-    const findings = findingsOf(machines, workloads, [], silent);
-    deepEqual(
-      findings.map(({ health, silencedBy }) => [health, silencedBy]),
-      [
-        ['note', 'anna: new disk'],
-        ['note', 'anna: new disk'],
-      ],
-    );
-    equal(verdictOf(findings, machines, workloads).health, 'well');
+  it('names the worst problem and counts the rest', () => {
+    const served = [finding(WEB, 'web is down'), finding(MACHINE, 'b is full', { impact: 'risk' })];
+    equal(summary(served), 'fault: web is down, and 1 more problem needs attention.');
+    equal(summary(served.slice(1), { gap: 'lost' }), 'attention: b is full.');
   });
 
-  it('forgets a Job that failed long ago, and not one of today', () => {
-    const job = (name: string, minutes: number): Controller => ({
-      metadata: { name, namespace: 'default' },
-      status: {
-        conditions: [{ type: 'Failed', status: 'True', lastTransitionTime: ago(minutes) }],
-      },
-    });
-    const { findings } = look({ jobs: [job('old', 60 * 48), job('new', 60)] });
-    equal(findings.length, 1);
-    match(findings[0]!.title, /^new failed/);
+  it('does not say healthy while findings are missing, a machine is down, or a problem is silenced', () => {
+    for (const gap of ['asking', 'lost', 'refused', 'absent', 'partial'] as const) {
+      equal(overviewOf([], { machines: healthy('a'), gap }).verdict.health, 'unknown');
+    }
+    const machines = [{ name: 'b', health: 'fault', word: 'unavailable' }] as const;
+    equal(summary([], { machines }), 'busy: The machine b is unavailable.');
+    const silenced = [finding(WEB, 'web is down', { silencedBy: 'anna: test' })];
+    equal(summary(silenced), 'note: No problems, apart from 1 that is silenced.');
+    equal(overviewOf(findingsOf(silenced)).notes.length, 1);
   });
 });
 
-describe('the verdict on a lost zone', () => {
-  it('is a fault that names the zone, before the workloads that stopped with it', () => {
-    const conditions = [{ type: 'ZoneUnreachable', status: 'True', message: 'only in zone paris' }];
-    const db = { ...deployment('db', 1, 0), status: { readyReplicas: 0, conditions } };
-    const workloads = workloadsOf({ pods: [], controllers: { StatefulSet: [db] } }, NOW_MS);
-    const sentence = 'zone paris is unreachable; stopped with it: StatefulSet shop/db';
-    const found = findingsOf([], workloads, [
-      { check: 'zone unreachable', severity: 'fault', sentence },
+describe('the findings on the dashboard', () => {
+  it('give their subject and its consequences the worst health, and others none unless they are current', () => {
+    const findings = findingsOf([
+      finding(MACHINE, 'b is lost', { affects: [{ ...WEB, text: 'has no pod' }] }),
+      finding(WEB, 'web has no probe', { impact: 'risk' }),
+      finding(subject('Service', 'web'), 'web has one endpoint', { impact: 'note' }),
     ]);
+    const ids = ['/Node/b', 'shop/Deployment/web', 'shop/Service/web'];
+    deepEqual(ids.map(healthFrom(findings, true)), ['fault', 'fault', 'well']);
+    deepEqual(ids.map(healthFrom(findings, false)), ['fault', 'fault', 'unknown']);
     deepEqual(
-      found.map(({ health, why }) => [health, why]),
-      [
-        ['fault', 'Stopped with it: StatefulSet shop/db.'],
-        ['fault', 'Only in zone paris.'],
-      ],
+      ids.map((id) => findingsAbout(findings, id).length),
+      [1, 2, 1],
     );
-    deepEqual(verdictOf(found, [], workloads), {
-      health: 'fault',
-      sentence: 'Zone paris is unreachable, and 1 more problem needs attention.',
-    });
+  });
+
+  it('merge the lists of several zones, the worst first, and prefer the copy of this zone', () => {
+    const served = [
+      inZone('aws', finding(WEB, 'web in aws', { impact: 'degraded' })),
+      inZone('office', finding(MACHINE, 'b is lost')),
+      inZone('office', finding(WEB, 'web in office', { impact: 'degraded' })),
+    ];
+    deepEqual(
+      findingsOf(served, 'office').map(({ title }) => title),
+      ['b is lost', 'web in office'],
+    );
+  });
+
+  it("keep only requests to the API, and from another zone only those within the finding's namespace", () => {
+    const paths = [
+      '/api/v1/namespaces/shop/pods/a',
+      '/api/v1/nodes/b',
+      'https://example.org/api/v1/pods',
+    ];
+    const remedies = paths.map(
+      (path) => ({ text: path, request: { label: 'Do', method: 'DELETE', path } }) as const,
+    );
+    const kept = (zone: string) =>
+      findingsOf([inZone(zone, finding(WEB, 'web', { remedies }))], 'office')[0]!.remedies.map(
+        ({ request }) => request?.path,
+      );
+    deepEqual(kept('office'), [paths[0], paths[1], undefined]);
+    deepEqual(kept('aws'), [paths[0], undefined, undefined]);
   });
 });

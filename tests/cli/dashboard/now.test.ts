@@ -1,17 +1,20 @@
 // The page Now in a real browser: by a token at a peer, and by `skein dashboard`.
 
-import { deepEqual, equal, ok } from 'node:assert/strict';
+import { deepEqual, equal } from 'node:assert/strict';
 import type { Browser, Page } from 'playwright-core';
 import { runAs } from '../api-server.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
-import { assertAccessible, assertFits, openPage, PHONE, signIn, startBrowser } from './browser.ts';
+import { assertAccessible, assertFits, assertLooksRight, openPage, PHONE } from './browser.ts';
+import { pollNow, signIn, startBrowser } from './browser.ts';
+import { crashFinding, finding, subject } from './served-findings.ts';
 import type { ShownCluster } from './shown-cluster.ts';
-import { crashingPod, MINUTE_MS, startShownCluster, waitingPod } from './shown-cluster.ts';
+import { crashingPod, MINUTE_MS, startShownCluster } from './shown-cluster.ts';
 
 const HOSTILE = '<img src=x onerror=alert(1)>\u001B[31m\u202Ered';
 /** The lists that the page watches. */
 const LISTS = /\/v1\/(pods|nodes|events|deployments|statefulsets|daemonsets|jobs)\b/;
 const WEB = '/apis/apps/v1/namespaces/shop/deployments/web';
+const CART = '/apis/apps/v1/namespaces/shop/deployments/cart';
 
 /** Waits until the page says this as its verdict. */
 const verdict = (page: Page, sentence: string): Promise<void> =>
@@ -27,6 +30,9 @@ describe('the page Now', function () {
     for (const name of ['peer-1', 'peer-2', 'peer-3']) await cluster.addNode(name);
     await cluster.addDeployment({ name: 'web', namespace: 'shop', replicas: 2 });
     await cluster.addDeployment({ name: 'cart', namespace: 'shop', replicas: 1 });
+  });
+  afterEach(() => {
+    cluster.told.findings = [];
   });
   after(async () => {
     await browser?.close();
@@ -45,6 +51,10 @@ describe('the page Now', function () {
       ready: 0,
       pod: () => crashingPod(cluster.ago(9 * MINUTE_MS), cluster.ago(MINUTE_MS), HOSTILE),
     });
+    const evidence = [{ label: HOSTILE, lines: [HOSTILE] }];
+    const mail = subject('Deployment', 'mail', 'default');
+    cluster.told.findings = [finding(mail, 'mail does not run', { evidence, cause: HOSTILE })];
+    await pollNow(page);
     await verdict(page, 'mail does not run.');
     // Program output is rendered as text, whatever it contains.
     await page.getByText('<img src=x onerror=alert(1)>').first().waitFor();
@@ -52,10 +62,13 @@ describe('the page Now', function () {
     await assertAccessible(page);
 
     await page.getByRole('link', { name: 'mail does not run' }).click();
+    await page.getByRole('heading', { level: 3, name: 'mail does not run' }).waitFor();
     await page.getByRole('link', { name: 'YAML' }).click();
     await page.getByText('kind: Deployment').waitFor();
     await assertAccessible(page);
     await cluster.removeDeployment('default', 'mail', 1);
+    cluster.told.findings = [];
+    await pollNow(page);
     await page.getByRole('link', { name: 'Now' }).click();
     await verdict(page, 'All 3 machines and 2 workloads are healthy.');
     deepEqual(troubles, []);
@@ -75,15 +88,12 @@ describe('the page Now', function () {
     await page.keyboard.type(ADMIN_TOKEN);
     await page.keyboard.press('Enter');
     await verdict(page, 'All 3 machines and 2 workloads are healthy.');
-    const remedy = 'it asks for 12Gi, and 3Gi is free';
-    cluster.told.explanation = { summary: 'It waits.', nodes: [{ node: 'peer-1', remedy }] };
-    const pod = () => waitingPod('0/3 nodes are available: 3 Insufficient memory.');
-    await cluster.addDeployment({ name: 'report', replicas: 1, ready: 0, nodes: [''], pod });
-    await verdict(page, 'report does not run.');
-    await page.getByText(remedy).waitFor();
     await assertFits(page);
+    await page.getByRole('button', { name: 'More' }).press('Enter');
     await assertAccessible(page);
-    await cluster.removeDeployment('default', 'report', 1);
+    await page.getByRole('link', { name: 'Storage' }).press('Enter');
+    await verdict(page, 'Storage');
+    equal(await page.getByRole('link', { name: 'Jobs' }).count(), 0);
     await page.context().close();
   });
 
@@ -124,21 +134,85 @@ describe('the page Now', function () {
     await page.context().close();
   });
 
-  it('shows and explains the first of many findings, and all of them on request', async () => {
-    const pod = () => waitingPod('no machine has room');
-    for (let at = 0; at < 21; at++) {
-      const name = `late-${String(at).padStart(2, '0')}`;
-      await cluster.addDeployment({ name, replicas: 1, ready: 0, nodes: [''], pod });
-    }
+  it('never says healthy while the findings are unknown', async () => {
     const { page } = await openPage(browser, cluster.nowMs);
-    let explained = 0;
-    page.on('request', (request) => {
-      if (request.url().includes('/explanations/')) explained++;
-    });
     await signIn(page, cluster.server, ADMIN_TOKEN);
+    for (const [status, why] of [
+      [404, 'this peer runs a release without findings'],
+      [403, 'you may not list findings'],
+      [503, 'the peer does not respond with its findings'],
+    ] as const) {
+      await verdict(page, 'All 3 machines and 2 workloads are healthy.');
+      await page.route(/findings$/, (route) => route.fulfill({ status, json: {} }));
+      await pollNow(page);
+      await verdict(page, `Health is unknown: ${why}.`);
+      equal(await page.locator('.mark.well').count(), 0);
+      await page.unroute(/findings$/);
+      await pollNow(page);
+    }
+    await page.context().close();
+  });
+
+  it('applies a remedy with its button, and asks before a deletion', async () => {
+    const pod = '/api/v1/namespaces/shop/pods/stuck';
+    await cluster.put('/api/v1/namespaces/shop/pods', {
+      metadata: { name: 'stuck' },
+      spec: { containers: [{ name: 'main', image: 'stuck' }] },
+    });
+    const remedies = [
+      { text: 'delete the pod', request: { label: 'Delete pod', method: 'DELETE', path: pod } },
+      {
+        text: 'call out',
+        request: { label: 'Leave', method: 'POST', path: '//127.0.0.1:1/api/v1/x' },
+      },
+    ] as const;
+    cluster.told.findings = [
+      crashFinding(cluster.ago(9 * MINUTE_MS)),
+      finding(subject('Pod', 'stuck'), 'stuck in shop is pending', {
+        remedies,
+        impact: 'degraded',
+      }),
+    ];
+    const { page, troubles } = await openPage(browser, cluster.nowMs);
+    await signIn(page, cluster.server, ADMIN_TOKEN);
+    await page.getByRole('button', { name: 'Delete pod' }).waitFor();
+    const edit = page.getByRole('link', { name: 'Edit cart' });
+    equal(await edit.getAttribute('href'), `#/object${CART}?edit`);
+    await assertLooksRight(page, 'now');
+    equal(await page.getByRole('button', { name: 'Leave' }).count(), 0);
+
+    const exists = async (): Promise<boolean> =>
+      (await cluster.fixture.json('GET', pod))['code'] !== 404;
+    await page.getByRole('button', { name: 'Delete pod' }).click();
+    await page.getByRole('button', { name: 'Cancel' }).click();
+    equal(await exists(), true);
+    await page.getByRole('button', { name: 'Delete pod' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete pod' }).click();
+    await page.getByText('Done').waitFor();
+    equal(await exists(), false);
+    await page.getByRole('button', { name: 'Delete pod' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete pod' }).click();
+    await page.getByText('Delete pod failed: pods "stuck" not found').waitFor();
+
+    const patched = page.waitForResponse((response) => response.request().method() === 'PATCH');
+    await page.getByRole('button', { name: 'Roll back' }).click();
+    await patched;
+    const { spec } = await cluster.fixture.json('GET', CART);
+    equal(JSON.stringify(spec).includes('"cart:1.3"'), true);
+    deepEqual(troubles, []);
+    await page.context().close();
+  });
+
+  it('shows the first of many findings, and all of them on request', async () => {
+    cluster.told.findings = Array.from({ length: 21 }, (_, at) =>
+      finding(subject('Deployment', `late-${at}`), `late-${at} does not run`),
+    );
+    const { page } = await openPage(browser, cluster.nowMs);
+    await signIn(page, cluster.server, ADMIN_TOKEN);
+    await verdict(page, 'late-0 does not run, and 20 more problems need attention.');
+    equal(await page.getByRole('link', { name: 'late-20 does not run' }).count(), 0);
     await page.getByRole('button', { name: 'Show all 21' }).click();
     await page.getByRole('link', { name: 'late-20 does not run' }).waitFor();
-    ok(explained <= 20, `${explained} pods were explained`);
     await page.context().close();
   });
 });

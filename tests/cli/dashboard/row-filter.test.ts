@@ -8,7 +8,7 @@ describe('finding workloads', () => {
   it('requires all words, ignoring case, and excludes those after a minus', () => {
     const metadata = (name: string, namespace: string) => ({ metadata: { name, namespace } });
     const all = [metadata('web', 'shop'), metadata('cart', 'shop'), metadata('web', 'test')];
-    const workloads = workloadsOf({ pods: [], controllers: { Deployment: all } }, 0);
+    const workloads = workloadsOf({ pods: [], controllers: { Deployment: all } }, () => 'well');
     const found = (typed: string): readonly string[] =>
       workloads.filter((one) => isFound(one, typed)).map(({ id }) => id);
     deepEqual(found('WEB shop'), ['shop/Deployment/web']);

@@ -5,10 +5,14 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import type { ExtraResource } from '../../../actors/api/extra-resources.ts';
 import type { PodStreams } from '../../../actors/objects/containers/pod-streams.ts';
+import type { FindingObject } from '../../../actors/objects/health/finding.ts';
 import type { LeafSource } from '../../../actors/promql/leaf.ts';
+import { silenceRequest } from '../../../actors/zone/health/silences.ts';
+import type { Alert } from '../../../cli/dashboard/alerts.ts';
 import type { LogEnd, LogLine } from '../../../cli/dashboard/log-search.ts';
-import type { DoctorFinding, Peer } from '../../../cli/dashboard/objects.ts';
-import { ok } from '../../../runtime/index.ts';
+import type { AnyObject, Peer } from '../../../cli/dashboard/objects.ts';
+import type { ZoneObject } from '../../../cli/dashboard/zones.ts';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { ApiServer } from '../api-server.ts';
 import { startApiServer } from '../api-server.ts';
 
@@ -18,10 +22,11 @@ const apiVersion = 'skein.dev/v1';
 
 /** What tests change while the page is open. */
 export interface Told {
-  findings: readonly DoctorFinding[];
+  findings: readonly FindingObject[];
   peers: readonly Peer[];
-  /** Of each pod that waits. */
-  explanation: Body;
+  zones: readonly ZoneObject[];
+  alerts: readonly Alert[];
+  silences: readonly Body[];
   /** What is in the logs of all peers, and how the answer to a search ends. */
   lines: readonly LogLine[];
   end: LogEnd;
@@ -59,10 +64,41 @@ const HASH = '6c9f7d5b84';
 
 const podName = (deployment: string, index: number): string => `${deployment}-${HASH}-${index}x7k`;
 
-const reply =
-  (body: (name: string) => Body): ExtraResource['handler'] =>
-  async ({ name }) =>
-    ok({ body: body(name) });
+/** A list whose items the test sets. */
+const listed = (
+  kind: string,
+  namespaced: boolean,
+  all: () => readonly AnyObject[],
+): ExtraResource => ({
+  plural: `${kind.toLowerCase()}s`,
+  singular: kind.toLowerCase(),
+  kind,
+  namespaced,
+  verbs: ['list'],
+  handler: async ({ namespace }) => {
+    const items = all().filter(({ metadata }) => ['', metadata?.namespace].includes(namespace));
+    return ok({ body: { kind: `${kind}List`, apiVersion, metadata: {}, items } });
+  },
+});
+
+/** Stores the requested silences, after the validation that a peer applies. */
+const silences = (told: Told): ExtraResource => ({
+  ...listed('AlertSilence', false, () => []),
+  verbs: ['list', 'create', 'delete'],
+  handler: async ({ verb, body, user }) => {
+    if (verb === 'delete') told.silences = [];
+    if (verb === 'create') {
+      const parsed = silenceRequest.safeParse(body['spec']);
+      if (!parsed.success)
+        return failed(new SkeinError('invalid', parsed.error.issues[0]!.message));
+      const spec = { ...parsed.data, until: '2026-11-23T12:00:00Z' };
+      told.silences = [{ metadata: { name: '4f1c22ab' }, spec, status: { by: user.name } }];
+    }
+    return ok({
+      body: { kind: 'AlertSilenceList', apiVersion, metadata: {}, items: told.silences },
+    });
+  },
+});
 
 /** With the namespaces `default` and `shop`. */
 export async function startShownCluster(
@@ -72,31 +108,18 @@ export async function startShownCluster(
   const told: Told = {
     findings: [],
     peers: [],
-    explanation: { summary: '', nodes: [] },
+    zones: [],
+    alerts: [],
+    silences: [],
     lines: [],
     end: { end: true },
   };
-  const counts = { answered: 3, asked: 3, direct: 3, relayed: 0, omitted: 0 };
   const extras: readonly ExtraResource[] = [
-    {
-      plural: 'diagnoses',
-      singular: 'diagnosis',
-      kind: 'Diagnosis',
-      verbs: ['get'],
-      handler: reply((name) => ({
-        kind: 'Diagnosis',
-        apiVersion,
-        metadata: { name },
-        status: { ...counts, findings: told.findings },
-      })),
-    },
-    {
-      plural: 'peers',
-      singular: 'peer',
-      kind: 'Peer',
-      verbs: ['list'],
-      handler: reply(() => ({ kind: 'PeerList', apiVersion, metadata: {}, items: told.peers })),
-    },
+    listed('Finding', true, () => told.findings),
+    listed('Alert', true, () => told.alerts),
+    listed('Peer', false, () => told.peers),
+    listed('Zone', false, () => told.zones),
+    silences(told),
     {
       plural: 'logs',
       singular: 'log',
@@ -108,19 +131,6 @@ export async function startShownCluster(
         const answer = [...found, told.end].map((line) => `${JSON.stringify(line)}\n`);
         return ok({ stream: Readable.from(answer) });
       },
-    },
-    {
-      plural: 'explanations',
-      singular: 'explanation',
-      kind: 'Explanation',
-      namespaced: true,
-      verbs: ['get'],
-      handler: reply((name) => ({
-        kind: 'Explanation',
-        apiVersion,
-        metadata: { name },
-        status: { events: [], ...told.explanation },
-      })),
     },
   ];
   const api = await startApiServer({ extras, streams, ...(series !== undefined && { series }) });
@@ -153,11 +163,17 @@ export async function startShownCluster(
       const size = { cpu: '8', memory: '16Gi', pods: '110' };
       const usual = { conditions: [ready], capacity: size, allocatable: size };
       await cluster.put('/api/v1/nodes', { metadata: { name } }, { ...usual, ...status });
-      const load = {
-        cpu: 0.12 + told.peers.length * 0.17,
-        memory: 0.31 + told.peers.length * 0.14,
+      const at = told.peers.length;
+      const load = { cpu: (0.12 + at * 0.17) % 0.8, memory: (0.31 + at * 0.14) % 0.8 };
+      const role = ['leader', 'voter', 'voter'][at] ?? 'learner';
+      const facts = {
+        state: 'alive',
+        role,
+        load,
+        price: '0.12',
+        nodeAddress: `192.0.2.${at % 200}`,
       };
-      told.peers = [...told.peers, { metadata: { name }, status: { state: 'alive', load } }];
+      told.peers = [...told.peers, { metadata: { name }, spec: { zone: 'office' }, status: facts }];
     },
     addDeployment: async (shown) => {
       const { name, namespace = 'default', image = `${name}:1.4`, replicas } = shown;

@@ -1,0 +1,79 @@
+// Alerts and silences: their order and state, and the requests that create and end a silence.
+
+import type { AnyObject, Subject } from './objects.ts';
+import type { ButtonRequest } from './requests.ts';
+
+export const SILENCES_PATH = '/apis/skein.dev/v1/alertsilences';
+
+/** An object of kind Alert in skein.dev/v1. Its `spec` names the subject. */
+export interface Alert extends AnyObject {
+  readonly spec: Subject & {
+    readonly rule: string;
+    readonly severity: string;
+    readonly title: string;
+    readonly why?: string;
+  };
+  readonly status: {
+    /** Absent at a peer of an earlier release. */
+    readonly state?: 'firing' | 'recovering';
+    readonly since: string;
+    readonly told: readonly { readonly receiver: string; readonly at: string }[];
+    readonly partOf?: string;
+    readonly silencedBy?: string;
+  };
+}
+
+/** The alerts that a silence matches. A field that is empty or absent matches all. */
+export interface SilenceScope {
+  readonly rule?: string;
+  readonly name?: string;
+  readonly selector?: string;
+}
+
+export interface Silence extends AnyObject {
+  readonly spec: SilenceScope & { readonly until: string; readonly why: string };
+  readonly status: { readonly by: string };
+}
+
+const STATES = ['firing', 'silenced', 'recovering'] as const;
+
+export function alertState({ status }: Alert): (typeof STATES)[number] {
+  if (status.state === 'recovering') return status.state;
+  return status.silencedBy === undefined ? 'firing' : 'silenced';
+}
+
+/** Firing alerts first, then the most severe, then the newest. */
+export const sortedAlerts = (alerts: readonly Alert[]): readonly Alert[] =>
+  alerts.toSorted(
+    (a, b) =>
+      STATES.indexOf(alertState(a)) - STATES.indexOf(alertState(b)) ||
+      Number(b.spec.severity === 'critical') - Number(a.spec.severity === 'critical') ||
+      b.status.since.localeCompare(a.status.since),
+  );
+
+/** Matches this alert, and none about an object of the same name in another namespace. */
+export const scopeOf = ({ spec: { rule, name, namespace } }: Alert): SilenceScope => ({
+  rule,
+  name,
+  selector: namespace === '' ? '' : `namespace=${namespace}`,
+});
+
+export const scopeText = ({ rule, name, selector }: SilenceScope): string =>
+  [rule || 'All rules', name && `about ${name}`, selector && `with ${selector}`]
+    .filter(Boolean)
+    .join(' ');
+
+export function silenceRequest(scope: SilenceScope, seconds: number, why: string): ButtonRequest {
+  const given = Object.entries<string>({ ...scope })
+    .map(([field, text]) => [field, text.trim()])
+    .filter(([, text]) => text !== '');
+  const spec = { ...(Object.fromEntries(given) as SilenceScope), seconds, why };
+  const body = { apiVersion: 'skein.dev/v1', kind: 'AlertSilence', spec };
+  return { label: 'Silence', method: 'POST', path: SILENCES_PATH, body };
+}
+
+export const endSilenceRequest = ({ metadata }: Silence): ButtonRequest => ({
+  label: 'End silence',
+  method: 'DELETE',
+  path: `${SILENCES_PATH}/${metadata?.name}`,
+});

@@ -1,0 +1,191 @@
+// The tables of alerts and silences, and the form that creates a silence.
+
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Alert, Silence, SilenceScope } from '../../alerts.ts';
+import { alertState, endSilenceRequest, scopeOf, scopeText, sortedAlerts } from '../../alerts.ts';
+import { silenceRequest, SILENCES_PATH } from '../../alerts.ts';
+import { plainText } from '../../plain-text.ts';
+import { permissionFor } from '../../requests.ts';
+import { aboutLink } from '../../route.ts';
+import { SKEIN_API } from '../cluster.ts';
+import { usePolledItems } from '../live.ts';
+import type { Mark } from '../marks.tsx';
+import { Ago, Command, Words } from '../parts.tsx';
+import { Dialog, Failure, RequestButton, usePermission, useSender } from '../request-button.tsx';
+import type { ListProps } from './table.tsx';
+import { State, Table } from './table.tsx';
+
+const HOUR_S = 3_600;
+const DURATIONS = [
+  ['1 hour', HOUR_S],
+  ['4 hours', 4 * HOUR_S],
+  ['1 day', 24 * HOUR_S],
+  ['1 week', 7 * 24 * HOUR_S],
+  ['30 days', 30 * 24 * HOUR_S],
+] as const;
+
+const FIELDS = [
+  ['rule', 'Rule', 'all rules'],
+  ['name', 'Object or machine', 'all objects'],
+  ['selector', 'Labels, such as namespace=shop', 'any labels'],
+] as const;
+
+function SilenceForm({ scope, onClose }: { scope: SilenceScope; onClose: () => void }): VNode {
+  const { state, failure, send } = useSender();
+  const create = async (form: FormData): Promise<void> => {
+    const text = (name: string): string => form.get(name) as string;
+    const given = { rule: text('rule'), name: text('name'), selector: text('selector') };
+    if (await send(silenceRequest(given, Number(text('seconds')), text('why')))) onClose();
+  };
+  return (
+    <Dialog
+      title="Silence alerts"
+      label="Silence"
+      isDisabled={state === 'sending'}
+      onConfirm={(form) => void create(form)}
+      onClose={onClose}
+    >
+      <label>
+        Reason
+        <input name="why" required maxLength={500} autocomplete="off" />
+      </label>
+      <label>
+        Duration
+        <select name="seconds">
+          {DURATIONS.map(([text, seconds]) => (
+            <option key={text} value={seconds}>
+              {text}
+            </option>
+          ))}
+        </select>
+      </label>
+      {FIELDS.map(([name, label, placeholder]) => (
+        <label key={name}>
+          {label}
+          <input
+            name={name}
+            defaultValue={scope[name] ?? ''}
+            placeholder={placeholder}
+            autocapitalize="none"
+            autocomplete="off"
+          />
+        </label>
+      ))}
+      <Failure text={failure} />
+    </Dialog>
+  );
+}
+
+function markOf(alert: Alert): Mark {
+  const firing = alert.spec.severity === 'critical' ? 'fault' : 'attention';
+  return ({ firing, silenced: 'note', recovering: 'busy' } as const)[alertState(alert)];
+}
+
+function notifiedText({ status: { told, partOf, silencedBy } }: Alert): string {
+  if (silencedBy !== undefined) return `nobody: ${silencedBy}`;
+  if (partOf !== undefined) return 'with its cause';
+  return told.map(({ receiver }) => receiver).join(', ') || 'nobody yet';
+}
+
+const AlertName = ({ spec }: Alert): VNode => (
+  <>
+    <a href={aboutLink(spec)}>{plainText(spec.title)}</a>
+    <span class="soft">
+      <Words text={spec.why ?? ''} />
+    </span>
+  </>
+);
+
+export function AlertTables({ cluster, selection }: ListProps): VNode {
+  const nowMs = cluster.nowMs.value;
+  const alerts = usePolledItems<Alert>(`${SKEIN_API}${cluster.within}/alerts`);
+  const silences = usePolledItems<Silence>(SILENCES_PATH);
+  const receivers = usePolledItems<unknown>(`${SKEIN_API}/alertreceivers`);
+  const maySilence = usePermission(permissionFor({ method: 'POST', path: SILENCES_PATH }));
+  const [scope, setScope] = useState<SilenceScope | undefined>(undefined);
+  const silenceButton = (label: string, of: SilenceScope): VNode | false =>
+    maySilence && (
+      <button type="button" onClick={() => setScope(of)}>
+        {label}
+      </button>
+    );
+  const hasNoReceiver = receivers.state === 'live' && receivers.items.length === 0;
+  return (
+    <>
+      <Table
+        title="Alerts"
+        rows={sortedAlerts(alerts.items).filter(({ spec }) =>
+          selection.includes([spec], spec.rule, spec.title),
+        )}
+        keyOf={({ metadata }) => JSON.stringify(metadata)}
+        state={alerts.state}
+        selection={selection}
+        empty={
+          hasNoReceiver ? (
+            <>
+              Alert rules are evaluated only once there is a receiver. Add one:
+              <Command line="skein alerts to URL" />
+            </>
+          ) : (
+            'No alert is firing.'
+          )
+        }
+        columns={[
+          ['Alert', AlertName],
+          [
+            'State',
+            (alert) => (
+              <>
+                <State of={markOf(alert)}>{alertState(alert)}</State>
+                <div class="soft">{alert.spec.severity}</div>
+              </>
+            ),
+          ],
+          ['Rule', ({ spec }) => <span class="unbroken">{spec.rule}</span>],
+          ['Began', ({ status }) => <Ago time={status.since} nowMs={nowMs} />],
+          ['Notified', (alert) => <Words text={notifiedText(alert)} />],
+          [
+            '',
+            (alert) => alertState(alert) === 'firing' && silenceButton('Silence…', scopeOf(alert)),
+          ],
+        ]}
+      />
+      <Table
+        title="Silences"
+        rows={silences.items.filter(({ spec }) =>
+          selection.includes([], scopeText(spec), spec.why),
+        )}
+        keyOf={({ metadata }) => metadata?.name ?? ''}
+        state={silences.state}
+        selection={selection}
+        empty={silences.state === 'refused' ? undefined : 'Nothing is silenced.'}
+        columns={[
+          ['Matches', ({ spec }) => plainText(scopeText(spec))],
+          ['Reason', ({ spec }) => plainText(spec.why)],
+          ['By', ({ status }) => plainText(status.by)],
+          [
+            'Until',
+            ({ spec: { until } }) => (
+              <time dateTime={until}>
+                {new Date(until).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' })}
+              </time>
+            ),
+          ],
+          [
+            '',
+            (silence) => (
+              <RequestButton
+                request={endSilenceRequest(silence)}
+                effect="Receivers are notified of the matching alerts again."
+              />
+            ),
+          ],
+        ]}
+      >
+        {silenceButton('New silence…', {})}
+      </Table>
+      {scope !== undefined && <SilenceForm scope={scope} onClose={() => setScope(undefined)} />}
+    </>
+  );
+}

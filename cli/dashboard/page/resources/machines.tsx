@@ -1,0 +1,181 @@
+// The table of machines, and the details of one machine: its facts, its maintenance and its pods.
+
+import type { ComponentChildren, VNode } from 'preact';
+import { numberText, percentText, priceText, sizeText } from '../../amounts.ts';
+import type { DiskOf, InstantAnswer } from '../../disks.ts';
+import { DISK_INTERVAL_MS, MACHINE_DISKS_PATH, machineDisks } from '../../disks.ts';
+import type { Machine } from '../../machines.ts';
+import { capacityText } from '../../machines.ts';
+import type { Subject } from '../../objects.ts';
+import { hasEnded, restartsOf } from '../../pod-state.ts';
+import { aboutLink, logsLink, objectLink } from '../../route.ts';
+import { isInZone } from '../../zones.ts';
+import type { Cluster } from '../cluster.ts';
+import { usePolled } from '../live.ts';
+import { Bar, Meter } from '../machines.tsx';
+import { Ago } from '../parts.tsx';
+import { isDraining, Maintenance } from './drain.tsx';
+import type { Column, ListProps, Selection } from './table.tsx';
+import { Name, State, Table } from './table.tsx';
+
+const EVERYTHING: Selection = { includes: () => true, isNarrowed: false };
+
+const useDisks = (): DiskOf =>
+  machineDisks(usePolled<InstantAnswer>(MACHINE_DISKS_PATH, DISK_INTERVAL_MS).value.value);
+
+const subjectFor = ({ name }: Machine): Subject => ({ kind: 'Node', namespace: '', name });
+
+const MachineState = ({ name, health, word }: Machine): VNode => (
+  <State of={health}>{isDraining(name) ? 'draining' : word}</State>
+);
+
+const usage = (part: number | undefined): ComponentChildren =>
+  part !== undefined && (
+    <div class="gauge">
+      {percentText(part)}
+      <Bar part={part} />
+    </div>
+  );
+
+export function MachineTable({ cluster, selection }: ListProps): VNode {
+  const diskOf = useDisks();
+  const [all, here] = [cluster.machines.value, cluster.here.value];
+  const price: Column<Machine> = [
+    'Price',
+    (one) => one.price !== undefined && priceText(one.price),
+  ];
+  return (
+    <Table
+      title={cluster.zones.value.length > 0 ? `Machines of zone ${here}` : 'All machines'}
+      rows={all.filter((one) =>
+        selection.includes([subjectFor(one)], one.word, one.role ?? '', one.topologyZone ?? ''),
+      )}
+      keyOf={({ name }) => name}
+      state={cluster.isKnown.value ? 'live' : 'asking'}
+      selection={selection}
+      empty="You may not list machines."
+      columns={[
+        ['Name', (one) => <Name subject={subjectFor(one)} note={one.address} />],
+        ['State', MachineState],
+        ['Raft role', ({ role }) => role],
+        ['Capacity', (one) => <span class="unbroken">{capacityText([one])}</span>],
+        ['CPU', ({ cpu }) => usage(cpu)],
+        ['Memory', ({ memory }) => usage(memory)],
+        ['Disk', ({ name, isDown }) => !isDown && usage(diskOf(here, name))],
+        ['Pods', ({ pods }) => pods],
+        ...(all.some((one) => one.price !== undefined) ? [price] : []),
+      ]}
+    />
+  );
+}
+
+function Facts({ machine, disk }: { machine: Machine; disk: number | undefined }): VNode {
+  const { role, price, pods, podsLimit, cores, memoryBytes, requested } = machine;
+  const facts: readonly (readonly [string, ComponentChildren])[] = [
+    ['State', MachineState(machine)],
+    ['Raft role', role],
+    ['Capacity', capacityText([machine])],
+    ['Price', price === undefined ? '' : priceText(price)],
+    ['Address', machine.address],
+    ['Topology zone', machine.topologyZone],
+    ['Version', machine.version],
+  ];
+  return (
+    <div class="machine-facts">
+      <dl class="facts">
+        {facts
+          .filter(([, value]) => value)
+          .map(([name, value]) => (
+            <div key={name}>
+              <dt>{name}</dt>
+              <dd>{value}</dd>
+            </div>
+          ))}
+      </dl>
+      <dl class="meters">
+        <Meter name="CPU used" part={machine.cpu} />
+        {requested && cores && (
+          <Meter
+            name="CPU requested"
+            part={requested.cpuMillis / 1_000 / cores}
+            text={numberText(requested.cpuMillis / 1_000)}
+          />
+        )}
+        <Meter name="Memory used" part={machine.memory} />
+        {requested && memoryBytes && (
+          <Meter
+            name="Memory requested"
+            part={requested.memoryBytes / memoryBytes}
+            text={sizeText(requested.memoryBytes)}
+          />
+        )}
+        <Meter name="Fullest disk" part={disk} />
+        <Meter name="Pods" part={podsLimit && pods / podsLimit} text={`${pods} of ${podsLimit}`} />
+      </dl>
+    </div>
+  );
+}
+
+export function MachineDetails({
+  cluster,
+  name,
+}: {
+  cluster: Cluster;
+  name: string;
+}): VNode | null {
+  const diskOf = useDisks();
+  const here = cluster.here.value;
+  const machine = cluster.machines.value.find((one) => one.name === name);
+  if (machine === undefined) return null;
+  const rows = cluster.workloads.value.flatMap((workload) =>
+    workload.pods
+      .filter(({ pod }) => pod.spec?.nodeName === name && isInZone(pod, here) && !hasEnded(pod))
+      .map((seen) => ({ ...seen, workload })),
+  );
+  return (
+    <>
+      <section class="about" aria-label="Machine">
+        <Facts machine={machine} disk={machine.isDown ? undefined : diskOf(here, name)} />
+        {machine.hasNode && (
+          <Maintenance cluster={cluster} machine={machine} pods={rows.map(({ pod }) => pod)} />
+        )}
+      </section>
+      <Table
+        title="Pods"
+        rows={rows}
+        keyOf={(row) => `${row.workload.namespace}/${row.name}`}
+        selection={EVERYTHING}
+        empty="No pods run here."
+        columns={[
+          [
+            'Name',
+            ({ name: pod, workload: { namespace } }) => (
+              <>
+                <a href={objectLink('Pod', namespace, pod)}>{pod}</a>
+                <span class="soft">{namespace}</span>
+              </>
+            ),
+          ],
+          [
+            'State',
+            ({ state }) =>
+              machine.isDown ? (
+                <State of="unknown">unknown</State>
+              ) : (
+                <State of={state.health}>{state.word}</State>
+              ),
+          ],
+          ['Workload', ({ workload }) => <a href={aboutLink(workload)}>{workload.name}</a>],
+          ['Restarts', ({ pod }) => restartsOf(pod)],
+          [
+            'Started',
+            ({ pod: { status } }) =>
+              status?.startTime && <Ago time={status.startTime} nowMs={cluster.nowMs.value} />,
+          ],
+        ]}
+      >
+        <a href={logsLink(`node:${name}`)}>Their logs</a>
+      </Table>
+    </>
+  );
+}

@@ -1,0 +1,122 @@
+// The tables of URLs, from Ingresses and HTTPRoutes, and of Services with their ready endpoints.
+
+import type { VNode } from 'preact';
+import { idOf } from '../../objects.ts';
+import { plainText } from '../../plain-text.ts';
+import { aboutLink } from '../../route.ts';
+import type { EndpointSlice, Gateway, HttpRoute, Ingress, RouteRow } from '../../services.ts';
+import type { Service, ServiceRow } from '../../services.ts';
+import { httpRouteRows, ingressRows, serviceRows } from '../../services.ts';
+import { useFollowed } from '../live.ts';
+import { Command } from '../parts.tsx';
+import type { ListProps } from './table.tsx';
+import { healthIn, Name, State, subjectKey, Table, worstFirst } from './table.tsx';
+
+const endpointsText = ({ endpoints }: ServiceRow): string => {
+  if (endpoints === undefined) return '';
+  return endpoints.all === 0 ? 'no endpoints' : `${endpoints.ready} of ${endpoints.all} ready`;
+};
+
+const Lines = ({ of }: { of: readonly string[] }): VNode => (
+  <>
+    {of.map((line) => (
+      <div key={line} class="unbroken">
+        {line}
+      </div>
+    ))}
+  </>
+);
+
+const Url = ({ url, isLink }: RouteRow): VNode =>
+  isLink ? (
+    <a class="url" href={url} target="_blank" rel="noreferrer">
+      {url}
+    </a>
+  ) : (
+    <span>{plainText(url)}</span>
+  );
+
+export function ServiceTables({ cluster, selection }: ListProps): VNode {
+  const { within } = cluster;
+  const gatewayApi = `/apis/gateway.networking.k8s.io/v1${within}`;
+  const services = useFollowed<Service>(`/api/v1${within}/services`);
+  const slices = useFollowed<EndpointSlice>(`/apis/discovery.k8s.io/v1${within}/endpointslices`);
+  const ingresses = useFollowed<Ingress>(`/apis/networking.k8s.io/v1${within}/ingresses`);
+  const httpRoutes = useFollowed<HttpRoute>(`${gatewayApi}/httproutes`);
+  const gateways = useFollowed<Gateway>(`${gatewayApi}/gateways`);
+
+  const all = serviceRows(services.items, slices.state === 'live' ? slices.items : undefined);
+  const byId = new Map(all.map((row) => [subjectKey(row), row]));
+  const routes = [
+    ...ingresses.items.flatMap(ingressRows),
+    ...httpRoutes.items.flatMap((route) => httpRouteRows(route, gateways.items)),
+  ]
+    .map((row, at) => ({ ...row, key: `${subjectKey(row)} ${at}` }))
+    .filter(({ subject, services: behind, url }) => selection.includes([subject, ...behind], url));
+  const routed = new Set(routes.flatMap((route) => route.services.map(idOf)));
+  const rows = all.filter(
+    (row) =>
+      routed.has(subjectKey(row)) || selection.includes([row.subject], row.type, ...row.addresses),
+  );
+  /** Any finding about a route is shown on each of its URLs. */
+  const Backends = ({ subject, services: behind }: RouteRow): VNode[] =>
+    behind.map((service) => {
+      const row = byId.get(idOf(service));
+      const isMissing =
+        row === undefined && services.state === 'live' && service.namespace === subject.namespace;
+      return (
+        <div key={idOf(service)}>
+          <a href={aboutLink(service)}>{service.name}</a>{' '}
+          <span class="soft">{isMissing ? 'does not exist' : row && endpointsText(row)}</span>
+        </div>
+      );
+    });
+  return (
+    <>
+      <Table
+        title="URLs"
+        rows={worstFirst(cluster, routes)}
+        keyOf={({ key }) => key}
+        state={ingresses.state}
+        selection={selection}
+        empty={
+          <>
+            No Ingress or HTTPRoute publishes a Service yet.
+            <Command line="skein create ingress NAME --rule 'HOST/*=SERVICE:PORT'" />
+          </>
+        }
+        columns={[
+          ['URL', (row) => <State of={healthIn(cluster, row.subject)}>{Url(row)}</State>],
+          ['Service', Backends],
+          [
+            'Route',
+            ({ subject }) => (
+              <a href={aboutLink(subject)}>
+                {subject.kind} {subject.name}
+              </a>
+            ),
+          ],
+          ['Namespace', ({ subject }) => subject.namespace],
+        ]}
+      />
+      <Table
+        title="Services"
+        rows={worstFirst(cluster, rows)}
+        keyOf={subjectKey}
+        state={services.state}
+        selection={selection}
+        empty="There are no Services."
+        columns={[
+          ['Name', ({ subject }) => <Name subject={subject} />],
+          [
+            'Endpoints',
+            (row) => <State of={healthIn(cluster, row.subject)}>{endpointsText(row)}</State>,
+          ],
+          ['Type', ({ type }) => type],
+          ['Address', ({ addresses }) => addresses.length > 0 && <Lines of={addresses} />],
+          ['Ports', ({ ports }) => ports.length > 0 && <Lines of={ports} />],
+        ]}
+      />
+    </>
+  );
+}

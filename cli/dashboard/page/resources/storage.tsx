@@ -1,0 +1,153 @@
+// The tables of claims with their usage and replication, of volumes, and of storage classes.
+
+import type { VNode } from 'preact';
+import { amountOf, sizeText } from '../../amounts.ts';
+import type { InstantAnswer } from '../../disks.ts';
+import { CLAIM_USAGE_PATH, claimUsage, DISK_INTERVAL_MS } from '../../disks.ts';
+import type { Subject } from '../../objects.ts';
+import { subjectOf } from '../../objects.ts';
+import type { Claim, Move, StorageClass, Volume } from '../../storage.ts';
+import { claimOf, claimRows, machinesWith } from '../../storage.ts';
+import { SKEIN_API } from '../cluster.ts';
+import { useFollowed, usePolled, usePolledItems } from '../live.ts';
+import { Bar } from '../machines.tsx';
+import { Words } from '../parts.tsx';
+import type { ListProps } from './table.tsx';
+import { healthIn, Links, Name, State, subjectKey, Table, worstFirst } from './table.tsx';
+
+export const VOLUMES_PATH = '/api/v1/persistentvolumes';
+const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
+
+const clusterWide = (kind: string, name: string): Subject => ({ kind, namespace: '', name });
+
+const Machines = ({ names }: { names: readonly string[] }): VNode => (
+  <Links to={names.map((name) => clusterWide('Node', name))} />
+);
+
+function Size({
+  bytes,
+  used,
+}: {
+  bytes: number | undefined;
+  used?: number | undefined;
+}): VNode | null {
+  if (bytes === undefined) return null;
+  return (
+    <div class="unbroken">
+      {used !== undefined && `${sizeText(used)} of `}
+      {sizeText(bytes)}
+      {used !== undefined && <Bar part={used / bytes} />}
+    </div>
+  );
+}
+
+function Claims({
+  cluster,
+  selection,
+  volumes,
+}: ListProps & { volumes: readonly Volume[] }): VNode {
+  const claims = useFollowed<Claim>(`/api/v1${cluster.within}/persistentvolumeclaims`);
+  const moves = usePolledItems<Move>(`${SKEIN_API}/moves`);
+  const used = claimUsage(usePolled<InstantAnswer>(CLAIM_USAGE_PATH, DISK_INTERVAL_MS).value.value);
+  const rows = claimRows(claims.items, volumes, moves.items, cluster.workloads.value).filter(
+    ({ subject, className, phase, machines }) =>
+      selection.includes([subject, clusterWide('StorageClass', className)], phase, ...machines),
+  );
+  return (
+    <Table
+      title="Claims"
+      rows={worstFirst(cluster, rows)}
+      keyOf={subjectKey}
+      state={claims.state}
+      selection={selection}
+      empty="There are no PersistentVolumeClaims."
+      columns={[
+        ['Name', ({ subject }) => <Name subject={subject} />],
+        [
+          'State',
+          ({ subject, phase }) => {
+            const health = healthIn(cluster, subject);
+            return (
+              <State of={health === 'well' && phase !== 'bound' ? 'busy' : health}>{phase}</State>
+            );
+          },
+        ],
+        [
+          'Size',
+          ({ subject: { namespace, name }, sizeBytes }) => (
+            <Size bytes={sizeBytes} used={used.get(`${namespace}/${name}`)} />
+          ),
+        ],
+        ['Class', ({ className }) => className],
+        [
+          'Data',
+          ({ replication, machines }) => (
+            <>
+              <Words text={replication} />
+              {machines.length > 0 && (
+                <div class="soft">
+                  on <Machines names={machines} />
+                </div>
+              )}
+            </>
+          ),
+        ],
+        ['Used by', ({ users }) => <Links to={users} />],
+      ]}
+    />
+  );
+}
+
+/** Volumes and classes have no namespace, so their tables are left out for users who may not list them. */
+export function StorageTables({ cluster, selection }: ListProps): VNode {
+  const volumes = useFollowed<Volume>(VOLUMES_PATH).items;
+  const classes = useFollowed<StorageClass>('/apis/storage.k8s.io/v1/storageclasses').items;
+  const volumeRows = volumes
+    .map((volume) => {
+      const claims = [claimOf(volume) ?? []].flat();
+      return { ...volume, subject: subjectOf('PersistentVolume', volume), claims };
+    })
+    .filter((row) => selection.includes([row.subject, ...row.claims], ...machinesWith(row)));
+  const classRows = classes
+    .map((one) => ({ ...one, subject: subjectOf('StorageClass', one) }))
+    .filter(({ subject }) => selection.includes([subject]));
+  return (
+    <>
+      <Claims cluster={cluster} selection={selection} volumes={volumes} />
+      <Table
+        title="Volumes"
+        rows={worstFirst(cluster, volumeRows)}
+        keyOf={subjectKey}
+        selection={selection}
+        columns={[
+          ['Name', ({ subject, spec }) => <Name subject={subject} note={spec?.storageClassName} />],
+          ['State', ({ status }) => status?.phase?.toLowerCase()],
+          ['Size', ({ spec }) => <Size bytes={amountOf(spec?.capacity?.storage)} />],
+          ['Claim', ({ claims }) => <Links to={claims} />],
+          ['Machines', (row) => <Machines names={machinesWith(row)} />],
+          ['Reclaim policy', ({ spec }) => spec?.persistentVolumeReclaimPolicy],
+        ]}
+      />
+      <Table
+        title="Classes"
+        rows={worstFirst(cluster, classRows)}
+        keyOf={subjectKey}
+        selection={selection}
+        columns={[
+          [
+            'Name',
+            ({ subject, metadata }) => (
+              <Name
+                subject={subject}
+                note={metadata?.annotations?.[DEFAULT_CLASS] === 'true' ? 'default' : ''}
+              />
+            ),
+          ],
+          ['Provisioner', ({ provisioner }) => provisioner],
+          ['Reclaim policy', ({ reclaimPolicy }) => reclaimPolicy],
+          ['Expandable', ({ allowVolumeExpansion }) => (allowVolumeExpansion ? 'yes' : 'no')],
+        ]}
+      />
+    </>
+  );
+}
