@@ -3,6 +3,7 @@
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import { amountOf, binaryBytesText } from '../../output/amounts.ts';
 import type { RangeAnswer } from '../usage.ts';
+import { coresText } from '../usage.ts';
 import type { Workload } from '../workloads.ts';
 import { templateOf } from './configuration.ts';
 
@@ -75,8 +76,7 @@ export const FORMATS: Readonly<Record<Unit, (value: number) => string>> = {
   requests: (value) => `${short(value)}/s`,
   percent: (value) => `${short(value * 100)} %`,
   seconds: (value) => (value < 1 ? `${short(value * 1_000)} ms` : `${short(value)} s`),
-  cores: (value) =>
-    value < 1 ? `${short(value * 1_000)} mCPU` : `${Number(value.toFixed(2))} CPU`,
+  cores: coresText,
   bytes: binaryBytesText,
   'bytes/s': (value) => `${binaryBytesText(value)}/s`,
 };

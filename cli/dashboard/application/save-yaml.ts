@@ -45,7 +45,8 @@ export async function saveYaml(
       await api.write(manifestOf(text, stored), isDryRun);
       return { type: 'accepted' };
     } catch (error) {
-      const { code, message } = error as Error & { readonly code?: number };
+      const { code, message: whole } = error as Error & { readonly code?: number };
+      const message = whole.replace(/^.*strict decoding error: /, '');
       if (code === 409 && attempt < ATTEMPTS_LIMIT) continue;
       const sent = /\bline (\d+)/.exec(message);
       if (sent === null) return { type: 'refused', message };

@@ -1,6 +1,4 @@
 // The application page and the YAML editor in a real browser, under the Content Security Policy.
-//
-// With SKEIN_SCREENSHOTS=FOLDER, each view is also checked and saved in both themes and at both widths.
 
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { join } from 'node:path';
@@ -11,33 +9,13 @@ import { readKubeconfig } from '../../../cli/kubeconfig/kubeconfig.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
 import { eventually } from '../../until.ts';
 import type { OpenedPage } from './browser.ts';
-import { assertAccessible, assertFits, openPage, PHONE, signIn, startBrowser } from './browser.ts';
+import { assertLooksRight, openPage, signIn, startBrowser } from './browser.ts';
 import type { ShownApplication } from './shown-application.ts';
 import { MARKUP, startShownApplication, WEB } from './shown-application.ts';
 
 const APPLICATION = '#/workloads/shop/Deployment/web';
 const SETTINGS = '/api/v1/namespaces/shop/configmaps/settings';
 const DESKTOP = { width: 1280, height: 900 } as const;
-const SCREENSHOTS = process.env['SKEIN_SCREENSHOTS'];
-
-/** Checks the view in the light theme on a desktop, and in the dark theme on a phone. */
-async function checkView(page: Page, name: string): Promise<void> {
-  const views = [
-    ['light', PHONE],
-    ['dark', DESKTOP],
-    ['dark', PHONE],
-    ['light', DESKTOP],
-  ] as const;
-  for (const [colorScheme, viewport] of SCREENSHOTS === undefined ? views.slice(2) : views) {
-    await page.emulateMedia({ colorScheme });
-    await page.setViewportSize(viewport);
-    await assertAccessible(page);
-    await assertFits(page);
-    if (SCREENSHOTS === undefined) continue;
-    const path = join(SCREENSHOTS, `${name}-${colorScheme}-${viewport.width}.png`);
-    await page.screenshot({ path, fullPage: true });
-  }
-}
 
 describe('the application page', function () {
   let browser: Browser;
@@ -95,7 +73,7 @@ describe('the application page', function () {
       ok(shown?.includes(text), `${name}: ${shown}`);
     }
     await page.getByText('Pulled web:1.4').waitFor();
-    await checkView(page, 'overview');
+    await assertLooksRight(page, 'application-overview');
 
     const asked = page.waitForResponse(/query_range.*step=180/);
     await page.getByRole('link', { name: '6h' }).click();
@@ -112,12 +90,12 @@ describe('the application page', function () {
     await page.getByRole('log').getByText('at peer-2').waitFor();
     await page.getByRole('combobox', { name: 'Pod' }).selectOption({ index: 0 });
     await page.getByRole('log').getByText(`at peer-1\nGET /?q=${MARKUP}`).waitFor();
-    await checkView(page, 'logs');
+    await assertLooksRight(page, 'application-logs');
     await tab('Configuration').click();
     for (const text of [MARKUP, 'Secret db', 'ConfigMap settings', '1.5 GiB of 10 GiB used']) {
       await page.getByText(text).waitFor();
     }
-    await checkView(page, 'configuration');
+    await assertLooksRight(page, 'application-configuration');
     deepEqual(
       paths.filter((path) => path.includes('secrets') || !path.startsWith(cluster.server)),
       [],
@@ -135,7 +113,7 @@ describe('the application page', function () {
     await page.keyboard.press('Escape');
     await page.keyboard.type('y2? ü\n');
     await page.getByText('y2? ü').waitFor();
-    await checkView(page, 'terminal');
+    await assertLooksRight(page, 'application-terminal');
     const { options, sizes, input } = cluster.shells[0]!;
     deepEqual([options.container, options.tty, input], ['main', true, '\u001By2? ü\r']);
     await eventually(
@@ -191,7 +169,7 @@ describe('the application page', function () {
       ((await cluster.fixture.json('GET', WEB))['spec'] as { readonly replicas: number }).replicas;
     await open(`#/object${WEB}`);
     await page.locator('.yaml-key', { hasText: 'apiVersion' }).first().waitFor();
-    await checkView(page, 'yaml');
+    await assertLooksRight(page, 'application-yaml');
     await button('Edit').click();
     const errors = [
       ['replicas: -1', /spec\.replicas/],
@@ -203,11 +181,12 @@ describe('the application page', function () {
       await button('Review changes').click();
       await page.getByRole('alert').getByText(error).waitFor();
     }
-    await checkView(page, 'edit');
+    await assertLooksRight(page, 'application-edit');
     await replaceLine('replicas', 'replicas: 3');
     await button('Review changes').click();
+    await button('Save').dispatchEvent('click', { detail: 2 });
     match((await page.locator('.cm-deletedChunk').textContent())!, /replicas: 2/);
-    await checkView(page, 'diff');
+    await assertLooksRight(page, 'application-diff');
     equal(await replicas(), 2);
     await cluster.patch(`${WEB}/status`, { status: { availableReplicas: 1 } });
     await button('Save').click();
@@ -227,7 +206,7 @@ describe('the application page', function () {
     await cluster.patch(SETTINGS, { data: { CURRENCY: 'GBP', TAX: 'high' } });
     await button('Save').click();
     await page.getByRole('alert').getByText('Both versions are shown').waitFor();
-    await checkView(page, 'conflict');
+    await assertLooksRight(page, 'application-conflict');
     await button('Review changes').click();
     await page.getByRole('alert').getByText('has a conflict marker').waitFor();
     for (const line of ['<<<<<<<', '=======', 'GBP', '>>>>>>>']) {
@@ -244,7 +223,7 @@ describe('the application page', function () {
     await open(`${APPLICATION}?tab=revisions`);
     await page.getByText('main.env.LOG_LEVEL info → debug').waitFor();
     await button('Roll back to revision 1').waitFor();
-    await checkView(page, 'revisions');
+    await assertLooksRight(page, 'application-revisions');
     await button('Roll back to revision 1').click();
     await button('Now').click();
     await page.getByText('web is rolling back to revision 1.').waitFor();

@@ -23,7 +23,7 @@ const metadata = { name: 'web', namespace: 'shop', uid: 'u' };
 function workloadWith(spec: object, pods: readonly Pod[] = []): Workload {
   const template = { metadata: { labels: { app: 'web', tier: 'front' } }, spec };
   const controller: Controller = { metadata, spec: { template } };
-  return workloadsOf({ pods, controllers: { StatefulSet: [controller] } }, 0)[0]!;
+  return workloadsOf({ pods, controllers: { StatefulSet: [controller] } }, () => 'well')[0]!;
 }
 
 /** Links are in angle brackets. */

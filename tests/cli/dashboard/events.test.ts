@@ -17,7 +17,7 @@ describe('the events of a workload', () => {
       },
     });
     const pods = [pod('web-0'), pod('web-1')];
-    const [web] = workloadsOf({ pods, controllers: {} }, 0);
+    const [web] = workloadsOf({ pods, controllers: {} }, () => 'well');
     const event = (second: number, kind: string, name: string, reason: string): ClusterEvent => ({
       reason,
       message: 'said',
@@ -43,7 +43,7 @@ describe('the events of a workload', () => {
     const pods = ['a', 'b'].map((name) => ({
       metadata: { name, namespace: 'shop', ownerReferences },
     }));
-    const [web] = workloadsOf({ pods, controllers: {} }, 0);
+    const [web] = workloadsOf({ pods, controllers: {} }, () => 'well');
     const events = pods.flatMap(({ metadata: { name } }) =>
       [
         `Successfully pulled image "web:1" in 1.${name}s`,

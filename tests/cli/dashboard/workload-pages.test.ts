@@ -95,8 +95,8 @@ describe('the pages of workloads', function () {
     const { page } = await openPage(browser, cluster.nowMs);
     await signIn(page, cluster.server, ADMIN_TOKEN, '#/workloads');
     const row = page.getByRole('row', { name: /^web/ });
-    await row.getByText('0.50 CPU').waitFor();
-    await row.getByText('340 MB').waitFor();
+    await row.getByText('500 mCPU').waitFor();
+    await row.getByText('324 MiB').waitFor();
     await row.getByRole('img', { name: 'Memory in the last hour' }).waitFor();
     await assertAccessible(page);
     await assertFits(page);

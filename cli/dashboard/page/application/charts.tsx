@@ -18,10 +18,8 @@ import type { RangeAnswer } from '../../usage.ts';
 import type { Workload } from '../../workloads.ts';
 import { ask } from '../ask.ts';
 import { useLoaded, useMay } from './hooks.ts';
-import { lazy } from './lazy.tsx';
 import type { Plotted } from './plot.tsx';
-
-const Plot = lazy(async () => (await import('./plot.tsx')).Plot);
+import { Plot } from './plot.tsx';
 
 interface Loaded extends Plotted {
   /** Errors, and the peers and zones whose series are missing. */

@@ -16,7 +16,9 @@ import {
 } from '@codemirror/view';
 import type { VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
+import { findConflict } from '../../application/merge-lines.ts';
 
+const CONFLICT = Decoration.line({ class: 'yaml-conflict' });
 const CONSTANT = /^(?:-?\d+(?:\.\d+)?|true|false|null)$/;
 
 /** Marks keys, text, constants and comments. YAML's grammar does not tell numbers from text, so this does. */
@@ -33,7 +35,11 @@ function highlight({ state, viewport }: EditorView): DecorationSet {
       return false;
     },
   });
-  return Decoration.set(marks);
+  for (let at = viewport.from; at < viewport.to; at = state.doc.lineAt(at).to + 1) {
+    const { from, text } = state.doc.lineAt(at);
+    if (findConflict(text) !== undefined) marks.push(CONFLICT.range(from));
+  }
+  return Decoration.set(marks, true);
 }
 
 const wash = (colour: string, percent: number): string =>
@@ -57,6 +63,10 @@ const THEME = EditorView.theme({
   '&.cm-editor .cm-changeGutter .cm-gutterElement': { background: 'none', color: 'var(--ink)' },
   '.cm-changedLineGutter::before': { content: '"+"' },
   '.cm-deletedLineGutter::before': { content: '"−"' },
+  '&.cm-editor .cm-collapsedLines::before, &.cm-editor .cm-collapsedLines::after': {
+    content: 'none',
+  },
+  '.yaml-conflict': { background: 'var(--attention-wash)', fontWeight: '700' },
   '&.cm-editor .cm-collapsedLines': { background: 'var(--code)', color: 'var(--soft)' },
 });
 

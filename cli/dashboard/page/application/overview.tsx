@@ -8,7 +8,7 @@ import { addressesOf, gatewaysOf, portsText, servicesOf } from '../../applicatio
 import type { ShownEvent } from '../../events.ts';
 import { eventsAbout } from '../../events.ts';
 import { targetText } from '../../findings.ts';
-import { asSentence, plural } from '../../health.ts';
+import { plural } from '../../health.ts';
 import { restartsOf } from '../../pod-state.ts';
 import { apiPath, objectLink, workloadLink } from '../../route.ts';
 import type { Workload } from '../../workloads.ts';
@@ -111,11 +111,6 @@ function Pods({ workload, nowMs }: { workload: Workload; nowMs: number }): VNode
                   )}
                   {restartsOf(pod) > 0 && `, ${plural(restartsOf(pod), 'restart')}`}
                 </p>
-                {state.why !== undefined && (
-                  <p>
-                    <Words text={asSentence(state.why)} />
-                  </p>
-                )}
               </div>
               {node !== '' && (
                 <a

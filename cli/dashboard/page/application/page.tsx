@@ -3,18 +3,18 @@
 
 import type { VNode } from 'preact';
 import { revisionsPath } from '../../application/revisions.ts';
+import { findingsAbout } from '../../findings.ts';
 import { objectLink, workloadLink } from '../../route.ts';
 import type { Workload } from '../../workloads.ts';
-import { stateText } from '../../workloads.ts';
 import { ActionButtons } from '../action-buttons.tsx';
 import type { Cluster } from '../cluster.ts';
-import { FindingCard } from '../finding.tsx';
+import { FindingList } from '../finding.tsx';
 import { LastLines } from '../last-lines.tsx';
 import { HealthMark } from '../marks.tsx';
 import { Heading } from '../parts.tsx';
 import { Configuration } from './configuration.tsx';
 import { useMay } from './hooks.ts';
-import { lazy } from './lazy.tsx';
+import { lazy } from './lazy.ts';
 import { Overview } from './overview.tsx';
 import { Revisions } from './revisions.tsx';
 
@@ -28,7 +28,7 @@ interface Props {
 
 function Summary({ cluster, workload }: { cluster: Cluster; workload: Workload }): VNode {
   const { id, namespace, kind, name, health, ready, renewed, wanted, word, images } = workload;
-  const findings = cluster.findings.value.filter((one) => one.workload === id);
+  const findings = findingsAbout(cluster.findings.value, id);
   return (
     <section class="app-summary">
       <div>
@@ -46,13 +46,7 @@ function Summary({ cluster, workload }: { cluster: Cluster; workload: Workload }
         </p>
       </div>
       <ActionButtons workload={workload} />
-      {findings.length > 0 && (
-        <ol class="findings" aria-label={stateText(workload)}>
-          {findings.map((finding, at) => (
-            <FindingCard key={at} finding={finding} nowMs={cluster.nowMs.value} />
-          ))}
-        </ol>
-      )}
+      <FindingList findings={findings} nowMs={cluster.nowMs.value} />
     </section>
   );
 }

@@ -16,6 +16,7 @@ function Session({ target, onEnd }: { target: ShellTarget; onEnd: (why: string) 
   const shell = useRef<Shell>();
   useEffect(() => {
     shell.current = openShell(box.current!, target, onEnd);
+    box.current!.parentElement!.scrollIntoView({ block: 'nearest' });
     return shell.current.close;
   }, [target]);
   return (

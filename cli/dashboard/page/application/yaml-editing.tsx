@@ -53,6 +53,13 @@ function mergeNotice({ text }: Draft): Notice {
   return { message: `The object was changed meanwhile. ${next}`, isError: false, line };
 }
 
+/** A button changes its meaning when it is clicked, so a double click must not save or discard. */
+const once =
+  (act: () => void) =>
+  ({ detail }: MouseEvent): void => {
+    if (detail < 2) act();
+  };
+
 interface Props {
   readonly path: string;
   /** The object's YAML when editing began. */
@@ -101,7 +108,7 @@ export function YamlEditing({ path, stored, onDone }: Props): VNode {
         <button
           type="button"
           disabled={isBusy}
-          onClick={() => (isReviewing ? setReviewing(false) : finish(false))}
+          onClick={once(() => (isReviewing ? setReviewing(false) : finish(false)))}
         >
           {isReviewing ? 'Back' : isChanged ? 'Discard' : 'Cancel'}
         </button>
@@ -109,7 +116,7 @@ export function YamlEditing({ path, stored, onDone }: Props): VNode {
           type="button"
           class="strong"
           disabled={isBusy || !isChanged}
-          onClick={() => void submit()}
+          onClick={once(() => void submit())}
         >
           {isReviewing ? 'Save' : 'Review changes'}
         </button>
