@@ -94,6 +94,9 @@ describe('the application page of a spread namespace', function () {
     await skein('apply -n bank -f -', manifest('bank.test', image, 1));
     await skein('create serviceaccount anna -n shop');
     await skein('create rolebinding anna -n shop --clusterrole edit --serviceaccount shop:anna');
+    // Other zones know the account by a name with its zone.
+    const remote = 'zone:paris:system:serviceaccount:shop:anna';
+    await skein(`create rolebinding anna-of-paris -n shop --clusterrole edit --user ${remote}`);
     token = await skein('create token anna -n shop');
     for (const [zone, host] of [
       ['paris', 'shop.test'],
