@@ -71,5 +71,9 @@ export function eventsAbout(
       count: (before?.count ?? 0) + (series?.count ?? event.count ?? 1),
     });
   }
-  return [...shown.values()].slice(0, EVENTS_LIMIT);
+  const pulled = (message: string): ShownEvent | undefined =>
+    shown.get(`Pulled ${message.replace('Pulling', 'Pulled')}`);
+  const isOver = ({ reason, message, time }: ShownEvent): boolean =>
+    reason === 'Pulling' && (pulled(message)?.time ?? '') >= time;
+  return [...shown.values()].filter((event) => !isOver(event)).slice(0, EVENTS_LIMIT);
 }

@@ -92,6 +92,24 @@ describe('the single executable', function () {
     assert.equal(out, 'true\n', err);
   });
 
+  it('serves every file of the dashboard, also those that the page loads on demand', async () => {
+    const [mesh, api] = await somePorts(2);
+    const ports = [`--mesh-listen=127.0.0.1:${mesh}`, `--api-listen=127.0.0.1:${api}`];
+    const words = ['up', '--name=pages', '--data=pages', '--driver=process', ...ports];
+    const peer = startSpoken(directory, executable, words);
+    try {
+      await peer.says(/^ready /m);
+      const folder = 'dist/program/dashboard';
+      for (const name of readdirSync(folder).filter((one) => one !== 'page.html')) {
+        const { out } = await run('curl', ['-sk', `https://127.0.0.1:${api}/ui/${name}`]);
+        assert.ok(out === readFileSync(join(folder, name), 'utf8'), name);
+      }
+    } finally {
+      peer.child.kill('SIGTERM');
+      await peer.exited;
+    }
+  });
+
   it('comes with documentation whose links stay inside the archive', async () => {
     const unpacked = join(directory, 'unpacked');
     mkdirSync(unpacked);

@@ -47,9 +47,14 @@ describe('the events of a workload', () => {
     const events = pods.flatMap(({ metadata: { name } }) =>
       [
         `Successfully pulled image "web:1" in 1.${name}s`,
+        'Pulling image "web:1"',
         'Created container: main',
         `Marking for deletion Pod shop/${name}: it may not stay on node peer-1`,
-      ].map((message) => ({ message, involvedObject: { kind: 'Pod', name, namespace: 'shop' } })),
+      ].map((message) => ({
+        reason: message.replace('Successfully p', 'P').split(' ')[0]!,
+        message,
+        involvedObject: { kind: 'Pod', name, namespace: 'shop' },
+      })),
     );
     const shown = eventsAbout(web!, events).map(
       ({ message, pods: of }) => `${message}: ${of.length}`,

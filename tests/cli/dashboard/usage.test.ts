@@ -28,7 +28,7 @@ describe('what a workload used', () => {
     const memory = podValues({ data: { result: [answer('shop', 'b', [240, '2.34e9'])] } });
     const usage = usageOf(workload, cpu, memory);
     assert.deepEqual(usage.cpu, { points: [0.02, 0.07], now: '70 mCPU' });
-    assert.equal(usage.memory?.now, '2.3 GB');
+    assert.equal(usage.memory?.now, '2.18 GiB');
     assert.equal(usageOf(workload, new Map(), new Map()).cpu, undefined);
   });
 

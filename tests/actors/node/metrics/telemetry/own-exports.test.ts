@@ -67,6 +67,7 @@ describe('what a peer measures itself', () => {
         { podUid: 'u1', name: 'main', cpuMs: 1_500, memoryBytes: 7 },
         { podUid: 'gone', name: 'main', cpuMs: 1, memoryBytes: 1 },
       ],
+      readPodNetworks: async () => [{ podUid: 'u1', receivedBytes: 3, transmittedBytes: 9 }],
       measureMachine: async () => [],
       measureClaims: async (claims) => {
         assert.deepEqual(claims, []);
@@ -94,6 +95,7 @@ describe('what a peer measures itself', () => {
     includes(texts.get('kubelet/metrics/cadvisor')!, [
       `container_cpu_usage_seconds_total{${container},cpu="total"} 1.5`,
       `container_memory_working_set_bytes{${container}} 7`,
+      'container_network_transmit_bytes_total{namespace="shop",pod="web-0",interface="eth0"} 9',
     ]);
     assert.equal(told[0]?.machine.memoryBytes, 6);
   });
