@@ -157,7 +157,10 @@ function quietVerdict(
   // A Node changes a few seconds before the findings are polled again.
   const unsettled = machines.find(({ health }) => health !== 'well');
   if (unsettled !== undefined) {
-    return { health: 'busy', sentence: `The machine ${unsettled.name} is ${unsettled.word}.` };
+    return {
+      health: unsettled.health,
+      sentence: `The machine ${unsettled.name} is ${unsettled.word}.`,
+    };
   }
   const present = workloads.filter(({ isOver }) => isOver !== true);
   const changing = present.filter(({ health }) => health === 'busy');

@@ -14,14 +14,14 @@ export interface Arc {
 
 const STEPS = 16;
 /** How far the control point is from the straight line: a part of the distance, up to a limit in pixels. */
-const BEND = 0.3;
-const BEND_LIMIT = 130;
+const BEND = 0.22;
+const BEND_LIMIT = 110;
 
-/** A quadratic curve that bends upwards, or to the right between points above each other. */
+/** A quadratic curve that bends downwards, where it crosses no names, or sideways between points above each other. */
 export function arcBetween(from: Point, to: Point): Arc {
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const bend = Math.min(BEND, BEND_LIMIT / (Math.hypot(dx, dy) || 1)) * Math.sign(dx || dy);
-  const control = { x: from.x + dx / 2 + dy * bend, y: from.y + dy / 2 - dx * bend };
+  const control = { x: from.x + dx / 2 - dy * bend, y: from.y + dy / 2 + dx * bend };
   const points = Array.from({ length: STEPS + 1 }, (_, step) => {
     const t = step / STEPS;
     const along = (axis: keyof Point): number =>

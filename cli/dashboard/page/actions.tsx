@@ -6,6 +6,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Action } from '../actions.ts';
 import { isSameAction } from '../actions.ts';
 import { ask } from './ask.ts';
+import { refreshPolls } from './live.ts';
 import { Command } from './parts.tsx';
 
 const MOMENT_S = 5;
@@ -36,6 +37,7 @@ async function carryOut(action: Action): Promise<void> {
   try {
     await ask(path, { method, ...(body !== undefined && { body }), ...(type && { type }) });
     if (current.value === step) current.value = { type: 'done', deed: action };
+    refreshPolls();
   } catch (error) {
     if (current.value === step) current.value = undefined;
     failures.value = [...failures.value, { deed: action, why: (error as Error).message }];

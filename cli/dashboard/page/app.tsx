@@ -71,6 +71,11 @@ function Page({ cluster }: { cluster: Cluster }): VNode {
 function Frame({ cluster }: { cluster: Cluster }): VNode {
   const { sentence } = cluster.overview.value.verdict;
   const { name } = cluster.person;
+  // The map draws an unreachable zone itself.
+  const drawsZones = route.value.page === 'map' && cluster.zones.value.length > 0;
+  const missingZones = cluster.missingZones.value.filter(
+    (text) => !drawsZones || !text.includes(' is unreachable'),
+  );
   const isLost = cluster.state.value === 'lost';
   useEffect(() => {
     document.title = cluster.isKnown.value ? `${sentence} · Skein` : 'Skein';
@@ -96,7 +101,7 @@ function Frame({ cluster }: { cluster: Cluster }): VNode {
           No peer responds.{cluster.isKnown.value && ' The data shown may be stale.'} Retrying…
         </p>
       )}
-      {cluster.missingZones.value.map((text) => (
+      {missingZones.map((text) => (
         <p key={text} class="lost" role="status">
           Pods are missing here, because <Words text={text} />.
         </p>

@@ -53,16 +53,18 @@ function Affected({ affects }: Pick<Finding, 'affects'>): VNode | null {
     <div class="affected">
       <h4>Also affected</h4>
       <ul>
-        {shown.map((one) => (
-          <li key={`${idOf(one)} ${one.text}`}>
-            <a href={aboutLink(one)}>
-              {one.kind} {one.name}
-            </a>{' '}
-            <span class="soft">
-              <Words text={one.text} />
-            </span>
-          </li>
-        ))}
+        {shown.map((one) => {
+          // The text names the object, and may go on with a reason.
+          const [title = '', ...reason] = plainText(one.text).split(': ');
+          return (
+            <li key={`${idOf(one)} ${one.text}`}>
+              <a href={aboutLink(one)} title={`${one.kind} ${one.name}`}>
+                {title}
+              </a>
+              {reason.length > 0 && <Words text={`: ${reason.join(': ')}`} />}
+            </li>
+          );
+        })}
       </ul>
       {shown.length < affects.length && (
         <button type="button" class="quiet" onClick={() => setWhole(true)}>

@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import type { Health } from '../health.ts';
+import type { Workload } from '../workloads.ts';
 
 export type Mark = Health | 'note' | 'off';
 
@@ -57,6 +58,10 @@ const SHAPES: Readonly<Record<Mark, VNode>> = {
   ),
   off: <circle class="ring" cx="8" cy="8" r="6" />,
 };
+
+/** A workload that is scaled to zero, suspended or failed long ago has no finding, but is not healthy either. */
+export const markOf = ({ health, word }: Workload): Mark =>
+  health === 'well' && ['off', 'suspended', 'failed'].includes(word) ? 'off' : health;
 
 /** Has a text alternative for screen readers, unless the word is shown beside it. */
 export const HealthMark = ({ of, isSaid = false }: { of: Mark; isSaid?: boolean }): VNode => (

@@ -9,7 +9,7 @@ import type { Usage } from '../usage.ts';
 import { usageOf } from '../usage.ts';
 import type { Workload } from '../workloads.ts';
 import type { Cluster } from './cluster.ts';
-import { HealthMark } from './marks.tsx';
+import { HealthMark, markOf } from './marks.tsx';
 import { Heading } from './parts.tsx';
 import { UsageCell, useUsage } from './usage.tsx';
 
@@ -20,7 +20,7 @@ const ROWS_LIMIT = 200;
 const shortImage = (image: string): string => (image.split('/').at(-1) ?? '').replace(/@.*$/, '');
 
 function Row({ workload, usage }: { workload: Workload; usage: Usage }): VNode {
-  const { id, name, namespace, kind, ready, wanted, word, health, images, restarts } = workload;
+  const { id, name, namespace, kind, ready, wanted, word, images, restarts } = workload;
   return (
     <tr>
       <th scope="row">
@@ -28,7 +28,7 @@ function Row({ workload, usage }: { workload: Workload; usage: Usage }): VNode {
         <span class="soft">{namespace}</span>
       </th>
       <td class="state">
-        <HealthMark of={wanted === 0 ? 'off' : health} isSaid /> {word}
+        <HealthMark of={markOf(workload)} isSaid /> {word}
       </td>
       <td class="number">{word === 'done' ? '' : `${ready} of ${wanted}`}</td>
       <UsageCell usage={usage} />

@@ -60,7 +60,7 @@ describe('the summary of the dashboard', () => {
       equal(overviewOf([], { machines: healthy('a'), gap }).verdict.health, 'unknown');
     }
     const machines = [{ name: 'b', health: 'fault', word: 'unavailable' }] as const;
-    equal(summary([], { machines }), 'busy: The machine b is unavailable.');
+    equal(summary([], { machines }), 'fault: The machine b is unavailable.');
     const silenced = [finding(WEB, 'web is down', { silencedBy: 'anna: test' })];
     equal(summary(silenced), 'note: No problems, apart from 1 that is silenced.');
     equal(overviewOf(findingsOf(silenced)).notes.length, 1);

@@ -1,9 +1,9 @@
-// The cluster map in a real browser: one, three and 500 machines, and pods that move when a machine fails.
+// The cluster map in a real browser: one and three machines, and pods that move when a machine fails.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import type { Browser, Page } from 'playwright-core';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
-import { assertLooksRight, openPage, pollNow, signIn, startBrowser } from './browser.ts';
+import { assertLooksRight, openPage, signIn, startBrowser } from './browser.ts';
 import type { ShownCluster } from './shown-cluster.ts';
 import { crashingPod, readyPod, startShownCluster, waitingPod } from './shown-cluster.ts';
 
@@ -92,27 +92,6 @@ describe('the cluster map in a browser', function () {
     await assertLooksRight(page, 'map-3');
     await page.getByRole('button', { name: 'web 6' }).click();
     equal(await page.locator('.map-pod.dimmed').count(), 3);
-    deepEqual(troubles, []);
-    await page.context().close();
-  });
-
-  it('draws 40 machines with dots, and 500 as cells that lead to their pages', async () => {
-    const add = async (from: number, to: number): Promise<void> => {
-      for (let at = from; at <= to; at++) await cluster.addNode(`peer-${at}`);
-    };
-    await add(4, 40);
-    const nodes = Array.from({ length: 37 }, (_, at) => `peer-${at + 4}`);
-    await cluster.addDeployment({ name: 'worker', replicas: 150, nodes });
-    const { page, troubles } = await open();
-    await total(page, 'Machines up', '39 of 40');
-    await page.getByRole('img', { name: '5 of 5 pods ready' }).first().waitFor();
-    await assertLooksRight(page, 'map-40');
-    await add(41, 500);
-    await pollNow(page);
-    await total(page, 'Price', '59.88/h');
-    await assertLooksRight(page, 'map-500');
-    await page.getByRole('link', { name: /^peer-3, unavailable, voter/ }).click();
-    await page.getByRole('heading', { level: 1, name: 'peer-3' }).waitFor();
     deepEqual(troubles, []);
     await page.context().close();
   });

@@ -1,4 +1,4 @@
-// The dashboard of a real federation, through `skein dashboard`: a drain, a CronJob, a silence, and the loss of a zone.
+// The dashboard of a real federation, through `skein dashboard`: a remedy, the loss of a zone, a drain and the lists.
 // With SKEIN_REGENERATE=1, this test takes the pictures of the README and the guide.
 
 import { deepEqual, equal } from 'node:assert/strict';
@@ -69,10 +69,33 @@ describe('the dashboard of a real federation', function () {
     await assertLooksRight(page, 'real-map');
   });
 
+  it('shows the cause of a failed rollout, and repairs it with a button', async () => {
+    const command = ['sh', '-c', 'echo "FATAL: cannot connect to db:5433"; exit 1'];
+    const spec = { template: { spec: { containers: [{ name: 'mail', command }] } } };
+    await federation.skein('create deployment mail --image mail -- sleep 3600');
+    await federation.skein('rollout status deployment/mail');
+    await federation.skein(
+      `patch deployment mail -p ${JSON.stringify({ spec }).replaceAll(' ', '\\u0020')}`,
+    );
+    await go('Now');
+    await page.locator('.evidence', { hasText: 'FATAL' }).waitFor();
+    const card = page.locator('.finding', { hasText: 'FATAL' });
+    const undo = card.getByRole('button', { name: /^Roll back/ });
+    await undo.waitFor();
+    await assertLooksRight(page, 'real-now');
+    await takePicture(page, 'dashboard', card);
+    await undo.click();
+    await card.waitFor({ state: 'detached' });
+    await federation.skein('delete deployment mail');
+    await go('Map');
+    await total('Machines up', '9 of 9');
+    await total('Pods ready', `${PODS} of ${PODS}`);
+  });
+
   it('shows the pods of a lost zone moving to the others', async () => {
-    federation.kill('paris');
+    federation.kill('office');
     await total('Zones up', '2 of 3');
-    await page.getByText(/^web: 3 pods moved from zone paris/).waitFor();
+    await page.getByText(/^web: 3 pods moved from zone office/).waitFor();
     await total('Pods ready', `${PODS} of ${PODS}`);
     equal(await page.locator('.flights path[d^="M"]').count(), PODS / 3);
     await assertLooksRight(page, 'real-map-failover');

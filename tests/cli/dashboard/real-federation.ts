@@ -85,8 +85,8 @@ export async function startRealFederation(): Promise<RealFederation> {
   };
   const run = async ({ kubeconfig }: Ready, line: string, input = ''): Promise<string> => {
     const { code, out, err } = await skein(
-      [...line.split(' '), '--kubeconfig', kubeconfig],
-      {},
+      line.split(' '),
+      { SKEIN_KUBECONFIG: kubeconfig },
       input,
     );
     assert.equal(code, 0, `skein ${line}: ${err}`);

@@ -37,7 +37,7 @@ describe('the pages of machines, Services, storage, Jobs and alerts', function (
     cluster = await startShownCluster();
     await addShop(cluster);
     const cart = subject('Service', 'cart');
-    const affects = [{ ...subject('Ingress', 'shop'), text: 'answers 503 at /cart' }];
+    const affects = [{ ...subject('Ingress', 'shop'), text: 'Ingress shop answers 503 at /cart' }];
     const remedies = [{ text: 'correct the selector', edit: cart }];
     cluster.told.findings = [
       finding(cart, 'The Service cart selects no pod', { affects, remedies }),

@@ -45,7 +45,9 @@ export const crashFinding = (since: string): FindingObject =>
         lines: ['connecting to postgres://db:5433/shop', 'FATAL: connection refused'],
       },
     ],
-    affects: [{ ...subject('Ingress', 'shop'), text: 'https://shop.example.org/cart answers 503' }],
+    affects: [
+      { ...subject('Ingress', 'shop'), text: 'Ingress shop answers 503: /cart has no endpoint' },
+    ],
     remedies: [
       {
         text: 'roll back to the previous revision, which was ready',

@@ -10,7 +10,7 @@ import { ActionButtons } from '../action-buttons.tsx';
 import type { Cluster } from '../cluster.ts';
 import { FindingList } from '../finding.tsx';
 import { LastLines } from '../last-lines.tsx';
-import { HealthMark } from '../marks.tsx';
+import { HealthMark, markOf } from '../marks.tsx';
 import { Heading } from '../parts.tsx';
 import { Configuration } from './configuration.tsx';
 import { useMay } from './hooks.ts';
@@ -27,7 +27,7 @@ interface Props {
 }
 
 function Summary({ cluster, workload }: { cluster: Cluster; workload: Workload }): VNode {
-  const { id, namespace, kind, name, health, ready, renewed, wanted, word, images } = workload;
+  const { id, namespace, kind, name, ready, renewed, wanted, word, images } = workload;
   const findings = findingsAbout(cluster.findings.value, id);
   return (
     <section class="app-summary">
@@ -36,7 +36,7 @@ function Summary({ cluster, workload }: { cluster: Cluster; workload: Workload }
           <a href="#/workloads">Workloads</a> / {namespace}
         </p>
         <div class="title">
-          <HealthMark of={wanted === 0 ? 'off' : health} />
+          <HealthMark of={markOf(workload)} />
           <Heading>{name}</Heading>
         </div>
         <p>

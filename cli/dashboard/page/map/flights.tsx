@@ -24,10 +24,10 @@ function elementOf(map: Element, pod: MapPod): HTMLElement | null {
   return find('pod', pod.uid) ?? find('place', placeOf(pod)) ?? find('zone', pod.zone);
 }
 
-/** The middle of the element's top edge. Offsets ignore the transform of a pod in flight. */
+/** The middle of the element's bottom edge. Offsets ignore the transform of a pod in flight. */
 const anchorOf = (element: HTMLElement): Point => ({
   x: element.offsetLeft + element.offsetWidth / 2,
-  y: element.offsetTop,
+  y: element.offsetTop + element.offsetHeight,
 });
 
 function fly(pod: HTMLElement, arc: Element, points: readonly Point[], delay: number): void {
@@ -71,8 +71,19 @@ export function Flights({ moves, hueOf }: FlightsProps): VNode {
   return (
     <svg ref={svg} class="flights" aria-hidden="true">
       {shown.map(({ to }) => (
-        <path key={to.uid} class={hueOf(to)} pathLength={1} />
+        <path key={to.uid} class={hueOf(to)} pathLength={1} marker-end="url(#arrow)" />
       ))}
+      <marker
+        id="arrow"
+        viewBox="0 0 6 6"
+        refX="6"
+        refY="3"
+        markerWidth="5"
+        markerHeight="5"
+        orient="auto"
+      >
+        <polygon points="0,0 6,3 0,6" fill="context-stroke" />
+      </marker>
     </svg>
   );
 }

@@ -146,6 +146,7 @@ function ClusterMap({ cluster }: { cluster: Cluster }): VNode {
     diskOf: machineDisks(disks.value.value),
     hueOf: ({ workload }) => `hue-${hues.get(idOf(workload)) ?? 0}`,
     chosen,
+    arrived: new Set(history.moves.map(({ to }) => to.uid)),
     nowMs,
   };
   const { health, sentence } = cluster.overview.value.verdict;

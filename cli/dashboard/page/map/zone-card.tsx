@@ -25,6 +25,8 @@ export interface Drawing {
   readonly hueOf: (pod: MapPod) => string;
   /** The id of the highlighted workload. */
   readonly chosen: string | undefined;
+  /** The uids of the pods that have just replaced another. */
+  readonly arrived: ReadonlySet<string>;
   readonly nowMs: number;
 }
 
@@ -34,7 +36,8 @@ const isDimmed = (pods: readonly MapPod[], { chosen }: Drawing): boolean =>
 function Pods({ pods, drawing }: { pods: readonly MapPod[]; drawing: Drawing }): VNode[] {
   return pods.map((pod) => {
     const { uid, name, state, workload } = pod;
-    const style = `map-pod is-${state} ${drawing.hueOf(pod)} ${isDimmed([pod], drawing) ? 'dimmed' : ''}`;
+    const marks = [drawing.arrived.has(uid) && 'arrived', isDimmed([pod], drawing) && 'dimmed'];
+    const style = [`map-pod is-${state}`, drawing.hueOf(pod), ...marks].filter(Boolean).join(' ');
     const shared = { class: style, 'data-pod': uid, title: `${name}: ${state}` };
     return drawing.density === 'labels' ? (
       <a key={uid} {...shared} href={aboutLink(workload)} aria-label={`${workload.name}, ${state}`}>
@@ -121,7 +124,7 @@ function Cell({ machine, isLinked, drawing }: MachineProps): VNode {
         aria-label={label}
         {...(isLinked ? { href: machineLink(name) } : { role: 'img' })}
       >
-        {isTroubled ? <HealthMark of={health} isSaid /> : pods}
+        {isTroubled ? <HealthMark of={health} isSaid /> : pods || ''}
       </a>
     </li>
   );

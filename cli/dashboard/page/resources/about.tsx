@@ -102,8 +102,7 @@ export function AboutPage({ cluster, subject }: AboutProps): VNode {
       <section class="about">
         <p class="soft separated">
           {list !== undefined && <a href={`#/${list}`}>{LISTS[list][0]}</a>}
-          <span>{kind === 'Node' ? 'Machine' : kind}</span>
-          {namespace !== '' && <span>{namespace}</span>}
+          {kind !== 'Node' && <span>{namespace === '' ? kind : `${kind} in ${namespace}`}</span>}
         </p>
         {path === undefined ? (
           <Heading>{name}</Heading>

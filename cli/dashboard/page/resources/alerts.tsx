@@ -114,7 +114,7 @@ export function AlertTables({ cluster, selection }: ListProps): VNode {
   return (
     <>
       <Table
-        title="Alerts"
+        title="Active alerts"
         rows={sortedAlerts(alerts.items).filter(({ spec }) =>
           selection.includes([spec], spec.rule, spec.title),
         )}

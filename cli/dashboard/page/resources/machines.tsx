@@ -25,9 +25,8 @@ const useDisks = (): DiskOf =>
 
 const subjectFor = ({ name }: Machine): Subject => ({ kind: 'Node', namespace: '', name });
 
-const MachineState = ({ name, health, word }: Machine): VNode => (
-  <State of={health}>{isDraining(name) ? 'draining' : word}</State>
-);
+const MachineState = ({ name, health, word }: Machine): VNode =>
+  isDraining(name) ? <State of="busy">draining</State> : <State of={health}>{word}</State>;
 
 const usage = (part: number | undefined): ComponentChildren =>
   part !== undefined && (

@@ -1,6 +1,7 @@
 // The tables of URLs, from Ingresses and HTTPRoutes, and of Services with their ready endpoints.
 
 import type { VNode } from 'preact';
+import type { Health } from '../../health.ts';
 import { idOf } from '../../objects.ts';
 import { plainText } from '../../plain-text.ts';
 import { aboutLink } from '../../route.ts';
@@ -58,7 +59,14 @@ export function ServiceTables({ cluster, selection }: ListProps): VNode {
     (row) =>
       routed.has(subjectKey(row)) || selection.includes([row.subject], row.type, ...row.addresses),
   );
-  /** Any finding about a route is shown on each of its URLs. */
+  /** A finding names a whole route, but a URL whose Services are healthy may still answer. */
+  const healthOfUrl = ({ subject, services: behind }: RouteRow): Health => {
+    const health = healthIn(cluster, subject);
+    const isServed = behind.every(
+      (one) => byId.has(idOf(one)) && healthIn(cluster, one) === 'well',
+    );
+    return health === 'fault' && isServed ? 'attention' : health;
+  };
   const Backends = ({ subject, services: behind }: RouteRow): VNode[] =>
     behind.map((service) => {
       const row = byId.get(idOf(service));
@@ -86,7 +94,7 @@ export function ServiceTables({ cluster, selection }: ListProps): VNode {
           </>
         }
         columns={[
-          ['URL', (row) => <State of={healthIn(cluster, row.subject)}>{Url(row)}</State>],
+          ['URL', (row) => <State of={healthOfUrl(row)}>{Url(row)}</State>],
           ['Service', Backends],
           [
             'Route',
