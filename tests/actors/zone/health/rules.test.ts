@@ -8,9 +8,10 @@ import type { ObjectWrite } from '../../../../actors/objects/objects.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { firingIn } from '../../../../actors/zone/health/alert.ts';
 import { alertController } from '../../../../actors/zone/health/alert-controller.ts';
-import { createSeededRandom } from '../../../../runtime/index.ts';
+import { createSeededRandom, createSystemClock } from '../../../../runtime/index.ts';
 import { createAuthority } from '../../api/certificates.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import { testSources } from './sources.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -23,7 +24,7 @@ const WELL = 2 * MINUTE;
 async function watched() {
   const store = createMemoryStore();
   const { view, write } = createObjects(store);
-  const controller = alertController(store.view);
+  const controller = alertController(store.view, testSources(store, view, createSystemClock()));
   const random = createSeededRandom(1);
   const due = new Map<string, number>();
   let nowMs = BEGIN;
@@ -74,7 +75,7 @@ const condition = (type: string, status: string, message = '', afterMs = 0) => (
 });
 
 const pod = (container: Partial<ContainerStatus>) => ({
-  spec: { nodeName: 'one' },
+  spec: { nodeName: 'one', containers: [{ name: 'main', image: 'web:2' }] },
   status: {
     phase: 'Running',
     startTime: timestamp(BEGIN),
@@ -108,7 +109,8 @@ describe('the rule', () => {
     await put('Pod', 'slow', pod({ state: { waiting: { reason: 'ContainerCreating' } } }));
     assert.deepEqual(told(5 * MINUTE - 1), []);
     assert.deepEqual(told(5 * MINUTE), ['warning cannot-start: Pod shop/web cannot start on one']);
-    assert.equal(at(HOUR)[0]!.why, 'container main of pod web: there is no image web:2');
+    assert.equal(at(6 * MINUTE)[0]!.why, 'container main of pod web cannot get the image web:2');
+    await put('Pod', 'slow', pod({ ready: true, state: { running: {} } }));
     await put('Pod', 'web', pod({ ready: true, state: { running: {} } }));
     assert.deepEqual(told(HOUR + WELL), []);
   });
@@ -167,7 +169,7 @@ describe('the rule', () => {
     await put('CronJob', 'save');
     await run('save-1', 'Failed', 0);
     assert.deepEqual(told(0), ['warning job-failed: CronJob shop/save failed']);
-    assert.match(at(HOUR)[0]!.remedy!, /skein logs job\/save-1 -n shop/);
+    assert.match(at(HOUR)[0]!.remedy!, /skein logs job\/save-1 --since 24h -n shop/);
     await run('save-2', 'Complete', HOUR);
     assert.deepEqual(told(HOUR + WELL), []);
   });
