@@ -22,7 +22,8 @@ export interface ShownRevision extends Revision {
 /** The leaves of a value by their paths. List items are identified by their names, and lists of text are one leaf. */
 function leavesOf(value: unknown, path: string): readonly (readonly [string, string])[] {
   if (value === null || value === undefined) return [];
-  if (typeof value !== 'object') return [[path, typeof value === 'string' ? value : JSON.stringify(value)]];
+  if (typeof value !== 'object')
+    return [[path, typeof value === 'string' ? value : JSON.stringify(value)]];
   if (Array.isArray(value) && typeof value[0] === 'string') return [[path, value.join(' ')]];
   return Object.entries(value).flatMap(([key, child]: [string, unknown]) => {
     if (!Array.isArray(value)) return leavesOf(child, `${path}.${key}`);

@@ -39,7 +39,15 @@ describe('the commands for a running proxy', () => {
 
   it('give way to a reload if release 0.2.0 started the proxy, which counts no latencies', () => {
     const site = siteWith({ '/': 'a' });
-    const old = { ...site, sections: site.sections.map(({ name, lines, serverOptions, servers }) => ({ name, lines, serverOptions, servers })) };
+    const old = {
+      ...site,
+      sections: site.sections.map(({ name, lines, serverOptions, servers }) => ({
+        name,
+        lines,
+        serverOptions,
+        servers,
+      })),
+    };
     assert.equal(updateOf(updateOf(undefined, old).next, site).commands, undefined);
     assert.deepEqual(commandsFrom(site, site), []);
   });
