@@ -21,10 +21,10 @@ export const byHealth = (one: Health, other: Health): number =>
 export const plural = (count: number, one: string, many = `${one}s`): string =>
   `${count} ${count === 1 ? one : many}`;
 
-/** Adds a full stop if there is none. */
+/** Adds a full stop if there is none, and a capital unless the text begins with a name such as `peer-1`. */
 export const asSentence = (text: string): string => {
   const trimmed = text.trim();
   if (trimmed === '') return '';
-  const first = trimmed[0]!.toUpperCase() + trimmed.slice(1);
+  const first = trimmed.replace(/^[a-z](?=[a-z]*(?:[ ,]|$))/, (letter) => letter.toUpperCase());
   return /[.!?…]$/.test(first) ? first : `${first}.`;
 };

@@ -26,7 +26,7 @@ import { ZoneCard } from './zone-card.tsx';
 
 const ALL_ZONES = { isOfAllZones: true };
 const NAME_INTERVAL_MS = 600_000;
-/** The number of `hue-` classes in map.css. */
+/** The number of `hue-` classes in pods.css. */
 const HUES = 8;
 const LEGEND_LIMIT = 24;
 const MOVES_LIMIT = 8;

@@ -115,6 +115,7 @@ function DrainDialog({
   const claims = claimsOnlyOn(useFollowed<Volume>(VOLUMES_PATH).items, name);
   const going = pods.filter(isDrained);
   const losses = going.filter((pod) => lossOf(pod) !== undefined);
+  const count = going.length - (acceptsLoss ? 0 : losses.length);
   const start = (): void => {
     onClose();
     void runDrain(name, cluster.here.value, acceptsLoss);
@@ -122,8 +123,8 @@ function DrainDialog({
   return (
     <Dialog title={`Drain ${name}?`} label="Drain" onConfirm={start} onClose={onClose}>
       <p>
-        This cordons {name} and evicts {plural(going.length, 'pod')}, as fast as disruption budgets
-        allow. The pods of DaemonSets stay. Keep this tab open until the drain has finished.
+        This cordons {name} and evicts {plural(count, 'pod')}, as fast as disruption budgets allow.
+        The pods of DaemonSets stay. Keep this tab open until the drain has finished.
       </p>
       {claims.length > 0 && (
         <p>
