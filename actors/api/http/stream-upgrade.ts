@@ -20,7 +20,6 @@ import { forwardPortsSpdy } from '../streams/port-forward-spdy.ts';
 import { LAST_READ_MS } from '../streams/stream-transport.ts';
 import { streamToWebSocket } from '../streams/one-way-websocket.ts';
 import type { HttpProxy } from './http-proxy.ts';
-import { moveProtocolToken } from './protocol-token.ts';
 import type { ReadRequest } from './request-reader.ts';
 
 /** The largest message from a client; kubectl sends at most 32 KiB. */
@@ -172,7 +171,6 @@ export function createStreamUpgrade({
   };
 
   const open = async (message: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> => {
-    moveProtocolToken(message);
     const outcome = await gateway.upgrade(readRequest(message));
     if (socket.destroyed) outcome.ended?.();
     else if (outcome.ended !== undefined) socket.once('close', outcome.ended);
