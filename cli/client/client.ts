@@ -22,11 +22,15 @@ export interface Request {
   /** The path with its query. */
   readonly path: string;
   readonly body?: unknown;
+  /** A body that is sent as it is, instead of `body` as JSON. */
+  readonly text?: string;
   readonly contentType?: string;
   readonly accept?: string;
   readonly timeoutMs?: number;
   /** Leaves other zones out, whatever the peer's access says. */
   readonly isOfOwnZone?: boolean;
+  /** Covers all zones, whatever the peer's access says. */
+  readonly isOfAllZones?: boolean;
 }
 
 export interface Client {
@@ -101,10 +105,9 @@ function send(
   hasNext: boolean,
   signal?: AbortSignal,
 ): Promise<IncomingMessage> {
-  const body =
-    request.body === undefined
-      ? undefined
-      : Buffer.from(withInt64Bounds(JSON.stringify(request.body)));
+  const text =
+    request.body === undefined ? request.text : withInt64Bounds(JSON.stringify(request.body));
+  const body = text === undefined ? undefined : Buffer.from(text);
   return new Promise((resolve, reject) => {
     let connected = false;
     const fail = (message: string, cause?: unknown): void => {
@@ -120,6 +123,7 @@ function send(
         'user-agent': 'skein',
         ...headersOf(peer),
         ...(request.isOfOwnZone === true && { 'skein-zones': 'own' }),
+        ...(request.isOfAllZones === true && { 'skein-zones': 'all' }),
         ...(body === undefined
           ? {}
           : {

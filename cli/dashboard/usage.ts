@@ -1,5 +1,6 @@
 // The CPU and memory use of workloads in the last hour, as a few points each, from the metrics of all peers.
 
+import { binaryBytesText } from '../output/amounts.ts';
 import type { Workload } from './workloads.ts';
 
 const HOUR_MS = 3_600_000;
@@ -8,7 +9,7 @@ const STEP_MS = 120_000;
 export interface UsageLine {
   /** The values, the newest last. */
   readonly points: readonly number[];
-  /** Such as `0.25 CPU` or `340 MB`. */
+  /** Such as `250 mCPU` or `340 MiB`. */
   readonly now: string;
 }
 
@@ -19,6 +20,8 @@ export interface Usage {
 
 /** The response of Prometheus' API to a range query. */
 export interface RangeAnswer {
+  /** Names the peers and zones whose series are missing. */
+  readonly warnings?: readonly string[];
   readonly data?: {
     readonly result?: readonly {
       readonly metric: Readonly<Record<string, string>>;
@@ -47,14 +50,10 @@ export function usagePaths(nowMs: number): readonly [cpu: string, memory: string
   return [path(CPU), path(MEMORY)];
 }
 
-function cores(value: number): string {
-  if (value < 0.001) return '0 CPU';
-  return `${value.toFixed(value < 0.1 ? 3 : 2)} CPU`;
-}
-
-function bytes(value: number): string {
-  const isLarge = value >= 1e9;
-  return isLarge ? `${(value / 1e9).toFixed(1)} GB` : `${Math.round(value / 1e6)} MB`;
+/** Such as `0.4 mCPU`, `250 mCPU` or `1.5 CPU`. */
+export function coresText(cores: number): string {
+  if (cores >= 1) return `${Number(cores.toFixed(2))} CPU`;
+  return `${Number((cores * 1_000).toFixed(cores < 0.01 ? 1 : 0))} mCPU`;
 }
 
 type Values = readonly (readonly [seconds: number, value: string])[];
@@ -87,8 +86,8 @@ function lineOf(
 }
 
 export const usageOf = (workload: Workload, cpu: PodValues, memory: PodValues): Usage => ({
-  cpu: lineOf(workload, cpu, cores),
-  memory: lineOf(workload, memory, bytes),
+  cpu: lineOf(workload, cpu, coresText),
+  memory: lineOf(workload, memory, binaryBytesText),
 });
 
 /** An SVG path from left to right, with zero at the lower edge. */
