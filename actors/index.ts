@@ -27,6 +27,7 @@ export {
 } from './peer/host/host-removal.ts';
 export type { Finding } from './node/health/finding.ts';
 export { makeAdministrator } from './zone/pki/recovered-member.ts';
+export { createLoginCertificate } from './zone/pki/x509-authority.ts';
 export { summarizeState } from './peer/state-summary.ts';
 export type { StateSummary } from './peer/state-summary.ts';
 export type {

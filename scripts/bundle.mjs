@@ -78,8 +78,10 @@ const shape = {
 const LIBRARIES = {
   '@grpc/grpc-js': 'grpc',
   '@peculiar/x509': 'x509',
+  jose: 'jose',
   'js-yaml': 'js-yaml',
   nodemailer: 'nodemailer',
+  'openid-client': 'openid-client',
   pako: 'pako',
   'parse5-html-rewriting-stream': 'parse5',
   re2js: 're2js',

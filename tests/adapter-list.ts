@@ -41,6 +41,8 @@ export const adapters: readonly string[] = [
   'actors/zone/ingress/acme/https-acme-client.ts',
   // Probes of the kernels of unreachable peers.
   'actors/zone/replication/node-lifecycle/tcp-kernel-probe.ts',
+  // Identity providers.
+  'actors/api/users/oidc/https-provider.ts',
   // Receivers of alerts.
   'actors/zone/health/receivers/send-notification.ts',
   // The encryption of backups.

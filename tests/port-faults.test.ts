@@ -519,6 +519,7 @@ const faults: Readonly<Record<string, Faults | string>> = {
     'actors/zone/replication/kernel-probe.test.ts',
   'actors/zone/health/receivers/send-notification.ts':
     'actors/zone/health/receivers/send-notification.test.ts',
+  'actors/api/users/oidc/https-provider.ts': 'actors/api/users/oidc/https-provider.test.ts',
   'actors/zone/ingress/acme/acme-session.ts': 'actors/zone/ingress/acme/https-acme-client.test.ts',
   'actors/zone/ingress/acme/https-acme-client.ts':
     'actors/zone/ingress/acme/https-acme-client.test.ts',

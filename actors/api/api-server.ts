@@ -62,6 +62,7 @@ import { connectPod } from './streams/pod-connection.ts';
 import { answerProxy, proxyTarget } from './streams/proxy-target.ts';
 import type { StreamingResponse } from './streams/one-way-websocket.ts';
 import { oneWayProtocol } from './streams/one-way-websocket.ts';
+import { SIGN_IN_PATH } from './users/sign-in.ts';
 import { createWatchCount } from './watch/watch-count.ts';
 import { ATTEMPTS_LIMIT } from './writes/commit.ts';
 import { DefinitionChanged } from './writes/definition-writes.ts';
@@ -169,8 +170,8 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     if (!isPassedOn) checkTimeout(request.query);
     const routed = attributesOf(route, request.method, request.query);
     entry.asked = routed;
-    refuseForeignSite(request);
-    const proven = await authenticate(request, tokens, options.hasEnded);
+    refuseForeignSite(request, options.store.view);
+    const proven = await authenticate(request, tokens, options);
     entry.user = proven;
     entry.authenticated?.();
     const user = impersonated(request, proven, authorization.authorize);
@@ -218,6 +219,10 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
 
   /** Watches and logs hold a flow control seat only until they have started. */
   const respond = async (request: ApiRequest, entry: AuditEntry): Promise<ApiResponse> => {
+    if (request.path === SIGN_IN_PATH && options.signIn !== undefined) {
+      refuseForeignSite(request, options.store.view);
+      return options.signIn(request);
+    }
     const { user, route, asked } = await admit(request, entry);
     const seat = order.placeOf(user, asked, request.query.get('limit') ?? '');
     entry.headers = seat.headers;

@@ -1,12 +1,19 @@
 // Authenticates a request: by its client certificate or its bearer token.
 
+import { LOGIN_ORGANIZATION } from '../objects/users/credentials.ts';
+import { LOGINS_PATH, nameInToken } from '../objects/users/logins.ts';
+import { hashOf } from '../objects/users/records.ts';
 import type { ApiRequest, User } from './request/api-request.ts';
 import { unauthorized } from './status.ts';
+import type { CredentialChecks } from './users/credential-checks.ts';
 
 /** A user, with the requested audiences for which the token is valid. */
 export type ReviewedUser = User & { readonly audiences?: readonly string[] };
 
-/** Finds the owner of a token for one of `audiences` (by default the API); undefined for an unknown token. */
+/**
+ * Finds the owner of a token for one of `audiences` (by default the API); undefined for an unknown token. Throws 401
+ * if it can say why the token is refused.
+ */
 export type TokenReview = (
   token: string,
   audiences?: readonly string[],
@@ -29,26 +36,60 @@ export const bearerIn = ({ authorization = '' }: ApiRequest['headers']): string 
 /** True for a user without a certificate or token. */
 export const isAnonymous = (user: User): boolean => user.name === ANONYMOUS.name;
 
+/** Browsers cannot set headers on a WebSocket, so they offer the token as a subprotocol, as in Kubernetes. */
+export const TOKEN_PROTOCOL = /(?:^|,) *base64url\.bearer\.authorization\.k8s\.io\.([^,]*)/g;
+
+/** The request's Authorization header, or its equivalent for a token in a WebSocket's subprotocols. */
+export function authorizationOf(headers: ApiRequest['headers']): string | undefined {
+  const { authorization, 'sec-websocket-protocol': offers } = headers;
+  if (authorization !== undefined || offers === undefined) return authorization;
+  const [[, encoded] = []] = offers.matchAll(TOKEN_PROTOCOL);
+  return encoded && `Bearer ${Buffer.from(encoded, 'base64url').toString()}`;
+}
+
+interface Checks {
+  readonly hasEnded?: ((user: User) => boolean) | undefined;
+  readonly credentials?: CredentialChecks;
+}
+
+async function identify(
+  { method, path, headers, certificateUser, certificate }: ApiRequest,
+  review: TokenReview,
+  { hasEnded, credentials }: Checks,
+): Promise<User> {
+  const authorization = authorizationOf(headers);
+  const token = authorization === undefined ? undefined : bearerIn({ authorization });
+  const invited = method === 'POST' && path === LOGINS_PATH ? nameInToken(token ?? '') : undefined;
+  if (credentials !== undefined && invited !== undefined)
+    return credentials.ofLogin(invited, hashOf(token!), 'invitation');
+  if (certificateUser !== undefined) {
+    if (hasEnded?.(certificateUser) === true) throw unauthorized();
+    return (
+      (certificate && credentials?.ofCertificate(certificateUser, certificate)) ?? certificateUser
+    );
+  }
+  if (credentials !== undefined && certificate?.record.groups[0] === LOGIN_ORGANIZATION)
+    return credentials.ofLogin(certificate.record.user, certificate.hash, 'terminal');
+  if (authorization === undefined) return ANONYMOUS;
+  if (token === undefined || token.length > TOKEN_LENGTH_LIMIT) throw unauthorized();
+  const reviewed = await review(token);
+  if (reviewed === undefined) throw unauthorized();
+  const { audiences: _, ...user } = reviewed;
+  return user;
+}
+
 /**
- * The user of a request. Throws 401 for an unknown token, and for a certificate that `hasEnded`. A certificate takes
+ * The user of a request. Throws 401 for a credential that is unknown, expired or revoked. A certificate takes
  * precedence over a token.
  */
 export async function authenticate(
   request: ApiRequest,
   review: TokenReview,
-  hasEnded: (user: User) => boolean = () => false,
+  checks: Checks = {},
 ): Promise<User> {
-  const { certificateUser } = request;
-  if (certificateUser !== undefined) {
-    if (hasEnded(certificateUser)) throw unauthorized();
-    return withAuthenticated(certificateUser);
-  }
-  if (request.headers['authorization'] === undefined) return ANONYMOUS;
-  const token = bearerIn(request.headers);
-  if (token === undefined || token.length > TOKEN_LENGTH_LIMIT) throw unauthorized();
-  const reviewed = await review(token);
-  if (reviewed === undefined) throw unauthorized();
-  const { audiences: _, ...user } = reviewed;
+  const user = await identify(request, review, checks);
+  if (user === ANONYMOUS) return user;
+  checks.credentials?.admit(user, request.connection);
   return withAuthenticated(user);
 }
 

@@ -16,8 +16,10 @@ import type { Authorization } from './authorization/authorizer.ts';
 import type { TokenReview } from './authentication.ts';
 import type { ExtraResources } from './extra-resources.ts';
 import type { LevelLimits } from './flow/level-limits.ts';
-import type { User } from './request/api-request.ts';
+import type { ApiRequest, ApiResponse, User } from './request/api-request.ts';
 import type { AnsweredRequest } from './request-labels.ts';
+import type { CredentialChecks } from './users/credential-checks.ts';
+import type { OidcAuthenticators } from './users/oidc/authenticators.ts';
 import type { WatchUse } from './watch/watch-count.ts';
 
 /** The numbers of open watches, of seats in use (an expensive request has several), and of waiting requests. */
@@ -43,6 +45,11 @@ export interface ApiOptions {
   readonly reviewToken: TokenReview;
   /** Whether this user's certificate was revoked before its expiry. Default: no certificate is revoked. */
   readonly hasEnded?: ((user: User) => boolean) | undefined;
+  /** Logins, and the revocation of certificates and API tokens. Absent if there are none. */
+  readonly credentials?: CredentialChecks;
+  readonly oidc?: OidcAuthenticators | undefined;
+  /** Serves /sign-in to anybody. */
+  readonly signIn?: (request: ApiRequest) => Promise<ApiResponse>;
   /** Whether this peer has the keys to decrypt Secrets. Default: yes. */
   readonly canOpenSecrets?: () => boolean;
   readonly accountTokens: AccountTokens;

@@ -8,12 +8,14 @@ import type { ApiHandler } from '../api/api-server.ts';
 import type { ExtraResources } from '../api/extra-resources.ts';
 import type { ApiOptions } from '../api/options.ts';
 import type { RunningPeer } from './feature.ts';
+import { userAuthentication } from './users/feature.ts';
 
 export function createPeerApi(
-  { options, ports, parts, streams, measuring }: RunningPeer,
+  peer: RunningPeer,
   admission: Pick<ApiOptions, 'admission' | 'ask' | 'authorization' | 'convert'>,
   resources: ExtraResources,
 ): ApiHandler {
+  const { options, ports, parts, streams, measuring } = peer;
   const { clock, random, log } = ports;
   const { store, objects, federation, secretKeys } = parts;
   const { requests, print: metrics } = measuring.exposition;
@@ -25,6 +27,7 @@ export function createPeerApi(
     federation,
     reviewToken: ports.api.reviewToken,
     hasEnded: ports.api.hasEnded,
+    ...userAuthentication(peer),
     canOpenSecrets: () => secretKeys?.isReady() ?? true,
     accountTokens: ports.api.accountTokens,
     mayLeaderBeOlder: () => !hasLevelFeature(store.view, 'status-metadata'),

@@ -76,6 +76,7 @@ export interface RunningPeer {
   readonly options: PeerOptions;
   readonly ports: PeerPorts;
   readonly parts: PeerParts;
+  readonly authorization: Authorization;
   /** Undefined on a witness and in safe mode. */
   readonly node: RunningNode | undefined;
   /** The local pods, also in safe mode. Undefined on a witness. */

@@ -17,6 +17,7 @@ import { routingFeature } from './routing/feature.ts';
 import { schedulingFeature } from './scheduling/feature.ts';
 import { storageFeature } from './storage/feature.ts';
 import { upgradeFeature } from './upgrade/feature.ts';
+import { usersFeature } from './users/feature.ts';
 
 /** Routing comes first, so that its kernel rules and links outlast everything that uses them. */
 export const FEATURES: readonly Feature[] = [
@@ -32,6 +33,7 @@ export const FEATURES: readonly Feature[] = [
   schedulingFeature,
   federationFeature,
   pkiFeature,
+  usersFeature,
   aggregationFeature,
   backupFeature,
   upgradeFeature,

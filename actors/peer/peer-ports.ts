@@ -15,6 +15,7 @@ import type {
 import type { Clock, Dispatcher, Logger, Processing, Random, Result } from '../../runtime/index.ts';
 import type { CallUrl } from '../admission/webhooks/url-client.ts';
 import type { CreateZoneHttp } from '../api/all-zones/zone-http.ts';
+import type { OpenOidcProvider } from '../api/users/oidc/provider.ts';
 import type { ApiOptions } from '../api/options.ts';
 import type { ContainerDriver } from '../node/containers/driver/container-driver.ts';
 import type { DnsConfig } from '../node/containers/driver/pod-config.ts';
@@ -229,6 +230,8 @@ export interface ApiPorts {
   readonly reviewToken: ApiOptions['reviewToken'];
   readonly hasEnded?: ApiOptions['hasEnded'];
   readonly accountTokens: ApiOptions['accountTokens'];
+  /** Absent if no identity provider can be reached. */
+  readonly openOidcProvider?: OpenOidcProvider;
   /** Signs certificates for users. Absent if there is no certificate authority. */
   readonly certificates?: CertificateSigner;
   /** Creates the front-proxy keys that extension API servers trust. Absent where there are no such servers. */

@@ -111,6 +111,7 @@ async function compose(
     options,
     ports,
     parts,
+    authorization,
     node,
     access,
     streams,

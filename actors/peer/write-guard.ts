@@ -6,6 +6,7 @@ import type { Authorization } from '../api/authorization/authorizer.ts';
 import { createUserWriteGuard } from '../api/authorization/user-writes.ts';
 import type { Objects } from '../objects/objects.ts';
 import { admissionRecordRule } from '../objects/store/admission-record.ts';
+import { whyRevoked } from '../objects/users/credentials.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
 import { refuseAtMirror } from '../zone/federation/mirroring/record-rules.ts';
 import { clusterKey, parsePeer, peerKey, sealedAuthorityKey } from '../zone/pki/records.ts';
@@ -36,7 +37,8 @@ export function createPeerWriteGuard(deps: WriteGuardDependencies): ProposalGuar
     store: store.view,
     view: objects.view,
     users: {
-      ...users,
+      refuseAction: (user, action) =>
+        whyRevoked(store.view, user) ?? users.refuseAction(user, action),
       refuseWrite: (user, action, object) =>
         refuseAtMirror(object, store.view) ?? users.refuseWrite(user, action, object),
     },

@@ -194,6 +194,13 @@ function refusal(code: number, text: string, peer: PeerAccess): CommandFailure {
   const fields = details?.causes?.flatMap(({ field }) => field ?? []) ?? [];
   const known = { code, reason, ...(fields.length > 0 && { fields }) };
   if (code === 401) {
+    // The message for a credential that has expired or was revoked has its own remedy.
+    if (message.includes(': ') && !message.startsWith('Unauthorized'))
+      return new CommandFailure(
+        EXIT.refused,
+        `${peer.server} rejected your credentials: ${message}.`,
+        known,
+      );
     return new CommandFailure(
       EXIT.refused,
       `${peer.server} rejected your credentials (${message || 'Unauthorized'}). ` +

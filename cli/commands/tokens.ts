@@ -1,11 +1,21 @@
-// `skein token list`, `skein token revoke`: lists and revokes join tokens. Their secrets cannot be shown again.
+// `skein token list`, `skein token revoke`: lists and revokes join tokens and API tokens. Their secrets cannot be shown again.
 
+import { createHash } from 'node:crypto';
 import type { Command } from '../shell/command.ts';
-import { EXIT, wrongUsage } from '../shell/failure.ts';
+import { asFailure, EXIT, wrongUsage } from '../shell/failure.ts';
 import { formatObjects, outputFormat } from '../output/object-output.ts';
 import { cellText, formatTable } from '../output/table.ts';
 import type { Resource } from '../client/resources.ts';
 import type { ApiObject } from '../client/watch.ts';
+import {
+  askAccess,
+  credentialListing,
+  deleteAccess,
+  listFlags,
+  printList,
+  tableOf,
+} from '../users/access-resources.ts';
+import type { CredentialObject } from '../users/access-resources.ts';
 
 /** An object of kind JoinToken in skein.dev/v1. */
 interface TokenObject extends ApiObject {
@@ -31,6 +41,16 @@ const resource: Resource = {
   verbs: ['create', 'get', 'list', 'delete'],
 };
 
+const API_TOKENS = credentialListing('bearertokens', 'API TOKEN');
+const API_TOKEN_ID = /^[0-9a-f]{16}$/;
+
+/** The full text of a token is accepted in place of its id, but only the id is sent. */
+function idIn(text: string): string {
+  const [first = '', claims] = text.split('.');
+  if (first !== 'skein' || claims === undefined) return first;
+  return createHash('sha256').update(Buffer.from(claims, 'base64url')).digest('hex').slice(0, 16);
+}
+
 const HEADER = ['ID', 'STATE', 'USES', 'ZONE', 'EXPIRES', 'MADE BY'];
 
 function row({ metadata, spec = {}, status = {} }: TokenObject): readonly string[] {
@@ -48,11 +68,13 @@ function row({ metadata, spec = {}, status = {} }: TokenObject): readonly string
 
 export const tokenListCommand: Command = {
   name: 'token list',
-  summary: 'Show join tokens: uses, when they expire, who made them',
+  summary: 'Show join tokens and API tokens: uses, when they expire, who made them',
   usage: '',
-  flags: { output: { short: 'o', value: 'FORMAT', help: 'json, yaml or name' } },
+  flags: { ...listFlags, api: { help: 'only API tokens, which --output leaves out otherwise' } },
   asksPeer: true,
-  run: async ({ args, terminal, session }) => {
+  run: async (invocation) => {
+    const { args, terminal, session } = invocation;
+    if (args.isSet('api') === true) return printList(invocation, API_TOKENS);
     if (args.positionals.length > 0) {
       throw wrongUsage('`skein token list` takes no arguments.', 'token list');
     }
@@ -63,6 +85,14 @@ export const tokenListCommand: Command = {
     });
     if (format === 'table' || format === 'wide') {
       terminal.out(formatTable([HEADER, ...items.map(row)]));
+      // An earlier release lists no API tokens, and a role may cover only join tokens.
+      const { items: others } = await askAccess<{ items: CredentialObject[] }>(client, {
+        path: API_TOKENS.plural,
+      }).catch((error: unknown) => {
+        if ([403, 404, 405].includes(asFailure(error).status?.code ?? 0)) return { items: [] };
+        throw error;
+      });
+      if (others.length > 0) terminal.out(`\n${tableOf(API_TOKENS, others)}`);
     } else {
       const found = items.map((object) => ({ resource, object }));
       terminal.out(formatObjects(found, format, false));
@@ -73,21 +103,21 @@ export const tokenListCommand: Command = {
 
 export const tokenRevokeCommand: Command = {
   name: 'token revoke',
-  summary: 'Revoke join tokens',
+  summary: 'Revoke join tokens and API tokens',
   usage: 'ID...',
   flags: {},
   asksPeer: true,
   examples: ['skein token list', 'skein token revoke abcd2345'],
-  run: async ({ args, terminal, session }) => {
+  run: async (invocation) => {
+    const { args, terminal, session } = invocation;
     if (args.positionals.length === 0) {
       throw wrongUsage('Specify the id of a token: `skein token list` shows them.', 'token revoke');
     }
-    // The full text of a token is accepted as well: its first part is the id, and only the id is sent.
-    const ids = args.positionals.map((arg) => arg.split('.')[0]!);
     const { client } = await session();
-    for (const id of ids) {
+    for (const id of args.positionals.map(idIn)) {
       const path = `${TOKENS_PATH}/${encodeURIComponent(id)}`;
-      await client.json({ method: 'DELETE', path });
+      if (API_TOKEN_ID.test(id)) await deleteAccess(invocation, API_TOKENS.plural, id);
+      else await client.json({ method: 'DELETE', path });
       terminal.out(`token ${id} revoked\n`);
     }
     return EXIT.done;

@@ -15,6 +15,7 @@ const COMMANDS: Readonly<Record<ZoneMode, readonly string[]>> = {
   own: ['get'],
   each: [
     'alerts',
+    'certificate list',
     'diff',
     'doctor',
     'explain',
@@ -31,7 +32,7 @@ const COMMANDS: Readonly<Record<ZoneMode, readonly string[]>> = {
     'zones',
     'zones late',
   ],
-  'in-turn': ['apply', 'dns', 'ingress'],
+  'in-turn': ['apply', 'dns', 'ingress', 'user oidc'],
 };
 
 /** Undefined for a command that acts on one zone only. */

@@ -1,6 +1,7 @@
 // Writes a kubeconfig: one context for each peer or zone, all with the same credentials.
 
 import { writeYaml } from '../../runtime/index.ts';
+import type { CredentialProgram } from './kubeconfig-file.ts';
 import type { PeerAccess } from './kubeconfig.ts';
 
 const data = (key: string, text: string | undefined): Record<string, string> =>
@@ -9,9 +10,20 @@ const data = (key: string, text: string | undefined): Record<string, string> =>
 /** A kubeconfig context. Without its own certificate authority, it uses the authority of the queried peer. */
 type KubeconfigContext = Pick<PeerAccess, 'name' | 'server' | 'authority' | 'serverName'>;
 
+const execOf = ({ apiVersion, command, args, installHint }: CredentialProgram): object => ({
+  apiVersion,
+  command,
+  args,
+  installHint,
+  interactiveMode: 'Never',
+});
+
 /** The text of the file. All contexts have the credentials of `own`. */
-export function kubeconfigText(own: PeerAccess, contexts: readonly KubeconfigContext[]): string {
-  const user = 'skein-admin';
+export function kubeconfigText(
+  own: PeerAccess,
+  contexts: readonly KubeconfigContext[],
+  user = 'skein-admin',
+): string {
   return writeYaml({
     apiVersion: 'v1',
     kind: 'Config',
@@ -40,6 +52,7 @@ export function kubeconfigText(own: PeerAccess, contexts: readonly KubeconfigCon
           ...data('client-certificate', own.certificate),
           ...data('client-key', own.key),
           ...(own.token === undefined ? {} : { token: own.token }),
+          ...(own.program && { exec: execOf(own.program) }),
         },
       },
     ],

@@ -8,11 +8,13 @@ import { applyCommand } from '../commands/apply.ts';
 import { authorityRotateCommand } from '../commands/authority-rotate.ts';
 import { backupCommand } from '../commands/backup.ts';
 import { backupScheduleCommand } from '../commands/backup-schedule.ts';
+import { certificateListCommand, certificateRevokeCommand } from '../commands/certificates.ts';
 import { completionCommand } from '../commands/completion.ts';
 import { cordonCommand, uncordonCommand } from '../commands/cordon.ts';
 import { cpCommand } from '../commands/cp.ts';
 import { createCommands } from '../commands/create.ts';
 import { dashboardCommand } from '../commands/dashboard.ts';
+import { dashboardPublishCommand } from '../commands/dashboard-publish.ts';
 import { deleteCommand } from '../commands/delete.ts';
 import { describeCommand } from '../commands/describe.ts';
 import { diffCommand } from '../commands/diff.ts';
@@ -35,6 +37,7 @@ import { uninstallCommand } from '../commands/uninstall.ts';
 import { kubeconfigCommand } from '../commands/kubeconfig.ts';
 import { annotateCommand, labelCommand } from '../commands/label.ts';
 import { leaveCommand } from '../commands/leave.ts';
+import { loginCommand, loginTokenCommand } from '../commands/login.ts';
 import { logsCommand } from '../commands/logs.ts';
 import { peersCommand } from '../commands/peers.ts';
 import { peersRemoveCommand } from '../commands/peers-remove.ts';
@@ -59,6 +62,8 @@ import { queryCommand } from '../commands/query.ts';
 import { topCommand } from '../commands/top.ts';
 import { joinCommand, upCommand } from '../commands/up.ts';
 import { upgradeCommand, upgradeFinishCommand } from '../commands/upgrade.ts';
+import { userInviteCommand, userListCommand, userRemoveCommand } from '../commands/user.ts';
+import { userOidcCommand } from '../commands/user-oidc.ts';
 import { versionCommand } from '../commands/version.ts';
 import { waitCommand } from '../commands/wait.ts';
 import { whyCommand } from '../commands/why.ts';
@@ -91,6 +96,7 @@ export const commandGroups: CommandGroups = [
       alertsSilenceCommand,
       alertsUnsilenceCommand,
       dashboardCommand,
+      dashboardPublishCommand,
       leaveCommand,
       peersRemoveCommand,
       backupCommand,
@@ -109,6 +115,19 @@ export const commandGroups: CommandGroups = [
       authorityRotateCommand,
       upgradeCommand,
       upgradeFinishCommand,
+    ],
+  ],
+  [
+    'Users',
+    [
+      userInviteCommand,
+      userListCommand,
+      userRemoveCommand,
+      userOidcCommand,
+      loginCommand,
+      loginTokenCommand,
+      certificateListCommand,
+      certificateRevokeCommand,
     ],
   ],
   [

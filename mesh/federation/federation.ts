@@ -18,6 +18,7 @@ import type { Result } from '../../runtime/index.ts';
  *   custom   the custom kinds of the other zone, and requests for their objects; both zones need format level 3
  *   image    a blob of a loaded image that a shared namespace uses; both zones need format level 3
  *   data     snapshots and the status of geo-replicated volumes; both zones need format level 3
+ *   users    invited users and revoked certificates; both zones need format level 3
  */
 export const FEDERATION_SERVICES = [
   'news',
@@ -29,6 +30,7 @@ export const FEDERATION_SERVICES = [
   'custom',
   'image',
   'data',
+  'users',
 ] as const;
 export type FederationService = (typeof FEDERATION_SERVICES)[number];
 

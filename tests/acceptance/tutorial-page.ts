@@ -43,13 +43,16 @@ const normalised = (line: string): string =>
 const patternOf = (line: string): RegExp => {
   const literal = normalised(line).replace(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
   return new RegExp(
-    `^${literal.replaceAll('…', '.*').replace(/\bTOKEN\b/, String.raw`(?<token>\S+)`)}$`,
+    `^${literal
+      .replaceAll('…', '.*')
+      .replace(/\bTOKEN\b/, String.raw`(?<token>\S+)`)
+      .replace(/\bLINK\b/, String.raw`(?<token>https:\S+)`)}$`,
   );
 };
 
 export type Comparison =
   | { readonly missing: string }
-  /** `token` is what stood in place of the word TOKEN. */
+  /** `token` is what stood in place of the word TOKEN or LINK. */
   | { readonly token: string | undefined };
 
 /** The output may have more lines than the page, such as notes about the machine. */

@@ -23,7 +23,9 @@ export async function followTutorial(
 ): Promise<void> {
   let token = '';
   const runOn = async (host: string, shown: string, output: readonly string[]): Promise<void> => {
-    const command = shown.replace(/\bTOKEN\b/, token).replace('=letsencrypt', `=${ACME_DIRECTORY}`);
+    const command = shown
+      .replace(/\b(TOKEN|LINK)\b/, token)
+      .replace('=letsencrypt', `=${ACME_DIRECTORY}`);
     const run = (): Promise<CommandResult> =>
       host === 'laptop' ? site.onLaptop(command) : site.machine(host).tryRun(command);
     const isAsShown = (result: CommandResult): boolean =>

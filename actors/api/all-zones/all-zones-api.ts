@@ -38,7 +38,15 @@ const STREAMS: readonly string[] = ['log', 'exec', 'attach', 'portforward', 'pro
 const QUERIES = /^\/prometheus\/api\/v1\/(query|query_range|series|labels|metadata|label\/.*)$/;
 const OF_ONE_ZONE = /^\/prometheus\/(federate|api\/v1\/(alerts|rules))$/;
 /** The resources of skein.dev whose content is about the whole federation. */
-const FEDERATION_WIDE: readonly string[] = ['zones', 'evacuations', 'moves', 'delegateddomains'];
+const FEDERATION_WIDE: readonly string[] = [
+  'zones',
+  'evacuations',
+  'moves',
+  'delegateddomains',
+  'users',
+  'invitations',
+  'logins',
+];
 
 function exchangeOf(
   { objects, extras }: ApiOptions,
@@ -143,8 +151,8 @@ export function withAllZones(
   /** Undefined if the request is not authenticated; this zone's API then refuses and audits it. */
   const userOf = async (request: ApiRequest): Promise<User | undefined> => {
     try {
-      refuseForeignSite(request);
-      const proven = await authenticate(request, tokens, options.hasEnded);
+      refuseForeignSite(request, store.view);
+      const proven = await authenticate(request, tokens, options);
       const user = impersonated(request, proven, authorization.authorize);
       return isAnonymous(user) ? undefined : user;
     } catch {

@@ -5,6 +5,7 @@ import type { Duplex, Readable } from 'node:stream';
 import type { FederationLinks } from '../../../mesh/index.ts';
 import { isObject } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
+import { authorizationOf } from '../authentication.ts';
 import { tenantOf } from '../flow/tenant.ts';
 import type { ApiRequest, User } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
@@ -139,7 +140,7 @@ export function zoneClients({
   clock,
 }: ZoneClientPorts): (view: FederationView, request: ApiRequest, user: User) => ZoneClient {
   const take = createConnectionCount();
-  return (view, { certificateUser, from, headers }, user) => {
+  return (view, { certificateUser, certificate, from, headers }, user) => {
     const isReachable = (zone: string): boolean =>
       zone === view.self || links.zones().some(({ name, isHeard }) => name === zone && isHeard);
 
@@ -149,7 +150,8 @@ export function zoneClients({
       }
       const [near, far] = localPair();
       const identity = Object.entries(headers).filter(([name]) => isIdentityHeader(name));
-      http.serve(far, { certificateUser, from, headers: Object.fromEntries(identity) });
+      const proof = { ...Object.fromEntries(identity), authorization: authorizationOf(headers) };
+      http.serve(far, { certificateUser, certificate, from, headers: proof });
       return near;
     };
 

@@ -5,7 +5,7 @@ import type { ApiHandler } from '../api-server.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 
 /** Who sends the requests of a stream. */
-export type StreamCaller = Pick<ApiRequest, 'certificateUser' | 'from'> & {
+export type StreamCaller = Pick<ApiRequest, 'certificateUser' | 'certificate' | 'from'> & {
   /** The credentials and the impersonation of a user of this zone. Such headers in the stream are ignored. */
   readonly headers?: ApiRequest['headers'];
 };

@@ -4,6 +4,7 @@ import type { PolicyRule } from 'kubernetes-types/rbac/v1.d.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 import type { User } from '../request/api-request.ts';
+import { byRemoteRole, remoteRoleRules, withInvitedUsers } from '../users/invited-roles.ts';
 import type { Attributes, Authorizer, Decision } from './attributes.ts';
 import { authorizeNode, nodeOf } from './node-authorizer.ts';
 import type { RbacIndex } from './rbac-index.ts';
@@ -22,11 +23,16 @@ export const isMaster = ({ groups }: User): boolean => groups.includes(MASTERS);
 const HEALTH = /^\/(healthz|livez|readyz)(\/|$)/;
 
 /**
- * These resources give access to the cluster's keys, or write a machine's files as root, even through links that a pod
- * has created, and so grant every other right. Only administrators, who have all rights already, may use them, whatever
- * roles say.
+ * These resources give access to the cluster's keys, decide who is who, or write a machine's files as root, even through
+ * links that a pod has created, and so grant every other right. Only administrators, who have all rights already, may
+ * use them, whatever roles say.
  */
-const KEYS_TO_ALL: ReadonlySet<string> = new Set(['backups', 'backupschedules', 'volumedata']);
+const KEYS_TO_ALL: ReadonlySet<string> = new Set([
+  'backups',
+  'backupschedules',
+  'volumedata',
+  'authenticationconfigurations',
+]);
 
 const isKeyToAll = (asked: Attributes): boolean =>
   asked.type === 'resource' && asked.group === SKEIN_GROUP && KEYS_TO_ALL.has(asked.resource);
@@ -65,13 +71,13 @@ const byRoles = (index: RbacIndex, user: User, asked: Attributes): Decision => {
       return { allowed: true, reason: `RBAC: allowed by ${because()}` };
     }
   }
-  return { allowed: false, reason: '' };
+  return byRemoteRole(index, user, asked) ?? { allowed: false, reason: '' };
 };
 
 export function createAuthorization(
   view: Pick<ObjectView, 'get' | 'list' | 'watch' | 'podsOnNode' | 'kinds'>,
 ): Authorization {
-  const index = withZoneAdministrators(createRbacIndex(view), view);
+  const index = withInvitedUsers(withZoneAdministrators(createRbacIndex(view), view));
   const authorize: Authorizer = (user, asked) => {
     const isHealth = asked.type === 'path' && asked.verb === 'get' && HEALTH.test(asked.path);
     if (isHealth || isMaster(user)) return { allowed: true, reason: '' };
@@ -91,7 +97,10 @@ export function createAuthorization(
     rulesOf: (user, namespace) =>
       isMaster(user)
         ? ALL_RULES
-        : [...index.rolesOf(user, namespace)].flatMap(({ rules }) => rules),
+        : [
+            ...[...index.rolesOf(user, namespace)].flatMap(({ rules }) => rules),
+            ...remoteRoleRules(index, user, namespace),
+          ],
     roleRules: index.rulesOf,
   };
 }

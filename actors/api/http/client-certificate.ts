@@ -2,6 +2,8 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
+import { describeCertificate } from '../../objects/users/credentials.ts';
+import type { CertificateFacts } from '../../objects/users/credentials.ts';
 import { remoteUser } from '../federation/remote-user.ts';
 import type { User } from '../request/api-request.ts';
 
@@ -52,6 +54,16 @@ export function createCertificateReader(authorities: () => ClientAuthorities): C
     user: (socket) => shownBy(socket)?.user,
     issuer: (socket) => shownBy(socket)?.issuer,
   };
+}
+
+const presented = new WeakMap<object, CertificateFacts | undefined>();
+
+/** The client's certificate, whoever has signed it. Undefined on a stream without TLS. */
+export function presentedCertificate(socket: Partial<TLSSocket>): CertificateFacts | undefined {
+  if (presented.has(socket)) return presented.get(socket);
+  const raw = socket.getPeerCertificate?.()?.raw;
+  presented.set(socket, raw && describeCertificate(new X509Certificate(raw)));
+  return presented.get(socket);
 }
 
 /** When the client's certificate expired. Undefined unless TLS rejected it for that reason. */

@@ -17,6 +17,7 @@ import type { JsonResponse, ProxyTarget } from '../request/api-request.ts';
 import { badRequest, tooManyRequests, unavailable } from '../status.ts';
 import { startTls } from '../../objects/routing/services/service-client.ts';
 import { joinConnection } from '../streams/port-forward.ts';
+import { TOKEN_PROTOCOL } from '../authentication.ts';
 import { hasLinks, linkRewriting, throughProxy } from './proxied-html.ts';
 import { createServerAgent } from './server-agent.ts';
 import type { ServerOptions } from './server-agent.ts';
@@ -82,6 +83,7 @@ const isFramed = (message: IncomingMessage | Http2ServerRequest): boolean =>
 
 /** Headers that identify the user. An extension API server trusts them, so they must never come from a client. */
 const IDENTITY = /^(x-remote-|impersonate-)/;
+const PROTOCOLS = 'sec-websocket-protocol';
 
 function requestHeaders(
   message: IncomingMessage | Http2ServerRequest,
@@ -92,6 +94,10 @@ function requestHeaders(
     ...Object.fromEntries(all.filter(([name]) => server === undefined || !IDENTITY.test(name))),
     ...server?.identity,
   };
+  // Like the Authorization header, a token among the subprotocols is not for the target.
+  const offers = message.headers[PROTOCOLS]?.replace(TOKEN_PROTOCOL, '').replace(/^, */, '');
+  delete headers[PROTOCOLS];
+  if (offers) headers[PROTOCOLS] = offers;
   const host = message.headers.host ?? String(message.headers[':authority'] ?? '');
   const from = [headers['x-forwarded-for'], message.socket.remoteAddress].flat();
   return {

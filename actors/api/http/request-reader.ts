@@ -9,7 +9,7 @@ import { ZONES_HEADER } from '../all-zones/zone-scope.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 import { BODY_LIMIT_BYTES } from '../request/body.ts';
 import { badRequest, requestTimeout, tooLarge } from '../status.ts';
-import { expiryOfRejected } from './client-certificate.ts';
+import { expiryOfRejected, presentedCertificate } from './client-certificate.ts';
 import type { CertificateReader } from './client-certificate.ts';
 
 type Incoming = IncomingMessage | Http2ServerRequest;
@@ -95,6 +95,7 @@ export const createRequestReader =
       body: NOTHING,
       readBody: () => readBody(message, clock),
       certificateUser: certificateUser(message.socket as TLSSocket),
+      certificate: presentedCertificate(message.socket as TLSSocket),
       certificateExpiredAt: expiryOfRejected(message.socket as TLSSocket),
       from: message.socket.remoteAddress,
     };

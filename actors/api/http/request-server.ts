@@ -4,6 +4,7 @@ import type { Clock, Logger } from '../../../runtime/index.ts';
 import { asSkeinError } from '../../../runtime/index.ts';
 import type { ApiHandler } from '../api-server.ts';
 import { refusal } from '../request/api-request.ts';
+import type { OpenConnection } from '../request/api-request.ts';
 import type { DashboardPages } from './dashboard-pages.ts';
 import { createHttpProxy } from './http-proxy.ts';
 import type { ReadRequest } from './request-reader.ts';
@@ -48,7 +49,12 @@ export function createRequestServer(options: RequestServerOptions): RequestServe
       stops.add(stop);
       response.once('close', () => stops.delete(stop));
     };
-    const asked = readRequest(request);
+    const connection: OpenConnection = {
+      cut: () => response.destroy(),
+      onClose: (closed) => (isClosed ? closed() : response.once('close', closed)),
+    };
+    // A write is answered even if it revokes its own credential.
+    const asked = { ...readRequest(request), ...(request.method === 'GET' && { connection }) };
     const handled =
       (asked.kubeletOf === undefined ? pages?.(asked) : undefined) ?? (await gateway.handle(asked));
     const isPassedOn = handled.type === 'proxy';

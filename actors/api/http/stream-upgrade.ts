@@ -8,7 +8,7 @@ import { createWebSocketStream, WebSocketServer } from 'ws';
 import type { Clock, Logger } from '../../../runtime/index.ts';
 import { asSkeinError } from '../../../runtime/index.ts';
 import type { ApiHandler } from '../api-server.ts';
-import type { ApiResponse } from '../request/api-request.ts';
+import type { ApiResponse, OpenConnection } from '../request/api-request.ts';
 import { refusal } from '../request/api-request.ts';
 import { tooManyRequests } from '../status.ts';
 import { CLOSE } from '../streams/channel-socket.ts';
@@ -171,7 +171,11 @@ export function createStreamUpgrade({
   };
 
   const open = async (message: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> => {
-    const outcome = await gateway.upgrade(readRequest(message));
+    const connection: OpenConnection = {
+      cut: () => socket.destroy(),
+      onClose: (closed) => (socket.destroyed ? closed() : socket.once('close', closed)),
+    };
+    const outcome = await gateway.upgrade({ ...readRequest(message), connection });
     if (socket.destroyed) outcome.ended?.();
     else if (outcome.ended !== undefined) socket.once('close', outcome.ended);
     if (outcome.type === 'refused') refuse(socket, outcome.response);

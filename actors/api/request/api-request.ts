@@ -5,6 +5,7 @@ import type { Readable } from 'node:stream';
 import type { ServiceTls } from '../../objects/routing/services/service-client.ts';
 import { withInt64Bounds, writeYaml, yamlPieces } from '../../../runtime/index.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
+import type { CertificateFacts } from '../../objects/users/credentials.ts';
 import { decodeProtobuf } from '../protobuf/decode.ts';
 import type { Status } from '../status.ts';
 import type { RemoteOrigin } from '../federation/remote-identifiers.ts';
@@ -29,6 +30,13 @@ export interface ProxyTarget {
 /** The authenticated user of a request. */
 export type User = Requester;
 
+/** A response that may stream for long, or an upgraded connection. */
+export interface OpenConnection {
+  readonly cut: () => void;
+  /** Calls back at once if it is closed already. */
+  readonly onClose: (closed: () => void) => void;
+}
+
 export interface ApiRequest {
   readonly method: string;
   /** As it was sent: percent-encoded and without the query. */
@@ -44,6 +52,10 @@ export interface ApiRequest {
   readonly readBody?: () => Promise<Uint8Array>;
   /** The user in the verified client certificate. */
   readonly certificateUser?: User | undefined;
+  /** The client certificate, whose key the client has proven to hold, whoever has signed it. */
+  readonly certificate?: CertificateFacts | undefined;
+  /** Cut when the request's credential is revoked. */
+  readonly connection?: OpenConnection;
   /** When the client certificate expired, if it was rejected for that reason. */
   readonly certificateExpiredAt?: string | undefined;
   /** The client's address, if known. */

@@ -8,7 +8,7 @@ import { json } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { decodeObject } from '../request/body.ts';
 import type { ResourceRoute } from '../request/route.ts';
-import { badRequest, methodNotAllowed, noSuchPath } from '../status.ts';
+import { badRequest, methodNotAllowed, noSuchPath, StatusError } from '../status.ts';
 import { reviewAccess } from './access-review.ts';
 import { objectAt, stringAt, stringsAt } from './review-fields.ts';
 import type { ReviewResource } from './review-table.ts';
@@ -40,9 +40,12 @@ async function reviewToken(spec: JsonObject, review: TokenReview): Promise<JsonO
   const token = stringAt(spec, 'spec', 'token');
   if (token === '') throw badRequest('token is required for TokenReview in authentication');
   const audiences = stringsAt(spec, 'spec', 'audiences');
-  const user = await review(token, audiences.length === 0 ? undefined : audiences);
-  if (user === undefined) {
-    return { authenticated: false, user: {}, error: 'the token is invalid or has expired' };
+  const user = await review(token, audiences.length === 0 ? undefined : audiences).catch(
+    (error: unknown) => (error instanceof StatusError ? error : Promise.reject(error as Error)),
+  );
+  if (user === undefined || user instanceof StatusError) {
+    const error = user?.status.message ?? 'the token is invalid or has expired';
+    return { authenticated: false, user: {}, error };
   }
   const info = userInfo({
     ...user,

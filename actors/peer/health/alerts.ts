@@ -3,6 +3,7 @@
 import type { Clock } from '../../../runtime/index.ts';
 import { diagnose } from '../../node/health/diagnosis.ts';
 import { examine } from '../../node/health/examination.ts';
+import { dashboardUrl } from '../../objects/users/published-host.ts';
 import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
 import type { AlertWork } from '../../zone/health/alert-duties.ts';
 import type { NotificationSource } from '../../zone/health/notification.ts';
@@ -26,7 +27,8 @@ export function clusterIdentityOf({
   const { api = '', zone = '' } = mesh.member(mesh.self)?.facts ?? {};
   // The zone's name is used, unless it is the default.
   const isNamed = cluster === undefined || zone !== DEFAULT_ZONE;
-  return { cluster: isNamed ? zone : parseCluster(cluster.value).name, dashboard: `${api}/ui/` };
+  const dashboard = dashboardUrl(store.view, api);
+  return { cluster: isNamed ? zone : parseCluster(cluster.value).name, dashboard };
 }
 
 export const alertWork = (

@@ -4,6 +4,7 @@ import { startHttpsServer } from '../../api/http/https-server.ts';
 import type { ApiServer, TlsMaterial } from '../../api/http/https-server.ts';
 import type { KubeletListener } from '../../api/http/kubelet-listener.ts';
 import { zoneHttpAdapter } from '../../api/http/zone-http-adapter.ts';
+import { httpsOidcProviders } from '../../api/users/oidc/https-provider.ts';
 import { frontProxyKeys } from '../../zone/pki/front-proxy/front-proxy-keys.ts';
 import { ageingWarning, trustedApis } from '../../zone/pki/rotation/rotation.ts';
 import { createNotificationSender } from '../../zone/health/receivers/send-notification.ts';
@@ -33,13 +34,14 @@ export const machineApi = ({
   options,
 }: Prepared): Pick<
   ApiPorts,
-  'acme' | 'audit' | 'enter' | 'frontProxyKeys' | 'notifyReceiver' | 'zoneHttp'
+  'acme' | 'audit' | 'enter' | 'frontProxyKeys' | 'notifyReceiver' | 'openOidcProvider' | 'zoneHttp'
 > => ({
   acme: createHttpsAcmeClient(clock),
   audit,
   enter: () => enterApi(api),
   frontProxyKeys,
   notifyReceiver: createNotificationSender(clock),
+  openOidcProvider: httpsOidcProviders(clock),
   zoneHttp: zoneHttpAdapter(clock, options.log.child({ part: 'api' })),
 });
 

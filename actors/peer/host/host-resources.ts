@@ -26,6 +26,7 @@ export function resourcesOf(
   const { name, zone } = prepared.credentials.current();
   const own = skeinResources(deps, {
     clock: prepared.clock,
+    records: { ...deps, clock: prepared.clock },
     name,
     zone,
     version,

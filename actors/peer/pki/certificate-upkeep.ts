@@ -11,6 +11,7 @@ import { watchClock } from '../host/clock-watch.ts';
 import { tlsOf } from '../host/host-api.ts';
 import type { Prepared } from '../host/host-preparation.ts';
 import type { Peer } from '../peer.ts';
+import { watchOwnCertificate } from '../users/own-certificate.ts';
 import type { HostAdmission } from './joining.ts';
 import { keepAdministrator, keepMembership, keepServing } from './renewal.ts';
 
@@ -54,6 +55,7 @@ export async function keepCertificates({
   stops.push(...renewing.map(({ stop }) => stop));
   await whenRegistered();
   await writeKubeconfig(prepared, admission);
+  const own = watchOwnCertificate(store, renewal, () => kubeconfigLocation(prepared, admission));
   const administrator = keepAdministrator(
     renewal,
     () => kubeconfigLocation(prepared, admission),
@@ -61,8 +63,9 @@ export async function keepCertificates({
       const record = store.view.get(peerKey(prepared.identity.peer));
       return record === undefined ? 'node' : rightsOf(parsePeer(record.value));
     },
+    own.isRevoked,
   );
-  stops.push(administrator.stop);
+  stops.push(administrator.stop, own.start(administrator));
   const hurryAll = async (): Promise<boolean> => {
     const hold = await Promise.all([...renewing, administrator].map(({ hurry }) => hurry()));
     return hold.every(Boolean);

@@ -50,11 +50,15 @@ export const keepAdministrator = (
   deps: RenewalDependencies,
   location: () => KubeconfigLocation,
   rights: () => MemberRights,
+  isRevoked: () => boolean,
 ): Renewing =>
   keepRenewed(
     {
       what: 'certificate of the administrator',
-      period: () => adminPeriod(location(), rights(), signersOf(deps.cluster()).users.apiAuthority),
+      period: () =>
+        isRevoked()
+          ? LONG_EXPIRED
+          : adminPeriod(location(), rights(), signersOf(deps.cluster()).users.apiAuthority),
       renew: () => renewAdminKubeconfig(location(), deps.admission),
     },
     deps,

@@ -1,5 +1,6 @@
-// Tokens as API resources: join tokens, which the log keeps, and bearer tokens, which are not stored.
+// Tokens as API resources: join tokens, which the log keeps, and bearer tokens, which are signed and listed by id.
 
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { failed } from '../../../runtime/index.ts';
 import type { TokenSummary } from '../../zone/pki/join-tokens.ts';
@@ -8,6 +9,10 @@ import type { MemberRights } from '../../zone/pki/records.ts';
 import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import { credentialsOf, tokenIdOf } from '../../objects/users/credentials.ts';
+import { recordCredential } from '../../objects/users/record-changes.ts';
+import type { MirrorPorts } from '../../zone/users/user-mirror.ts';
+import { credentialHandler } from '../users/credential-resources.ts';
 
 export interface TokenPorts {
   /** The default zone for peers that join with the token. */
@@ -35,6 +40,8 @@ export interface TokenPorts {
 const DEFAULT_TTL_SECONDS = 24 * 3600;
 const TTL_LIMIT_SECONDS = 30 * 24 * 3600;
 const USES_LIMIT = 10_000;
+/** A token that was made with a token remembers this many of its ancestors, from the oldest on. */
+const PARENTS_LIMIT = 8;
 
 export function joinTokens(ports: TokenPorts): ExtraResource {
   return {
@@ -141,15 +148,18 @@ const tokenObject = (token: TokenSummary): unknown => ({
   },
 });
 
-export function bearerTokens(ports: TokenPorts): ExtraResource {
+export function bearerTokens(ports: TokenPorts, records: MirrorPorts): ExtraResource {
   return {
     plural: 'bearertokens',
     singular: 'bearertoken',
     kind: 'BearerToken',
     description:
-      'Issues an API token for the requesting user and their groups, valid for `spec.ttlSeconds`.',
-    verbs: ['create'],
-    handler: async ({ body, user }: ExtraRequest) => {
+      'Issues an API token for the requesting user and their groups, valid for `spec.ttlSeconds`. ' +
+      'The name of a listed token is its `status.id`, and a delete revokes it.',
+    verbs: ['create', 'list', 'delete'],
+    handler: async (request) => {
+      if (request.verb !== 'create') return credentialHandler(records, 'token')(request);
+      const { body, user } = request;
       const spec = (body['spec'] ?? {}) as Record<string, unknown>;
       const { ttlSeconds = DEFAULT_TTL_SECONDS } = spec;
       if (!isCount(ttlSeconds, TTL_LIMIT_SECONDS)) return wrongTtl(ttlSeconds);
@@ -158,12 +168,20 @@ export function bearerTokens(ports: TokenPorts): ExtraResource {
       const created = await ports.createBearer({ user: name, groups, ttlMs: ttlSeconds * 1000 });
       if (!created.ok) return created;
       const { token, expiresAtMs } = created.value;
+      const id = tokenIdOf(token);
+      if (hasLevelFeature(records.store.view, 'users')) {
+        const parents = credentialsOf(user).slice(-PARENTS_LIMIT);
+        const createdAtMs = records.clock.wallMs();
+        const record = { user: name, groups, createdAtMs, expiresAtMs, parents };
+        const listed = await recordCredential(records.store, id, { type: 'token', ...record });
+        if (!listed.ok) return listed;
+      }
       return reply({
         kind: 'BearerToken',
         apiVersion,
         metadata: { name },
         spec: { ttlSeconds },
-        status: { token, user: name, groups, expiresAt: new Date(expiresAtMs).toISOString() },
+        status: { token, id, user: name, groups, expiresAt: timeText(expiresAtMs) },
       });
     },
   };

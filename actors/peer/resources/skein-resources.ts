@@ -9,6 +9,7 @@ import { recordsIn } from '../health/doctor-dependencies.ts';
 import type { NodeParts } from '../peer-parts.ts';
 import { authorityRotations } from '../pki/rotation-resource.ts';
 import type { RotationPorts } from '../pki/rotation-resource.ts';
+import type { MirrorPorts } from '../../zone/users/user-mirror.ts';
 import { bearerTokens, joinTokens } from '../pki/token-resource.ts';
 import type { TokenPorts } from '../pki/token-resource.ts';
 import { apiVersion, refuse, reply, timeText } from './extra-replies.ts';
@@ -26,6 +27,8 @@ export interface ResourceDependencies {
 
 export interface ResourcePorts extends TokenPorts, RotationPorts {
   readonly clock: Clock;
+  /** Where API tokens are listed. */
+  readonly records: MirrorPorts;
   readonly name: string;
   readonly zone: string;
   readonly version: string;
@@ -40,7 +43,7 @@ export function skeinResources(deps: ResourceDependencies, ports: ResourcePorts)
     peers(deps, ports),
     peerStatuses(deps, ports),
     joinTokens(ports),
-    bearerTokens(ports),
+    bearerTokens(ports, ports.records),
     authorityRotations(ports),
     leaves(ports),
   ];

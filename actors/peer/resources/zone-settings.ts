@@ -65,7 +65,7 @@ export function zoneSettings<Change>(
 }
 
 /** The request's `spec`. An error names the first invalid field, and its value if that is a scalar. */
-function parseSpec<T>(schema: z.ZodType<T>, { body }: ExtraRequest): Result<T> {
+export function parseSpec<T>(schema: z.ZodType<T>, { body }: ExtraRequest): Result<T> {
   const parsed = schema.safeParse(body['spec'], { reportInput: true });
   if (parsed.success) return ok(parsed.data);
   const { path, message, input } = parsed.error.issues[0]!;

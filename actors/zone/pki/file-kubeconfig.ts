@@ -1,10 +1,13 @@
 // Keeps the administrator's kubeconfig in the data directory, with a certificate of its own and this peer's address.
 
+import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { writePrivateFile } from '../../../mesh/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { ok } from '../../../runtime/index.ts';
+import { describeCertificate } from '../../objects/users/credentials.ts';
+import type { CertificateFacts } from '../../objects/users/credentials.ts';
 import { adminKubeconfig } from './admin-kubeconfig.ts';
 import type { JoiningService } from './joining.ts';
 import type { MemberRights } from './records.ts';
@@ -65,6 +68,19 @@ export function adminPeriod(
     return isOld ? LONG_EXPIRED : periodOf(certificate);
   } catch {
     return LONG_EXPIRED;
+  }
+}
+
+/** Undefined if the administrator's certificate was removed or damaged. */
+export function adminCertificate(
+  location: Pick<KubeconfigLocation, 'path'>,
+): CertificateFacts | undefined {
+  try {
+    return describeCertificate(
+      new X509Certificate(readClient(clientPathOf(location))!.certificate),
+    );
+  } catch {
+    return undefined;
   }
 }
 

@@ -9,6 +9,7 @@ import type { Result } from '../../../runtime/index.ts';
 import { createBoundedCache } from '../../values/bounded-cache.ts';
 import type { PublicPoint } from '../../objects/pki/account-claims.ts';
 import { CLUSTER_DOMAIN } from '../../objects/routing/cluster-addresses.ts';
+import { LOGIN_ORGANIZATION } from '../../objects/users/credentials.ts';
 import { x509Library } from '../../objects/pki/x509-library.ts';
 
 /** ECDSA P-256, which browsers, Go and Node all accept. */
@@ -247,6 +248,20 @@ export async function issueClient(
 ): Promise<KeyedCertificate> {
   const { request, key } = await createRequest(subject.user);
   return { key, certificate: await signClient(authority, request, subject, period) };
+}
+
+/** Makes a key and a self-signed certificate without an end (RFC 5280, section 4.1.2.5), which a login pins. */
+export async function createLoginCertificate(name: string): Promise<KeyedCertificate> {
+  const x509 = await x509Library();
+  const keys = await newKeys();
+  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
+    name: `CN=${escaped(name)}, O=${LOGIN_ORGANIZATION}`,
+    keys,
+    signingAlgorithm: algorithm,
+    notBefore: new Date(0),
+    notAfter: new Date('9999-12-31T23:59:59Z'),
+  });
+  return { certificate: pem(certificate), key: await keyToPem(keys.privateKey) };
 }
 
 /** Signs a request for a client certificate. Throws when the request's signature is invalid. */

@@ -7,13 +7,14 @@ import { parseRoute } from '../route.ts';
 import type { Cluster } from './cluster.ts';
 import { findPerson, openCluster } from './cluster.ts';
 import { ActionBar } from './actions.tsx';
+import { AddDevice } from './add-device.tsx';
 import { Keys } from './keys.tsx';
 import { LogsPage } from './logs.tsx';
 import { Geese } from './marks.tsx';
 import { NowPage } from './now.tsx';
 import { ObjectPage } from './object.tsx';
 import { Heading, Words } from './parts.tsx';
-import { isLocal, keepToken, token } from './session.ts';
+import { invitedNamespace, isLocal, keepToken, token } from './session.ts';
 import { SignIn } from './sign-in.tsx';
 import { WorkloadPage } from './workload.tsx';
 import { WorkloadsPage } from './workloads.tsx';
@@ -87,6 +88,7 @@ function Frame({ cluster }: { cluster: Cluster }): VNode {
         </nav>
         <p class="person">
           <span title={name}>{name.replace(/^system:serviceaccount:[^:]+:/, '')}</span>
+          <AddDevice />
           {!isLocal && token.value !== '' && (
             <button type="button" onClick={() => keepToken('')}>
               Sign out
@@ -120,7 +122,7 @@ export function App(): VNode {
   const given = token.value;
   useEffect(() => {
     const left = new AbortController();
-    findPerson('').then(
+    findPerson(invitedNamespace()).then(
       (person) => {
         if (left.signal.aborted) return;
         if (person === undefined) setEntry('unknown');

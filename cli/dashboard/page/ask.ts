@@ -1,6 +1,6 @@
 // Requests to the API: a single response, or a stream of lines.
 
-import { isLocal, token } from './session.ts';
+import { isLocal, refreshLogin, refusal, token } from './session.ts';
 
 /** An error response with the API's message; code 0 means that there was no response. */
 export class Refused extends Error {
@@ -26,6 +26,7 @@ const REFUSED_BASE = 4_000;
 
 async function send(path: string, request: ApiRequest): Promise<Response> {
   const { method = 'GET', body, type = 'application/json', accept = 'application/json' } = request;
+  await refreshLogin().catch((error: Error) => Promise.reject(new Refused(0, error.message)));
   const headers: Record<string, string> = { accept, 'skein-zones': 'spread' };
   if (token.value !== '') headers['authorization'] = `Bearer ${token.value}`;
   if (body !== undefined) headers['content-type'] = type;
@@ -44,6 +45,8 @@ async function send(path: string, request: ApiRequest): Promise<Response> {
   request.onMissing?.([...warnings].map(([, text = '']) => text));
   if (response.ok) return response;
   const errorBody = (await response.json().catch(() => ({}))) as { readonly message?: string };
+  if (response.status === 401 && 'authorization' in headers)
+    refusal.value = errorBody.message?.replace(/^Unauthorized$/, '') ?? '';
   throw new Refused(
     response.status,
     errorBody.message ?? `${response.status} ${response.statusText}`,

@@ -1,23 +1,157 @@
-// The user's credentials: a token that only this browser tab stores, or the browser's client certificate.
+// The user's credentials: a login that all tabs share, a pasted token that only this tab stores, or the browser's
+// client certificate. None is a cookie, so no other site or port can make the browser send one.
 
 import { signal } from '@preact/signals';
 
-const KEY = 'skein-token';
+const TOKEN_KEY = 'skein-token';
+const LOGIN_KEY = 'skein-login';
+const ATTEMPT_KEY = 'skein-sign-in';
+const LOGIN_PREFIX = 'skein-login.';
+const LOGINS_PATH = '/apis/skein.dev/v1/logins';
+const SIGN_IN_LINK = /^#(invite|ca)=/;
+/** An ID token is replaced this long before it expires. */
+const MARGIN_MS = 10_000;
+
+interface StoredLogin {
+  readonly token: string;
+  /** The namespace of an invited user's role; empty for all. */
+  readonly namespace?: string;
+  /** The rest is for a sign-in at an OIDC provider. */
+  readonly issuer?: string;
+  readonly refreshToken?: string | undefined;
+  readonly expiresAtMs?: number;
+}
+
+const storedLogin = (): StoredLogin =>
+  JSON.parse(localStorage.getItem(LOGIN_KEY) ?? '{"token":""}') as StoredLogin;
+
+const storedToken = (): string => sessionStorage.getItem(TOKEN_KEY) ?? storedLogin().token;
 
 /** Whether `skein dashboard` serves the page. It uses plain HTTP on loopback, which peers never do. */
 export const isLocal = location.protocol === 'http:';
 
-/** The bearer token. Empty if there is none, in which case the browser may have a client certificate. */
-export const token = signal(sessionStorage.getItem(KEY) ?? '');
+/** The invitation link that has opened this page, until it is used. Loading the page does not use it up. */
+export const invitation = signal(location.hash.startsWith('#invite=') ? location.href : '');
+if (SIGN_IN_LINK.test(location.hash)) history.replaceState(null, '', `${location.pathname}#/`);
 
-export function keepToken(next: string): void {
-  if (next === '') sessionStorage.removeItem(KEY);
-  else sessionStorage.setItem(KEY, next);
-  token.value = next;
+/** The bearer token. Empty if there is none, in which case the browser may have a client certificate. */
+export const token = signal(invitation.value === '' ? storedToken() : '');
+
+/** Why the last credential or sign-in was refused. */
+export const refusal = signal('');
+
+addEventListener('hashchange', () => SIGN_IN_LINK.test(location.hash) && location.reload());
+addEventListener('storage', () => invitation.value === '' && (token.value = storedToken()));
+
+export const isInvited = (): boolean => token.value.startsWith(LOGIN_PREFIX);
+
+/** The only namespace in which an invited user has a role; empty for all other users. */
+export const invitedNamespace = (): string => (isInvited() && storedLogin().namespace) || '';
+
+/** Rejects with the API's message, and its status code as the cause. */
+async function post<T>(path: string, body: object, bearer = ''): Promise<T> {
+  const headers = {
+    'content-type': 'application/json',
+    ...(bearer !== '' && { authorization: `Bearer ${bearer}` }),
+  };
+  const response = await fetch(path, { method: 'POST', headers, body: JSON.stringify(body) });
+  const answer = (await response.json()) as T & { readonly message?: string };
+  if (!response.ok) throw new Error(answer.message, { cause: response.status });
+  return answer;
 }
 
-/** Exchanges the link's one-time code for a token, and removes the code from the URL. */
+/** Ends this browser's login at the cluster too, so that a copy of its token is worthless. */
+function forgetLogin(): void {
+  const { token: old } = storedLogin();
+  localStorage.removeItem(LOGIN_KEY);
+  if (!old.startsWith(LOGIN_PREFIX)) return;
+  const headers = { authorization: `Bearer ${old}` };
+  fetch(`${LOGINS_PATH}/current`, { method: 'DELETE', headers, keepalive: true }).catch(() => {});
+}
+
+/** Keeps a token for this tab. The empty token signs out. */
+export function keepToken(next: string): void {
+  if (next !== '') sessionStorage.setItem(TOKEN_KEY, next);
+  else if (sessionStorage.getItem(TOKEN_KEY) === null) forgetLogin();
+  else sessionStorage.removeItem(TOKEN_KEY);
+  token.value = storedToken();
+}
+
+function keepLogin(login: StoredLogin): void {
+  if (storedLogin().issuer === undefined) forgetLogin();
+  sessionStorage.removeItem(TOKEN_KEY);
+  localStorage.setItem(LOGIN_KEY, JSON.stringify(login));
+  refusal.value = '';
+  invitation.value = '';
+  token.value = login.token;
+}
+
+export interface InvitedUser {
+  readonly user: string;
+  readonly role: string;
+  readonly namespace: string;
+}
+
+/** Signs in with the invitation. A dry run only says whom it is for. */
+export async function acceptInvitation(dryRun: boolean): Promise<InvitedUser> {
+  const secret = `${LOGIN_PREFIX}${/#invite=([^,]*)/.exec(invitation.value)?.[1]}`;
+  type Login = { readonly status: InvitedUser & { readonly token: string } };
+  const { status } = await post<Login>(LOGINS_PATH, { spec: { dryRun } }, secret);
+  if (!dryRun) keepLogin({ token: status.token, namespace: status.namespace });
+  return status;
+}
+
+/** Continues without the invitation, with this browser's earlier login if there is one. */
+export function dropInvitation(): void {
+  invitation.value = '';
+  token.value = storedToken();
+}
+
+/** Sends the browser to the provider, which sends it back to this page. */
+export async function signInAt(issuer: string): Promise<void> {
+  const redirectUri = `${location.origin}${location.pathname}`;
+  const step = { step: 'start', issuer, redirectUri };
+  const { url, attempt } = await post<{ url: string; attempt: unknown }>('/sign-in', step);
+  sessionStorage.setItem(ATTEMPT_KEY, JSON.stringify({ issuer, attempt, route: location.hash }));
+  location.assign(url);
+}
+
+async function obtainTokens(issuer: string, step: Record<string, unknown>): Promise<void> {
+  type Tokens = { idToken: string; refreshToken?: string; expiresInMs: number };
+  const tokens = await post<Tokens>('/sign-in', { issuer, ...step });
+  const { idToken, refreshToken = step['refreshToken'] as string | undefined } = tokens;
+  keepLogin({ token: idToken, issuer, refreshToken, expiresAtMs: Date.now() + tokens.expiresInMs });
+}
+
+/** Replaces an ID token that is about to expire. Tabs take turns, since a refresh token may work only once. */
+export async function refreshLogin(): Promise<void> {
+  const { token: old, expiresAtMs = Infinity } = storedLogin();
+  if (old !== token.value || Date.now() < expiresAtMs - MARGIN_MS) return;
+  await navigator.locks.request(LOGIN_KEY, async () => {
+    const { issuer = '', refreshToken, ...login } = storedLogin();
+    if (login.token !== old) token.value = storedToken();
+    if (login.token !== old || refreshToken === undefined) return;
+    await obtainTokens(issuer, { step: 'refresh', refreshToken }).catch((error: Error) => {
+      // While the provider is down, the login is kept. Once it refuses, the token expires with its message.
+      if (error.cause !== 401) throw error;
+      localStorage.setItem(LOGIN_KEY, JSON.stringify({ ...login, issuer }));
+    });
+  });
+}
+
+/** Completes what the URL carries: a provider's response, or the one-time code of `skein dashboard`. */
 export async function redeemLink(): Promise<void> {
+  const pending = sessionStorage.getItem(ATTEMPT_KEY);
+  if (pending !== null && location.search.includes('state=')) {
+    const { issuer, attempt, route } = JSON.parse(pending) as Record<string, string>;
+    const callback = location.href;
+    sessionStorage.removeItem(ATTEMPT_KEY);
+    history.replaceState(null, '', `${location.pathname}${route}`);
+    dispatchEvent(new HashChangeEvent('hashchange'));
+    return obtainTokens(issuer!, { step: 'finish', callback, attempt }).catch((error: Error) => {
+      refusal.value = error.message;
+    });
+  }
   const nonce = /^#word=([\w-]+)$/.exec(location.hash)?.[1];
   if (nonce === undefined) return;
   history.replaceState(null, '', `${location.pathname}#/`);

@@ -1,8 +1,17 @@
 // The sign-in page, for users who are not authenticated.
 
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
-import { isLocal, keepToken } from './session.ts';
+import { useEffect, useState } from 'preact/hooks';
+import type { InvitedUser } from './session.ts';
+import {
+  acceptInvitation,
+  dropInvitation,
+  invitation,
+  isLocal,
+  keepToken,
+  refusal,
+  signInAt,
+} from './session.ts';
 import { Geese } from './marks.tsx';
 import { Command, Heading } from './parts.tsx';
 
@@ -16,6 +25,67 @@ const UsedLink = (): VNode => (
   </>
 );
 
+const showRefusal = (error: Error): void => void (refusal.value = error.message);
+
+const Refusal = ({ text }: { text: string }): VNode | null =>
+  text === '' ? null : <p role="alert">{`${text[0]!.toUpperCase()}${text.slice(1)}.`}</p>;
+
+/** Waits for a click, so that a link preview cannot use the link up, and a terminal can have it instead. */
+function Invitation(): VNode {
+  const [invited, setInvited] = useState<InvitedUser>();
+  useEffect(() => void acceptInvitation(true).then(setInvited, showRefusal), []);
+  const submit = (event: Event): void => {
+    event.preventDefault();
+    if (refusal.value === '') acceptInvitation(false).catch(showRefusal);
+    else dropInvitation();
+  };
+  if (refusal.value !== '') {
+    return (
+      <form onSubmit={submit}>
+        <Heading>This link does not work</Heading>
+        <Refusal text={refusal.value} />
+        <button type="submit">Continue without it</button>
+      </form>
+    );
+  }
+  if (invited === undefined) return <form aria-busy="true" />;
+  const { user, role, namespace } = invited;
+  return (
+    <form onSubmit={submit}>
+      <Heading>You are invited</Heading>
+      <p>
+        Your role is {role}, in {namespace === '' ? 'the whole cluster' : `namespace ${namespace}`}.
+      </p>
+      <button type="submit">Sign in as {user}</button>
+      <div id="help">
+        <p>
+          The link works once, and you can add more devices afterwards. To use it in a terminal
+          instead:
+        </p>
+        <Command line={`skein login ${invitation.value}`} />
+      </div>
+    </form>
+  );
+}
+
+function Providers(): VNode {
+  const [issuers, setIssuers] = useState<readonly string[]>([]);
+  useEffect(() => {
+    fetch('/sign-in')
+      .then((response) => response.json() as Promise<{ readonly issuers?: readonly string[] }>)
+      .then((offer) => setIssuers(offer.issuers ?? []), showRefusal);
+  }, []);
+  return (
+    <>
+      {issuers.map((issuer) => (
+        <button key={issuer} type="button" onClick={() => void signInAt(issuer).catch(showRefusal)}>
+          Sign in with {issuer.replace('https://', '')}
+        </button>
+      ))}
+    </>
+  );
+}
+
 function TokenForm({ wasRefused }: { wasRefused: boolean }): VNode {
   const [text, setText] = useState('');
   const enter = (event: Event): void => {
@@ -25,6 +95,7 @@ function TokenForm({ wasRefused }: { wasRefused: boolean }): VNode {
   return (
     <form onSubmit={enter}>
       <Heading>Sign in</Heading>
+      <Providers />
       <label for="token">Token</label>
       <input
         id="token"
@@ -36,13 +107,14 @@ function TokenForm({ wasRefused }: { wasRefused: boolean }): VNode {
         onInput={({ currentTarget }) => setText(currentTarget.value)}
         aria-describedby="help"
       />
-      {wasRefused && <p role="alert">This token is invalid or has expired.</p>}
+      <Refusal text={refusal.value || (wasRefused ? 'this token is invalid or has expired' : '')} />
       <button type="submit">Show me the cluster</button>
       <div id="help">
         <p>
-          This tab forgets the token when it is closed. To create one, run this with a kubeconfig:
+          This tab forgets a token when it is closed. For a lasting login, ask an administrator for
+          the link that this prints:
         </p>
-        <Command line="skein create token NAME --duration 12h" />
+        <Command line="skein user invite NAME --role view" />
       </div>
     </form>
   );
@@ -51,6 +123,12 @@ function TokenForm({ wasRefused }: { wasRefused: boolean }): VNode {
 export const SignIn = ({ wasRefused }: { wasRefused: boolean }): VNode => (
   <main class="sign-in">
     <Geese />
-    {isLocal ? <UsedLink /> : <TokenForm wasRefused={wasRefused} />}
+    {isLocal ? (
+      <UsedLink />
+    ) : invitation.value !== '' ? (
+      <Invitation />
+    ) : (
+      <TokenForm wasRefused={wasRefused} />
+    )}
   </main>
 );

@@ -2,6 +2,7 @@
 
 import { doesNotThrow, equal, throws } from 'node:assert/strict';
 import { refuseForeignSite } from '../../../actors/api/cross-site-requests.ts';
+import { createMemoryStore } from '../objects/memory-store.ts';
 import { createFixture } from './api-fixture.ts';
 
 const host = 'peer:6443';
@@ -32,9 +33,13 @@ describe('requests of other sites', () => {
   ];
 
   it("are distinguished from those of programs, of users and of the API's own pages", () => {
-    for (const headers of own) doesNotThrow(() => refuseForeignSite({ headers }));
+    for (const headers of own)
+      doesNotThrow(() => refuseForeignSite({ headers }, createMemoryStore().view));
     for (const headers of foreign)
-      throws(() => refuseForeignSite({ headers }), /cross-site request from/);
+      throws(
+        () => refuseForeignSite({ headers }, createMemoryStore().view),
+        /cross-site request from/,
+      );
   });
 
   it('change nothing, whoever they claim to be', async () => {

@@ -1,6 +1,7 @@
 // Decides whether an approved certificate signing request is signed. Pure.
 
 import type { CertificateSigningRequest } from 'kubernetes-types/certificates/v1.d.ts';
+import { GRANT_PREFIX } from '../../../objects/users/grants.ts';
 import { MASTERS } from '../signing-rights.ts';
 import type { ClientSubject } from '../x509-authority.ts';
 
@@ -50,7 +51,6 @@ export function verdictOn({ spec, status }: Readonly<CertificateSigningRequest>)
 /** Returns why no certificate may be issued for this user; undefined when it is allowed. */
 export function subjectProblem({ user, groups }: ClientSubject): string | undefined {
   if (user === '') return 'the request names no user: its subject has no common name (CN)';
-  return groups.includes(MASTERS)
-    ? `use of ${CLIENT_SIGNER} signer with ${MASTERS} group is not allowed`
-    : undefined;
+  const reserved = groups.find((group) => group === MASTERS || group.startsWith(GRANT_PREFIX));
+  return reserved && `use of ${CLIENT_SIGNER} signer with ${reserved} group is not allowed`;
 }

@@ -7,6 +7,7 @@ import type {
   Subject,
 } from 'kubernetes-types/rbac/v1.d.ts';
 import { RBAC_GROUP } from '../../../kinds/rbac/role.ts';
+import { CLUSTER_VIEWER } from '../../../objects/users/grants.ts';
 
 const READ = ['get', 'list', 'watch'];
 const WRITE = ['create', 'delete', 'deletecollection', 'patch', 'update'];
@@ -148,6 +149,15 @@ const peerRules: PolicyRule[] = [
   ),
 ];
 
+/** What a user who is invited to the whole zone sees beyond `view`: its machines and its state. */
+const clusterViewerRules: PolicyRule[] = [
+  rule(READ, '', 'nodes persistentvolumes'),
+  rule(READ, 'apiextensions.k8s.io', 'customresourcedefinitions'),
+  rule(READ, 'networking.k8s.io', 'ingressclasses'),
+  rule(READ, 'storage.k8s.io', 'storageclasses'),
+  rule(READ, 'skein.dev', 'allocations diagnoses images networks peers peerstatuses zones'),
+];
+
 export const DEFAULT_ROLES: readonly ClusterRole[] = [
   role('cluster-admin', [rule(ALL, '*', '*'), { nonResourceURLs: ['*'], verbs: ['*'] }]),
   aggregated('admin'),
@@ -190,6 +200,13 @@ export const DEFAULT_ROLES: readonly ClusterRole[] = [
   ]),
   role('system:node', nodeRules),
   role('skein:peer', peerRules),
+  role(CLUSTER_VIEWER, clusterViewerRules),
+  // These resources show and change only the users whose role bindings the requester could manage.
+  role('skein:user-management', [
+    rule(['create'], 'skein.dev', 'invitations'),
+    rule(['create', 'delete'], 'skein.dev', 'logins'),
+    rule(['list', 'delete'], 'skein.dev', 'users'),
+  ]),
   // Search results contain only logs that other rules let the user read.
   role('skein:log-search', [rule(['list'], 'skein.dev', 'logs')]),
   role('skein:metrics-questions', [{ ...paths('/prometheus/*'), verbs: ['get', 'post'] }]),
@@ -213,6 +230,7 @@ export const DEFAULT_BINDINGS: readonly ClusterRoleBinding[] = [
   binding('system:cluster-trust-bundle-discovery', 'system:serviceaccounts'),
   binding('system:node', 'system:nodes'),
   binding('skein:peer', 'skein:peers'),
+  binding('skein:user-management', 'system:authenticated'),
   binding('skein:log-search', 'system:authenticated'),
   binding('skein:metrics-questions', 'system:authenticated'),
 ];

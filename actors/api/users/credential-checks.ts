@@ -1,0 +1,169 @@
+// Authenticates invited users, refuses revoked credentials, and cuts the open connections of those revoked later.
+
+import { z } from 'zod';
+import { hasLevelFeature, prefixEnd } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
+import type { FederationLinks } from '../../../mesh/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
+import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import {
+  credentialsOf,
+  loginId,
+  signedOut,
+  timeOf,
+  tokenIdOf,
+  unverifiedClaims,
+  whyRevoked,
+  withCredentials,
+} from '../../objects/users/credentials.ts';
+import type { CertificateFacts } from '../../objects/users/credentials.ts';
+import { FEDERATED_GROUP, groupOf, invitedName } from '../../objects/users/grants.ts';
+import { isRenewalDue, LOGIN_IDLE_MS } from '../../objects/users/logins.ts';
+import {
+  CATCH_UP_TIMEOUT_MS,
+  recordCredential,
+  renewLogin,
+} from '../../objects/users/record-changes.ts';
+import {
+  credentialIn,
+  DAY_MS,
+  idOf,
+  otherZones,
+  userIn,
+  usersRoot,
+} from '../../objects/users/records.ts';
+import type { CredentialRecord, Login, Records, UserRecord } from '../../objects/users/records.ts';
+import { askAboutUsers } from '../../objects/users/zone-protocol.ts';
+import { remoteUser } from '../federation/remote-user.ts';
+import type { OpenConnection, User } from '../request/api-request.ts';
+import { unauthorized } from '../status.ts';
+
+/** A renewal or a listing that has failed is tried again with a request after this time. */
+const WRITE_RETRY_MS = 60_000;
+
+export interface CredentialPorts {
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly federation: Pick<FederationLinks, 'open'>;
+}
+
+export interface CredentialChecks {
+  /** The user who has the token or certificate with this hash as a login of this type. Throws 401. */
+  readonly ofLogin: (name: string, hash: string, type: Login['type']) => Promise<User>;
+  /** The user of a verified certificate, with its id. */
+  readonly ofCertificate: (user: User, certificate: CertificateFacts) => User;
+  /** The user of a verified API token, with its id. */
+  readonly ofToken: (user: User, token: string) => User;
+  /** Throws 401 if the user's credential is revoked. If that happens later, the connection is cut. */
+  readonly admit: (user: User, connection?: OpenConnection) => void;
+}
+
+interface FoundLogin {
+  readonly zone: string;
+  readonly record: UserRecord;
+  readonly login: Login;
+}
+
+function findLogin(view: Records, name: string, hash: string): FoundLogin | undefined {
+  for (const zone of ['', ...otherZones(view)]) {
+    const record = userIn(view, name, zone);
+    const login = record?.logins.find((one) => one.hash === hash);
+    if (record !== undefined && login !== undefined) return { zone, record, login };
+  }
+  return undefined;
+}
+
+function userOfLogin(name: string, { zone, record, login }: FoundLogin): User {
+  const groups = [groupOf(record), ...(record.isFederated ? [FEDERATED_GROUP] : [])];
+  const user = { name: invitedName(name), groups };
+  return withCredentials(zone === '' ? user : remoteUser(zone, user), [loginId(login.hash, name)]);
+}
+
+const unknownLogin = (name: string, type: Login['type']): string =>
+  type === 'invitation'
+    ? `this link for ${name} was already used, or was withdrawn: ask for a new one`
+    : signedOut(name);
+
+const expiredLogin = (name: string, { type, expiresAtMs }: Login): string =>
+  type === 'invitation'
+    ? `this link for ${name} expired on ${timeOf(expiresAtMs)}: ask for a new one`
+    : `this login of ${name} expired on ${timeOf(expiresAtMs)}, after ${LOGIN_IDLE_MS / DAY_MS} days without use: ask for a new invitation`;
+
+/** Returns a function that cuts a connection once its user's credential is revoked. */
+function createConnectionGuard(store: Store): (user: User, connection: OpenConnection) => void {
+  const open = new Set<{ readonly user: User; readonly connection: OpenConnection }>();
+  const check = (): void => {
+    for (const { user, connection } of open) {
+      if (whyRevoked(store.view, user) !== undefined) connection.cut();
+    }
+  };
+  watchAlways(store, usersRoot, prefixEnd(usersRoot), { events: check, skipped: check });
+  return (user, connection) => {
+    const entry = { user, connection };
+    open.add(entry);
+    connection.onClose(() => open.delete(entry));
+  };
+}
+
+export function createCredentialChecks(ports: CredentialPorts): CredentialChecks {
+  const { store, clock } = ports;
+  const guard = createConnectionGuard(store);
+  const writing = new Set<string>();
+
+  /** Requests do not wait for these writes, so that they work without a quorum. */
+  const inBackground = (id: string, write: () => Promise<unknown>): void => {
+    if (writing.has(id) || !hasLevelFeature(store.view, 'users')) return;
+    writing.add(id);
+    void write().finally(() => clock.setTimer(WRITE_RETRY_MS, () => writing.delete(id)));
+  };
+
+  /** A credential of an earlier release is listed from its first use on. */
+  const list = (id: string, record: CredentialRecord): void => {
+    if (credentialIn(store.view, id) === undefined)
+      inBackground(id, () => recordCredential(store, id, record));
+  };
+
+  const renew = (name: string, { zone, login }: FoundLogin): void => {
+    const used = { type: 'used', name, id: idOf(login.hash) } as const;
+    inBackground(used.id, () =>
+      zone === ''
+        ? renewLogin(store, used, clock.wallMs())
+        : askAboutUsers(ports, zone, used, z.boolean()),
+    );
+  };
+
+  return {
+    ofLogin: async (name, hash, type) => {
+      // The login may be so new that this peer has not applied it yet.
+      if (findLogin(store.view, name, hash) === undefined) await store.barrier(CATCH_UP_TIMEOUT_MS);
+      const found = findLogin(store.view, name, hash);
+      if (found?.login.type !== type) throw unauthorized(unknownLogin(name, type));
+      const nowMs = clock.wallMs();
+      if (found.login.expiresAtMs <= nowMs) throw unauthorized(expiredLogin(name, found.login));
+      if (isRenewalDue(found.login, nowMs)) renew(name, found);
+      return userOfLogin(name, found);
+    },
+    ofCertificate: (user, { hash, record }) => {
+      // A node's certificate ends with its membership, and another zone lists its own.
+      if (user.name === record.user && !user.groups.includes('skein:peers'))
+        list(idOf(hash), record);
+      return withCredentials(user, [`X509=${idOf(hash)}`]);
+    },
+    ofToken: (user, token) => {
+      const id = tokenIdOf(token);
+      const known = credentialIn(store.view, id);
+      if (known === undefined) {
+        const expiresAtMs = Number(unverifiedClaims(token)['expiresAtMs']);
+        const times = { createdAtMs: clock.wallMs(), expiresAtMs };
+        list(id, { type: 'token', user: user.name, groups: user.groups, ...times });
+      }
+      return withCredentials(user, [`TOKEN=${id}`, ...(known?.parents ?? [])]);
+    },
+    admit: (user, connection) => {
+      if (credentialsOf(user).length === 0) return;
+      const why = whyRevoked(store.view, user);
+      if (why !== undefined) throw unauthorized(why);
+      if (connection !== undefined) guard(user, connection);
+    },
+  };
+}

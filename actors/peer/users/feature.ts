@@ -1,0 +1,133 @@
+// The users feature: invitations and logins, OIDC, and the revocation of tokens and certificates.
+
+import { X509Certificate } from 'node:crypto';
+import type { StoreView } from '../../../consensus/index.ts';
+import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { ApiOptions } from '../../api/options.ts';
+import type { ExtraResource } from '../../api/extra-resources.ts';
+import { createCredentialChecks } from '../../api/users/credential-checks.ts';
+import { authenticationIn, createOidcAuthenticators } from '../../api/users/oidc/authenticators.ts';
+import { compileClaimMapping } from '../../api/users/oidc/claim-mapping.ts';
+import { authenticationSpec } from '../../api/users/oidc/configuration.ts';
+import { createSignIn } from '../../api/users/sign-in.ts';
+import { charterOf, ownZone } from '../../objects/federation/charter.ts';
+import { serverNameOf } from '../../objects/federation/server-names.ts';
+import { ACCOUNT_ISSUER } from '../../objects/pki/account-claims.ts';
+import { dashboardUrl, publishedHost } from '../../objects/users/published-host.ts';
+import { hashOf, oidcKey } from '../../objects/users/records.ts';
+import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
+import { trustedApis } from '../../zone/pki/rotation/rotation.ts';
+import { serveUsers } from '../../zone/users/user-mirror.ts';
+import { keepUsers } from '../../zone/users/user-upkeep.ts';
+import type { Feature, RunningPeer } from '../feature.ts';
+import { zoneSettings } from '../resources/zone-settings.ts';
+import { clientCertificates } from './credential-resources.ts';
+import { userRules } from './record-rules.ts';
+import { invitations, logins, users } from './user-resources.ts';
+import type { UserPorts } from './user-resources.ts';
+
+/** The most peers that a new kubeconfig names. */
+const CONTEXTS_LIMIT = 8;
+/** 128 bits, in hex. */
+const PIN_LENGTH = 32;
+
+function authorityIn(view: Pick<StoreView, 'get'>): string {
+  const cluster = view.get(clusterKey);
+  return cluster === undefined ? '' : trustedApis(parseCluster(cluster.value));
+}
+
+/** A link to a peer's own address pins the keys of the cluster's CAs, since no client knows them yet. */
+function linkTo({ options, parts }: RunningPeer, fields: Readonly<Record<string, string>>): string {
+  const { view } = parts.store;
+  const pinned = publishedHost(view) === undefined ? authorityIn(view) : '';
+  const pins = (pinned.match(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----/g) ?? []).map((pem) => {
+    const key = new X509Certificate(pem).publicKey.export({ type: 'spki', format: 'der' });
+    return hashOf(key).slice(0, PIN_LENGTH);
+  });
+  const all = Object.entries({ ...fields, ...(pins.length > 0 && { ca: pins.join('.') }) });
+  // Unlike an ampersand, a comma needs no quotes in a shell.
+  const fragment = all.map(([name, value]) => `${name}=${value}`).join(',');
+  return `${dashboardUrl(view, options.api)}${fragment && `#${fragment}`}`;
+}
+
+/** A user of one namespace may list neither peers nor zones, so a login comes with their addresses. */
+function endpointsOf({ options, parts: { store, mesh } }: RunningPeer): object {
+  const others = mesh
+    .members()
+    .filter(({ peer, status, facts }) => peer !== mesh.self && status === 'alive' && !!facts.api)
+    .map(({ facts }) => ({ name: facts.name, server: facts.api }));
+  const zones = Object.entries(charterOf(store.view)?.zones ?? {}).map(
+    ([name, { addresses, apiAuthority }]) => ({
+      metadata: { name },
+      spec:
+        name === ownZone(store.view)
+          ? {}
+          : { addresses, apiAuthority, serverName: serverNameOf(name) },
+    }),
+  );
+  const peers = [{ name: options.name, server: options.api }, ...others];
+  return { peers: peers.slice(0, CONTEXTS_LIMIT), zones };
+}
+
+const authenticationConfigurations = ({ store, link }: UserPorts): ExtraResource =>
+  zoneSettings(store, {
+    plural: 'authenticationconfigurations',
+    singular: 'authenticationconfiguration',
+    kind: 'AuthenticationConfiguration',
+    description:
+      "The zone's OIDC providers. `spec.jwt` is the list of that name in Kubernetes' AuthenticationConfiguration, " +
+      'and `status.link` is where their users sign in.',
+    key: oidcKey,
+    feature: 'users',
+    spec: authenticationSpec,
+    show: () => ({ spec: authenticationIn(store.view), status: { link: link({}) } }),
+    change: (spec) => {
+      for (const [at, authenticator] of spec.jwt.entries()) {
+        const mapping = compileClaimMapping(authenticator);
+        const isOwn = authenticator.issuer.url === ACCOUNT_ISSUER;
+        if (mapping.ok && !isOwn) continue;
+        const why = mapping.ok ? "issuer.url is the cluster's own issuer" : mapping.error.message;
+        return failed(new SkeinError('invalid', `spec.jwt.${at}.${why}`));
+      }
+      return ok(spec);
+    },
+  });
+
+export const usersFeature: Feature = {
+  recordRules: userRules,
+  start: (peer) => {
+    const { store, objects, federation } = peer.parts;
+    const { clock, random, log } = peer.ports;
+    const ports: UserPorts = {
+      store,
+      objects: objects.view,
+      federation,
+      clock,
+      random,
+      log,
+      authorization: peer.authorization,
+      link: (fields) => linkTo(peer, fields),
+      endpoints: () => endpointsOf(peer),
+    };
+    const stops = [serveUsers(ports), keepUsers(ports)];
+    return {
+      resources: [users, invitations, logins, clientCertificates, authenticationConfigurations].map(
+        (resource) => resource(ports),
+      ),
+      prepareStop: () => stops.forEach((stop) => stop()),
+    };
+  },
+};
+
+/** The parts of the API server that authenticate this feature's users. */
+export function userAuthentication({
+  ports: { clock, api },
+  parts: { store, federation },
+}: RunningPeer): Pick<ApiOptions, 'credentials' | 'oidc' | 'signIn'> {
+  const oidc = api.openOidcProvider && createOidcAuthenticators(store.view, api.openOidcProvider);
+  return {
+    credentials: createCredentialChecks({ store, clock, federation }),
+    oidc,
+    signIn: createSignIn({ authority: () => authorityIn(store.view), oidc }),
+  };
+}

@@ -1,0 +1,144 @@
+// The leader's upkeep of users: lists signed certificates, deletes obsolete records, and keeps other zones current.
+
+import { X509Certificate } from 'node:crypto';
+import { hasLevelFeature, prefixEnd } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
+import type { FederationLinks } from '../../../mesh/index.ts';
+import { createReconcileLoop } from '../../../runtime/index.ts';
+import type { Logger } from '../../../runtime/index.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import { describeCertificate } from '../../objects/users/credentials.ts';
+import type { CertificateFacts } from '../../objects/users/credentials.ts';
+import { recordCredential } from '../../objects/users/record-changes.ts';
+import {
+  credentialIn,
+  credentialKey,
+  credentialsIn,
+  DAY_MS,
+  idOf,
+  mirrorsPrefix,
+  otherZones,
+  ownPrefix,
+  prefixOf,
+  recordsUnder,
+  userKey,
+  usersIn,
+} from '../../objects/users/records.ts';
+import type { Records } from '../../objects/users/records.ts';
+import { announceUsers, mirroringZones, publicationOf, pullUsers } from './user-mirror.ts';
+import type { MirrorPorts } from './user-mirror.ts';
+
+const SYNC_INTERVAL_MS = 60_000;
+const SWEEP_INTERVAL_MS = 3_600_000;
+const RETRY_MS = 2_000;
+const DELETED_AT_ONCE = 64;
+/** A revocation outlasts the tokens that were created with the revoked credential, which last 30 days at most. */
+const REVOKED_RETENTION_MS = 31 * DAY_MS;
+const CLIENT_SIGNER = 'kubernetes.io/kube-apiserver-client';
+
+export interface UpkeepPorts extends MirrorPorts {
+  readonly store: Store;
+  readonly objects: Pick<ObjectView, 'get' | 'list' | 'watch'>;
+  readonly federation: FederationLinks;
+  readonly log: Logger;
+}
+
+/** The keys of long expired credentials, of users whose namespace is gone, and of the mirrors of former zones. */
+export function obsoleteKeys(
+  view: Records,
+  objects: Pick<ObjectView, 'get'>,
+  nowMs: number,
+): readonly string[] {
+  const expired = credentialsIn(view).filter(
+    ([, { expiresAtMs, revokedAtMs }]) =>
+      expiresAtMs + (revokedAtMs === undefined ? DAY_MS : REVOKED_RETENTION_MS) < nowMs,
+  );
+  const homeless = usersIn(view).filter(
+    ([, { namespace, namespaceUid }]) =>
+      namespace !== '' && objects.get('Namespace', '', namespace)?.metadata?.uid !== namespaceUid,
+  );
+  const mirrored = otherZones(view).map(prefixOf);
+  return [
+    ...expired.map(([id]) => credentialKey(id)),
+    ...homeless.map(([name]) => userKey(name)),
+    ...recordsUnder(view, mirrorsPrefix)
+      .map(({ key }) => key)
+      .filter((key) => !mirrored.some((prefix) => key.startsWith(prefix))),
+  ];
+}
+
+/** The certificates of signed requests. A request is deleted an hour later, but its certificate stays listed. */
+function signedCertificates(objects: UpkeepPorts['objects']): readonly CertificateFacts[] {
+  return objects.list('CertificateSigningRequest').flatMap(({ spec, status }) => {
+    if (spec?.signerName !== CLIENT_SIGNER || status?.certificate === undefined) return [];
+    try {
+      return describeCertificate(new X509Certificate(Buffer.from(status.certificate, 'base64')));
+    } catch {
+      return [];
+    }
+  });
+}
+
+/** Resolves with the delay until the next sweep. */
+async function sweep({ store, objects, clock }: UpkeepPorts): Promise<number | undefined> {
+  const { view } = store;
+  const nowMs = clock.wallMs();
+  for (const { hash, record } of signedCertificates(objects)) {
+    if (record.expiresAtMs < nowMs || credentialIn(view, idOf(hash)) !== undefined) continue;
+    if (!(await recordCredential(store, idOf(hash), record)).ok) return RETRY_MS;
+  }
+  const keys = obsoleteKeys(view, objects, nowMs).slice(0, DELETED_AT_ONCE);
+  if (keys.length === 0) return credentialsIn(view).length > 0 ? SWEEP_INTERVAL_MS : undefined;
+  const compare = keys.map(
+    (key) => ({ target: 'mod', key, is: '=', to: view.get(key)!.modRevision }) as const,
+  );
+  const success = keys.map((key) => ({ type: 'delete', key }) as const);
+  const deleted = await store.transact({ compare, success }, inNameOf({ type: 'leader' }));
+  return deleted.ok ? 0 : RETRY_MS;
+}
+
+/** Repairs what a zone has missed. Zones without users or revoked certificates send nothing. */
+async function synchronize(ports: UpkeepPorts): Promise<number | undefined> {
+  const { view } = ports.store;
+  const zones = mirroringZones(ports);
+  if (zones.length === 0) return undefined;
+  const { users, revoked } = publicationOf(view);
+  const hasOwn = users.length + revoked.length > 0;
+  // Beside its records, a mirror has one key for its digest.
+  const mirrored = zones.filter((zone) => recordsUnder(view, prefixOf(zone)).length > 1);
+  const [missing, ...pulled] = await Promise.all([
+    hasOwn ? announceUsers(ports) : [],
+    ...mirrored.map((zone) => pullUsers(ports, zone)),
+  ]);
+  if (pulled.includes(false) || missing.some((zone) => zones.includes(zone))) return RETRY_MS;
+  return SYNC_INTERVAL_MS;
+}
+
+/** Returns a function that stops the upkeep. */
+export function keepUsers(ports: UpkeepPorts): () => void {
+  const { store, objects, federation } = ports;
+  const isDue = (): boolean =>
+    store.status().role === 'leader' && hasLevelFeature(store.view, 'users');
+  const loopOf = (step: typeof sweep): ReturnType<typeof createReconcileLoop> =>
+    createReconcileLoop(ports, async () => (isDue() ? step(ports) : undefined));
+  const [sweeping, syncing] = [loopOf(sweep), loopOf(synchronize)];
+  const wake = (): void => {
+    if (!isDue()) return;
+    sweeping.wake();
+    syncing.wake();
+  };
+  const stops = [
+    sweeping.stop,
+    syncing.stop,
+    store.onStatus(wake),
+    federation.onZones(wake),
+    watchAlways(store, ownPrefix, prefixEnd(ownPrefix), { events: wake, skipped: wake }),
+    objects.watch(['CertificateSigningRequest', 'Namespace'], ({ kind, object }) => {
+      if (isDue() && (kind !== 'Namespace' || object === undefined)) sweeping.wake();
+    }),
+  ];
+  wake();
+  return () => stops.forEach((stop) => stop());
+}

@@ -1,0 +1,56 @@
+// Exchanges an invitation for the contexts and the credential of a kubeconfig.
+//
+// The credential is a client certificate wherever the peers can be reached directly, because a zone cannot replay it in
+// another zone. The ingress proxy terminates TLS, so a login through the published name gets a token.
+
+import { createClient } from '../client/client.ts';
+import { federationContexts } from '../federation/zone-contexts.ts';
+import type { FederationContexts } from '../federation/zone-contexts.ts';
+import type { KnownZone } from '../federation/zone-choice.ts';
+import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+import { askOnce } from './sign-in-link.ts';
+import type { OpenedLink } from './sign-in-link.ts';
+
+interface LoginStatus {
+  readonly user: string;
+  readonly role: string;
+  readonly namespace: string;
+  readonly token?: string;
+  readonly peers: readonly { readonly name: string; readonly server: string }[];
+  readonly zones: readonly KnownZone[];
+}
+
+export const roleText = ({ role, namespace }: Pick<LoginStatus, 'role' | 'namespace'>): string =>
+  `the role ${role} in ${namespace === '' ? 'the whole cluster' : `namespace ${namespace}`}`;
+
+export async function redeemInvitation(
+  { entry, authority }: OpenedLink,
+  invitation: string,
+  note: (sentence: string) => void,
+): Promise<FederationContexts & { readonly who: string }> {
+  const redeem = async (spec: object): Promise<LoginStatus> => {
+    const body = { apiVersion: 'skein.dev/v1', kind: 'Login', spec };
+    const request = { method: 'POST', path: '/apis/skein.dev/v1/logins', body };
+    return (await askOnce<{ status: LoginStatus }>({ ...entry, token: invitation }, request))
+      .status;
+  };
+  const offer = await redeem({ dryRun: true });
+  const who = `${offer.user}, with ${roleText(offer)}`;
+  const base = { ...entry, namespace: offer.namespace || 'default' };
+  const peers = offer.peers.map((peer): PeerAccess => ({ ...base, ...peer, authority }));
+  // The link's address has just worked, and may differ from the peer's own behind NAT.
+  const first = entry.authority === undefined ? peers[0]! : { ...peers[0]!, server: entry.server };
+  const isDirect = await askOnce(first, { path: '/version' }).then(Boolean, () => false);
+  if (!isDirect) {
+    const current = { ...base, token: (await redeem({})).token! };
+    return { who, current, contexts: [current] };
+  }
+  const { createLoginCertificate } = await import('../../actors/index.ts');
+  const keys = await createLoginCertificate(offer.user);
+  await redeem({ certificate: keys.certificate });
+  const current = { ...first, ...keys };
+  if (offer.zones.length < 2) return { who, current, contexts: [current, ...peers.slice(1)] };
+  const client = createClient({ peers: [current], mayMoveOn: false, note });
+  const zones = federationContexts(client, offer.zones, undefined, note).finally(client.close);
+  return { who, ...(await zones) };
+}
