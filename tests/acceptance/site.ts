@@ -21,6 +21,8 @@ export const addressOf = (index: number): string => `192.0.2.${11 + index}`;
 const IMAGE_HOSTS = ['registry-1.docker.io', 'registry.k8s.io'];
 /** The public name of the tutorials' application. It resolves to the first machine. */
 export const SITE_NAME = 'shop.example.org';
+/** A second name of the first machine, which the ACME server resolves too. */
+export const DASHBOARD_NAME = 'skein.example.org';
 export const ACME_DIRECTORY = `https://${LAPTOP}:14000/dir`;
 
 /** For a script with a mount namespace of its own, in the laptop's home directory. */
@@ -200,7 +202,7 @@ function createServers(
   };
   writeFileSync(at('registry.json'), JSON.stringify(registry));
   writeFileSync(at('pebble.json'), JSON.stringify({ pebble }));
-  writeFileSync(at('hosts'), `${addressOf(0)} ${SITE_NAME}\n`);
+  writeFileSync(at('hosts'), `${addressOf(0)} ${SITE_NAME} ${DASHBOARD_NAME}\n`);
   writeFileSync(at('resolv.conf'), `nameserver ${LAPTOP}\n`);
   const acme = `cd ${home}; ${USE_LAPTOP_RESOLVER}; mount --bind hosts /etc/hosts
     exec env PEBBLE_VA_NOSLEEP=1 pebble -config ${at('pebble.json')}`;

@@ -14,7 +14,7 @@ import { Geese } from './marks.tsx';
 import { NowPage } from './now.tsx';
 import { ObjectPage } from './object.tsx';
 import { Heading, Words } from './parts.tsx';
-import { invitedNamespace, isLocal, keepToken, token } from './session.ts';
+import { credential, invitedNamespace, isLocal, keepToken, token } from './session.ts';
 import { SignIn } from './sign-in.tsx';
 import { WorkloadPage } from './workload.tsx';
 import { WorkloadsPage } from './workloads.tsx';
@@ -119,7 +119,7 @@ type Entry = 'asking' | 'unknown' | { readonly cluster: Cluster } | { readonly t
 
 export function App(): VNode {
   const [entry, setEntry] = useState<Entry>('asking');
-  const given = token.value;
+  const given = credential.value;
   useEffect(() => {
     const left = new AbortController();
     findPerson(invitedNamespace()).then(

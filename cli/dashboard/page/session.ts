@@ -1,7 +1,7 @@
 // The user's credentials: a login that all tabs share, a pasted token that only this tab stores, or the browser's
 // client certificate. None is a cookie, so no other site or port can make the browser send one.
 
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 
 const TOKEN_KEY = 'skein-token';
 const LOGIN_KEY = 'skein-login';
@@ -36,6 +36,12 @@ if (SIGN_IN_LINK.test(location.hash)) history.replaceState(null, '', `${location
 
 /** The bearer token. Empty if there is none, in which case the browser may have a client certificate. */
 export const token = signal(invitation.value === '' ? storedToken() : '');
+
+/** Like `token`, but unchanged when an ID token is refreshed, so that the page keeps its state. */
+export const credential = computed(() => {
+  const { token: stored, issuer } = storedLogin();
+  return token.value === stored ? (issuer ?? stored) : token.value;
+});
 
 /** Why the last credential or sign-in was refused. */
 export const refusal = signal('');
