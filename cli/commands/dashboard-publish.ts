@@ -4,6 +4,7 @@ import type { Client } from '../client/client.ts';
 import type { ApiObject } from '../client/watch.ts';
 import type { Command } from '../shell/command.ts';
 import { isNotFound, refused, wrongUsage } from '../shell/failure.ts';
+import { askAccess } from '../users/access-resources.ts';
 
 const NAME = 'dashboard publish';
 /** Peers read the published name from the Ingress of this name: `actors/objects/users/published-host.ts`. */
@@ -15,11 +16,12 @@ const ACME_SERVER = 'acme.skein.dev/server';
 const ACME_TERMS = 'acme.skein.dev/terms';
 const HOST_NAME = /^(?=.{1,253}$)([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z]([a-z0-9-]*[a-z0-9])?$/;
 
+/** The zone gives this Service the peers' APIs as its endpoints. */
 const SERVICE = {
   apiVersion: 'v1',
   kind: 'Service',
   metadata,
-  spec: { type: 'ExternalName', externalName: 'kubernetes.default.svc.cluster.local' },
+  spec: { ports: [{ name: 'https', port: 443 }] },
 };
 
 function ingressFor(host: string, secretName: string): object {
@@ -86,6 +88,8 @@ export const dashboardPublishCommand: Command = {
     if (!HOST_NAME.test(host) || more.length > 0)
       throw wrongUsage('Specify one DNS name, such as skein.example.org.', NAME);
     const { client } = await session();
+    // An earlier release would leave the Service without endpoints.
+    await askAccess(client, { path: 'users' });
     const found = await client.json<ApiObject>({ path: CLASS_PATH }).catch((error: unknown) => {
       throw isNotFound(error) ? refused('The IngressClass skein is missing: create it.') : error;
     });

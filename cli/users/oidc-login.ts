@@ -32,7 +32,7 @@ type Provider = Pick<OidcSession, 'entry' | 'issuer'>;
 const takeStep = <T>({ entry, issuer }: Provider, step: object): Promise<T> =>
   askOnce<T>(entry, { method: 'POST', path: SIGN_IN_PATH, body: { issuer, ...step } });
 
-async function obtainTokens<T extends Provider>(before: T, step: object): Promise<OidcSession> {
+async function obtainTokens(before: Provider, step: object): Promise<OidcSession> {
   const { expiresInMs, ...tokens } = await takeStep<Tokens>(before, step);
   return { ...before, ...tokens, expiresAtMs: Date.now() + expiresInMs };
 }
@@ -88,7 +88,7 @@ function readSession(path: string): OidcSession {
 async function lock(path: string): Promise<void> {
   for (;;) {
     try {
-      return void mkdirSync(path);
+      return mkdirSync(path);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
     }

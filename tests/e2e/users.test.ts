@@ -129,7 +129,7 @@ describe('access for people', function () {
     const refused = await as('anna', 'get nodes --context office');
     assert.match(refused.err, /this login of anna has ended/);
     await Promise.all(watches.map(({ ended }) => ended));
-    await page.getByRole('heading', { name: 'Sign in' }).waitFor();
+    await page.getByRole('alert').getByText('This login of anna has ended').waitFor();
     await page.goto(outOf(invited));
     await page.getByRole('heading', { name: 'This link does not work' }).waitFor();
     await page.context().close();
@@ -316,6 +316,17 @@ describe('access for people', function () {
       await assert.rejects(use({ exp: 86_400 }), /expired on 1970-01-02T00:00:00Z: sign in again/);
       await admin('user oidc --remove');
       await assert.rejects(use(), /Unauthorized/);
+    });
+  });
+
+  describe('when the zone that invited a user is down', () => {
+    it('continues in the other zone', async () => {
+      outOf(await as('dora', `login ${await admin('user invite dora --role admin')}`));
+      await peers.stop('ada');
+      const { out, err } = await as('dora', 'get nodes');
+      assert.match(err, /asking zone office instead/);
+      assert.match(out, /^bob /m);
+      outOf(await kubectl('dora', '--context office create namespace rescue'));
     });
   });
 });

@@ -23,8 +23,7 @@ export interface SignInPorts {
   readonly oidc: OidcAuthenticators | undefined;
 }
 
-async function takeStep({ oidc }: SignInPorts, request: ApiRequest): Promise<ApiResponse> {
-  const body = (await request.readBody?.()) ?? request.body;
+async function takeStep({ oidc }: SignInPorts, body: Uint8Array): Promise<ApiResponse> {
   const step = signInStep.safeParse(decodeObject(body, 'application/json')).data;
   if (step === undefined) throw badRequest('the body is not a step of a sign-in');
   const authenticator = oidc?.all().get(step.issuer);
@@ -46,8 +45,10 @@ export function createSignIn(ports: SignInPorts): (request: ApiRequest) => Promi
     if (request.method !== 'POST') throw methodNotAllowed();
     if (!(Number(request.headers['content-length']) <= BODY_LIMIT_BYTES))
       throw badRequest(`a sign-in needs a Content-Length of at most ${BODY_LIMIT_BYTES} bytes`);
+    // A slow sender must not hold one of the few slots.
+    const body = (await request.readBody?.()) ?? request.body;
     if (running >= CONCURRENCY_LIMIT) throw tooManyRequests('too many sign-ins at once: try again');
     running++;
-    return takeStep(ports, request).finally(() => running--);
+    return takeStep(ports, body).finally(() => running--);
   };
 }

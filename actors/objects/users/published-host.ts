@@ -4,8 +4,11 @@ import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import { storeKey } from '../store/object-keys.ts';
 
+/** The Ingress and its Service. Unlike the Service `kubernetes`, they are out of reach for the users of `default`. */
+export const DASHBOARD = { namespace: 'kube-system', name: 'skein-dashboard' } as const;
+
 /** The Ingress is the only record of the name, so deleting it withdraws the name everywhere. */
-const INGRESS = storeKey({ kind: 'Ingress', namespace: 'kube-system', name: 'skein-dashboard' });
+const INGRESS = storeKey({ kind: 'Ingress', ...DASHBOARD });
 
 export function publishedHost(view: Pick<StoreView, 'get'>): string | undefined {
   const kv = view.get(INGRESS);

@@ -78,15 +78,17 @@ export const userIn = (view: Records, name: string, zone = ''): UserRecord | und
 export const credentialIn = (view: Records, id: string, zone = ''): CredentialRecord | undefined =>
   parsed(view.get(credentialKey(id, zone))) as CredentialRecord | undefined;
 
-const entriesUnder = <T>(view: Records, prefix: string): readonly (readonly [string, T])[] =>
+type Entries<T> = readonly (readonly [string, T])[];
+
+const entriesUnder = <T>(view: Records, prefix: string): Entries<T> =>
   recordsUnder(view, prefix).map((kv) => [kv.key.slice(prefix.length), parsed(kv) as T]);
 
 /** By name. */
-export const usersIn = (view: Records, zone = ''): readonly (readonly [string, UserRecord])[] =>
+export const usersIn = (view: Records, zone = ''): Entries<UserRecord> =>
   entriesUnder(view, userKey('', zone));
 
 /** By id. */
-export const credentialsIn = (view: Records): readonly (readonly [string, CredentialRecord])[] =>
+export const credentialsIn = (view: Records): Entries<CredentialRecord> =>
   entriesUnder(view, credentialKey(''));
 
 /** The other zones of the federation. */

@@ -91,7 +91,8 @@ async function invite(ports: UserPorts, request: ExtraRequest): Reply {
   const spec = parseSpec(invitationSpec, request);
   if (!spec.ok) return spec;
   const { ttlSeconds = DEFAULT_TTL_SECONDS, user: name = loginOf(request.user)?.name } = spec.value;
-  if (name === undefined) return refuse('invalid', 'spec.user: name the user to invite');
+  if (name === undefined)
+    return refuse('invalid', `name the user to invite: ${request.user.name} has no login to share`);
   const zone = zoneOfUser(request.user);
   if (spec.value.user === undefined && zone !== '')
     return refuse('invalid', `${name} was invited in zone ${zone}: ask that zone for the link`);

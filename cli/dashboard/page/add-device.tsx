@@ -8,6 +8,8 @@ import { Command } from './parts.tsx';
 import { isInvited } from './session.ts';
 
 const LINK_TTL_MINUTES = 10;
+/** The dialog is inside the header, whose text does not wrap. */
+const DIALOG_STYLE = { whiteSpace: 'normal', width: 'min(32rem, 90vw)' };
 
 function QrCode({ text }: { text: string }): VNode {
   const { data, size } = encode(text, { border: 3 });
@@ -32,7 +34,7 @@ function LinkDialog({ onClose }: { onClose: () => void }): VNode {
     );
   }, []);
   return (
-    <dialog ref={dialog} onClose={onClose} aria-labelledby="add-device">
+    <dialog style={DIALOG_STYLE} ref={dialog} onClose={onClose} aria-labelledby="add-device">
       <h2 id="add-device">Add a device</h2>
       {failure !== undefined && <p role="alert">{failure}</p>}
       {link !== undefined && (
@@ -45,7 +47,7 @@ function LinkDialog({ onClose }: { onClose: () => void }): VNode {
           <Command line={`skein login ${link}`} />
         </>
       )}
-      <p>
+      <p style={{ marginTop: '1rem' }}>
         <button type="button" onClick={() => dialog.current?.close()}>
           Close
         </button>

@@ -87,7 +87,7 @@ function Frame({ cluster }: { cluster: Cluster }): VNode {
           })}
         </nav>
         <p class="person">
-          <span title={name}>{name.replace(/^system:serviceaccount:[^:]+:/, '')}</span>
+          <span title={name}>{name.replace(/^(system:serviceaccount:[^:]+|user):/, '')}</span>
           <AddDevice />
           {!isLocal && token.value !== '' && (
             <button type="button" onClick={() => keepToken('')}>

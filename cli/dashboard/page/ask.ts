@@ -45,8 +45,8 @@ async function send(path: string, request: ApiRequest): Promise<Response> {
   request.onMissing?.([...warnings].map(([, text = '']) => text));
   if (response.ok) return response;
   const errorBody = (await response.json().catch(() => ({}))) as { readonly message?: string };
-  if (response.status === 401 && 'authorization' in headers)
-    refusal.value = errorBody.message?.replace(/^Unauthorized$/, '') ?? '';
+  if (response.status === 401 && 'authorization' in headers && errorBody.message !== undefined)
+    refusal.value = errorBody.message.replace(/^Unauthorized$/, '');
   throw new Refused(
     response.status,
     errorBody.message ?? `${response.status} ${response.statusText}`,

@@ -109,6 +109,7 @@ export async function acceptInvitation(dryRun: boolean): Promise<InvitedUser> {
 
 /** Continues without the invitation, with this browser's earlier login if there is one. */
 export function dropInvitation(): void {
+  refusal.value = '';
   invitation.value = '';
   token.value = storedToken();
 }

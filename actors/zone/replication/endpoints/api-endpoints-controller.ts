@@ -1,11 +1,12 @@
-// Keeps the Service `kubernetes`, by which containers reach the API, with every live peer as its endpoint.
+// Keeps the Service `kubernetes`, by which containers reach the API, with every live peer as its endpoint. The
+// Service of a published dashboard gets the same endpoints.
 
 import type { Node, Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Endpoint } from 'kubernetes-types/discovery/v1.d.ts';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN, workKey } from '../../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { API_SERVICE } from '../../../objects/routing/cluster-addresses.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { isIpv4 } from '../../../values/ip-addresses.ts';
@@ -13,6 +14,7 @@ import { familyOf } from '../../../objects/routing/range-rules.ts';
 import { apiAddressOf, networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { SERVICE_LABEL } from '../../../objects/routing/service-slices.ts';
+import { DASHBOARD } from '../../../objects/users/published-host.ts';
 import { contentPlan } from '../access/namespace-content.ts';
 import type { Backend } from './endpoint.ts';
 import type { IsNameKnown } from './endpoints-controller.ts';
@@ -22,6 +24,8 @@ import { serviceAsOwner, slicesOf, slicingPlan } from './endpoints-controller.ts
 const PEERS_LIMIT = 100;
 
 const PORT_NAME = 'https';
+const KEY = workKey(API_SERVICE.namespace, API_SERVICE.name);
+const KEYS = [KEY, workKey(DASHBOARD.namespace, DASHBOARD.name)];
 
 const serviceAt = (clusterIP: string): Service => ({
   metadata: {
@@ -64,14 +68,22 @@ function apiOf({ metadata, status }: Readonly<Node>): readonly Backend[] {
 
 function reconcileApiEndpoints(
   view: ObjectView,
+  key: string,
   moment: Moment,
   records: Pick<StoreView, 'get'>,
   isNameKnown: IsNameKnown,
   isAlwaysThere: boolean,
 ): Plan {
-  const nodes = view.list('Node');
-  const { namespace, name } = API_SERVICE;
+  const { namespace, name } = parseWorkKey(key);
   const known = view.get('Service', namespace, name);
+  // The slices of a Service that has a selector, or is being deleted, belong to the EndpointSlice controller.
+  const isOurs =
+    !!known &&
+    !known.metadata?.deletionTimestamp &&
+    !known.spec?.selector &&
+    !known.spec?.externalName;
+  if (key !== KEY && !isOurs) return NO_PLAN;
+  const nodes = view.list('Node');
   if (known === undefined) {
     if (!isAlwaysThere && !nodes.some(hasEngine)) return NO_PLAN;
     const service = serviceAt(apiAddressOf(networkOf(records)));
@@ -81,8 +93,6 @@ function reconcileApiEndpoints(
   const slices = slicesOf(view, namespace, name);
   return slicingPlan(serviceAsOwner(known, slices, isNameKnown), slices, backends, moment);
 }
-
-const KEY = workKey(API_SERVICE.namespace, API_SERVICE.name);
 
 /**
  * `isAlwaysThere` maintains the Service even if no container needs it, for clients that expect it of every API server.
@@ -96,13 +106,13 @@ export const apiEndpointsController = (
   writes: { Service: ['create'], EndpointSlice: ['create', 'update', 'delete'] },
   kinds: ['Node', 'Namespace', 'Service', 'EndpointSlice'],
   keysOf: ({ kind, key, object, previous }) => {
-    if (kind === 'Node') return [KEY];
+    if (kind === 'Node') return KEYS;
     if (kind === 'Namespace') return key.name === API_SERVICE.namespace ? [KEY] : [];
     const metadata = (object ?? previous)?.metadata;
     const name = kind === 'Service' ? key.name : metadata?.labels?.[SERVICE_LABEL];
-    return isApiService({ name: name ?? '', namespace: key.namespace }) ? [KEY] : [];
+    return KEYS.filter((one) => one === workKey(key.namespace, name));
   },
-  allKeys: () => [KEY],
-  reconcile: (view, _key, moment) =>
-    reconcileApiEndpoints(view, moment, records, isNameKnown, isAlwaysThere),
+  allKeys: () => KEYS,
+  reconcile: (view, key, moment) =>
+    reconcileApiEndpoints(view, key, moment, records, isNameKnown, isAlwaysThere),
 });

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ApiRequest } from '../../../../actors/api/request/api-request.ts';
 import { DAY_MS, recordsUnder, usersRoot } from '../../../../actors/objects/users/records.ts';
+import { clusterIdentityOf } from '../../../../actors/peer/health/alerts.ts';
 import { ADMIN_TOKEN as ADMIN } from '../../api/api-fixture.ts';
 import { until } from '../../../until.ts';
 import { SKEIN, startUserZones } from './user-zones.ts';
@@ -39,7 +40,7 @@ describe('invited users', () => {
     assert.equal(await codeOf(link, podsOf('shop')), 401);
     assert.equal((await redeem(link, { dryRun: true })).status['token'], undefined);
     const both = await Promise.all([redeem(link), redeem(link)]);
-    assert.deepEqual(both.map(({ code }) => code).sort(), [201, 401]);
+    assert.deepEqual(new Set(both.map(({ code }) => code)), new Set([201, 401]));
     assert.match((await redeem(link)).message, /already used/);
     const token = String(both.find(({ code }) => code === 201)!.status['token']);
     assert.equal((await redeem(token)).code, 401);
@@ -256,6 +257,37 @@ describe('invited users', () => {
     const revision = office.store.view.revision();
     await zones.clock.advance(180_000);
     assert.equal(office.store.view.revision(), revision);
+  });
+
+  it('get links, as alerts do, under the published name, which refuses cross-site requests', async () => {
+    const mesh = { self: 'a', member: () => ({ facts: { api: 'https://paris:6443' } }) };
+    const inAlerts = (): string =>
+      clusterIdentityOf({ store: paris.store, mesh } as never).dashboard;
+    assert.equal(inAlerts(), 'https://paris:6443/ui/');
+    await paris.call(ADMIN, 'POST', '/api/v1/namespaces', { metadata: { name: 'kube-system' } });
+    await paris.call(ADMIN, 'POST', '/apis/networking.k8s.io/v1/namespaces/kube-system/ingresses', {
+      metadata: { name: 'skein-dashboard' },
+      spec: { rules: [{ host: 'skein.example.org' }] },
+    });
+    assert.equal(inAlerts(), 'https://skein.example.org/ui/');
+    const { status } = await tryInvite(ADMIN, ANNA);
+    assert.match(String(status['link']), /^https:\/\/skein\.example\.org\/ui\/#invite=[^,]+$/);
+    const headers = {
+      host: 'skein.example.org',
+      'x-forwarded-for': '192.0.2.1',
+      'sec-fetch-site': 'cross-site',
+    };
+    for (const path of ['/version', '/sign-in']) assert.equal(await codeOf({ headers }, path), 403);
+  });
+
+  it("leave ServiceAccounts' tokens as they are, but for a message about their expiry", async () => {
+    const accounts = '/api/v1/namespaces/shop/serviceaccounts';
+    await paris.call(ADMIN, 'POST', accounts, { metadata: { name: 'robot' } });
+    const { status } = await paris.call(ADMIN, 'POST', `${accounts}/robot/token`, {});
+    assert.equal(await codeOf(String(status['token']), '/api'), 200);
+    await zones.clock.advance(2 * 3_600_000);
+    const { message } = await paris.call(String(status['token']), 'GET', '/api');
+    assert.match(message, /^the token expired on 2026-11-22T13:00:00Z: .*`skein create token`/);
   });
 
   it('need format level 3, below which API tokens work as before and store nothing', async () => {

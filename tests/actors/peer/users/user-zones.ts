@@ -15,7 +15,13 @@ import { raiseLevel } from '../../../../consensus/index.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { createTiedZones } from '../../../mesh/federation/memory-federation.ts';
 import type { TiedZones } from '../../../mesh/federation/memory-federation.ts';
-import { ADMIN_TOKEN, createFixture, createTestClock, request } from '../../api/api-fixture.ts';
+import {
+  ADMIN_TOKEN,
+  createFixture,
+  createTestClock,
+  request,
+  testTokens,
+} from '../../api/api-fixture.ts';
 import type { Fixture, TestClock } from '../../api/api-fixture.ts';
 
 export const SKEIN = '/apis/skein.dev/v1';
@@ -78,6 +84,7 @@ async function startZone(
     ...options,
     ...userAuthentication(peer),
     clock,
+    accountTokens: testTokens(clock.wallMs),
     extras: [...usersFeature.start!(peer).resources!, tokens],
     reviewToken: async (token: string) => {
       const read = readBearerToken(token, () => true, clock.wallMs());

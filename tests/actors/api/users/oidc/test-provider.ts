@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { importJWK, SignJWT } from 'jose';
 import type { JWK } from 'jose';
-import Provider from 'oidc-provider';
+import OpenIdProvider from 'oidc-provider';
 import type { JwtAuthenticator } from '../../../../../actors/api/users/oidc/configuration.ts';
 import { callExternal } from '../../../../../runtime/index.ts';
 import { createAuthority } from '../../certificates.ts';
@@ -30,7 +30,11 @@ export interface TestProvider {
 }
 
 /** The provider's own pages load fonts from the internet, so this one replaces them. */
-async function interact(provider: Provider, request: IncomingMessage, response: ServerResponse) {
+async function interact(
+  provider: OpenIdProvider,
+  request: IncomingMessage,
+  response: ServerResponse,
+) {
   const { params } = await provider.interactionDetails(request, response);
   if (request.method === 'GET') {
     response.setHeader('content-type', 'text/html');
@@ -83,7 +87,7 @@ export async function startProvider(
   const rotateKey = (): void => {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 });
     jwk = { ...(privateKey.export({ format: 'jwk' }) as JWK), kid: `key-${++generation}` };
-    const provider = new Provider(url, {
+    const provider = new OpenIdProvider(url, {
       clients: [
         {
           client_id: CLIENT,
@@ -98,7 +102,11 @@ export async function startProvider(
       conformIdTokenClaims: false,
       features: { devInteractions: { enabled: false } },
       ttl: {
-        ...{ AccessToken: 600, Grant: 600, Interaction: 600, RefreshToken: 600, Session: 600 },
+        AccessToken: 600,
+        Grant: 600,
+        Interaction: 600,
+        RefreshToken: 600,
+        Session: 600,
         IdToken: idTokenSeconds,
       },
       findAccount: (_context, sub) => {
