@@ -125,6 +125,7 @@ async function compose(
     options,
     ports,
     parts,
+    authorization,
     node,
     access,
     streams,

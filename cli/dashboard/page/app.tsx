@@ -8,6 +8,7 @@ import { parseRoute } from '../route.ts';
 import type { Cluster } from './cluster.ts';
 import { findPerson, openCluster } from './cluster.ts';
 import { ActionBar } from './actions.tsx';
+import { AddDevice } from './add-device.tsx';
 import { Keys } from './keys.tsx';
 import { LogsPage } from './logs.tsx';
 import { Geese } from './marks.tsx';
@@ -16,7 +17,7 @@ import { NowPage } from './now.tsx';
 import { ObjectPage } from './object.tsx';
 import { onDemand } from './on-demand.tsx';
 import { Heading, Words } from './parts.tsx';
-import { isLocal, keepToken, token } from './session.ts';
+import { credential, invitedNamespace, isLocal, keepToken, token } from './session.ts';
 import { SignIn } from './sign-in.tsx';
 import { WorkloadPage } from './workload.tsx';
 import { WorkloadsPage } from './workloads.tsx';
@@ -88,7 +89,8 @@ function Frame({ cluster }: { cluster: Cluster }): VNode {
         </a>
         <Navigation route={route.value} hasMachines={cluster.machines.value.length > 0} />
         <p class="person">
-          <span title={name}>{name.replace(/^system:serviceaccount:[^:]+:/, '')}</span>
+          <span title={name}>{name.replace(/^(system:serviceaccount:[^:]+|user):/, '')}</span>
+          <AddDevice />
           {!isLocal && token.value !== '' && (
             <button type="button" onClick={() => keepToken('')}>
               Sign out
@@ -119,10 +121,10 @@ type Entry = 'asking' | 'unknown' | { readonly cluster: Cluster } | { readonly t
 
 export function App(): VNode {
   const [entry, setEntry] = useState<Entry>('asking');
-  const given = token.value;
+  const given = credential.value;
   useEffect(() => {
     const left = new AbortController();
-    findPerson('').then(
+    findPerson(invitedNamespace()).then(
       (person) => {
         if (left.signal.aborted) return;
         if (person === undefined) setEntry('unknown');
