@@ -87,9 +87,13 @@ const ROUTES = /^(Ingress|Gateway|\w+Route|URL)$/;
 const isPublic = ({ subject, affects }: FindingStatus): boolean =>
   [subject, ...affects].some(({ kind }) => ROUTES.test(kind));
 
+/** Without a quorum no remedy can be applied, and the other findings may be outdated. */
+const blocksRemedies = ({ rule }: FindingStatus): boolean => rule === 'quorum';
+
 /** Orders findings by what users lose: by impact, then those that reach visitors, then the newest. */
 export const compareFindings = (a: FindingStatus, b: FindingStatus): number =>
   IMPACTS.indexOf(a.impact) - IMPACTS.indexOf(b.impact) ||
+  Number(blocksRemedies(b)) - Number(blocksRemedies(a)) ||
   Number(isPublic(b)) - Number(isPublic(a)) ||
   (b.since ?? '').localeCompare(a.since ?? '');
 

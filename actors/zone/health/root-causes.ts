@@ -70,8 +70,14 @@ export function createCauseFinder(seen: Observations, scope: Scope): CauseFinder
 
   return {
     symptomsOf: cached,
-    chainsOf: (symptoms) =>
-      symptoms.flatMap((symptom) => [chainOf(symptom)]).filter((chain) => chain !== undefined),
+    chainsOf: (symptoms) => {
+      const chains = symptoms.map(chainOf).filter((chain) => chain !== undefined);
+      // What is down by its own fault is not also a consequence of another.
+      const down = chains.flatMap(([first, ...rest]) =>
+        rest.length === 0 && first!.impact === 'outage' ? [idOf(first!)] : [],
+      );
+      return chains.filter((chain) => chain.length === 1 || !down.includes(idOf(chain[0]!)));
+    },
   };
 }
 

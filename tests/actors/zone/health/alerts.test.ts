@@ -211,11 +211,15 @@ describe('alerts', () => {
     await cluster.create('Pod', {
       metadata: { name: 'shop', namespace: 'default', uid: 'shop' },
       spec: { nodeName: 'one', containers: [{ name: 'main' }] },
+    });
+    await cluster.run(10 * SECOND);
+    await cluster.change('Pod', 'shop', (old) => ({
+      ...old,
       status: {
         phase: 'Running',
         containerStatuses: [{ ...main, lastState: { terminated: ended } }],
       },
-    });
+    }));
     await cluster.until('it is told', () => heard.length > 0, 2 * MINUTE);
     assert.equal(heard[0]!.title, '[office] Pod default/shop keeps crashing on one');
     assert.match(

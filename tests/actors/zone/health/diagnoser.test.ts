@@ -16,6 +16,7 @@ const MINUTE = 60_000;
 async function openZone(seed: number) {
   const isBroken = ({ metadata }: Pod): boolean => metadata!.name!.startsWith('broken');
   const cluster = await createCluster(seed, ['one', 'two', 'three'], { isBroken });
+  await cluster.create('Namespace', { metadata: { name: 'default' } });
   const diagnose = async (query: Partial<DiagnosisQuery> = {}) => {
     const { store, objects, simulated } = cluster.eye();
     let found: Awaited<ReturnType<typeof diagnoseObjects>> | undefined;
@@ -91,12 +92,13 @@ describe('the diagnoser', () => {
       { ...check, check: 'answers', sentence: 'three is dead' },
       { ...check, check: 'margin', sentence: 'no margin' },
       { ...check, check: 'clocks', peers: ['one'], sentence: 'one is late' },
+      { ...check, check: 'quorum', sentence: 'no quorum' },
     ]).map(({ status }) => status);
     assert.deepEqual(
       listed.map(({ rule }) => rule),
-      ['no-room', 'machine-lost', 'no-room', 'clocks'],
+      ['quorum', 'no-room', 'machine-lost', 'no-room', 'clocks'],
     );
-    assert.equal(listed[1]!.affects.at(-1)!.text, 'No margin');
+    assert.equal(listed[2]!.affects.at(-1)!.text, 'No margin');
   });
 
   it('tells of a starting pod only if asked about it, and of a pod that stays unready in any case', async () => {
