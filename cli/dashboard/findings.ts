@@ -44,9 +44,8 @@ export interface Finding extends FindingStatus {
   readonly health: (typeof HEALTH)[keyof typeof HEALTH];
 }
 
-/** The health for each impact, the worst first. */
+/** The health for each impact. */
 const HEALTH = { outage: 'fault', degraded: 'attention', risk: 'attention', note: 'note' } as const;
-const IMPACTS: readonly string[] = Object.keys(HEALTH);
 
 /**
  * Removes a request that leaves the API. Another zone may suggest requests only within the finding's namespace, because
@@ -59,25 +58,19 @@ function checkedRemedy(remedy: Remedy, onlyIn: string | undefined): Remedy {
   return onlyIn === undefined || (onlyIn !== '' && permission.namespace === onlyIn) ? remedy : rest;
 }
 
-/**
- * The findings, the worst first. A list that covers several zones has each zone's findings in turn, and can repeat one.
- * `here` is the zone that serves the page.
- */
-export function findingsOf(served: readonly ServedFinding[], here?: string): readonly Finding[] {
-  const isRemote = (one: ServedFinding): boolean => (zoneOf(one) ?? here) !== here;
-  const rank = (one: ServedFinding): number =>
-    2 * IMPACTS.indexOf(one.status.impact) + Number(isRemote(one));
-  const findings = new Map<string, Finding>();
-  for (const one of served.toSorted((a, b) => rank(a) - rank(b))) {
+/** The findings in the server's order, the worst first. `here` is the zone that serves the page. */
+export const findingsOf = (served: readonly ServedFinding[], here?: string): readonly Finding[] =>
+  served.map((one) => {
     const { name, namespace = '' } = one.metadata;
-    const id = `${namespace}/${name}`;
-    if (findings.has(id)) continue;
-    const onlyIn = isRemote(one) ? namespace : undefined;
-    const remedies = one.status.remedies.map((remedy) => checkedRemedy(remedy, onlyIn));
-    findings.set(id, { ...one.status, id, health: HEALTH[one.status.impact], remedies });
-  }
-  return [...findings.values()];
-}
+    const zone = zoneOf(one) ?? here;
+    const onlyIn = zone === here ? undefined : namespace;
+    return {
+      ...one.status,
+      id: `${zone}/${name}/${one.status.rule}`,
+      health: HEALTH[one.status.impact],
+      remedies: one.status.remedies.map((remedy) => checkedRemedy(remedy, onlyIn)),
+    };
+  });
 
 const idsOf = ({ subject, affects }: Finding): readonly string[] => [subject, ...affects].map(idOf);
 

@@ -64,7 +64,14 @@ export function problemOf(symptom: Symptom, causes: readonly Subject[] = []): Al
   const { kind, namespace, name, rule, severity = 'warning', title, why, machines } = symptom;
   const [remedy] = symptom.remedies;
   return {
-    ...{ kind, namespace, name, rule, severity, title, why, machines },
+    kind,
+    namespace,
+    name,
+    rule,
+    severity,
+    title,
+    why,
+    machines,
     remedy: remedy && remedyText(remedy),
     ...(causes.length > 0 && { because: [...new Set(causes.map(idOf))] }),
   };

@@ -25,9 +25,7 @@ function routeAt(url: URL, { routes }: Observations): HttpRoute | undefined {
     url.hostname,
     ...labels.slice(1).map((_, at) => `**.${labels.slice(at + 1).join('.')}`),
   ];
-  const ports = [
-    ...table.doors.filter(({ shown }) => shown === portOf(url)).map(({ port }) => port),
-  ];
+  const ports = table.doors.filter(({ shown }) => shown === portOf(url)).map(({ port }) => port);
   // A route that is missing at the HTTPS port is explained by its certificate.
   for (const port of [...ports, ...(portOf(url) === 443 ? [80] : [])]) {
     const host = names.find((name) =>

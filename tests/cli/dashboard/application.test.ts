@@ -3,7 +3,6 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
-import type { Routing } from '../../../cli/dashboard/application/addresses.ts';
 import { addressesOf, servicesOf } from '../../../cli/dashboard/application/addresses.ts';
 import {
   FORMATS,
@@ -15,6 +14,7 @@ import {
 import { mountsOf } from '../../../cli/dashboard/application/configuration.ts';
 import { revisionsOf } from '../../../cli/dashboard/application/revisions.ts';
 import type { Controller, Pod } from '../../../cli/dashboard/objects.ts';
+import type { Routing } from '../../../cli/dashboard/urls.ts';
 import type { Workload } from '../../../cli/dashboard/workloads.ts';
 import { workloadsOf } from '../../../cli/dashboard/workloads.ts';
 
@@ -45,6 +45,7 @@ describe('the addresses of an application', () => {
       http: { paths: [{ path, pathType: 'Prefix', backend: { service: { name } } }] },
     });
     const ingress: Ingress = {
+      metadata,
       spec: {
         tls: [{ hosts: ['*.shop.test'] }],
         defaultBackend: { service: { name: 'web' } },

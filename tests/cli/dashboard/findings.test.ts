@@ -83,16 +83,9 @@ describe('the findings on the dashboard', () => {
     );
   });
 
-  it('merge the lists of several zones, the worst first, and prefer the copy of this zone', () => {
-    const served = [
-      inZone('aws', finding(WEB, 'web in aws', { impact: 'degraded' })),
-      inZone('office', finding(MACHINE, 'b is lost')),
-      inZone('office', finding(WEB, 'web in office', { impact: 'degraded' })),
-    ];
-    deepEqual(
-      findingsOf(served, 'office').map(({ title }) => title),
-      ['b is lost', 'web in office'],
-    );
+  it('tell apart the machines of the same name in two zones', () => {
+    const served = ['aws', 'office'].map((zone) => inZone(zone, finding(MACHINE, 'b is lost')));
+    equal(new Set(findingsOf(served, 'office').map(({ id }) => id)).size, 2);
   });
 
   it("keep only requests to the API, and from another zone only those within the finding's namespace", () => {

@@ -292,18 +292,16 @@ const failedCondition = (
       status === 'False' && ['Accepted', 'ResolvedRefs', 'Programmed'].includes(type),
   );
 
+interface GatewayStatus {
+  readonly conditions?: readonly GatewayCondition[];
+  readonly listeners?: readonly { readonly conditions?: readonly GatewayCondition[] }[];
+}
+
 export function gatewayProblems(gateway: Gateway, { view }: Observations): readonly Problem[] {
   const subject = subjectOf('Gateway', gateway);
   const { gatewayClassName } = gateway.spec;
-  const status = gateway.status as
-    | {
-        readonly conditions?: readonly GatewayCondition[];
-        readonly listeners?: readonly { readonly conditions?: readonly GatewayCondition[] }[];
-      }
-    | undefined;
-  const conditions = [...(status?.listeners ?? []), status ?? {}].flatMap(
-    (one) => one.conditions ?? [],
-  );
+  const status: GatewayStatus = gateway.status ?? {};
+  const conditions = [...(status.listeners ?? []), status].flatMap((one) => one.conditions ?? []);
   const why =
     view.get(GATEWAY_KINDS.GatewayClass, '', gatewayClassName) === undefined
       ? `there is no GatewayClass ${gatewayClassName}`

@@ -3,14 +3,15 @@
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import type { VNode } from 'preact';
-import type { Address, Gateway, HttpRoute } from '../../application/addresses.ts';
-import { addressesOf, gatewaysOf, portsText, servicesOf } from '../../application/addresses.ts';
+import { addressesOf, gatewaysOf, servicesOf } from '../../application/addresses.ts';
 import type { ShownEvent } from '../../events.ts';
 import { eventsAbout } from '../../events.ts';
 import { targetText } from '../../findings.ts';
 import { plural } from '../../health.ts';
 import { restartsOf } from '../../pod-state.ts';
 import { apiPath, objectLink, workloadLink } from '../../route.ts';
+import { portTexts } from '../../services.ts';
+import type { Gateway, HttpRoute, ServedUrl } from '../../urls.ts';
 import type { Workload } from '../../workloads.ts';
 import { zoneOf } from '../../zones.ts';
 import { ask } from '../ask.ts';
@@ -22,7 +23,7 @@ import { useList, useLoaded } from './hooks.ts';
 
 interface Reachability {
   readonly services: readonly Service[];
-  readonly addresses: readonly Address[];
+  readonly addresses: readonly ServedUrl[];
 }
 
 const ROUTES = '/apis/gateway.networking.k8s.io/v1';
@@ -53,7 +54,7 @@ function Addresses({ of, namespace }: { of: Reachability; namespace: string }): 
     <section aria-labelledby="addresses">
       <h2 id="addresses">Addresses</h2>
       <ul class="app-card app-rows">
-        {of.addresses.map(({ url, isLink, kind, name }) => (
+        {of.addresses.map(({ url, isLink, subject: { kind, name } }) => (
           <li key={url}>
             {isLink ? (
               <a class="app-url" href={url} target="_blank" rel="noreferrer">
@@ -73,7 +74,7 @@ function Addresses({ of, namespace }: { of: Reachability; namespace: string }): 
             <li key={name}>
               <span>
                 {name}.{namespace}{' '}
-                <span class="soft">in the cluster, port {portsText(service)}</span>
+                <span class="soft">in the cluster, port {portTexts(service).join(', ')}</span>
               </span>
               <a class="app-aside" href={objectLink('Service', namespace, name)}>
                 Service {name}
@@ -163,7 +164,7 @@ export function Overview({ cluster, workload, query }: Props): VNode {
   const nowMs = cluster.nowMs.value;
   const reachability = useReachability(workload);
   if (reachability === undefined) return <div aria-busy="true" />;
-  const isProxied = reachability.addresses.some(({ kind }) => kind !== 'Service');
+  const isProxied = reachability.addresses.some(({ subject }) => subject.kind !== 'Service');
   const services = reachability.services.map(({ metadata }) => metadata?.name ?? '');
   return (
     <>

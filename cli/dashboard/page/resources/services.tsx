@@ -1,13 +1,16 @@
 // The tables of URLs, from Ingresses and HTTPRoutes, and of Services with their ready endpoints.
 
+import type { Service } from 'kubernetes-types/core/v1.d.ts';
+import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import type { VNode } from 'preact';
 import type { Health } from '../../health.ts';
 import { idOf } from '../../objects.ts';
 import { plainText } from '../../plain-text.ts';
 import { aboutLink } from '../../route.ts';
-import type { EndpointSlice, Gateway, HttpRoute, Ingress, RouteRow } from '../../services.ts';
-import type { Service, ServiceRow } from '../../services.ts';
-import { httpRouteRows, ingressRows, serviceRows } from '../../services.ts';
+import type { EndpointSlice, ServiceRow } from '../../services.ts';
+import { serviceRows } from '../../services.ts';
+import type { Gateway, HttpRoute, ServedUrl } from '../../urls.ts';
+import { routedUrls } from '../../urls.ts';
 import { useFollowed } from '../live.ts';
 import { Command } from '../parts.tsx';
 import type { ListProps } from './table.tsx';
@@ -28,7 +31,7 @@ const Lines = ({ of }: { of: readonly string[] }): VNode => (
   </>
 );
 
-const Url = ({ url, isLink }: RouteRow): VNode =>
+const Url = ({ url, isLink }: ServedUrl): VNode =>
   isLink ? (
     <a class="url" href={url} target="_blank" rel="noreferrer">
       {url}
@@ -48,10 +51,11 @@ export function ServiceTables({ cluster, selection }: ListProps): VNode {
 
   const all = serviceRows(services.items, slices.state === 'live' ? slices.items : undefined);
   const byId = new Map(all.map((row) => [subjectKey(row), row]));
-  const routes = [
-    ...ingresses.items.flatMap(ingressRows),
-    ...httpRoutes.items.flatMap((route) => httpRouteRows(route, gateways.items)),
-  ]
+  const routes = routedUrls({
+    ingresses: ingresses.items,
+    routes: httpRoutes.items,
+    gateways: gateways.items,
+  })
     .map((row, at) => ({ ...row, key: `${subjectKey(row)} ${at}` }))
     .filter(({ subject, services: behind, url }) => selection.includes([subject, ...behind], url));
   const routed = new Set(routes.flatMap((route) => route.services.map(idOf)));
@@ -60,14 +64,14 @@ export function ServiceTables({ cluster, selection }: ListProps): VNode {
       routed.has(subjectKey(row)) || selection.includes([row.subject], row.type, ...row.addresses),
   );
   /** A finding names a whole route, but a URL whose Services are healthy may still answer. */
-  const healthOfUrl = ({ subject, services: behind }: RouteRow): Health => {
+  const healthOfUrl = ({ subject, services: behind }: ServedUrl): Health => {
     const health = healthIn(cluster, subject);
     const isServed = behind.every(
       (one) => byId.has(idOf(one)) && healthIn(cluster, one) === 'well',
     );
     return health === 'fault' && isServed ? 'attention' : health;
   };
-  const Backends = ({ subject, services: behind }: RouteRow): VNode[] =>
+  const Backends = ({ subject, services: behind }: ServedUrl): VNode[] =>
     behind.map((service) => {
       const row = byId.get(idOf(service));
       const isMissing =

@@ -1,0 +1,159 @@
+// The URLs of Ingresses, HTTPRoutes and load balancers, each with the Services behind it.
+
+import type { Service } from 'kubernetes-types/core/v1.d.ts';
+import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
+import type { AnyObject, Subject } from './objects.ts';
+import { subjectOf } from './objects.ts';
+
+interface Reference {
+  readonly kind?: string;
+  readonly namespace?: string;
+  readonly name: string;
+  readonly sectionName?: string;
+  readonly port?: number;
+}
+
+export interface HttpRoute extends AnyObject {
+  readonly spec?: {
+    readonly parentRefs?: readonly Reference[];
+    readonly hostnames?: readonly string[];
+    readonly rules?: readonly {
+      readonly matches?: readonly { readonly path?: { readonly value?: string } }[];
+      readonly backendRefs?: readonly Reference[];
+    }[];
+  };
+}
+
+interface Listener {
+  readonly name: string;
+  readonly port: number;
+  readonly protocol: string;
+  readonly hostname?: string;
+}
+
+export interface Gateway extends AnyObject {
+  readonly spec?: { readonly listeners?: readonly Listener[] };
+  readonly status?: { readonly addresses?: readonly { readonly value: string }[] };
+}
+
+export interface Routing {
+  readonly ingresses: readonly Ingress[];
+  readonly routes: readonly HttpRoute[];
+  readonly gateways: readonly Gateway[];
+}
+
+export interface ServedUrl {
+  /** The Ingress, HTTPRoute or Service that has the URL. */
+  readonly subject: Subject;
+  /** `*` stands for a host or address that is not known. */
+  readonly url: string;
+  /** False for wildcards, patterns and other protocols than HTTP, which a browser cannot open. */
+  readonly isLink: boolean;
+  readonly services: readonly Subject[];
+}
+
+const LINK = /^https?:\/\/(?:[\w.-]+|\[[\da-f:]+\])(?::\d+)?(?:\/[\w./~%-]*)?$/i;
+
+/** Stands in for a Gateway that the user may not read. */
+const PLAIN: Listener = { name: '', port: 80, protocol: 'HTTP' };
+
+function urlOf(
+  scheme: string,
+  host = '*',
+  port?: number,
+  path = '/',
+): Pick<ServedUrl, 'url' | 'isLink'> {
+  const isUsual = port === undefined || port === { http: 80, https: 443 }[scheme];
+  const shown = host.includes(':') ? `[${host}]` : host;
+  const url = `${scheme}://${shown}${isUsual ? '' : `:${port}`}${path === '/' ? '' : path}`;
+  return { url, isLink: LINK.test(url) };
+}
+
+function ingressUrls(ingress: Ingress): readonly ServedUrl[] {
+  const subject = subjectOf('Ingress', ingress);
+  const { rules = [], tls = [], defaultBackend } = ingress.spec ?? {};
+  const own = ingress.status?.loadBalancer?.ingress?.[0];
+  const secured = tls.flatMap(({ hosts = [] }) => hosts);
+  const fallback = defaultBackend === undefined ? [] : [{ path: '/', backend: defaultBackend }];
+  return [...rules, {}].flatMap(({ host, http }: (typeof rules)[number]) => {
+    const isTls = secured.some((one) => one === host || one === host?.replace(/^[^.]+/, '*'));
+    return (http?.paths ?? fallback).map(({ path, backend: { service } }) => ({
+      subject,
+      ...urlOf(isTls ? 'https' : 'http', host ?? own?.hostname ?? own?.ip, undefined, path),
+      services: service === undefined ? [] : [{ ...subject, kind: 'Service', name: service.name }],
+    }));
+  });
+}
+
+/** The host that both a route and a listener accept. */
+function commonHost(route: string, listener = route): readonly string[] {
+  const covers = (wide: string, host: string): boolean =>
+    wide === host || (wide.startsWith('*.') && host.endsWith(wide.slice(1)));
+  if (covers(listener, route)) return [route];
+  return covers(route, listener) ? [listener] : [];
+}
+
+/** The scheme, host and port of each listener that accepts the route. */
+function originsOf(
+  { metadata: own, spec }: HttpRoute,
+  gateways: readonly Gateway[],
+): readonly (readonly [string, string | undefined, number])[] {
+  const { parentRefs = [], hostnames = [] } = spec ?? {};
+  return parentRefs.flatMap(({ namespace = own?.namespace, ...parent }) => {
+    const gateway = gateways.find(
+      ({ metadata }) => metadata?.name === parent.name && metadata.namespace === namespace,
+    );
+    const listeners = gateway?.spec?.listeners?.filter(
+      ({ name, port, protocol }) =>
+        protocol.startsWith('HTTP') &&
+        (parent.sectionName ?? name) === name &&
+        (parent.port ?? port) === port,
+    );
+    return (listeners ?? [PLAIN]).flatMap(({ protocol, port, hostname }) => {
+      const hosts =
+        hostnames.length === 0
+          ? [hostname ?? gateway?.status?.addresses?.[0]?.value]
+          : hostnames.flatMap((host) => commonHost(host, hostname));
+      return hosts.map((host) => [protocol.toLowerCase(), host, port] as const);
+    });
+  });
+}
+
+function httpRouteUrls(route: HttpRoute, gateways: readonly Gateway[]): readonly ServedUrl[] {
+  const subject = subjectOf('HTTPRoute', route);
+  return originsOf(route, gateways).flatMap((origin) =>
+    (route.spec?.rules ?? []).flatMap(({ matches = [{}], backendRefs = [] }) =>
+      [...new Set(matches.map(({ path }) => path?.value ?? '/'))].map((path) => ({
+        subject,
+        ...urlOf(...origin, path),
+        services: backendRefs.map(({ kind = 'Service', namespace = subject.namespace, name }) => ({
+          kind,
+          namespace,
+          name,
+        })),
+      })),
+    ),
+  );
+}
+
+export function loadBalancerUrls(service: Service): readonly ServedUrl[] {
+  const subject = subjectOf('Service', service);
+  const own = service.status?.loadBalancer?.ingress?.[0];
+  if (own === undefined) return [];
+  return (service.spec?.ports ?? []).map(({ name = '', port, protocol = 'TCP', appProtocol }) => {
+    const usual = { 80: 'http', 8080: 'http', 443: 'https' }[port];
+    const web = /^https?\b/.exec(appProtocol ?? name)?.[0] ?? usual;
+    const scheme = protocol === 'TCP' ? (web ?? 'tcp') : protocol.toLowerCase();
+    return { subject, ...urlOf(scheme, own.hostname ?? own.ip, port), services: [subject] };
+  });
+}
+
+/** An HTTP URL is left out if it is also served over HTTPS. */
+export function routedUrls({ ingresses, routes, gateways }: Routing): readonly ServedUrl[] {
+  const all = [
+    ...ingresses.flatMap(ingressUrls),
+    ...routes.flatMap((route) => httpRouteUrls(route, gateways)),
+  ];
+  const urls = new Set(all.map(({ url }) => url));
+  return all.filter(({ url }) => !url.startsWith('http:') || !urls.has(`https:${url.slice(5)}`));
+}
