@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { MACHINES } from '../torture/containers/shop.ts';
 import { eventually } from '../until.ts';
-import { openFaultCluster } from './faults/fault-cluster.ts';
+import { openFaultCluster, saysOnPage } from './faults/fault-cluster.ts';
 import type { FaultCluster } from './faults/fault-cluster.ts';
 import { ROUTING_FAULTS } from './faults/routing-faults.ts';
 import { CONTAINER_FAULTS, JOB_FAULTS } from './faults/workload-faults.ts';
@@ -27,7 +27,7 @@ describe('the diagnosis of faults', function () {
       await cluster.found(fault);
       await cluster.assertWhy(fault);
     }
-    const saysAll = (text: string): boolean => FAULTS.every(({ says }) => says.test(text));
+    const saysAll = (text: string): boolean => FAULTS.every((one) => saysOnPage(one).test(text));
     await eventually(
       () => site().machine('m2').tryRun('skein doctor'),
       ({ code, output }) => code === 1 && saysAll(output),
@@ -50,7 +50,7 @@ describe('the diagnosis of faults', function () {
     );
     assert.match(alert!.annotations.description, failed!.says);
     const [page] = await cluster.pages([alert!.generatorURL]);
-    assert.match(page!, failed!.says);
+    assert.match(page!, saysOnPage(failed!));
   });
 
   it('ends when the remedies are applied', async () => {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { MACHINES } from '../torture/containers/shop.ts';
 import { eventually } from '../until.ts';
-import { openFaultCluster, subjectOf } from './faults/fault-cluster.ts';
+import { openFaultCluster, saysOnPage, subjectOf } from './faults/fault-cluster.ts';
 import type { FaultCluster, NotifiedAlert } from './faults/fault-cluster.ts';
 import { claim, CLAIMED, ingress, mounting, service, web } from './faults/fault.ts';
 import type { Fault } from './faults/fault.ts';
@@ -83,7 +83,7 @@ describe('the catalogue of faults', function () {
       );
     });
     for (const [at, fault] of FAULTS.entries())
-      it(fault.name, () => assert.match(texts[at]!, fault.says));
+      it(fault.name, () => assert.match(texts[at]!, saysOnPage(fault)));
   });
 
   describe('beside a machine that is powered off', () => {
@@ -108,10 +108,12 @@ describe('the catalogue of faults', function () {
           one.status.rule === 'machine-lost',
       );
       const namespaces = first!.status.affects.map(({ namespace }) => namespace).filter(Boolean);
+      // The workload whose pod was evicted earlier still serves, and so can lose its machine.
+      const down = FAULTS.filter(
+        ({ subject, rule }) => subject === undefined && rule !== 'evicted',
+      );
       assert.deepEqual(
-        [...new Set(namespaces)].filter((name) =>
-          FAULTS.some((one) => one.name === name && one.subject === undefined),
-        ),
+        down.filter(({ name }) => namespaces.includes(name)),
         [],
       );
       const why = await cluster.run('skein why http://database.example.org/');

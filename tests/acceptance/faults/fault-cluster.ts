@@ -28,6 +28,9 @@ export interface NotifiedAlert {
 
 export const subjectOf = ({ subject = 'Deployment/web' }: Fault): string => subject;
 
+/** The dashboard begins each sentence with a capital letter. */
+export const saysOnPage = ({ says }: Fault): RegExp => new RegExp(says, 'i');
+
 export type FaultCluster = Awaited<ReturnType<typeof openFaultCluster>>;
 
 export async function openFaultCluster(site: Site) {

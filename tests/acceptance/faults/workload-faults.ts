@@ -33,7 +33,7 @@ export const CONTAINER_FAULTS: readonly Fault[] = [
     says: /exited with code 7[^]*FATAL: no way to smtp/,
     affects: ['Service/web', 'Ingress/web'],
     remedy: 1,
-    edits: HEALS,
+    edits: 's/exit 7/httpd -fp 8080/',
   },
   {
     name: 'command-ends',
@@ -351,7 +351,7 @@ export const PLACEMENT_FAULTS: readonly Fault[] = [
   {
     name: 'autoscaler',
     objects: [
-      web(),
+      web({ resources: { requests: { cpu: '100m' } } }),
       object('autoscaling/v1', 'HorizontalPodAutoscaler', 'web', {
         spec: {
           scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'webb' },
