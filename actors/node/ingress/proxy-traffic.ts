@@ -5,15 +5,14 @@
 
 import { fairShare } from '../../kinds/values/fair-share.ts';
 import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
-import type { MetricFamily, Sample } from '../metrics/telemetry/peer/metric-family.ts';
 
 /** The most Services that one proxy has metrics for. Namespaces get equal shares. */
 export const COUNTED_SERVICES_LIMIT = 500;
 /** The most Services that a `service` label lists. */
 const SPLIT_LIMIT = 16;
 
-const CLASSES = ['1xx', '2xx', '3xx', '4xx', '5xx'] as const;
-const BOUNDS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000] as const;
+export const CLASSES = ['1xx', '2xx', '3xx', '4xx', '5xx'] as const;
+export const BOUNDS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000] as const;
 const TABLE = 'latency';
 
 export const LATENCY_MAP = 'latency.map';
@@ -131,37 +130,4 @@ export function addTraffic(
     next.set(service, added);
   }
   return next;
-}
-
-export function trafficSeries(totals: TrafficTotals): readonly MetricFamily[] {
-  const requests: Sample[] = [];
-  const latencies: Sample[] = [];
-  for (const [key, counts] of totals) {
-    const [namespace, service] = key.split('/') as [string, string];
-    const labels = { namespace, service };
-    for (const [i, code] of CLASSES.entries()) {
-      requests.push({ labels: { ...labels, code }, value: counts[i]! });
-    }
-    let value = 0;
-    for (const [i, count] of counts.slice(CLASSES.length).entries()) {
-      const le = i < BOUNDS_MS.length ? String(BOUNDS_MS[i]! / 1_000) : '+Inf';
-      value += count;
-      latencies.push({ suffix: '_bucket', labels: { ...labels, le }, value });
-    }
-    latencies.push({ suffix: '_count', labels, value });
-  }
-  return [
-    {
-      name: 'skein_ingress_requests_total',
-      help: 'Completed requests through the ingress proxy, by status class.',
-      type: 'counter',
-      samples: requests,
-    },
-    {
-      name: 'skein_ingress_response_duration_seconds',
-      help: "Time from a request's headers to the headers of the pod's response.",
-      type: 'histogram',
-      samples: latencies,
-    },
-  ];
 }

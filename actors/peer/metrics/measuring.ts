@@ -4,7 +4,6 @@
 import type { Mesh } from '../../../mesh/index.ts';
 import { createSingleFlight, wait } from '../../../runtime/index.ts';
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
-import { trafficSeries } from '../../node/ingress/proxy-traffic.ts';
 import { createCollector } from '../../node/metrics/collector.ts';
 import type { Collector } from '../../node/metrics/collector.ts';
 import { metricsActor } from '../../node/metrics/metrics-actor.ts';
@@ -33,6 +32,7 @@ import type { StoreView } from '../../../consensus/index.ts';
 import { supervision } from '../supervision.ts';
 import type { ReadKubeletPage } from '../../objects/metrics/kubelet-api.ts';
 import { openKubelet } from './kubelet.ts';
+import { trafficSeries } from './ingress-series.ts';
 
 export interface Measuring {
   readonly exposition: Exposition;

@@ -13,7 +13,7 @@ import { createHaproxy } from '../../../../actors/node/ingress/haproxy/haproxy-h
 import type { HttpProxy } from '../../../../actors/node/ingress/http-proxy.ts';
 import { siteOf } from '../../../../actors/node/ingress/proxy-site.ts';
 import type { ProxyServer } from '../../../../actors/node/ingress/proxy-site.ts';
-import { trafficSeries } from '../../../../actors/node/ingress/proxy-traffic.ts';
+import { trafficSeries } from '../../../../actors/peer/metrics/ingress-series.ts';
 import type { MetricFamily } from '../../../../actors/node/metrics/telemetry/peer/metric-family.ts';
 import type { IngressConfig } from '../../../../actors/objects/ingress/nginx/zone-config.ts';
 import { httpRoutes } from '../../../../actors/objects/ingress/route-table.ts';
