@@ -82,6 +82,7 @@ export type {
   ZoneStatusReport,
   ZoneObservation,
 } from './federation/federation.ts';
+export { isPodLink } from './links/own-addresses.ts';
 export { ENDPOINTS_LIMIT, PUBLIC_ADDRESSES_LIMIT } from './federation/status-values.ts';
 export { ownZoneReport } from './federation/own-status.ts';
 export type { OwnState } from './federation/own-status.ts';

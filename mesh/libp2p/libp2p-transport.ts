@@ -1,6 +1,7 @@
 // Implements the Transport over libp2p, with TCP, noise, yamux and gossipsub.
 
 import './promise-with-resolvers.ts';
+import { networkInterfaces } from 'node:os';
 import type { Duplex } from 'node:stream';
 import { TopicValidatorResult } from '@libp2p/interface';
 import type { IncomingStreamData } from '@libp2p/interface';
@@ -29,7 +30,7 @@ import { createGatedRegistrar } from './gated-registrar.ts';
 import { createRemoteZoneLinks } from './remote-zone-links.ts';
 import type { RemoteZoneLinks } from './remote-zone-links.ts';
 import { openHeaded, readHeaded } from './headed-stream.ts';
-import { formatHostPort } from '../links/host-port.ts';
+import { addressesToAnnounce } from '../links/own-addresses.ts';
 import { fromMultiaddr, parseHostPort, toMultiaddr } from './multiaddrs.ts';
 import { createJoinAcceptor } from './join-acceptor.ts';
 import { createLinks } from './links.ts';
@@ -258,13 +259,12 @@ async function startTransport(
 }
 
 /**
- * The addresses that other peers may dial; loopback only if there is no other address. They are read from the sockets,
- * because libp2p hides public addresses until they are verified.
+ * The addresses that other peers may dial. They are read from the sockets, because libp2p hides public addresses until
+ * they are verified.
  */
 function listened(node: MemberNode): readonly string[] {
   const found = node.services.wire.listened().flatMap((address) => fromMultiaddr(address) ?? []);
-  const outside = found.filter(({ host }) => !host.startsWith('127.') && host !== '::1');
-  return (outside.length > 0 ? outside : found).map(formatHostPort);
+  return addressesToAnnounce(found, networkInterfaces());
 }
 
 async function openStream(

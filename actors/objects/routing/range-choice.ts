@@ -1,5 +1,6 @@
 // Chooses a new zone's Service and pod ranges, so that they overlap no network that its first machine uses. Pure.
 
+import { isPodLink } from '../../../mesh/index.ts';
 import { randomHex, SkeinError } from '../../../runtime/index.ts';
 import type { Random } from '../../../runtime/index.ts';
 import { formatCidr, parseCidr } from '../../values/cidr.ts';
@@ -50,9 +51,6 @@ export const networkInRange = (
 
 /** `10.97.0.0/16 (eth0)` */
 export const usedText = ({ network, at }: UsedNetwork): string => `${network} (${at})`;
-
-/** Pod interfaces, whose addresses are expected to be in the pod range. */
-export const isPodLink = (link: string): boolean => /^(skein|veth|cni)/.test(link);
 
 /**
  * Describes a conflict between the pod range and this machine's networks that would make pods on other machines

@@ -10,7 +10,7 @@ import {
   parseCidr,
 } from '../../values/cidr.ts';
 import type { ObjectView } from '../objects.ts';
-import { isPodLink } from './range-choice.ts';
+import { isPodLink } from '../../../mesh/index.ts';
 import type { UsedNetwork } from './range-choice.ts';
 
 /** The Node annotation with the reserved addresses that its peer saw at startup, separated by commas. */

@@ -3,7 +3,7 @@
 import type { NetworkInterfaceInfo } from 'node:os';
 import type { Random } from '../../../../runtime/index.ts';
 import { addressAt, formatAddress, parseCidr } from '../../../values/cidr.ts';
-import { isPodLink } from '../../../objects/routing/range-choice.ts';
+import { isPodLink } from '../../../../mesh/index.ts';
 import { contains } from '../../../objects/routing/range-rules.ts';
 
 type Interfaces = Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;

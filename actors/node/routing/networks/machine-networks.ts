@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { runProgram } from '../../../../runtime/index.ts';
-import { isPodLink } from '../../../objects/routing/range-choice.ts';
+import { isPodLink } from '../../../../mesh/index.ts';
 import type { UsedNetwork } from '../../../objects/routing/range-choice.ts';
 import {
   outsideLocalRanges,
