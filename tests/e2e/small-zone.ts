@@ -77,6 +77,8 @@ export interface SmallZone {
   readonly skein: (name: string, words: readonly string[], input?: string) => Promise<Ran>;
   /** SIGKILL; resolves when it is gone. */
   readonly kill: (name: string) => Promise<void>;
+  /** The peers that have exited. */
+  readonly stopped: () => readonly string[];
   readonly pidOf: (name: string) => number;
   readonly exited: (name: string) => Promise<Exit>;
   readonly end: () => Promise<void>;
@@ -185,6 +187,7 @@ export function createSmallZone(
     stop: async (name) => {
       assert.ok(await peers.get(name)!.child.stop(), `${name} had to be killed`);
     },
+    stopped: () => [...peers.keys()].filter((name) => !living().includes(name)),
     pidOf: (name) => peers.get(name)!.child.pid,
     exited: (name) => peers.get(name)!.child.exited,
     end: async () => {

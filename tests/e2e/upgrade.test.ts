@@ -341,6 +341,11 @@ async function upgradeFrom(version: ReleasedVersion): Promise<void> {
     const now = await podsOf(zone, 'web');
     assert.deepEqual(now.map(uid).sort(), pods.map(uid).sort());
     assert.ok(now.every(hasNeverRestarted), JSON.stringify(now.map(({ status }) => status)));
+  } catch (error) {
+    // The pods can only be deleted through running peers.
+    for (const name of NAMES) console.error(`${name}: ${zone.logOf(name).slice(-2_000)}`);
+    for (const name of zone.stopped()) await startAsService(zone, name);
+    throw error;
   } finally {
     await Promise.allSettled([writer?.stop(), reader?.stop()]);
     await skein(['delete', 'deployment/web', 'deployment/crew', '--ignore-not-found']);
