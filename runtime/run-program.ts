@@ -24,6 +24,10 @@ export interface ProgramOptions {
   readonly argv0?: string;
   /** Called once the process is gone, which may be long after a timeout. */
   readonly onExit?: (() => void) | undefined;
+  /** Receives both outputs as they are written. Standard output is then not collected. */
+  readonly onOutput?: (text: string) => void;
+  /** Sends SIGTERM to the program and its children. Their exit is awaited, so that they can clean up. */
+  readonly signal?: AbortSignal;
 }
 
 export interface ProgramExit {
@@ -56,8 +60,9 @@ export async function runProgram(
 export function captureProgram(
   program: string,
   args: readonly string[],
-  { timeoutMs, isIdleTimeout = false, input, env, cwd, argv0, onExit }: ProgramOptions = {},
+  options: ProgramOptions = {},
 ): Promise<Result<ProgramExit>> {
+  const { timeoutMs, isIdleTimeout, input, env, cwd, argv0, onExit, onOutput, signal } = options;
   return new Promise((resolve) => {
     const child = spawn(program, args, {
       // In its own process group, so that its children are killed with it.
@@ -68,15 +73,19 @@ export function captureProgram(
     });
     const chunks: Buffer[] = [];
     let [bytes, stderr] = [0, ''];
+    const terminate = (): void => killGroup(child.pid, 'SIGTERM');
+    signal?.addEventListener('abort', terminate);
+    if (signal?.aborted === true) terminate();
     const settle = (result: Result<ProgramExit>): void => {
       clearTimeout(timer);
+      signal?.removeEventListener('abort', terminate);
       // The streams are missing if the process could not be created.
       for (const stream of child.stdio ?? []) stream?.destroy();
       child.unref();
       resolve(result);
     };
     const abort = (code: 'timeout' | 'too-large', message: string): void => {
-      killGroup(child.pid);
+      killGroup(child.pid, 'SIGKILL');
       settle(failed(new SkeinError(code, [message, stderr.trim()].filter(Boolean).join(': '))));
     };
     const timer =
@@ -95,9 +104,14 @@ export function captureProgram(
     child.stdin?.on('error', () => undefined).end(input);
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
       stderr = (stderr + text).slice(-STDERR_LIMIT);
+      onOutput?.(text);
     });
+    if (onOutput !== undefined) {
+      child.stdout?.setEncoding('utf8').on('data', onOutput);
+      return;
+    }
     child.stdout?.on('data', (chunk: Buffer) => {
-      if (isIdleTimeout) timer?.refresh();
+      if (isIdleTimeout === true) timer?.refresh();
       chunks.push(chunk);
       bytes += chunk.length;
       if (bytes <= STDOUT_LIMIT_BYTES) return;
@@ -111,9 +125,9 @@ const spawnError = (program: string, error: NodeJS.ErrnoException): SkeinError =
     ? new SkeinError('not-found', `the program ${program} is not installed on this machine`)
     : new SkeinError('unavailable', error.message);
 
-function killGroup(pid: number | undefined): void {
+function killGroup(pid: number | undefined, signal: NodeJS.Signals): void {
   try {
-    if (pid !== undefined) process.kill(-pid, 'SIGKILL');
+    if (pid !== undefined) process.kill(-pid, signal);
   } catch {
     // The process has just exited.
   }

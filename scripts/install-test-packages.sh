@@ -6,6 +6,8 @@ set -euo pipefail
 packages=(
   # containers and their images
   containerd runc containernetworking-plugins busybox-static skopeo umoci docker-registry
+  # image builders
+  buildah podman docker.io
   # networks, names and Ingresses
   iproute2 iptables nftables conntrack wireguard-tools wireguard-go bind9-dnsutils haproxy gcc musl-tools
   # systemd, other kernels and volumes
@@ -26,7 +28,10 @@ if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then
 fi
 
 policy=/usr/sbin/policy-rc.d
-enabled_units() { find /etc/systemd/system -path '*/multi-user.target.wants/*' -printf '%f\n' | sort; }
+enabled_units() {
+  find /etc/systemd/system \( -path '*/multi-user.target.wants/*' -o -name 'docker.*' -o -name 'podman*' \) -printf '%f\n' |
+    sort -u
+}
 enabled_before=$(enabled_units || true)
 
 clean_up() {
@@ -45,4 +50,6 @@ export DEBIAN_FRONTEND=noninteractive
 apt_get() { apt-get -q -o DPkg::Lock::Timeout=600 -o Acquire::Retries=3 "$@"; }
 # An unrelated source can fail the update. If one of Debian's own failed, the installation says so.
 apt_get update || echo 'apt-get update failed; installing from the package lists that are here' >&2
-apt_get install --yes --no-install-recommends --no-upgrade --no-remove "${packages[@]}"
+# Podman's CNI configuration is left out: peers would take it for the machine's pod network.
+apt_get install --yes --no-install-recommends --no-upgrade --no-remove \
+  -o 'DPkg::Options::=--path-exclude=/etc/cni/*' "${packages[@]}"

@@ -1,4 +1,4 @@
-// Reads an unpacked archive of images: an OCI layout, or what `docker save` writes.
+// Unpacks and reads an archive of images: an OCI layout, or what `docker save` writes.
 //
 //   index.json     names and manifests, each a blob by its hash
 //   manifest.json  names, configuration and layers; a manifest is made of these where there is no index with names
@@ -6,6 +6,9 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, join, sep } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { createGunzip } from 'node:zlib';
+import { extract } from 'tar-fs';
 import { refused } from '../shell/failure.ts';
 
 export interface ArchivedBlob {
@@ -33,17 +36,21 @@ interface Manifest {
   readonly config?: Descriptor;
   readonly layers?: readonly Descriptor[];
 }
-interface Saved {
+/** An entry of `manifest.json`. */
+export interface SavedImage {
   readonly Config: string;
   readonly RepoTags: readonly string[] | null;
-  readonly Layers: readonly string[];
+  readonly Layers: readonly string[] | null;
 }
 
 const OCI = 'application/vnd.oci.image';
 /** The annotation in which containerd, and Docker since release 25, write the full image name. */
 const FULL_NAME = 'io.containerd.image.name';
 const NAME = 'org.opencontainers.image.ref.name';
+const MANIFEST = 'manifest.v1+json';
 const GZIP = Buffer.of(0x1f, 0x8b);
+const ZSTD = Buffer.of(0x28, 0xb5, 0x2f, 0xfd);
+const READ_BYTES = 1 << 20;
 
 function jsonOf(path: string): unknown {
   try {
@@ -74,7 +81,8 @@ export async function readArchive(directory: string): Promise<readonly ArchivedI
     );
   }
   const images: ArchivedImage[] = [];
-  for (const one of jsonOf(saved!) as readonly Saved[]) images.push(await madeOf(directory, one));
+  for (const one of jsonOf(saved!) as readonly SavedImage[])
+    images.push(await madeOf(directory, one));
   return images;
 }
 
@@ -111,29 +119,55 @@ function blobsBelow(directory: string, digest: string): readonly ArchivedBlob[] 
   ];
 }
 
-async function madeOf(directory: string, saved: Saved): Promise<ArchivedImage> {
+async function madeOf(directory: string, saved: SavedImage): Promise<ArchivedImage> {
   const config = await hashed(fileIn(directory, saved.Config));
   const layers: ArchivedBlob[] = [];
-  for (const name of saved.Layers) layers.push(await hashed(fileIn(directory, name)));
-  const described = ({ digest, sizeBytes }: ArchivedBlob, mediaType: string) => ({
-    mediaType,
-    digest,
-    size: sizeBytes,
-  });
-  const layerType = async ({ content }: ArchivedBlob): Promise<string> =>
-    `${OCI}.layer.v1.tar${(await isGzipped(content as string)) ? '+gzip' : ''}`;
-  const text = Buffer.from(
-    JSON.stringify({
-      schemaVersion: 2,
-      mediaType: `${OCI}.manifest.v1+json`,
-      config: described(config, `${OCI}.config.v1+json`),
-      layers: await Promise.all(layers.map(async (one) => described(one, await layerType(one)))),
-    }),
-  );
-  const digest = `sha256:${createHash('sha256').update(text).digest('hex')}`;
-  const manifest = { digest, sizeBytes: text.length, content: text };
-  return { names: saved.RepoTags ?? [], digest, blobs: [manifest, config, ...layers] };
+  for (const name of saved.Layers ?? []) layers.push(await hashed(fileIn(directory, name)));
+  const manifest = await createManifest(config, layers);
+  const blobs = [manifest, config, ...layers];
+  return { names: saved.RepoTags ?? [], digest: manifest.digest, blobs };
 }
+
+const described = ({ digest, sizeBytes }: ArchivedBlob, mediaType: string): Descriptor => ({
+  mediaType,
+  digest,
+  size: sizeBytes,
+});
+
+export function blobOf(content: Buffer): ArchivedBlob {
+  const digest = `sha256:${createHash('sha256').update(content).digest('hex')}`;
+  return { digest, sizeBytes: content.length, content };
+}
+
+const documentOf = (type: string, fields: object): ArchivedBlob =>
+  blobOf(Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: `${OCI}.${type}`, ...fields })));
+
+/** An OCI manifest. The layers must be files. */
+export async function createManifest(
+  config: ArchivedBlob,
+  layers: readonly ArchivedBlob[],
+): Promise<ArchivedBlob> {
+  const layerType = async ({ content }: ArchivedBlob): Promise<string> => {
+    if (await startsWith(content as string, ZSTD)) return `${OCI}.layer.v1.tar+zstd`;
+    return `${OCI}.layer.v1.tar${(await isGzipped(content as string)) ? '+gzip' : ''}`;
+  };
+  return documentOf(MANIFEST, {
+    config: described(config, `${OCI}.config.v1+json`),
+    layers: await Promise.all(layers.map(async (one) => described(one, await layerType(one)))),
+  });
+}
+
+/** An OCI index. A platform is written as `linux/arm/v7`. */
+export const createIndex = (
+  images: readonly { readonly platform: string; readonly manifest: ArchivedBlob }[],
+): ArchivedBlob =>
+  documentOf('index.v1+json', {
+    manifests: images.map(({ platform, manifest }) => {
+      const [os, architecture, variant] = platform.split('/');
+      const descriptor = described(manifest, `${OCI}.${MANIFEST}`);
+      return { ...descriptor, platform: { architecture, os, variant } };
+    }),
+  });
 
 async function hashed(path: string): Promise<ArchivedBlob> {
   const hash = createHash('sha256');
@@ -142,9 +176,32 @@ async function hashed(path: string): Promise<ArchivedBlob> {
   return { digest, sizeBytes: statSync(path).size, content: path };
 }
 
-export async function isGzipped(path: string): Promise<boolean> {
-  for await (const bytes of createReadStream(path, { end: GZIP.length - 1 })) {
-    return GZIP.equals(bytes as Buffer);
+async function startsWith(path: string, magic: Buffer): Promise<boolean> {
+  for await (const bytes of createReadStream(path, { end: magic.length - 1 })) {
+    return magic.equals(bytes as Buffer);
   }
   return false;
+}
+
+const isGzipped = (path: string): Promise<boolean> => startsWith(path, GZIP);
+
+/** Unpacks a tar file, which may be gzipped. */
+export async function unpackArchive(
+  path: string,
+  directory: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const unzip = (await isGzipped(path)) ? [createGunzip()] : [];
+  const file = createReadStream(path, { highWaterMark: READ_BYTES });
+  try {
+    await pipeline([file, ...unzip, extract(directory, { dmode: 0o700 })], { signal });
+  } catch (error) {
+    throwIfInterrupted(signal);
+    throw refused(`${path} cannot be unpacked in ${directory}: ${(error as Error).message}`);
+  }
+}
+
+/** Throws instead of exiting, so that temporary files are removed. */
+export function throwIfInterrupted(interrupted: AbortSignal): void {
+  if (interrupted.aborted) throw refused('Interrupted. Run the command again to resume.');
 }

@@ -131,7 +131,7 @@ describe('images from a file', () => {
     try {
       const person = { directory: api.directory, interrupted: AbortSignal.abort() };
       const stopped = await runAs(person, ['images', 'load', path]);
-      assert.match(stopped.err, /Interrupted\. Load the file again/);
+      assert.match(stopped.err, /Interrupted\. Run the command again/);
       assert.deepEqual(readdirSync(temporary), []);
     } finally {
       if (usual === undefined) delete process.env['TMPDIR'];

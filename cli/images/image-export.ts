@@ -1,0 +1,71 @@
+// Exports a built image from its builder's storage into files, without compressing or hashing its layers.
+
+import { readFileSync, rmSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { BuildBackend } from './build-command.ts';
+import { blobOf, unpackArchive } from './image-archive.ts';
+import type { ArchivedBlob, SavedImage } from './image-archive.ts';
+
+export interface ExportedImage {
+  readonly config: ArchivedBlob & { readonly content: Buffer };
+  readonly layers: readonly ArchivedBlob[];
+}
+
+/** Runs the builder with these arguments. Throws if it fails. */
+export type RunBuilder = (args: readonly string[]) => Promise<void>;
+
+const readJson = <T>(path: string): T => JSON.parse(readFileSync(path, 'utf8')) as T;
+
+const fileBlob = (digest: string, content: string): ArchivedBlob => ({
+  digest,
+  sizeBytes: statSync(content).size,
+  content,
+});
+
+function readConfig(path: string): ExportedImage['config'] {
+  const content = readFileSync(path);
+  return { ...blobOf(content), content };
+}
+
+/** For Podman and Buildah. Their `dir` transport keeps the configuration as it is, while `oci` drops HEALTHCHECK. */
+export async function exportToDirectory(
+  run: RunBuilder,
+  backend: BuildBackend,
+  name: string,
+  directory: string,
+): Promise<ExportedImage> {
+  // Podman compresses for this transport only on request.
+  const flags = backend === 'buildah' ? ['--disable-compression'] : [];
+  await run(['push', '--quiet', ...flags, name, `dir:${directory}`]);
+  const { config, layers } = readJson<{
+    config: { digest: string };
+    layers: readonly { digest: string }[] | null;
+  }>(join(directory, 'manifest.json'));
+  const pathOf = (digest: string): string => join(directory, digest.replace('sha256:', ''));
+  return {
+    config: readConfig(pathOf(config.digest)),
+    layers: (layers ?? []).map(({ digest }) => fileBlob(digest, pathOf(digest))),
+  };
+}
+
+/** For Docker. Only `manifest.json` is read: it is in the archives of all releases, and has no attestations. */
+export async function exportBySave(
+  run: RunBuilder,
+  name: string,
+  directory: string,
+  interrupted: AbortSignal,
+): Promise<ExportedImage> {
+  const archive = `${directory}.tar`;
+  await run(['save', `--output=${archive}`, name]);
+  await unpackArchive(archive, directory, interrupted);
+  rmSync(archive);
+  const [saved] = readJson<readonly [SavedImage]>(join(directory, 'manifest.json'));
+  const configPath = join(directory, saved.Config);
+  const { rootfs } = readJson<{ rootfs: { diff_ids: readonly string[] } }>(configPath);
+  // Since Docker 25 a layer's file is named by its digest. Before, layers are uncompressed, so that is their diff ID.
+  const layers = (saved.Layers ?? []).map((path, index) => {
+    const digest = path.startsWith('blobs/') ? `sha256:${basename(path)}` : rootfs.diff_ids[index]!;
+    return fileBlob(digest, join(directory, path));
+  });
+  return { config: readConfig(configPath), layers };
+}

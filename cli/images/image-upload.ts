@@ -1,0 +1,163 @@
+// Uploads an image to the cluster as a loaded image, and lists and removes loaded images.
+//
+//   does the zone store it already? --> the blobs that no peer has, in chunks --> its name --> wait for two replicas
+
+import { createReadStream } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import type { Client } from '../client/client.ts';
+import { CommandFailure } from '../shell/failure.ts';
+import { throwIfInterrupted } from './image-archive.ts';
+import type { ArchivedBlob, ArchivedImage } from './image-archive.ts';
+
+const PATH = '/apis/skein.dev/v1/loadedimages';
+/** In base64, a chunk is still within the API's limit for a body. */
+const CHUNK_BYTES = 2 << 20;
+const REPLICATION_TIMEOUT_MS = 120_000;
+const REPLICATION_RETRY_MS = 100;
+const UNPROCESSABLE = 422;
+
+interface LoadedList {
+  readonly items: readonly {
+    readonly metadata: { readonly name: string };
+    readonly spec: { readonly image: string; readonly digest: string };
+  }[];
+}
+
+interface BlobStatus {
+  readonly hereBytes: number;
+  /** The peer is still copying the blob from another machine. */
+  readonly isFetching?: boolean;
+}
+
+interface ReplicaStatus {
+  /** The machines that have just confirmed that they store the image. */
+  readonly holders: readonly string[];
+  readonly desiredReplicas: number;
+  /** The number of machines that are up and can store images. */
+  readonly availableMachines: number;
+}
+
+async function create<Status>(client: Client, spec: object): Promise<Status> {
+  const body = { apiVersion: 'skein.dev/v1', kind: 'LoadedImage', spec };
+  return (await client.json<{ status: Status }>({ method: 'POST', path: PATH, body })).status;
+}
+
+/** Undefined from a peer of release 0.2, which knows neither this request, nor `fetch`, nor compressed chunks. */
+const requestReplicas = (
+  client: Client,
+  image: string,
+  digest: string,
+): Promise<ReplicaStatus | undefined> =>
+  create<ReplicaStatus>(client, { replicate: { image, digest } }).catch((error: unknown) => {
+    if (error instanceof CommandFailure && error.status?.code === UNPROCESSABLE) return undefined;
+    throw error;
+  });
+
+/** Builders export layers uncompressed, so that only the layers that are sent need compressing. */
+async function encode(bytes: Buffer, mayCompress: boolean): Promise<object> {
+  const zipped = mayCompress ? await promisify(gzip)(bytes, { level: 1 }) : bytes;
+  return zipped.length < bytes.length
+    ? { data: zipped.toString('base64'), encoding: 'gzip' }
+    : { data: bytes.toString('base64') };
+}
+
+/** Resumes where an earlier attempt ended. Returns whether any bytes were sent. */
+async function sendBlob(
+  client: Client,
+  { digest, sizeBytes, content }: ArchivedBlob,
+  isCurrentPeer: boolean,
+  interrupted: AbortSignal,
+): Promise<boolean> {
+  const put = (offset: number, fields: object): Promise<BlobStatus> => {
+    throwIfInterrupted(interrupted);
+    return create(client, { piece: { digest, sizeBytes, offset, ...fields } });
+  };
+  const query = { data: '', ...(isCurrentPeer && { fetch: true }) };
+  let status = await put(0, query);
+  while (status.isFetching === true) status = await put(0, query);
+  const start = status.hereBytes;
+  if (start >= sizeBytes) return false;
+  const chunks: AsyncIterable<Buffer> | readonly Buffer[] =
+    typeof content === 'string'
+      ? createReadStream(content, { start, highWaterMark: CHUNK_BYTES })
+      : [content.subarray(start)];
+  for await (const bytes of chunks) {
+    status = await put(status.hereBytes, await encode(bytes, isCurrentPeer));
+  }
+  return true;
+}
+
+/** Returns a warning if the image has too few replicas in the end. */
+async function awaitReplicas(
+  request: () => Promise<ReplicaStatus | undefined>,
+  name: string,
+  interrupted: AbortSignal,
+): Promise<string | undefined> {
+  const timeout = AbortSignal.timeout(REPLICATION_TIMEOUT_MS);
+  for (;;) {
+    const status = await request();
+    if (status === undefined) {
+      return `the peer runs an earlier release, and cannot confirm that a second machine stores ${name}: check with skein images`;
+    }
+    const { holders, desiredReplicas, availableMachines } = status;
+    if (holders.length >= desiredReplicas) return undefined;
+    const stored = `${name} is stored only on ${holders[0] ?? 'the machine that received it'}`;
+    if (holders.length >= availableMachines) {
+      return `${stored}, because no other machine with containerd is up`;
+    }
+    if (timeout.aborted) {
+      return `${stored} after ${REPLICATION_TIMEOUT_MS / 1_000} s: keep that machine up until skein images lists a second one`;
+    }
+    throwIfInterrupted(interrupted);
+    await delay(REPLICATION_RETRY_MS);
+  }
+}
+
+/** `sent` has the digests of the blobs of which bytes were sent. */
+export async function uploadImage(
+  client: Client,
+  { digest, blobs }: ArchivedImage,
+  name: string,
+  interrupted: AbortSignal,
+): Promise<{ readonly sent: readonly string[]; readonly warning?: string }> {
+  const request = (): Promise<ReplicaStatus | undefined> => requestReplicas(client, name, digest);
+  const before = await request();
+  const sent: string[] = [];
+  // The name alone proves nothing: a zone that was restored from a backup has the name and no blobs.
+  if (before === undefined || before.holders.length === 0) {
+    for (const blob of blobs) {
+      if (await sendBlob(client, blob, before !== undefined, interrupted)) sent.push(blob.digest);
+    }
+    await create(client, { image: name, digest });
+  }
+  const warning = await awaitReplicas(request, name, interrupted);
+  return { sent, ...(warning !== undefined && { warning }) };
+}
+
+/** The names are fully qualified: `docker.io/library/app:1`. */
+export async function listLoadedImages(
+  client: Client,
+): Promise<readonly { readonly image: string; readonly digest: string }[]> {
+  return (await client.json<LoadedList>({ path: PATH })).items.map(({ spec }) => spec);
+}
+
+/** `name` may leave out the default registry and tag. */
+export const findLoadedImage = <Loaded extends { readonly image: string }>(
+  images: readonly Loaded[],
+  name: string,
+): Loaded | undefined =>
+  images.find(({ image }) =>
+    [name, `docker.io/${name}`, `docker.io/library/${name}`].some(
+      (one) => one === image || `${one}:latest` === image,
+    ),
+  );
+
+/** Does nothing if the image is not loaded. */
+export async function unloadImage(client: Client, image: string): Promise<void> {
+  const { items } = await client.json<LoadedList>({ path: PATH });
+  const loaded = items.map(({ metadata, spec }) => ({ ...spec, name: metadata.name }));
+  const found = findLoadedImage(loaded, image);
+  if (found !== undefined) await client.json({ method: 'DELETE', path: `${PATH}/${found.name}` });
+}
