@@ -19,7 +19,7 @@ packages=(
   # public DNS
   unbound zonemaster-cli dnsperf
   # acceptance tests
-  mmdebstrap apt-utils pebble nginx-light postgresql-15 curl openssl
+  mmdebstrap apt-utils pebble nginx-light postgresql-15 redis-server curl openssl
 )
 
 if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then

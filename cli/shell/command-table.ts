@@ -16,6 +16,7 @@ import { createCommands } from '../commands/create.ts';
 import { dashboardCommand } from '../commands/dashboard.ts';
 import { dashboardPublishCommand } from '../commands/dashboard-publish.ts';
 import { deleteCommand } from '../commands/delete.ts';
+import { deployCommand, undeployCommand } from '../commands/deploy.ts';
 import { describeCommand } from '../commands/describe.ts';
 import { diffCommand } from '../commands/diff.ts';
 import { doctorCommand } from '../commands/doctor.ts';
@@ -77,6 +78,7 @@ import { zonesOpenCommand } from '../commands/zones-open.ts';
 import type { CommandGroups } from './help.ts';
 
 export const commandGroups: CommandGroups = [
+  ['Compose projects', [deployCommand, undeployCommand]],
   [
     'Peers',
     [

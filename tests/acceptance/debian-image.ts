@@ -18,6 +18,8 @@ const AVAILABLE = [
   'iptables',
   'libatomic1',
   'nftables',
+  'python3-psycopg2',
+  'python3-redis',
   'wireguard-tools',
 ];
 

@@ -46,6 +46,11 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
       echo "$NGINX_CONFIGURATION" > etc/nginx/nginx.conf`,
     config: '--config.cmd=nginx --config.stopsignal=SIGQUIT',
   },
+  'library/redis:7': {
+    programs: ['/usr/bin/redis-server', '/usr/bin/redis-cli'],
+    setUp: 'mkdir data',
+    config: '--config.workingdir=/data --config.cmd=/usr/bin/redis-server --config.cmd=--protected-mode --config.cmd=no',
+  },
   'library/postgres:15': {
     programs: ['postgres', 'initdb', 'psql', 'pg_isready', 'pg_amcheck'].map(
       (name) => `${POSTGRES}/bin/${name}`,
@@ -76,10 +81,23 @@ umoci config --image layout:image --config.env=PATH=/bin:/usr/sbin:${POSTGRES}/b
 skopeo copy --quiet --dest-tls-verify=false oci:layout:image "docker://$TARGET"
 rm -r root layout`;
 
+/** The system of the test machines, with their package source. */
+const DEBIAN_SCRIPT = String.raw`
+cp -a "$DEBIAN_ROOT" root; rm -rf root/dev/* root/usr/share/doc root/usr/share/locale root/usr/share/man
+echo "$PACKAGE_SOURCE" > root/etc/apt/sources.list
+umoci init --layout layout; umoci new --image layout:image
+umoci insert --image layout:image root /
+umoci config --image layout:image --config.env=PATH=/usr/sbin:/usr/bin:/sbin:/bin --config.cmd=bash
+skopeo copy --quiet --dest-tls-verify=false oci:layout:image "docker://$TARGET"
+rm -r root layout`;
+
 /** The storage directory of a registry that has them all. */
-export async function hubImages(): Promise<string> {
-  const files = { POSTGRES_ENTRYPOINT, NGINX_CONFIGURATION };
-  const scripts = Object.entries(RECIPES).map(([name, one]) => [name, buildScript(one)] as const);
+export async function hubImages(DEBIAN_ROOT: string, PACKAGE_SOURCE: string): Promise<string> {
+  const files = { POSTGRES_ENTRYPOINT, NGINX_CONFIGURATION, DEBIAN_ROOT, PACKAGE_SOURCE };
+  const scripts = [
+    ...Object.entries(RECIPES).map(([name, one]) => [name, buildScript(one)] as const),
+    ['library/debian:12-slim', DEBIAN_SCRIPT] as const,
+  ];
   const home = await cachedDirectory('images', [scripts, files], async (directory) => {
     const [port] = await somePorts(1);
     const storage = join(directory, 'storage');

@@ -39,6 +39,7 @@ done
 exec /usr/sbin/runc "$@"
 `;
 
+const PACKAGE_SOURCE = `deb [trusted=yes] http://${LAPTOP}/ ./`;
 const CA_FILE = '/etc/ssl/certs/site.pem';
 
 /** All that differs from a minimal Debian. */
@@ -46,7 +47,7 @@ const adaptations = (name: string): Readonly<Record<string, string>> => ({
   '/etc/hostname': `${name}\n`,
   '/etc/hosts': `127.0.0.1 localhost ${name}\n${LAPTOP} ${IMAGE_HOSTS.join(' ')}\n`,
   '/etc/resolv.conf': `nameserver ${LAPTOP}\n`,
-  '/etc/apt/sources.list': `deb [trusted=yes] http://${LAPTOP}/ ./\n`,
+  '/etc/apt/sources.list': `${PACKAGE_SOURCE}\n`,
   '/etc/systemd/system.conf.d/site.conf': `[Manager]\nDefaultEnvironment=NODE_EXTRA_CA_CERTS=${CA_FILE}\n`,
   '/usr/local/sbin/runc': RUNC_WITHOUT_OOM_SCORE,
 });
@@ -66,7 +67,8 @@ export interface Site {
 
 /** Boots the machines, each with these files in /root. */
 export async function startSite(names: readonly string[], files: readonly string[]): Promise<Site> {
-  const [debian, images] = [await debianImage(), await hubImages()];
+  const debian = await debianImage();
+  const images = await hubImages(debian.root, PACKAGE_SOURCE);
   const directory = mkdtempSync(join(tmpdir(), 'skein-site-'));
   const laptopHome = join(directory, 'laptop');
   mkdirSync(laptopHome);

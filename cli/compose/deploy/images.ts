@@ -1,0 +1,120 @@
+// Builds the images of a Compose project, sends them to the cluster, and unloads those that nothing uses any more.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Node } from 'kubernetes-types/core/v1.d.ts';
+import type { Client } from '../../client/client.ts';
+import type { ApiList } from '../../client/watch.ts';
+import type { Builder, BuiltImage } from '../../images/builder.ts';
+import { listLoadedImages, unloadImage, uploadImage } from '../../images/image-upload.ts';
+import { isForbidden } from '../../shell/failure.ts';
+import type { Terminal } from '../../shell/terminal.ts';
+import type { ComposeHealthcheck, ComposeProject } from '../project.ts';
+import type { ServiceImage } from '../translate/context.ts';
+import { compact, objectName } from '../translate/names.ts';
+import { templateOf } from '../translate/workload.ts';
+import type { ProjectObjects } from './project-objects.ts';
+
+/** The domain `.invalid` is reserved, so no registry can ever supply an image of this name. */
+const repositoryOf = (namespace: string, project: string): string =>
+  `skein.invalid/${namespace}/${objectName(project)}/`;
+
+async function platformsOf(client: Client, isOfAllZones: boolean): Promise<readonly string[]> {
+  const { items } = await client
+    .json<ApiList<Node>>({ path: '/api/v1/nodes', isOfAllZones })
+    .catch((error: unknown) => {
+      if (isForbidden(error)) return { items: [] };
+      throw error;
+    });
+  const found = items.flatMap(({ metadata }) => metadata?.labels?.['kubernetes.io/arch'] ?? []);
+  const own = process.arch === 'x64' ? 'amd64' : process.arch;
+  return [...new Set(found.length > 0 ? found : [own])].sort().map((arch) => `linux/${arch}`);
+}
+
+function healthcheckOf({ config: { Healthcheck: check } }: BuiltImage): ComposeHealthcheck {
+  const duration = (ns: number | undefined): string | undefined =>
+    ns ? `${Math.ceil(ns / 1e6)}ms` : undefined;
+  return compact<ComposeHealthcheck>({
+    test: check?.Test,
+    interval: duration(check?.Interval),
+    timeout: duration(check?.Timeout),
+    start_period: duration(check?.StartPeriod),
+    start_interval: duration(check?.StartInterval),
+    retries: check?.Retries,
+  });
+}
+
+export const builtServices = ({ model }: ComposeProject): readonly string[] =>
+  Object.keys(model.services).filter((key) => model.services[key]!.build !== undefined);
+
+export interface BuildOptions {
+  readonly builder: Builder;
+  readonly terminal: Terminal;
+  readonly isSpread: boolean;
+}
+
+/** An image is named after its digest, so a change starts a rollout, and the same source starts none. */
+export async function buildImages(
+  { client, namespace }: ProjectObjects,
+  project: ComposeProject,
+  { builder, terminal, isSpread }: BuildOptions,
+): Promise<ReadonlyMap<string, ServiceImage>> {
+  const { model, environment } = project;
+  const platforms = await platformsOf(client, isSpread);
+  const images = new Map<string, ServiceImage>();
+  for (const key of builtServices(project)) {
+    const { build, image: tag = `${model.name}-${objectName(key)}`, platform } = model.services[key]!;
+    const directory = mkdtempSync(join(tmpdir(), 'skein-build-'));
+    try {
+      const request = { tag, build: build!, secrets: model.secrets ?? {}, environment };
+      const built = await builder.build({ ...request, platforms: platform ? [platform] : platforms }, directory);
+      const version = built.digest.slice('sha256:'.length).slice(0, 16);
+      const name = `${repositoryOf(namespace, model.name)}${objectName(key)}:${version}`;
+      const { sent, warning } = await uploadImage(client, built, name, terminal.interrupted);
+      const { length } = built.layers;
+      const count = built.layers.filter((layer) => sent.includes(layer)).length;
+      terminal.out(`built ${key} (${length} ${length === 1 ? 'layer' : 'layers'}, ${count} sent)\n`);
+      if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
+      images.set(key, { name, healthcheck: healthcheckOf(built) });
+    } finally {
+      rmSync(directory, { recursive: true, force: true });
+    }
+  }
+  // As under Compose, a service may use the image that another one builds.
+  for (const [key, { image }] of Object.entries(model.services)) {
+    const maker = builtServices(project).find((other) => model.services[other]!.image === image);
+    if (image !== undefined && maker !== undefined && !images.has(key)) images.set(key, images.get(maker)!);
+  }
+  return images;
+}
+
+/** For a dry run, which builds nothing: the built images that the services run now. */
+export async function deployedImages(
+  objects: ProjectObjects,
+  { model }: ComposeProject,
+): Promise<ReadonlyMap<string, ServiceImage>> {
+  const repository = repositoryOf(objects.namespace, model.name);
+  const lists = await Promise.all(['Deployment', 'DaemonSet', 'Job'].map((kind) => objects.list(kind)));
+  const containers = lists.flat().map((workload) => templateOf(workload).spec!.containers[0]!);
+  return new Map(
+    Object.keys(model.services).flatMap((key) => {
+      const { image = '' } = containers.find(({ name }) => name === objectName(key)) ?? {};
+      return image.startsWith(repository) ? [[key, { name: image }]] : [];
+    }),
+  );
+}
+
+export async function unloadUnusedImages(
+  { client, namespace }: ProjectObjects,
+  project: string,
+  isUsed: (name: string) => boolean,
+): Promise<void> {
+  const loaded = await listLoadedImages(client).catch((error: unknown) => {
+    if (isForbidden(error)) return [];
+    throw error;
+  });
+  for (const { image } of loaded) {
+    if (image.startsWith(repositoryOf(namespace, project)) && !isUsed(image)) await unloadImage(client, image);
+  }
+}

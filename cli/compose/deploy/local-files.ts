@@ -1,0 +1,51 @@
+// Reads the files and directories that a Compose project uploads.
+
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { UPLOAD_LIMIT } from '../translate/context.ts';
+import type { LocalContent, LocalFile } from '../translate/context.ts';
+
+const isMissing = (error: unknown): boolean =>
+  ['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '');
+
+/** Undefined if there is no such file. */
+export function readOptionalFile(path: string): Uint8Array | undefined {
+  try {
+    return statSync(path).isDirectory() ? undefined : readFileSync(path);
+  } catch (error) {
+    if (isMissing(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Follows symbolic links. Stops at the limits, so a large tree or a loop of links costs little. */
+function readTree(root: string): LocalContent {
+  const type = statSync(root).isDirectory() ? 'directory' : 'file';
+  const files: LocalFile[] = [];
+  const paths = [''];
+  let bytes = 0;
+  for (const path of paths) {
+    const full = join(root, path);
+    const stats = statSync(full);
+    if (stats.isDirectory()) {
+      for (const name of readdirSync(full).sort()) paths.push(path === '' ? name : `${path}/${name}`);
+    } else if (!stats.isFile()) return { type: 'special' };
+    else bytes += stats.size;
+    if (bytes > UPLOAD_LIMIT.bytes || paths.length > UPLOAD_LIMIT.files + 1) return { type: 'too-large' };
+    if (stats.isFile()) {
+      const isExecutable = (stats.mode & 0o100) !== 0;
+      files.push({ path: path || basename(root), bytes: readFileSync(full), isExecutable });
+    }
+  }
+  return { type, files };
+}
+
+export function readLocalContent(path: string): LocalContent {
+  try {
+    return readTree(path);
+  } catch (error) {
+    const isRoot = (error as NodeJS.ErrnoException).path === path;
+    if (isRoot && isMissing(error)) return { type: 'missing' };
+    return { type: 'unreadable', reason: (error as Error).message };
+  }
+}

@@ -1,0 +1,131 @@
+// Compares a Compose project with the cluster, and describes what a deployment changes.
+
+import { isDeepStrictEqual } from 'node:util';
+import type { Outcome } from '../../apply/apply-manifest.ts';
+import { formatTable } from '../../output/table.ts';
+import { refused } from '../../shell/failure.ts';
+import type { Application, AppService, KubeObject } from '../translate/context.ts';
+import { SERVICE_LABEL } from '../translate/names.ts';
+import { idOf, objectsOfService } from '../translate/translate.ts';
+import { revisionOf, templateOf } from '../translate/workload.ts';
+import { hasFailed } from './progress.ts';
+import { lastAppliedOf } from './project-objects.ts';
+import type { LiveObject, ProjectObjects } from './project-objects.ts';
+
+export interface Plan {
+  /** What applying each object does, by its ID. */
+  readonly outcomes: ReadonlyMap<string, Outcome>;
+  /** The project's objects before the deployment, by their IDs. */
+  readonly live: ReadonlyMap<string, LiveObject>;
+  /** The objects that the file no longer has. */
+  readonly obsolete: readonly LiveObject[];
+  /** The claims that the file no longer has, and that the user has not asked to delete. */
+  readonly retainedClaims: readonly LiveObject[];
+}
+
+export const serviceNameOf = ({ metadata }: KubeObject): string => metadata.labels?.[SERVICE_LABEL] ?? '';
+export const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
+export const isUpload = ({ kind }: KubeObject): boolean => kind === 'ConfigMap' || kind === 'Secret';
+
+export interface PlanOptions {
+  readonly deletesVolumes: boolean;
+  /** Without it, the API cannot check the objects. */
+  readonly hasNamespace: boolean;
+}
+
+/** Has the API check every object, so that a refusal comes before the first change. */
+export async function planDeployment(
+  objects: ProjectObjects,
+  app: Application,
+  { deletesVolumes, hasNamespace }: PlanOptions,
+): Promise<Plan> {
+  const wanted = [...app.claims, ...app.services.flatMap(objectsOfService)];
+  const live = new Map((await objects.owned()).map((object) => [idOf(object), object]));
+  const outcomeOf = async (object: KubeObject): Promise<Outcome> => {
+    const found = live.get(idOf(object));
+    const name = `${object.kind} ${app.namespace}/${object.metadata.name}`;
+    if (found?.metadata.deletionTimestamp !== undefined)
+      throw refused(`${name} is being deleted. Deploy again when it is gone.`);
+    if (found === undefined && (await objects.get(object.kind, object.metadata.name)) !== undefined)
+      throw refused(`${name} exists, but is not of project ${app.project}. Delete it, or deploy to another namespace with -n.`);
+    if (found !== undefined && hasFailed(found)) return 'created';
+    return hasNamespace ? objects.apply(object, true) : 'created';
+  };
+  const outcomes = new Map<string, Outcome>();
+  for (const object of wanted) outcomes.set(idOf(object), await outcomeOf(object));
+  const others = [...live.values()].filter(
+    (object) =>
+      !outcomes.has(idOf(object)) &&
+      object.metadata.deletionTimestamp === undefined &&
+      !app.inactiveServices.includes(serviceNameOf(object)) &&
+      !(isClaim(object) && app.declaredClaims.includes(object.metadata.name)),
+  );
+  const isRetained = (object: LiveObject): boolean => isClaim(object) && !deletesVolumes;
+  return {
+    outcomes,
+    live,
+    obsolete: others.filter((object) => !isRetained(object)),
+    retainedClaims: others.filter(isRetained),
+  };
+}
+
+export const isChanged = ({ outcomes }: Plan, object: KubeObject): boolean =>
+  outcomes.get(idOf(object)) !== 'unchanged';
+
+/** Parts of a workload, by the names that users know from Compose. */
+function aspectsOf(workload: KubeObject): Readonly<Record<string, unknown>> {
+  const { volumes, containers } = templateOf(workload).spec!;
+  const { image, env, envFrom, command, args, ports, readinessProbe, resources, volumeMounts } = containers[0]!;
+  return {
+    image,
+    environment: [env, envFrom],
+    command: [command, args],
+    mounts: [volumes, volumeMounts],
+    ports,
+    healthcheck: readinessProbe?.exec && readinessProbe,
+    resources,
+    replicas: (workload as LiveObject).spec?.['replicas'],
+  };
+}
+
+const ASPECTS: Readonly<Record<string, string>> = { Ingress: 'hosts', Service: 'ports', NetworkPolicy: 'networks' };
+
+function updateText(plan: Plan, service: AppService, gone: readonly LiveObject[]): string {
+  const { workload } = service;
+  const before = plan.live.get(idOf(workload));
+  const applied = before && lastAppliedOf(before);
+  const [old, now] = [aspectsOf(applied ?? workload), aspectsOf(workload)];
+  const others = [...objectsOfService(service).filter((object) => isChanged(plan, object)), ...gone];
+  const aspects = new Set([
+    ...Object.keys(now).filter((key) => !isDeepStrictEqual(old[key], now[key])),
+    ...others.flatMap(({ kind }) => ASPECTS[kind] ?? []),
+  ]);
+  const { type } = ((workload as LiveObject).spec?.['strategy'] ?? {}) as { readonly type?: string };
+  const stops = type === 'Recreate' && before !== undefined && revisionOf(before) !== revisionOf(workload);
+  return `${[...aspects].join(', ') || 'settings'}${stops ? '; it stops before the new version starts' : ''}`;
+}
+
+export const claimText = ({ metadata, spec }: LiveObject): string =>
+  `volume ${metadata.name}, ${(spec as { resources: { requests: { storage: string } } }).resources.requests.storage}`;
+
+/** One line for each volume and service that changes. Empty if nothing does. */
+export function planText(plan: Plan, app: Application): string {
+  const known = new Set([...plan.live.values()].filter((one) => !isUpload(one)).map(serviceNameOf));
+  // Earlier revisions still need their uploads, which are removed in passing.
+  const obsolete = plan.obsolete.filter((object) => !isUpload(object));
+  const volumes = app.claims
+    .filter((claim) => isChanged(plan, claim))
+    .map((claim) => [plan.live.has(idOf(claim)) ? 'update' : 'create', claimText(claim)]);
+  const services = app.services.flatMap((service) => {
+    const { key, name, workload } = service;
+    const gone = obsolete.filter((object) => serviceNameOf(object) === name);
+    if (gone.length === 0 && !objectsOfService(service).some((object) => isChanged(plan, object))) return [];
+    if (workload.kind === 'Job' && isChanged(plan, workload)) return [['run', key]];
+    return [known.has(name) ? ['update', `${key}: ${updateText(plan, service, gone)}`] : ['create', key]];
+  });
+  const removed = [...new Set(obsolete.filter((object) => !isClaim(object)).map(serviceNameOf))]
+    .filter((name) => !app.services.some((service) => service.name === name))
+    .map((name) => ['remove', name]);
+  const deleted = obsolete.filter(isClaim).map((claim) => ['delete', `${claimText(claim)}, with its data`]);
+  return formatTable([...volumes, ...services, ...removed, ...deleted]);
+}

@@ -1,0 +1,84 @@
+// Decides from a workload and its new pods whether a service has started, is ready, or has failed. Pure.
+
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { rolloutProgress } from '../../rollout/rollout-progress.ts';
+import type { RolledKind } from '../../rollout/rollout-progress.ts';
+import type { LiveObject } from './project-objects.ts';
+
+/** The third restart comes after 30 s, which lets a program outlast the start of its database. */
+const RESTARTS_LIMIT = 3;
+/** A pod that fits nowhere may be waiting for its volume, or for old pods to end. */
+const UNSCHEDULABLE_TIMEOUT_MS = 30_000;
+/** Reasons of a waiting container that do not pass by themselves. */
+const FATAL = /^(ImagePullBackOff|ErrImageNeverPull|InvalidImageName|CreateContainer(Config)?Error|RunContainerError)$/;
+
+export type Progress =
+  | { readonly state: 'pending' | 'started' | 'ready' }
+  | { readonly state: 'failed'; readonly reason: string };
+
+interface Condition {
+  readonly type: string;
+  readonly status: string;
+  readonly reason?: string;
+}
+
+const isTrue = (conditions: unknown, type: string): boolean =>
+  ((conditions ?? []) as readonly Condition[]).some((one) => one.type === type && one.status === 'True');
+
+export const hasFailed = ({ kind, status }: LiveObject): boolean =>
+  kind === 'Job' && isTrue(status?.['conditions'], 'Failed');
+
+const isRunning = ({ status }: Pod): boolean => status?.containerStatuses?.[0]?.state?.running !== undefined;
+const isUnschedulable = ({ status }: Pod): boolean =>
+  status?.conditions?.some(({ reason }) => reason === 'Unschedulable') === true;
+
+export interface Observation {
+  readonly workload: LiveObject;
+  /** The pods of the new revision. */
+  readonly pods: readonly Pod[];
+  /** The time since its pods last made progress, or since its dependencies became ready. */
+  readonly stateAgeMs: number;
+  /** Until they are, the service may fail for lack of them. */
+  readonly areDependenciesReady: boolean;
+  readonly readyTimeoutMs: number;
+}
+
+function podFailure({ status }: Pod, areDependenciesReady: boolean): string | undefined {
+  const { state, restartCount = 0 } = status?.containerStatuses?.[0] ?? {};
+  const { reason = '' } = state?.waiting ?? {};
+  if (FATAL.test(reason)) return `its container cannot start (${reason})`;
+  const isCrashing = restartCount >= RESTARTS_LIMIT && state?.running === undefined;
+  return isCrashing && areDependenciesReady ? 'its container keeps exiting' : undefined;
+}
+
+function isComplete(workload: LiveObject): boolean {
+  const { kind, status, metadata } = workload;
+  if (kind === 'Job') return isTrue(status?.['conditions'], 'Complete');
+  // A missed progress deadline may be that of the previous revision, and the deployment has its own timeout.
+  const current = { ...workload, status: { ...status, conditions: [] } };
+  return rolloutProgress(kind as RolledKind, current, metadata.name) === undefined;
+}
+
+export function progressOf(observation: Observation): Progress {
+  const { workload, pods, stateAgeMs, areDependenciesReady, readyTimeoutMs } = observation;
+  if (isComplete(workload)) return { state: 'ready' };
+  if (hasFailed(workload)) return { state: 'failed', reason: 'it exited with an error' };
+  const live = pods.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
+  const unready = live.filter(({ status }) => !isTrue(status?.conditions, 'Ready'));
+  const [reason] = unready.flatMap((pod) => podFailure(pod, areDependenciesReady) ?? []);
+  if (reason !== undefined) return { state: 'failed', reason };
+  const state = live.some((pod) => pod.status?.phase === 'Running') ? 'started' : 'pending';
+  if (unready.length > 0 && unready.every(isUnschedulable) && stateAgeMs > UNSCHEDULABLE_TIMEOUT_MS)
+    return { state: 'failed', reason: 'its pods fit on no machine' };
+  const isOverdue = workload.kind !== 'Job' && areDependenciesReady && stateAgeMs > readyTimeoutMs;
+  if (isOverdue && unready.some(isRunning))
+    return { state: 'failed', reason: `it is not healthy after ${Math.round(readyTimeoutMs / 1_000)} s` };
+  return { state };
+}
+
+/** Changes whenever a pod is added, starts or becomes ready. The timeouts count from the last such change. */
+export const milestoneOf = (pods: readonly Pod[]): string =>
+  pods
+    .map(({ metadata, status }) => `${metadata?.name} ${status?.phase} ${isTrue(status?.conditions, 'Ready')}`)
+    .sort()
+    .join();

@@ -1,0 +1,92 @@
+// Reads and writes the objects of one Compose project in the cluster.
+
+import { applyManifest } from '../../apply/apply-manifest.ts';
+import type { Outcome } from '../../apply/apply-manifest.ts';
+import { manifestsOf } from '../../apply/manifests.ts';
+import { LAST_APPLIED } from '../../apply/takeover.ts';
+import type { Client } from '../../client/client.ts';
+import { pathOf } from '../../client/resources.ts';
+import type { Resource } from '../../client/resources.ts';
+import type { Session } from '../../client/session.ts';
+import { withQuery } from '../../client/watch.ts';
+import type { ApiList, ApiObject } from '../../client/watch.ts';
+import { asFailure, CommandFailure, isNotFound } from '../../shell/failure.ts';
+import type { KubeObject } from '../translate/context.ts';
+import { selectorOf } from '../translate/names.ts';
+
+export type LiveObject = KubeObject & Pick<ApiObject, 'spec' | 'status'>;
+
+/** The kinds that the translation produces, in the order in which they are removed. */
+const OWNED_KINDS = [
+  'Ingress',
+  'Service',
+  'Deployment',
+  'DaemonSet',
+  'Job',
+  'NetworkPolicy',
+  'ConfigMap',
+  'Secret',
+  'PersistentVolumeClaim',
+] as const;
+
+export interface ProjectObjects {
+  readonly client: Client;
+  readonly namespace: string;
+  /** The objects of this kind that have the project's label, and these labels too. */
+  readonly list: <T = LiveObject>(kind: string, labels?: Readonly<Record<string, string>>) => Promise<readonly T[]>;
+  /** The objects that earlier deployments have left. */
+  readonly owned: () => Promise<readonly LiveObject[]>;
+  readonly get: <T = LiveObject>(kind: string, name: string) => Promise<T | undefined>;
+  readonly apply: (object: KubeObject, isDryRun?: boolean) => Promise<Outcome>;
+  readonly create: (object: KubeObject) => Promise<void>;
+  readonly remove: (object: KubeObject) => Promise<void>;
+}
+
+/** The manifest that was applied last, if the object has a record of it. */
+export function lastAppliedOf({ metadata }: LiveObject): LiveObject | undefined {
+  const text = metadata.annotations?.[LAST_APPLIED];
+  return text ? (JSON.parse(text) as LiveObject) : undefined;
+}
+
+export async function openProject(session: Session, project: string, namespace: string): Promise<ProjectObjects> {
+  const { client } = session;
+  const resources = await session.resources();
+  const resourceOf = (kind: string): Resource => resources.named(kind);
+  const orMissing = (error: unknown): undefined => {
+    if (!isNotFound(error)) throw error;
+  };
+  const list = async <T>(kind: string, labels: Readonly<Record<string, string>> = {}): Promise<readonly T[]> => {
+    const pairs = Object.entries({ ...selectorOf(project), ...labels });
+    const labelSelector = pairs.map((pair) => pair.join('=')).join();
+    const path = withQuery(pathOf(resourceOf(kind), namespace), { labelSelector });
+    const { items } = await client.json<ApiList<T>>({ path });
+    return items.map((item) => ({ ...item, kind }));
+  };
+  return {
+    client,
+    namespace,
+    list,
+    owned: async () => (await Promise.all(OWNED_KINDS.map((kind) => list<LiveObject>(kind)))).flat(),
+    get: <T>(kind: string, name: string) =>
+      client.json<T>({ path: pathOf(resourceOf(kind), namespace, name) }).catch(orMissing),
+    apply: async (object, isDryRun = false) => {
+      const name = `${object.kind} ${object.metadata.name}`;
+      const placed = { manifest: manifestsOf(object, name)[0]!, resource: resourceOf(object.kind), namespace };
+      try {
+        return await applyManifest(client, placed, { isDryRun });
+      } catch (error) {
+        const { exitCode, message, status } = asFailure(error);
+        throw new CommandFailure(exitCode, `${name}: ${message}`, status, error);
+      }
+    },
+    create: async (body) => {
+      await client.json({ method: 'POST', path: pathOf(resourceOf(body.kind), namespace), body });
+    },
+    remove: async ({ kind, metadata }) => {
+      const path = pathOf(resourceOf(kind), namespace, metadata.name);
+      // The default for a Job would leave its pods behind.
+      const body = { propagationPolicy: 'Background' };
+      await client.json({ method: 'DELETE', path, body }).catch(orMissing);
+    },
+  };
+}

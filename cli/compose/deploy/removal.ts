@@ -1,0 +1,30 @@
+// Removes the objects and images that a Compose project no longer needs.
+
+import { idOf } from '../translate/translate.ts';
+import { unloadUnusedImages } from './images.ts';
+import { isUpload, serviceNameOf } from './plan.ts';
+import type { LiveObject, ProjectObjects } from './project-objects.ts';
+
+/** The kinds with pod templates, including the earlier revisions that `skein rollout undo` returns to. */
+const TEMPLATE_KINDS = ['Deployment', 'ReplicaSet', 'DaemonSet', 'ControllerRevision', 'Job'];
+
+/** Uploads and images stay while a revision of one of the `remaining` services names them. */
+export async function removeObsolete(
+  objects: ProjectObjects,
+  project: string,
+  obsolete: readonly LiveObject[],
+  remaining: readonly string[],
+): Promise<void> {
+  for (const object of obsolete) if (!isUpload(object)) await objects.remove(object);
+  const removed = new Set(obsolete.map(idOf));
+  const holders = (await Promise.all(TEMPLATE_KINDS.map((kind) => objects.list(kind))))
+    .flat()
+    .filter((holder) => remaining.includes(serviceNameOf(holder)) && !removed.has(idOf(holder)));
+  // The names end in hashes, so they occur nowhere by chance.
+  const text = JSON.stringify(holders);
+  const isUsed = (name: string): boolean => text.includes(JSON.stringify(name));
+  for (const object of obsolete) {
+    if (isUpload(object) && !isUsed(object.metadata.name)) await objects.remove(object);
+  }
+  await unloadUnusedImages(objects, project, isUsed);
+}

@@ -1,0 +1,171 @@
+// Rolls out the services of a Compose project in the order of `depends_on`, and rolls them back if one fails.
+
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { abortWithin } from '../../../runtime/index.ts';
+import { listFindings } from '../../client/findings.ts';
+import { findingText } from '../../output/finding-text.ts';
+import { asFailure, EXIT, refused } from '../../shell/failure.ts';
+import type { Terminal } from '../../shell/terminal.ts';
+import type { Application, AppService, KubeObject } from '../translate/context.ts';
+import { REVISION_LABEL, SERVICE_LABEL } from '../translate/names.ts';
+import { idOf } from '../translate/translate.ts';
+import { revisionOf, templateOf } from '../translate/workload.ts';
+import { isChanged, isUpload, serviceNameOf } from './plan.ts';
+import type { Plan } from './plan.ts';
+import { hasFailed, milestoneOf, progressOf } from './progress.ts';
+import type { Progress } from './progress.ts';
+import { lastAppliedOf } from './project-objects.ts';
+import type { ProjectObjects } from './project-objects.ts';
+import { fillVolume } from './volume-content.ts';
+
+const POLL_INTERVAL_MS = 250;
+
+export interface Rollout {
+  readonly objects: ProjectObjects;
+  readonly app: Application;
+  readonly plan: Plan;
+  readonly terminal: Terminal;
+  readonly timeoutMs: number;
+}
+
+/** The services whose workloads are applied, by name. */
+type Tracked = Map<string, { progress: Progress; milestone: string; sinceMs: number }>;
+
+export async function applyChanged({ objects, plan }: Rollout, all: readonly KubeObject[]): Promise<void> {
+  for (const object of all) if (isChanged(plan, object)) await objects.apply(object);
+}
+
+function mayStart({ dependencies }: AppService, tracked: Tracked): boolean {
+  return dependencies.every(({ name, until, isRequired }) => {
+    const state = tracked.get(name)?.progress.state;
+    return state === 'ready' || state === until || (state === 'failed' && !isRequired);
+  });
+}
+
+async function start(rollout: Rollout, service: AppService, signal: AbortSignal): Promise<void> {
+  const { objects, plan, terminal } = rollout;
+  for (const { claim, initialContent } of service.claims) {
+    const { status } = plan.live.get(`PersistentVolumeClaim/${claim}`) ?? {};
+    if (initialContent === undefined || status?.['phase'] === 'Bound') continue;
+    const warning = await fillVolume(objects, service, { claim, initialContent }, signal);
+    if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
+  }
+  signal.throwIfAborted();
+  const before = plan.live.get(idOf(service.workload));
+  if (before !== undefined && hasFailed(before)) await objects.remove(before);
+  await applyChanged(rollout, [service.workload]);
+}
+
+async function observe({ objects }: Rollout, service: AppService, tracked: Tracked): Promise<void> {
+  const { name, workload: wanted, dependencies, readyTimeoutMs } = service;
+  const [workload, pods] = await Promise.all([
+    objects.get(wanted.kind, wanted.metadata.name),
+    objects.list<Pod>('Pod', { [SERVICE_LABEL]: name, [REVISION_LABEL]: revisionOf(wanted) }),
+  ]);
+  if (workload === undefined) throw refused(`${idOf(wanted)} was deleted during the deployment.`);
+  if (revisionOf(workload) !== revisionOf(wanted))
+    throw refused(`${idOf(wanted)} was changed during the deployment: is someone else deploying?`);
+  const areDependenciesReady = dependencies.every(({ name: other }) =>
+    ['ready', 'failed'].includes(tracked.get(other)!.progress.state),
+  );
+  const [own, nowMs] = [tracked.get(name)!, performance.now()];
+  const milestone = `${areDependenciesReady} ${milestoneOf(pods)}`;
+  if (milestone !== own.milestone) Object.assign(own, { milestone, sinceMs: nowMs });
+  const stateAgeMs = nowMs - own.sinceMs;
+  own.progress = progressOf({ workload, pods, stateAgeMs, areDependenciesReady, readyTimeoutMs });
+}
+
+/** Compose carries on without a service that others depend on only with `required: false`. */
+function isOptional({ services }: Application, name: string): boolean {
+  const uses = services.flatMap(({ dependencies }) => dependencies.filter((one) => one.name === name));
+  return uses.length > 0 && uses.every(({ isRequired }) => !isRequired);
+}
+
+interface Failure {
+  readonly service: AppService;
+  readonly reason: string;
+}
+
+/** Starts each service once its dependencies allow it. Returns when all are ready, or at the first failure. */
+async function runServices(rollout: Rollout, tracked: Tracked): Promise<Failure | undefined> {
+  const { app, terminal, timeoutMs } = rollout;
+  const signal = abortWithin(terminal.interrupted, timeoutMs);
+  let waiting = app.services;
+  try {
+    for (;;) {
+      for (const service of waiting) {
+        if (!tracked.has(service.name)) {
+          if (!mayStart(service, tracked)) continue;
+          tracked.set(service.name, { progress: { state: 'pending' }, milestone: '', sinceMs: 0 });
+          await start(rollout, service, signal);
+        }
+        // The peer may be restarting; the deadline bounds the wait.
+        await observe(rollout, service, tracked).catch((error: unknown) => {
+          if (asFailure(error).exitCode !== EXIT.unreachable) throw error;
+        });
+        const { progress } = tracked.get(service.name)!;
+        if (progress.state === 'failed' && !isOptional(app, service.name)) return { service, ...progress };
+        if (progress.state === 'failed') terminal.err(`Warning: going on without ${service.key}: ${progress.reason}.\n`);
+        if (progress.state === 'failed' || progress.state === 'ready') waiting = waiting.filter((one) => one !== service);
+      }
+      if (waiting.length === 0) return undefined;
+      await delay(POLL_INTERVAL_MS, undefined, { signal });
+    }
+  } catch (error) {
+    if (terminal.interrupted.aborted)
+      throw refused('Interrupted. The services that were changed go on rolling out; deploy again to finish.');
+    if (!signal.aborted) throw error;
+    return { service: waiting[0]!, reason: `it is not ready after ${timeoutMs / 1_000} s (--timeout)` };
+  }
+}
+
+/** The diagnoser's findings, which must be read while the failed pods exist. */
+async function diagnosisOf({ objects }: Rollout, { workload }: AppService): Promise<string> {
+  const query = { about: idOf(workload), starting: 'true' };
+  const findings = await listFindings(objects.client, objects.namespace, query).catch(() => []);
+  return findings.map((finding) => findingText(finding, Date.now())).join('');
+}
+
+/**
+ * Restores what ran before, and returns the names of the restored services. A service that has become ready with a
+ * volume stays, because the old version may not read what the new one wrote.
+ */
+async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly string[]> {
+  const { objects, app, plan } = rollout;
+  const restored: string[] = [];
+  for (const { key, name, workload, prerequisites, claims } of app.services.toReversed()) {
+    const state = tracked.get(name)?.progress.state;
+    if (state === 'ready' && claims.some(({ isReadOnly }) => !isReadOnly)) continue;
+    const changed = [...prerequisites, ...(state === undefined ? [] : [workload])].filter(
+      (object) => isChanged(plan, object) && !isUpload(object) && object.kind !== 'Job',
+    );
+    const isNew = ![...plan.live.values()].some((object) => serviceNameOf(object) === name);
+    for (const object of isNew ? [] : changed) {
+      const live = plan.live.get(idOf(object));
+      const applied = live && lastAppliedOf(live);
+      if (live === undefined) await objects.remove(object);
+      if (live === undefined || applied === undefined) continue;
+      // After `skein rollout undo`, the running template is not the one that was applied last.
+      const template = object === workload ? { template: templateOf(live) } : {};
+      await objects.apply({ ...applied, spec: { ...applied.spec, ...template } });
+      if (object === workload) restored.unshift(key);
+    }
+  }
+  return restored;
+}
+
+/** Throws if a service fails, after printing its diagnosis and rolling back. */
+export async function rollOut(rollout: Rollout): Promise<void> {
+  const { app, terminal } = rollout;
+  // Every name resolves before the first pod starts.
+  await applyChanged(rollout, [...app.claims, ...app.services.flatMap(({ prerequisites }) => prerequisites)]);
+  const tracked: Tracked = new Map();
+  const failure = await runServices(rollout, tracked);
+  if (failure === undefined) return applyChanged(rollout, app.services.flatMap(({ routes }) => routes));
+  const { service, reason } = failure;
+  terminal.err(await diagnosisOf(rollout, service));
+  const restored = await rollBack(rollout, tracked);
+  const outcome = restored.length === 0 ? '' : ` Rolled back to the previous version: ${restored.join(', ')}.`;
+  throw refused(`${service.key} failed: ${reason}.${outcome}`);
+}

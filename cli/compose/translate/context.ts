@@ -1,0 +1,103 @@
+// The inputs and the results of the translation from Compose to Kubernetes objects.
+
+import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
+import type { ComposeHealthcheck, ComposeProject, ComposeService, KeyPath } from '../project.ts';
+import type { ServiceExtension } from './extension.ts';
+
+export interface KubeObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: ObjectMeta & { readonly name: string };
+  readonly [field: string]: unknown;
+}
+
+/** The most that one config, secret or bind mount may hold. Kubernetes allows 1 MiB for a ConfigMap. */
+export const UPLOAD_LIMIT = { bytes: 1_000_000, files: 256 } as const;
+
+export interface LocalFile {
+  /** Relative to the directory, with slashes. */
+  readonly path: string;
+  readonly bytes: Uint8Array;
+  readonly isExecutable: boolean;
+}
+
+export type LocalContent =
+  | { readonly type: 'file' | 'directory'; readonly files: readonly LocalFile[] }
+  | { readonly type: 'missing' | 'special' | 'too-large' }
+  | { readonly type: 'unreadable'; readonly reason: string };
+
+/** An image that was built for a service. */
+export interface ServiceImage {
+  readonly name: string;
+  /** From the Dockerfile's HEALTHCHECK. */
+  readonly healthcheck?: ComposeHealthcheck;
+}
+
+export interface TranslationInput {
+  readonly project: ComposeProject;
+  readonly namespace: string;
+  /** By the key of the service. */
+  readonly images: ReadonlyMap<string, ServiceImage>;
+  readonly readPath: (path: string) => LocalContent;
+}
+
+/** Reports a key that cannot be honoured. An error prevents the deployment. */
+export interface Reporter {
+  readonly warn: (path: KeyPath, message: string) => void;
+  readonly error: (path: KeyPath, message: string) => void;
+}
+
+/** The reporter's paths are relative to the service. */
+export interface ServiceContext extends TranslationInput, Reporter {
+  /** The name in the Compose file. */
+  readonly key: string;
+  /** The name of the service's objects. */
+  readonly name: string;
+  readonly service: ComposeService;
+  readonly extension: ServiceExtension;
+}
+
+export interface ClaimMount {
+  readonly claim: string;
+  readonly isReadOnly: boolean;
+  /** The directory of the image whose files a new volume starts with. */
+  readonly initialContent?: string;
+}
+
+export interface Dependency {
+  /** The name of the other service's objects. */
+  readonly name: string;
+  /** `ready` also stands for a Job that has completed. */
+  readonly until: 'started' | 'ready';
+  readonly isRequired: boolean;
+}
+
+export interface AppService {
+  readonly key: string;
+  readonly name: string;
+  /** A Deployment, DaemonSet or Job. */
+  readonly workload: KubeObject;
+  /** The ConfigMaps, Secrets, Services and policies that must exist before its pods. */
+  readonly prerequisites: readonly KubeObject[];
+  /** The Ingress and the Services that publish it. */
+  readonly routes: readonly KubeObject[];
+  readonly claims: readonly ClaimMount[];
+  readonly dependencies: readonly Dependency[];
+  /** A running container that is not ready after this time has failed. */
+  readonly readyTimeoutMs: number;
+}
+
+export interface Application {
+  readonly project: string;
+  readonly namespace: string;
+  /** Each service comes after its dependencies. */
+  readonly services: readonly AppService[];
+  readonly claims: readonly KubeObject[];
+  readonly zones: readonly string[];
+  /** The names of services that the file has, but this deployment leaves out. */
+  readonly inactiveServices: readonly string[];
+  /** The claims of all volumes in the file, including those of inactive services. */
+  readonly declaredClaims: readonly string[];
+  readonly warnings: readonly string[];
+  readonly errors: readonly string[];
+}

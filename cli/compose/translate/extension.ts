@@ -1,0 +1,58 @@
+// The `x-skein` sections of a Compose file: host names, storage and zones.
+
+import { z } from 'zod';
+import type { KeyPath } from '../project.ts';
+
+const HOST = /^(?=.{1,253}$)(\*\.)?([a-z\d]([-a-z\d]*[a-z\d])?\.)*[a-z]([-a-z\d]*[a-z\d])?$/;
+
+/** Interpolation yields strings only. */
+const flag = z.union([z.boolean(), z.stringbool()], 'must be true or false');
+const name = z.string('must be a name').min(1, 'must be a name');
+const listOf = (item: z.ZodType<string>): z.ZodType<string[]> =>
+  z.preprocess((value) => (Array.isArray(value) ? (value as unknown[]) : [value]), z.array(item));
+
+const HOST_RULE = 'must be a host name such as shop.example.org, without a scheme or a port';
+const PORT_RULE = 'must be a port from 1 to 65535';
+const SIZE_RULE = 'must be a size such as 10Gi';
+
+const SECTIONS = {
+  project: z.strictObject({ zones: listOf(name).optional(), storage_class: name.optional() }),
+  service: z.strictObject({
+    host: listOf(z.string(HOST_RULE).toLowerCase().regex(HOST, HOST_RULE)).optional(),
+    path: z.string().regex(/^\/\S*$/, 'must be a path such as /api').optional(),
+    port: z.coerce.number(PORT_RULE).int(PORT_RULE).min(1, PORT_RULE).max(65_535, PORT_RULE).optional(),
+    tls: flag.optional(),
+    job: flag.optional(),
+    pull_secret: name.optional(),
+  }),
+  volume: z.strictObject({
+    size: z.string(SIZE_RULE).regex(/^[1-9]\d*[MGT]i?$/, SIZE_RULE).optional(),
+    storage_class: name.optional(),
+  }),
+} as const;
+
+type Section = keyof typeof SECTIONS;
+type Extension<S extends Section> = z.infer<(typeof SECTIONS)[S]>;
+export type ServiceExtension = Extension<'service'>;
+
+export const EXTENSION = 'x-skein';
+
+/** Reads the `x-skein` section of `owner`. An invalid section is reported, and counts as empty. */
+export function extensionOf<S extends Section>(
+  section: S,
+  owner: Readonly<Record<string, unknown>>,
+  error: (path: KeyPath, message: string) => void,
+): Extension<S> {
+  const schema = SECTIONS[section];
+  const parsed = schema.safeParse(owner[EXTENSION] ?? {}, { reportInput: true });
+  if (parsed.success) return parsed.data as Extension<S>;
+  const known = `a ${section} takes ${Object.keys(schema.shape).join(', ')}`;
+  for (const issue of parsed.error.issues) {
+    const path = [EXTENSION, ...(issue.path as KeyPath)];
+    if (issue.code === 'unrecognized_keys') {
+      for (const key of issue.keys) error([...path, key], `is unknown: ${known}`);
+    } else if (issue.path.length === 0) error(path, `must be a mapping: ${known}`);
+    else error(path, `is ${JSON.stringify(issue.input)}, but ${issue.message}`);
+  }
+  return {} as Extension<S>;
+}

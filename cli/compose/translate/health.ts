@@ -1,0 +1,73 @@
+// Translates a Compose health check into probes. As under Compose, an unhealthy container is not restarted.
+
+import type { Container, Probe } from 'kubernetes-types/core/v1.d.ts';
+import { parseWaitMs } from '../../shell/durations.ts';
+import type { ComposeHealthcheck, Duration } from '../project.ts';
+import type { ServiceContext } from './context.ts';
+import { mainPortOf } from './ports.ts';
+
+/** The defaults of Docker. */
+const DEFAULTS = { interval: 30, timeout: 30, retries: 3 } as const;
+/** The time that a service without a health check has to open its port. */
+const LISTEN_TIMEOUT_MS = 120_000;
+/** A startup probe that reaches its threshold would restart the container. */
+const NEVER = 2 ** 31 - 1;
+
+/** Whole seconds, rounded up. Docker takes zero as unset. */
+export function secondsOf(duration: Duration | undefined): number | undefined {
+  const ms = parseWaitMs(duration ?? '0');
+  // Only units below a millisecond cannot be parsed.
+  return ms === undefined ? 1 : Math.ceil(ms / 1_000) || undefined;
+}
+
+/** The service's settings override those of its image. */
+function healthcheckOf({ service, images, key }: ServiceContext): ComposeHealthcheck {
+  return { ...images.get(key)?.healthcheck, ...service.healthcheck };
+}
+
+function commandOf({ test = [], disable }: ComposeHealthcheck): string[] | undefined {
+  const [form, ...words] = test;
+  if (disable === true || words.length === 0) return undefined;
+  return form === 'CMD-SHELL' ? ['/bin/sh', '-c', ...words] : words;
+}
+
+export const hasHealthcheck = (context: ServiceContext): boolean =>
+  commandOf(healthcheckOf(context)) !== undefined;
+
+interface Health {
+  readonly probes: Pick<Container, 'startupProbe' | 'readinessProbe'>;
+  readonly readyTimeoutMs: number;
+}
+
+export function healthOf(context: ServiceContext): Health {
+  const check = healthcheckOf(context);
+  const command = commandOf(check);
+  if (command === undefined) {
+    const { service, extension } = context;
+    if (service.healthcheck !== undefined && check.test === undefined && check.disable !== true)
+      context.warn(['healthcheck'], "has no `test`, and the image's own check is not used: add one");
+    // A new pod must not get requests before it listens.
+    const isServing = extension.host !== undefined || (service.ports ?? []).length > 0;
+    const isDisabled = check.disable === true || check.test?.[0] === 'NONE';
+    const port = isServing && !isDisabled ? mainPortOf(context) : undefined;
+    const probes =
+      port === undefined ? {} : { readinessProbe: { tcpSocket: { port }, periodSeconds: 1 } };
+    return { probes, readyTimeoutMs: LISTEN_TIMEOUT_MS };
+  }
+  const periodSeconds = secondsOf(check.interval) ?? DEFAULTS.interval;
+  const timeoutSeconds = secondsOf(check.timeout) ?? DEFAULTS.timeout;
+  const failureThreshold = check.retries || DEFAULTS.retries;
+  const probe: Probe = { exec: { command }, timeoutSeconds };
+  const startSeconds = (secondsOf(check.start_period) ?? 0) + periodSeconds * failureThreshold;
+  return {
+    probes: {
+      startupProbe: {
+        ...probe,
+        periodSeconds: secondsOf(check.start_interval) ?? 1,
+        failureThreshold: NEVER,
+      },
+      readinessProbe: { ...probe, periodSeconds, failureThreshold },
+    },
+    readyTimeoutMs: (startSeconds + Math.min(timeoutSeconds, periodSeconds)) * 1_000,
+  };
+}

@@ -1,0 +1,107 @@
+// Translates the settings of a Compose service that apply to a whole pod: name resolution, namespaces and placement.
+
+import { isIP } from 'node:net';
+import type { NodeSelectorRequirement, PodSpec } from 'kubernetes-types/core/v1.d.ts';
+import { numericId } from './container.ts';
+import type { ServiceContext } from './context.ts';
+import { secondsOf } from './health.ts';
+import { compact, objectName } from './names.ts';
+
+/** The default of Docker. */
+const GRACE_SECONDS = 10;
+
+const NODE_LABELS: Readonly<Record<string, string>> = {
+  'node.hostname': 'kubernetes.io/hostname',
+  'node.platform.os': 'kubernetes.io/os',
+  'node.platform.arch': 'kubernetes.io/arch',
+};
+const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
+
+function nodeRequirements({ service, error, warn }: ServiceContext): NodeSelectorRequirement[] {
+  const [os = 'linux', architecture] = service.platform?.split('/') ?? [];
+  if (os !== 'linux') error(['platform'], `is ${service.platform}, but the machines run Linux containers`);
+  const constraints = service.deploy?.placement?.constraints ?? [];
+  const all = [...constraints, ...(architecture ? [`node.platform.arch==${architecture}`] : [])];
+  return all.flatMap((constraint, index) => {
+    const at = ['deploy', 'placement', 'constraints', index];
+    const [, subject = '', sign, value = ''] = /^\s*(\S+?)\s*(==|!=)\s*(.+?)\s*$/.exec(constraint) ?? [];
+    const key = Object.hasOwn(NODE_LABELS, subject) ? NODE_LABELS[subject] : /^node\.labels\.(.+)/.exec(subject)?.[1];
+    if (subject === 'node.role') warn(at, 'has no effect: machines have no roles');
+    else if (key === undefined)
+      error(at, `${JSON.stringify(constraint)} is not supported: compare node.hostname, node.labels.NAME or node.platform.arch`);
+    if (key === undefined) return [];
+    const wanted = subject === 'node.platform.arch' ? (ARCHITECTURES[value] ?? value) : value;
+    return [{ key, operator: sign === '==' ? 'In' : 'NotIn', values: [wanted] }];
+  });
+}
+
+function nameResolution({ service, warn, error }: ServiceContext): Partial<PodSpec> {
+  const hosts = new Map<string, string[]>();
+  for (const [index, entry] of (service.extra_hosts ?? []).entries()) {
+    const [, host = '', ip = ''] = /^([^=:]+)[=:]\[?(.*?)\]?$/.exec(entry) ?? [];
+    if (isIP(ip) !== 0) hosts.set(ip, [...(hosts.get(ip) ?? []), host]);
+    else error(['extra_hosts', index], `maps ${host} to ${ip}, but a pod may run on any machine: give an IP address`);
+  }
+  if (service.dns?.length)
+    warn(['dns'], 'has no effect: `skein dns --forward` sets the DNS servers of all pods');
+  const options = (service.dns_opt ?? []).map((option) => {
+    const [name = '', value] = option.split(':');
+    return compact<{ name: string; value?: string }>({ name, value });
+  });
+  return compact<Partial<PodSpec>>({
+    hostname: service.hostname && objectName(service.hostname.split('.')[0]!),
+    hostAliases: [...hosts].map(([ip, hostnames]) => ({ ip, hostnames })),
+    dnsConfig: compact({ searches: service.dns_search?.slice(), options }),
+  });
+}
+
+const OWN_NAMESPACES = { network_mode: /^(none|bridge|default)$/, pid: /^$/, ipc: /^(private|shareable)$/ } as const;
+
+/** Whether the service shares this Linux namespace with its machine. */
+function isHosts({ service, error }: ServiceContext, key: keyof typeof OWN_NAMESPACES): true | undefined {
+  const mode = service[key];
+  if (mode === 'host') return true;
+  if (mode && !OWN_NAMESPACES[key].test(mode))
+    error([key], `${JSON.stringify(mode)} is not supported: each service has its own pod, so write Kubernetes manifests to share one`);
+  return undefined;
+}
+
+function groupsOf({ service, error }: ServiceContext): number[] {
+  return (service.group_add ?? []).flatMap((group, index) => {
+    const id = numericId(String(group));
+    if (id === undefined) error(['group_add', index], `is ${JSON.stringify(group)}, but must be a numeric ID`);
+    return id ?? [];
+  });
+}
+
+/** The pod's spec without its containers and volumes. */
+export function podSettingsOf(context: ServiceContext): Partial<PodSpec> {
+  const { service, extension } = context;
+  const hostNetwork = isHosts(context, 'network_mode');
+  const hostPID = isHosts(context, 'pid');
+  const matchExpressions = nodeRequirements(context);
+  const required = { nodeSelectorTerms: [{ matchExpressions }] };
+  const { stop_grace_period: grace } = service;
+  return compact<Partial<PodSpec>>({
+    // Variables such as REDIS_PORT=tcp://… would confuse programs, and the token would be mounted inside /run/secrets.
+    enableServiceLinks: false,
+    automountServiceAccountToken: false,
+    terminationGracePeriodSeconds: grace === undefined ? GRACE_SECONDS : (secondsOf(grace) ?? 0),
+    ...nameResolution(context),
+    hostNetwork,
+    dnsPolicy: hostNetwork && 'ClusterFirstWithHostNet',
+    hostPID,
+    hostIPC: isHosts(context, 'ipc'),
+    // The sandbox's process then has PID 1, and reaps zombies as an init would.
+    shareProcessNamespace: (service.init === true && !hostPID) || undefined,
+    securityContext: compact({
+      supplementalGroups: groupsOf(context),
+      sysctls: Object.entries(service.sysctls ?? {}).map(([name, value]) => ({ name, value })),
+    }),
+    imagePullSecrets: extension.pull_secret === undefined ? [] : [{ name: extension.pull_secret }],
+    affinity:
+      matchExpressions.length === 0
+        ? undefined
+        : { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required } },
+  });
+}

@@ -1,0 +1,159 @@
+// Translates configs, secrets and bind mounts into ConfigMaps and Secrets.
+//
+// Each object is named after its content, so a change starts a rollout, and a rollback finds the old content.
+
+import { isUtf8 } from 'node:buffer';
+import { basename, relative } from 'node:path';
+import type { Volume, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
+import type { ComposeFile, ComposeFileMount, ComposeMount, KeyPath } from '../project.ts';
+import type { ClaimMount, KubeObject, LocalContent, LocalFile, ServiceContext } from './context.ts';
+import { UPLOAD_LIMIT } from './context.ts';
+import { compact, existingName, hashOf, metadataOf, objectName } from './names.ts';
+
+export interface Mounted {
+  readonly source: Omit<Volume, 'name'>;
+  readonly mount: Omit<VolumeMount, 'name'>;
+  readonly object?: KubeObject;
+  readonly claim?: ClaimMount;
+}
+
+type Kind = 'ConfigMap' | 'Secret';
+
+const READABLE = 0o444;
+const EXECUTABLE = 0o555;
+/** These describe the machine that a container runs on, so a copy from this one would be wrong. */
+const SYSTEM_PATH = /^\/(proc|sys|dev|run|var\/run|var\/log|var\/lib\/docker|lib\/modules)(\/|$)|^\/$/;
+
+const NAMED_VOLUME = 'for data, use a named volume';
+const LIMIT_TEXT = `${UPLOAD_LIMIT.bytes / 1e6} MB or ${UPLOAD_LIMIT.files} files`;
+
+function sourceOf(
+  kind: Kind,
+  name: string,
+  items: readonly { key: string; path: string; mode: number }[],
+): Mounted['source'] {
+  return kind === 'Secret'
+    ? { secret: { secretName: name, items: [...items] } }
+    : { configMap: { name, items: [...items] } };
+}
+
+function upload(
+  context: ServiceContext,
+  kind: Kind,
+  files: readonly LocalFile[],
+  mode?: number,
+): Pick<Mounted, 'source' | 'object'> {
+  const entries = files.map(({ path, bytes, isExecutable }, index) => {
+    const isText = kind === 'ConfigMap' && isUtf8(bytes) && !bytes.includes(0);
+    return {
+      key: /^\w[-\w.]{0,200}$/.test(path) ? path : `-${index}-${objectName(basename(path))}`,
+      path,
+      mode: mode ?? (isExecutable ? EXECUTABLE : READABLE),
+      field: isText || kind === 'Secret' ? 'data' : 'binaryData',
+      value: Buffer.from(bytes).toString(isText ? 'utf8' : 'base64'),
+    };
+  });
+  const valuesOf = (wanted: string): Record<string, string> =>
+    Object.fromEntries(entries.filter(({ field }) => field === wanted).map(({ key, value }) => [key, value]));
+  const content = compact({ data: valuesOf('data'), binaryData: valuesOf('binaryData') });
+  const name = `${context.name}-${kind === 'Secret' ? 'secret' : 'files'}-${hashOf(content)}`;
+  const items = entries.map(({ key, path, mode: own }) => ({ key, path, mode: own }));
+  return {
+    source: sourceOf(kind, name, items),
+    object: { apiVersion: 'v1', kind, metadata: metadataOf(context, name), ...content },
+  };
+}
+
+/** The path as the user would write it. */
+function shownPath({ project }: ServiceContext, path: string): string {
+  const inside = relative(project.directory, path);
+  return inside.startsWith('..') ? path : inside === '' ? '.' : `./${inside}`;
+}
+
+function bindProblem(content: LocalContent): string | undefined {
+  switch (content.type) {
+    case 'missing':
+      return `does not exist. Create the file; ${NAMED_VOLUME}`;
+    case 'special':
+      return "is part of one machine's system, and cannot be uploaded. Remove the mount, or write Kubernetes manifests with a hostPath volume";
+    case 'too-large':
+      return `has more than ${LIMIT_TEXT}. Copy it into the image; ${NAMED_VOLUME}`;
+    case 'unreadable':
+      return `cannot be read: ${content.reason}`;
+    default:
+      return content.files.every(({ path }) => /^\.(git)?keep$|^\.gitignore$/.test(path)) &&
+        content.type === 'directory'
+        ? `is empty, and an upload is read-only; ${NAMED_VOLUME}`
+        : undefined;
+  }
+}
+
+export function bindMount(
+  context: ServiceContext,
+  { source = '', target, read_only }: ComposeMount,
+  at: KeyPath,
+): Mounted | undefined {
+  const shown = shownPath(context, source);
+  if (source === context.service.build?.context) {
+    const remedy = 'The image has it already: keep this mount in a file for development only';
+    context.error(at, `mounts ${shown}, the service's source code. ${remedy}`);
+    return undefined;
+  }
+  const content: LocalContent = SYSTEM_PATH.test(source)
+    ? { type: 'special' }
+    : context.readPath(source);
+  const problem = bindProblem(content);
+  if (problem !== undefined || !('files' in content)) {
+    context.error(at, `mounts ${shown}, which ${problem}`);
+    return undefined;
+  }
+  if (read_only !== true)
+    context.warn(at, `mounts a read-only copy of ${shown}. Add \`:ro\`; ${NAMED_VOLUME}`);
+  const subPath = content.type === 'file' ? content.files[0]!.path : undefined;
+  return {
+    ...upload(context, 'ConfigMap', content.files),
+    mount: compact({ mountPath: target, subPath, readOnly: true }),
+  };
+}
+
+/** The bytes of a config or secret, or why there are none. */
+function bytesOf(context: ServiceContext, { file, environment, content }: ComposeFile): Uint8Array | string {
+  if (file === undefined) {
+    const text = environment === undefined ? content : context.project.environment[environment];
+    return text === undefined ? `the variable ${environment} is not set` : Buffer.from(text);
+  }
+  const found = context.readPath(file);
+  if (found.type === 'file') return found.files[0]!.bytes;
+  const reasons = { missing: 'does not exist', 'too-large': `has more than ${LIMIT_TEXT}` };
+  const reason =
+    found.type === 'unreadable'
+      ? `cannot be read: ${found.reason}`
+      : found.type in reasons
+        ? reasons[found.type as keyof typeof reasons]
+        : 'is not a regular file';
+  return `${shownPath(context, file)} ${reason}`;
+}
+
+export function fileMount(
+  context: ServiceContext,
+  section: 'configs' | 'secrets',
+  { source, target = source, mode }: ComposeFileMount,
+  at: KeyPath,
+): Mounted | undefined {
+  const definition = context.project.model[section]![source]!;
+  const [kind, directory] =
+    section === 'secrets' ? (['Secret', '/run/secrets/'] as const) : (['ConfigMap', '/'] as const);
+  const mountPath = target.startsWith('/') ? target : `${directory}${target}`;
+  const mount = { mountPath, subPath: source, readOnly: true };
+  const bits = mode === undefined ? READABLE : Number.parseInt(mode, 8);
+  if (definition.external === true) {
+    const items = [{ key: definition.name, path: source, mode: bits }];
+    return { source: sourceOf(kind, existingName(definition.name), items), mount };
+  }
+  const bytes = bytesOf(context, definition);
+  if (typeof bytes === 'string') {
+    context.error(at, `needs ${source}, but ${bytes}`);
+    return undefined;
+  }
+  return { ...upload(context, kind, [{ path: source, bytes, isExecutable: false }], bits), mount };
+}

@@ -1,0 +1,152 @@
+// Translates a Compose service into a Deployment, a DaemonSet or a Job.
+
+import type { DeploymentStrategy } from 'kubernetes-types/apps/v1.d.ts';
+import type { PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { KeyPath } from '../project.ts';
+import type { ClaimMount, KubeObject, ServiceContext } from './context.ts';
+import { EXTENSION } from './extension.ts';
+import { compact, hashOf, metadataOf, REVISION_LABEL, selectorOf } from './names.ts';
+import { networkLabels } from './networks.ts';
+
+/** Earlier revisions keep their images and uploads, for `skein rollout undo`. */
+const HISTORY_LIMIT = 3;
+/** Without a probe, a container that exits at once would count as ready, and replace a working one. */
+const MIN_READY_SECONDS = 3;
+/** For `restart: on-failure` without a number. */
+const JOB_RETRIES = 6;
+const ANNOTATION_KEY = /^([a-z\d]([-a-z\d.]*[a-z\d])?\/)?[a-z\d]([-\w.]{0,61}[a-z\d])?$/i;
+
+/** Whether the service runs to completion. */
+export function isOneShot({ key, service, extension, project }: ServiceContext): boolean {
+  const { restart, deploy, ports = [], expose = [], healthcheck } = service;
+  const conditions = Object.values(project.model.services).flatMap(
+    ({ depends_on }) => depends_on?.[key]?.condition ?? [],
+  );
+  if (extension.job !== undefined) return extension.job;
+  if (conditions.includes('service_completed_successfully')) return true;
+  if (deploy?.mode === 'replicated-job') return true;
+  const isServer =
+    ports.length + expose.length > 0 || healthcheck !== undefined || extension.host !== undefined;
+  return !isServer && (restart === 'no' || deploy?.restart_policy?.condition === 'none');
+}
+
+/** Compose's labels may have any value, so they become annotations. */
+function annotationsOf(
+  { warn }: ServiceContext,
+  given: Readonly<Record<string, string>> | undefined,
+  at: KeyPath,
+): Record<string, string> {
+  const entries = Object.entries(given ?? {});
+  if (entries.some(([key]) => /^(traefik\.|caddy)/.test(key)))
+    warn(at, `configure a proxy that reads them from Docker: publish the service with ${EXTENSION}.host`);
+  return Object.fromEntries(
+    entries.filter(([key]) => {
+      if (!ANNOTATION_KEY.test(key)) warn([...at, key], 'is not a valid key in Kubernetes, and is left out');
+      return ANNOTATION_KEY.test(key);
+    }),
+  );
+}
+
+/** Two versions must not write to one volume, or listen on the same port of a machine. */
+function stopsFirst({ service }: ServiceContext, replicas: number, claims: readonly ClaimMount[]): boolean {
+  const { order } = service.deploy?.update_config ?? {};
+  if (order !== undefined) return order === 'stop-first';
+  return service.network_mode === 'host' || (replicas <= 1 && claims.some(({ isReadOnly }) => !isReadOnly));
+}
+
+function strategyOf(context: ServiceContext, replicas: number, claims: readonly ClaimMount[]): DeploymentStrategy {
+  const { parallelism } = context.service.deploy?.update_config ?? {};
+  const rolling = (maxSurge: number | string, maxUnavailable: number | string): DeploymentStrategy => ({
+    type: 'RollingUpdate',
+    rollingUpdate: { maxSurge, maxUnavailable },
+  });
+  if (!stopsFirst(context, replicas, claims)) return rolling(parallelism || '100%', 0);
+  return replicas <= 1 || parallelism === 0 ? { type: 'Recreate' } : rolling(0, parallelism ?? 1);
+}
+
+function retriesOf({ service }: ServiceContext): number {
+  const { condition, max_attempts } = service.deploy?.restart_policy ?? {};
+  const [policy = condition ?? 'no', count] = service.restart?.split(':') ?? [];
+  if (policy === 'no' || policy === 'none') return 0;
+  return max_attempts ?? (count === undefined ? JOB_RETRIES : Number(count));
+}
+
+function limitsRestarts({ service }: ServiceContext): boolean {
+  const { condition, max_attempts } = service.deploy?.restart_policy ?? {};
+  return /^no$|:/.test(service.restart ?? '') || condition === 'none' || max_attempts !== undefined;
+}
+
+function jobOf(context: ServiceContext, template: PodTemplateSpec, replicas: number): KubeObject {
+  const spec = {
+    completions: replicas,
+    parallelism: replicas,
+    backoffLimit: retriesOf(context),
+    template: { ...template, spec: { ...template.spec, restartPolicy: 'Never' } },
+  };
+  // A Job cannot be changed, so each version has its own.
+  const metadata = metadataOf(context, `${context.name}-${hashOf(spec)}`);
+  return { apiVersion: 'batch/v1', kind: 'Job', metadata, spec };
+}
+
+export interface PodParts {
+  readonly spec: PodSpec;
+  readonly claims: readonly ClaimMount[];
+  /** The revisions of the dependencies with `restart: true`. */
+  readonly restartsWith: readonly string[];
+}
+
+export function workloadOf(context: ServiceContext, { spec, claims, restartsWith }: PodParts): KubeObject {
+  const { service, name, project, warn, error } = context;
+  const { mode, replicas = service.scale, labels } = service.deploy ?? {};
+  const matchLabels = selectorOf(project.model.name, name);
+  const annotations = {
+    ...annotationsOf(context, service.labels, ['labels']),
+    ...annotationsOf(context, service.annotations, ['annotations']),
+  };
+  const podLabels = { ...matchLabels, ...networkLabels(context) };
+  const revision = hashOf([spec, annotations, podLabels, restartsWith]);
+  const metadata = compact({ labels: { app: name, ...podLabels, [REVISION_LABEL]: revision }, annotations });
+  if (mode === 'global-job') error(['deploy', 'mode'], 'global-job is not supported: use replicated-job');
+  if (isOneShot(context)) return jobOf(context, { metadata, spec }, replicas ?? 1);
+  if (limitsRestarts(context)) {
+    const advice = `a container that exits is always restarted. To run it once, set ${EXTENSION}.job: true`;
+    warn(service.restart ? ['restart'] : ['deploy', 'restart_policy'], `has no effect: ${advice}`);
+  }
+  const common = {
+    apiVersion: 'apps/v1',
+    kind: mode === 'global' ? 'DaemonSet' : 'Deployment',
+    metadata: compact<KubeObject['metadata']>({
+      ...metadataOf(context, name),
+      annotations: annotationsOf(context, labels, ['deploy', 'labels']),
+    }),
+  };
+  const rollout = compact({
+    selector: { matchLabels },
+    minReadySeconds: spec.containers[0]!.readinessProbe === undefined ? MIN_READY_SECONDS : undefined,
+    revisionHistoryLimit: HISTORY_LIMIT,
+  });
+  const strategy = strategyOf(context, replicas ?? 1, claims);
+  if (mode === 'global') {
+    const surges = strategy.rollingUpdate?.maxUnavailable === 0;
+    const update = surges ? { updateStrategy: strategy } : {};
+    return { ...common, spec: { ...rollout, ...update, template: { metadata, spec } } };
+  }
+  // The replicas of each revision are spread, so that the loss of one machine leaves some.
+  const topologySpreadConstraints = [
+    {
+      maxSkew: 1,
+      topologyKey: 'kubernetes.io/hostname',
+      whenUnsatisfiable: 'ScheduleAnyway',
+      labelSelector: { matchLabels: { ...matchLabels, [REVISION_LABEL]: revision } },
+    },
+  ];
+  const template = { metadata, spec: { ...spec, topologySpreadConstraints } };
+  // Without a number in the file, `skein scale` or an autoscaler may set one.
+  return { ...common, spec: compact({ replicas, ...rollout, strategy, template }) };
+}
+
+export const templateOf = (workload: { readonly spec?: unknown }): PodTemplateSpec =>
+  (workload.spec as { readonly template: PodTemplateSpec }).template;
+
+export const revisionOf = (workload: KubeObject): string =>
+  templateOf(workload).metadata!.labels![REVISION_LABEL]!;

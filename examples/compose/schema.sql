@@ -1,0 +1,2 @@
+create table if not exists products (name text primary key);
+insert into products values ('wool'), ('needles') on conflict do nothing;

@@ -1,0 +1,65 @@
+// docs/tutorials/compose.md: a shop from its source, through a change under load, a mistake and the loss of a machine.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { eventually } from '../until.ts';
+import { MACHINES, prepareComposeSite, runOnLaptop } from './compose-site.ts';
+import { useSite } from './site-fixture.ts';
+import { startLoad } from './site-load.ts';
+import type { Load } from './site-load.ts';
+import { addressOf } from './site.ts';
+import { followTutorial, readTutorial } from './tutorial-run.ts';
+
+describe('the tutorial of a Compose project', function () {
+  const site = useSite(this, MACHINES);
+  let load: Load | undefined;
+  after(() => load?.stop());
+
+  const nodesOf = async (service: string): Promise<readonly string[]> => {
+    const query = `-l app=${service} -o jsonpath='{.items[?(@.status.containerStatuses[0].ready==true)].spec.nodeName}'`;
+    return (await runOnLaptop(site(), `skein get pods -n shop ${query}`)).match(/\bm\d\b/g) ?? [];
+  };
+
+  async function checkRequests(): Promise<void> {
+    await load!.stop();
+    const { visits } = load!;
+    assert.deepEqual(visits.filter(({ status, body }) => status !== 200 || !/visitor \d+/.test(body)), []);
+    assert.match(visits[0]!.body, /to the shop/);
+    assert.match(visits.at(-1)!.body, /to the new shop/);
+  }
+
+  async function switchOff(): Promise<void> {
+    const [database] = await nodesOf('db');
+    const web = await eventually(() => nodesOf('web'), ({ length }) => length === 2);
+    assert.notEqual(web[0], web[1]);
+    const lost = web.find((name) => name !== database)!;
+    load = await startLoad(site(), addressOf(MACHINES.findIndex((name) => name === database)));
+    await site().machine(lost).powerOff();
+    await eventually(() => nodesOf('web'), (names) => names.length === 2 && !names.includes(lost));
+    const seen = load.visits.length;
+    await eventually(
+      () => Promise.resolve(load!.visits.slice(seen).slice(-20)),
+      (last) => last.length === 20 && last.every(({ body }) => /visitor \d+/.test(body)),
+    );
+    await load.stop();
+    // Only requests that were on their way to the lost machine may fail.
+    const failed = load.visits.filter(({ status }) => status !== 200);
+    assert.ok(failed.length <= 8, JSON.stringify(failed));
+  }
+
+  it('shows the file of the example', () => {
+    assert.ok(readTutorial('compose').includes(readFileSync('examples/compose/compose.yaml', 'utf8')));
+  });
+
+  it('works as written, and no request fails during a rollout', async () => {
+    await followTutorial('compose', site(), {
+      'set up the cluster and the laptop': async () => {
+        await prepareComposeSite(site());
+        await runOnLaptop(site(), 'cp -r bin/examples/compose/. .');
+      },
+      'start the load': async () => (load = await startLoad(site(), addressOf(0))),
+      'check that no request failed': checkRequests,
+      'switch off a web machine': switchOff,
+    });
+  });
+});
