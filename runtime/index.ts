@@ -62,3 +62,5 @@ export { readJson } from './yaml/json-stream.ts';
 export { readYaml, readYamlContent, repeatedKeys } from './yaml/read-yaml.ts';
 export { decodeText } from './yaml/text-bytes.ts';
 export { isLargeForYaml, writeYaml, yamlPieces } from './yaml/write-yaml.ts';
+export { readYamlTrees } from './yaml/yaml-tree.ts';
+export type { YamlNode } from './yaml/yaml-tree.ts';

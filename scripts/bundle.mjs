@@ -78,6 +78,7 @@ const shape = {
 const LIBRARIES = {
   '@grpc/grpc-js': 'grpc',
   '@peculiar/x509': 'x509',
+  ajv: 'ajv',
   jose: 'jose',
   'js-yaml': 'js-yaml',
   nodemailer: 'nodemailer',

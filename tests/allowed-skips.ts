@@ -13,7 +13,11 @@ export const ALLOWED_SKIPS: readonly AllowedSkip[] = [
   },
   {
     message: /^no cases here: /,
-    reason: 'Test data of etcd-io/raft and Porcupine is kept outside the repository (SKEIN_CASES).',
+    reason: 'Test data of other projects is kept outside the repository (SKEIN_CASES).',
+  },
+  {
+    message: /^no Docker Compose here: spawn micromamba ENOENT$/,
+    reason: 'Docker Compose comes from conda-forge, and Debian 12 has no package of micromamba.',
   },
   {
     message: /^no user without rights here: this is root$/,

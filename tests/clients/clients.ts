@@ -1,5 +1,5 @@
-// Third-party clients for tests: several releases of kubectl and helm, and Prometheus. They are fetched once and cached
-// outside the tree.
+// Third-party clients for tests: several releases of kubectl and helm, Prometheus and Docker Compose. They are fetched
+// once and cached outside the tree.
 
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -151,6 +151,26 @@ export async function prometheusOrSkip(context: Mocha.Context): Promise<string> 
     return program;
   } catch (error) {
     return skip(context, 'Prometheus', (error as Error).message);
+  }
+}
+
+/**
+ * The path of Docker Compose, from conda-forge. Debian 12 has only version 1, which predates the specification. Skips
+ * the calling test with the reason if it is unavailable.
+ */
+export async function composeOrSkip(context: Mocha.Context): Promise<string> {
+  const release = 'docker-compose=5.5.1';
+  const home = join(CACHE, release.replace('=', '-'));
+  const program = 'prefix/bin/docker-compose';
+  const fetch = (directory: string): Promise<unknown> => {
+    const create = ['create', '-y', '-q', '-p', join(directory, 'prefix')];
+    return command('micromamba', [...create, '-c', 'conda-forge', release], directory);
+  };
+  try {
+    await fetchOnce(home, { fetch }, [program]);
+    return join(home, program);
+  } catch (error) {
+    return skip(context, 'Docker Compose', (error as Error).message);
   }
 }
 

@@ -1,0 +1,68 @@
+// Reads a Compose project as `docker compose config` does. Pure, apart from the function that reads files.
+
+import type { YamlNode } from '../../../runtime/index.ts';
+import type { ComposeProject } from '../project.ts';
+import { modelOf } from './canonical.ts';
+import { checkDefinitions, checkServices } from './consistency.ts';
+import { applyDefaults } from './defaults.ts';
+import { createDiagnostics } from './diagnostics.ts';
+import { discoverProject, findProjectName, splitList } from './discovery.ts';
+import type { ProjectRequest, ProjectSource } from './discovery.ts';
+import type { Reader } from './files.ts';
+import { loadProject } from './load.ts';
+import { checkSchema } from './schema.ts';
+import { dropUnusedResources, selectProfiles, selectServices } from './selection.ts';
+import { readServiceFiles } from './service-files.ts';
+import { child, entriesOf, locate, withoutEntry } from './tree.ts';
+import { castBeforeSchema, castValues } from './value-types.ts';
+
+export type { ProjectRequest } from './discovery.ts';
+
+/** The project with the services of all profiles. */
+function readWhole(reader: Reader, source: ProjectSource, name: string): YamlNode {
+  const merged = castBeforeSchema(loadProject(reader, source), reader);
+  if (entriesOf(merged).length === 0)
+    reader.fatal(merged.at, 'the file is empty. Define the services under "services".');
+  checkSchema(merged, reader);
+  reader.throwErrors();
+  const typed = castValues(withoutEntry(merged, 'version'), reader);
+  checkDefinitions(typed, reader);
+  reader.throwErrors();
+  return applyDefaults(typed, { name, variables: source.variables });
+}
+
+/**
+ * `readFile` returns undefined if there is no such file, or if the path is a directory. Throws a refusal with one line
+ * for each error. A line begins with `FILE:LINE: `, unless the error is in the request itself.
+ */
+export function readProject(
+  request: ProjectRequest,
+  readFile: (absolutePath: string) => Uint8Array | undefined,
+): ComposeProject {
+  const { directory, environment } = request;
+  const home = environment['HOME'] ?? environment['USERPROFILE'];
+  const reader: Reader = { ...createDiagnostics(), directory, home, readFile };
+  const source = discoverProject(reader, request);
+  const name = findProjectName(reader, source, request.projectName);
+  const variables = new Map([...source.variables, ['COMPOSE_PROJECT_NAME', name]]);
+  const whole = readWhole(reader, { ...source, variables }, name);
+
+  const profiles =
+    request.profiles.length > 0 ? request.profiles : splitList(variables.get('COMPOSE_PROFILES'));
+  const enabled = selectProfiles(whole, profiles, request.services);
+  checkServices(enabled, whole, reader);
+  const selected = selectServices(enabled, request.services);
+  const active = dropUnusedResources(readServiceFiles(reader, selected, variables));
+  reader.throwErrors();
+
+  const keysOf = (kind: string): string[] => entriesOf(child(whole, kind)).map(([key]) => key);
+  return {
+    model: modelOf(active),
+    directory: source.directory,
+    inactiveServices: keysOf('services').filter((key) => !child(active, 'services', key)),
+    declaredVolumes: keysOf('volumes'),
+    environment: Object.fromEntries(variables),
+    locate: (path) => locate(child(active, ...path.slice(0, 2)) ? active : whole, path),
+    warnings: [...reader.warnings],
+  };
+}
