@@ -46,8 +46,13 @@ export function manifestsOf(value: unknown, source: string): readonly Manifest[]
       `${source}: a manifest must be an object with apiVersion and kind, not ${found}.`,
     );
   }
-  if (value['kind'] === undefined && (isObject(value['services']) || Array.isArray(value['include'])))
-    throw refused(`${source} is a Compose file, not a Kubernetes manifest. Run it with \`skein deploy\`.`);
+  if (
+    value['kind'] === undefined &&
+    (isObject(value['services']) || Array.isArray(value['include']))
+  )
+    throw refused(
+      `${source} is a Compose file, not a Kubernetes manifest. Run it with \`skein deploy\`.`,
+    );
   const kind = textField(value['kind'], 'kind', source);
   const apiVersion = textField(value['apiVersion'], 'apiVersion', source);
   const { items } = value;

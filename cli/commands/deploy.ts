@@ -4,7 +4,14 @@
 
 import { buildImages, builtServices, deployedImages } from '../compose/deploy/images.ts';
 import { readLocalContent, readOptionalFile } from '../compose/deploy/local-files.ts';
-import { claimText, isClaim, isUpload, planDeployment, planText, serviceNameOf } from '../compose/deploy/plan.ts';
+import {
+  claimText,
+  isClaim,
+  isUpload,
+  planDeployment,
+  planText,
+  serviceNameOf,
+} from '../compose/deploy/plan.ts';
 import { openProject } from '../compose/deploy/project-objects.ts';
 import type { ProjectObjects } from '../compose/deploy/project-objects.ts';
 import { removeObsolete } from '../compose/deploy/removal.ts';
@@ -30,15 +37,38 @@ const UNDEPLOY = 'undeploy';
 const DEFAULT_TIMEOUT = '10m';
 
 const projectFlags: FlagDefinitions = {
-  file: { short: 'f', value: 'FILE', repeatable: true, help: 'a Compose file (default: compose.yaml and its override)' },
-  'env-file': { value: 'FILE', repeatable: true, help: 'variables for interpolation (default: .env)' },
-  'project-name': { short: 'p', value: 'NAME', help: 'the project (default: its `name`, or the folder)' },
-  'project-directory': { value: 'DIR', help: 'the base of relative paths (default: that of the first file)' },
-  namespace: { short: 'n', value: 'NAME', help: 'the namespace (default: the name of the project)' },
+  file: {
+    short: 'f',
+    value: 'FILE',
+    repeatable: true,
+    help: 'a Compose file (default: compose.yaml and its override)',
+  },
+  'env-file': {
+    value: 'FILE',
+    repeatable: true,
+    help: 'variables for interpolation (default: .env)',
+  },
+  'project-name': {
+    short: 'p',
+    value: 'NAME',
+    help: 'the project (default: its `name`, or the folder)',
+  },
+  'project-directory': {
+    value: 'DIR',
+    help: 'the base of relative paths (default: that of the first file)',
+  },
+  namespace: {
+    short: 'n',
+    value: 'NAME',
+    help: 'the namespace (default: the name of the project)',
+  },
 };
 
 function projectOf({ args, terminal }: Invocation): ComposeProject {
-  const [projectName, projectDirectory] = [args.text('project-name'), args.text('project-directory')];
+  const [projectName, projectDirectory] = [
+    args.text('project-name'),
+    args.text('project-directory'),
+  ];
   const request = {
     directory: terminal.directory,
     environment: terminal.environment,
@@ -80,7 +110,11 @@ const hasNamespace = (objects: ProjectObjects): Promise<boolean> =>
     (error: unknown) => (isForbidden(error) ? true : Promise.reject(error as Error)),
   );
 
-async function prepareNamespace(invocation: Invocation, objects: ProjectObjects, app: Application): Promise<void> {
+async function prepareNamespace(
+  invocation: Invocation,
+  objects: ProjectObjects,
+  app: Application,
+): Promise<void> {
   if (!(await hasNamespace(objects))) await objects.create(manifestsOf(app)[0]!);
   if (app.zones.length === 0) return;
   const placement = await objects.get('Placement', 'placement');
@@ -90,7 +124,11 @@ async function prepareNamespace(invocation: Invocation, objects: ProjectObjects,
 }
 
 /** Needs no cluster. If one answers, services with `build` get the images that they run there. */
-async function printManifests(invocation: Invocation, project: ComposeProject, format: 'yaml' | 'json'): Promise<void> {
+async function printManifests(
+  invocation: Invocation,
+  project: ComposeProject,
+  format: 'yaml' | 'json',
+): Promise<void> {
   const { terminal, session } = invocation;
   const translate = translatorOf(invocation, project);
   const { namespace } = translate();
@@ -99,19 +137,33 @@ async function printManifests(invocation: Invocation, project: ComposeProject, f
     built.length === 0
       ? undefined
       : await session()
-          .then(async (opened) => deployedImages(await openProject(opened, project.model.name, namespace), project))
+          .then(async (opened) =>
+            deployedImages(await openProject(opened, project.model.name, namespace), project),
+          )
           .catch(() => undefined);
   if (built.length > 0)
-    terminal.err(`A dry run builds nothing. To use these manifests elsewhere, push the images of: ${built.join(', ')}.\n`);
+    terminal.err(
+      `A dry run builds nothing. To use these manifests elsewhere, push the images of: ${built.join(', ')}.\n`,
+    );
   const objects = manifestsOf(translate(images));
   terminal.out(
     format === 'json'
-      ? formatValue(documentOf(objects.map((object) => ({ object })), false), format)
+      ? formatValue(
+          documentOf(
+            objects.map((object) => ({ object })),
+            false,
+          ),
+          format,
+        )
       : objects.map((object) => formatValue(object, format)).join('---\n'),
   );
 }
 
-async function deploy(invocation: Invocation, project: ComposeProject, timeoutMs: number): Promise<void> {
+async function deploy(
+  invocation: Invocation,
+  project: ComposeProject,
+  timeoutMs: number,
+): Promise<void> {
   const { args, terminal } = invocation;
   const isDryRun = args.isSet('dry-run') === true;
   const translate = translatorOf(invocation, project);
@@ -123,20 +175,32 @@ async function deploy(invocation: Invocation, project: ComposeProject, timeoutMs
   if (isDryRun) app = translate(await deployedImages(objects, project));
   else if (built.length > 0) {
     const builder = await findBuilder(terminal, args.text('builder'));
-    app = translate(await buildImages(objects, project, { builder, terminal, isSpread: draft.zones.length > 0 }));
+    app = translate(
+      await buildImages(objects, project, { builder, terminal, isSpread: draft.zones.length > 0 }),
+    );
   }
   if (!isDryRun) await prepareNamespace(invocation, objects, app);
   const deletesVolumes = args.isSet('delete-volumes') === true;
-  const plan = await planDeployment(objects, app, { deletesVolumes, hasNamespace: await hasNamespace(objects) });
+  const plan = await planDeployment(objects, app, {
+    deletesVolumes,
+    hasNamespace: await hasNamespace(objects),
+  });
   terminal.out(planText(plan, app) || 'no changes\n');
   for (const claim of plan.retainedClaims)
-    terminal.err(`The file no longer has ${claimText(claim)}. It stays until you deploy with --delete-volumes.\n`);
+    terminal.err(
+      `The file no longer has ${claimText(claim)}. It stays until you deploy with --delete-volumes.\n`,
+    );
   if (isDryRun && built.length > 0)
-    terminal.err(`A dry run builds nothing, so it shows no change to the source of: ${built.join(', ')}.\n`);
+    terminal.err(
+      `A dry run builds nothing, so it shows no change to the source of: ${built.join(', ')}.\n`,
+    );
   if (isDryRun) return;
   const rollout = { objects, app, plan, terminal, timeoutMs };
   await rollOut(rollout);
-  await removeObsolete(objects, app.project, plan.obsolete, [...app.services.map(({ name }) => name), ...app.inactiveServices]);
+  await removeObsolete(objects, app.project, plan.obsolete, [
+    ...app.services.map(({ name }) => name),
+    ...app.inactiveServices,
+  ]);
   await printSummary(rollout);
 }
 
@@ -147,22 +211,35 @@ export const deployCommand: Command = {
   flags: {
     ...projectFlags,
     profile: { value: 'NAME', repeatable: true, help: 'also deploy the services of this profile' },
-    builder: { value: 'PROGRAM', help: 'docker, podman or buildah (default: the first that works)' },
+    builder: {
+      value: 'PROGRAM',
+      help: 'docker, podman or buildah (default: the first that works)',
+    },
     timeout: { value: 'TIME', help: `how long the rollout may take (default: ${DEFAULT_TIMEOUT})` },
     'delete-volumes': { help: 'delete the volumes that the file no longer has, with their data' },
     'dry-run': { help: 'show the plan, and build and change nothing' },
-    output: { short: 'o', value: 'FORMAT', help: 'with --dry-run, print the manifests as yaml or json' },
+    output: {
+      short: 'o',
+      value: 'FORMAT',
+      help: 'with --dry-run, print the manifests as yaml or json',
+    },
   },
   asksPeer: true,
-  examples: ['skein deploy', 'skein deploy -f compose.yaml -f compose.production.yaml', 'skein deploy --dry-run -o yaml'],
+  examples: [
+    'skein deploy',
+    'skein deploy -f compose.yaml -f compose.production.yaml',
+    'skein deploy --dry-run -o yaml',
+  ],
   run: async (invocation) => {
     const { args } = invocation;
     const [format, timeout = DEFAULT_TIMEOUT] = [args.text('output'), args.text('timeout')];
     const seconds = parseSeconds(timeout);
     if (!seconds) throw wrongUsage(`--timeout ${timeout} is not a time such as 2m.`, DEPLOY);
     if (format === undefined) return deploy(invocation, projectOf(invocation), seconds * 1_000);
-    if (format !== 'yaml' && format !== 'json') throw wrongUsage(`-o ${format} is not a format: use yaml or json.`, DEPLOY);
-    if (args.isSet('dry-run') !== true) throw wrongUsage('-o prints the manifests, and needs --dry-run.', DEPLOY);
+    if (format !== 'yaml' && format !== 'json')
+      throw wrongUsage(`-o ${format} is not a format: use yaml or json.`, DEPLOY);
+    if (args.isSet('dry-run') !== true)
+      throw wrongUsage('-o prints the manifests, and needs --dry-run.', DEPLOY);
     return printManifests(invocation, projectOf(invocation), format);
   },
 };
@@ -171,24 +248,41 @@ export const undeployCommand: Command = {
   name: UNDEPLOY,
   summary: 'Remove the services of a Compose project, and keep its volumes',
   usage: '',
-  flags: { ...projectFlags, 'delete-volumes': { help: 'also delete the volumes, with their data' } },
+  flags: {
+    ...projectFlags,
+    'delete-volumes': { help: 'also delete the volumes, with their data' },
+  },
   asksPeer: true,
   examples: ['skein undeploy', 'skein undeploy -p shop --delete-volumes'],
   run: async (invocation) => {
     const { args, terminal } = invocation;
     if (args.positionals.length > 0)
-      throw wrongUsage('To remove one service, delete it from the file and deploy. Name a project with -p.', UNDEPLOY);
+      throw wrongUsage(
+        'To remove one service, delete it from the file and deploy. Name a project with -p.',
+        UNDEPLOY,
+      );
     const project = args.text('project-name') ?? projectOf(invocation).model.name;
     const namespace = namespaceOf(invocation, project);
     const objects = await openProject(await invocation.session(), project, namespace);
     const owned = await objects.owned();
     const keepsVolumes = args.isSet('delete-volumes') !== true;
-    await removeObsolete(objects, project, owned.filter((object) => !(keepsVolumes && isClaim(object))), []);
-    const services = new Set(owned.filter((object) => !isClaim(object) && !isUpload(object)).map(serviceNameOf));
+    await removeObsolete(
+      objects,
+      project,
+      owned.filter((object) => !(keepsVolumes && isClaim(object))),
+      [],
+    );
+    const services = new Set(
+      owned.filter((object) => !isClaim(object) && !isUpload(object)).map(serviceNameOf),
+    );
     const rows = [
       ...[...services].map((name) => ['removed', name]),
-      ...owned.filter(isClaim).map((claim) => [keepsVolumes ? 'kept' : 'deleted', claimText(claim)]),
+      ...owned
+        .filter(isClaim)
+        .map((claim) => [keepsVolumes ? 'kept' : 'deleted', claimText(claim)]),
     ];
-    terminal.out(formatTable(rows) || `Project ${project} has nothing in namespace ${namespace}.\n`);
+    terminal.out(
+      formatTable(rows) || `Project ${project} has nothing in namespace ${namespace}.\n`,
+    );
   },
 };

@@ -10,7 +10,17 @@
 export type ZoneMode = 'spread' | 'merged' | 'own' | 'each' | 'in-turn';
 
 const COMMANDS: Readonly<Record<ZoneMode, readonly string[]>> = {
-  spread: ['cp', 'dashboard', 'deploy', 'describe', 'events', 'exec', 'logs', 'port-forward', 'top'],
+  spread: [
+    'cp',
+    'dashboard',
+    'deploy',
+    'describe',
+    'events',
+    'exec',
+    'logs',
+    'port-forward',
+    'top',
+  ],
   merged: ['query'],
   own: ['get'],
   each: [

@@ -39,7 +39,9 @@ export async function prepareComposeSite(site: Site): Promise<void> {
   const install = 'tar -xzf skein-*.tar.gz --strip-components=1; ./skein install';
   const [, joining] = /^ +\.\/skein install (.+)$/m.exec(await first!.run(install))!;
   await Promise.all(others.map((machine) => machine.run(`${install} ${joining}`)));
-  await first!.run(`skein annotate ingressclass skein acme.skein.dev/server=${ACME_DIRECTORY} acme.skein.dev/terms=agreed`);
+  await first!.run(
+    `skein annotate ingressclass skein acme.skein.dev/server=${ACME_DIRECTORY} acme.skein.dev/terms=agreed`,
+  );
   writeOnLaptop(site, buildahFiles(site.laptopHome));
   await runOnLaptop(site, `tar -xzf ${await currentArchive()} --strip-components=1 -C bin`);
 }

@@ -23,19 +23,28 @@ describe('the tutorial of a Compose project', function () {
   async function checkRequests(): Promise<void> {
     await load!.stop();
     const { visits } = load!;
-    assert.deepEqual(visits.filter(({ status, body }) => status !== 200 || !/visitor \d+/.test(body)), []);
+    assert.deepEqual(
+      visits.filter(({ status, body }) => status !== 200 || !/visitor \d+/.test(body)),
+      [],
+    );
     assert.match(visits[0]!.body, /to the shop/);
     assert.match(visits.at(-1)!.body, /to the new shop/);
   }
 
   async function switchOff(): Promise<void> {
     const [database] = await nodesOf('db');
-    const web = await eventually(() => nodesOf('web'), ({ length }) => length === 2);
+    const web = await eventually(
+      () => nodesOf('web'),
+      ({ length }) => length === 2,
+    );
     assert.notEqual(web[0], web[1]);
     const lost = web.find((name) => name !== database)!;
     load = await startLoad(site(), addressOf(MACHINES.findIndex((name) => name === database)));
     await site().machine(lost).powerOff();
-    await eventually(() => nodesOf('web'), (names) => names.length === 2 && !names.includes(lost));
+    await eventually(
+      () => nodesOf('web'),
+      (names) => names.length === 2 && !names.includes(lost),
+    );
     const seen = load.visits.length;
     await eventually(
       () => Promise.resolve(load!.visits.slice(seen).slice(-20)),
@@ -48,7 +57,9 @@ describe('the tutorial of a Compose project', function () {
   }
 
   it('shows the file of the example', () => {
-    assert.ok(readTutorial('compose').includes(readFileSync('examples/compose/compose.yaml', 'utf8')));
+    assert.ok(
+      readTutorial('compose').includes(readFileSync('examples/compose/compose.yaml', 'utf8')),
+    );
   });
 
   it('works as written, and no request fails during a rollout', async () => {

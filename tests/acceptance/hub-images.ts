@@ -49,7 +49,8 @@ const RECIPES: Readonly<Record<string, Recipe>> = {
   'library/redis:7': {
     programs: ['/usr/bin/redis-server', '/usr/bin/redis-cli'],
     setUp: 'mkdir data',
-    config: '--config.workingdir=/data --config.cmd=/usr/bin/redis-server --config.cmd=--protected-mode --config.cmd=no',
+    config:
+      '--config.workingdir=/data --config.cmd=/usr/bin/redis-server --config.cmd=--protected-mode --config.cmd=no',
   },
   'library/postgres:15': {
     programs: ['postgres', 'initdb', 'psql', 'pg_isready', 'pg_amcheck'].map(

@@ -40,14 +40,22 @@ export interface Load {
 
 /** Resolves after the first response. */
 export async function startLoad(site: Site, address: string): Promise<Load> {
-  const [program, ...args] = [...site.laptopNetwork, 'setpriv', '--pdeathsig', 'KILL', process.execPath];
+  const [program, ...args] = [
+    ...site.laptopNetwork,
+    'setpriv',
+    '--pdeathsig',
+    'KILL',
+    process.execPath,
+  ];
   const child = spawn(program!, [...args, '-e', PROGRAM, address, SITE_NAME], {
     cwd: site.laptopHome,
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const ended = once(child, 'exit');
   const visits: Visit[] = [];
-  const lines = createInterface(child.stdout).on('line', (line) => visits.push(JSON.parse(line) as Visit));
+  const lines = createInterface(child.stdout).on('line', (line) =>
+    visits.push(JSON.parse(line) as Visit),
+  );
   await once(lines, 'line');
   return { visits, stop: async () => void (child.kill(), await ended) };
 }

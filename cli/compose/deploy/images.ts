@@ -64,17 +64,26 @@ export async function buildImages(
   const platforms = await platformsOf(client, isSpread);
   const images = new Map<string, ServiceImage>();
   for (const key of builtServices(project)) {
-    const { build, image: tag = `${model.name}-${objectName(key)}`, platform } = model.services[key]!;
+    const {
+      build,
+      image: tag = `${model.name}-${objectName(key)}`,
+      platform,
+    } = model.services[key]!;
     const directory = mkdtempSync(join(tmpdir(), 'skein-build-'));
     try {
       const request = { tag, build: build!, secrets: model.secrets ?? {}, environment };
-      const built = await builder.build({ ...request, platforms: platform ? [platform] : platforms }, directory);
+      const built = await builder.build(
+        { ...request, platforms: platform ? [platform] : platforms },
+        directory,
+      );
       const version = built.digest.slice('sha256:'.length).slice(0, 16);
       const name = `${repositoryOf(namespace, model.name)}${objectName(key)}:${version}`;
       const { sent, warning } = await uploadImage(client, built, name, terminal.interrupted);
       const { length } = built.layers;
       const count = built.layers.filter((layer) => sent.includes(layer)).length;
-      terminal.out(`built ${key} (${length} ${length === 1 ? 'layer' : 'layers'}, ${count} sent)\n`);
+      terminal.out(
+        `built ${key} (${length} ${length === 1 ? 'layer' : 'layers'}, ${count} sent)\n`,
+      );
       if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
       images.set(key, { name, healthcheck: healthcheckOf(built) });
     } finally {
@@ -84,7 +93,8 @@ export async function buildImages(
   // As under Compose, a service may use the image that another one builds.
   for (const [key, { image }] of Object.entries(model.services)) {
     const maker = builtServices(project).find((other) => model.services[other]!.image === image);
-    if (image !== undefined && maker !== undefined && !images.has(key)) images.set(key, images.get(maker)!);
+    if (image !== undefined && maker !== undefined && !images.has(key))
+      images.set(key, images.get(maker)!);
   }
   return images;
 }
@@ -95,7 +105,9 @@ export async function deployedImages(
   { model }: ComposeProject,
 ): Promise<ReadonlyMap<string, ServiceImage>> {
   const repository = repositoryOf(objects.namespace, model.name);
-  const lists = await Promise.all(['Deployment', 'DaemonSet', 'Job'].map((kind) => objects.list(kind)));
+  const lists = await Promise.all(
+    ['Deployment', 'DaemonSet', 'Job'].map((kind) => objects.list(kind)),
+  );
   const containers = lists.flat().map((workload) => templateOf(workload).spec!.containers[0]!);
   return new Map(
     Object.keys(model.services).flatMap((key) => {
@@ -115,6 +127,7 @@ export async function unloadUnusedImages(
     throw error;
   });
   for (const { image } of loaded) {
-    if (image.startsWith(repositoryOf(namespace, project)) && !isUsed(image)) await unloadImage(client, image);
+    if (image.startsWith(repositoryOf(namespace, project)) && !isUsed(image))
+      await unloadImage(client, image);
   }
 }

@@ -28,10 +28,12 @@ function readTree(root: string): LocalContent {
     const full = join(root, path);
     const stats = statSync(full);
     if (stats.isDirectory()) {
-      for (const name of readdirSync(full).sort()) paths.push(path === '' ? name : `${path}/${name}`);
+      for (const name of readdirSync(full).sort())
+        paths.push(path === '' ? name : `${path}/${name}`);
     } else if (!stats.isFile()) return { type: 'special' };
     else bytes += stats.size;
-    if (bytes > UPLOAD_LIMIT.bytes || paths.length > UPLOAD_LIMIT.files + 1) return { type: 'too-large' };
+    if (bytes > UPLOAD_LIMIT.bytes || paths.length > UPLOAD_LIMIT.files + 1)
+      return { type: 'too-large' };
     if (stats.isFile()) {
       const isExecutable = (stats.mode & 0o100) !== 0;
       files.push({ path: path || basename(root), bytes: readFileSync(full), isExecutable });

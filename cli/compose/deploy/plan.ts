@@ -23,9 +23,11 @@ export interface Plan {
   readonly retainedClaims: readonly LiveObject[];
 }
 
-export const serviceNameOf = ({ metadata }: KubeObject): string => metadata.labels?.[SERVICE_LABEL] ?? '';
+export const serviceNameOf = ({ metadata }: KubeObject): string =>
+  metadata.labels?.[SERVICE_LABEL] ?? '';
 export const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
-export const isUpload = ({ kind }: KubeObject): boolean => kind === 'ConfigMap' || kind === 'Secret';
+export const isUpload = ({ kind }: KubeObject): boolean =>
+  kind === 'ConfigMap' || kind === 'Secret';
 
 export interface PlanOptions {
   readonly deletesVolumes: boolean;
@@ -47,7 +49,9 @@ export async function planDeployment(
     if (found?.metadata.deletionTimestamp !== undefined)
       throw refused(`${name} is being deleted. Deploy again when it is gone.`);
     if (found === undefined && (await objects.get(object.kind, object.metadata.name)) !== undefined)
-      throw refused(`${name} exists, but is not of project ${app.project}. Delete it, or deploy to another namespace with -n.`);
+      throw refused(
+        `${name} exists, but is not of project ${app.project}. Delete it, or deploy to another namespace with -n.`,
+      );
     if (found !== undefined && hasFailed(found)) return 'created';
     return hasNamespace ? objects.apply(object, true) : 'created';
   };
@@ -75,7 +79,8 @@ export const isChanged = ({ outcomes }: Plan, object: KubeObject): boolean =>
 /** Parts of a workload, by the names that users know from Compose. */
 function aspectsOf(workload: KubeObject): Readonly<Record<string, unknown>> {
   const { volumes, containers } = templateOf(workload).spec!;
-  const { image, env, envFrom, command, args, ports, readinessProbe, resources, volumeMounts } = containers[0]!;
+  const { image, env, envFrom, command, args, ports, readinessProbe, resources, volumeMounts } =
+    containers[0]!;
   return {
     image,
     environment: [env, envFrom],
@@ -88,20 +93,30 @@ function aspectsOf(workload: KubeObject): Readonly<Record<string, unknown>> {
   };
 }
 
-const ASPECTS: Readonly<Record<string, string>> = { Ingress: 'hosts', Service: 'ports', NetworkPolicy: 'networks' };
+const ASPECTS: Readonly<Record<string, string>> = {
+  Ingress: 'hosts',
+  Service: 'ports',
+  NetworkPolicy: 'networks',
+};
 
 function updateText(plan: Plan, service: AppService, gone: readonly LiveObject[]): string {
   const { workload } = service;
   const before = plan.live.get(idOf(workload));
   const applied = before && lastAppliedOf(before);
   const [old, now] = [aspectsOf(applied ?? workload), aspectsOf(workload)];
-  const others = [...objectsOfService(service).filter((object) => isChanged(plan, object)), ...gone];
+  const others = [
+    ...objectsOfService(service).filter((object) => isChanged(plan, object)),
+    ...gone,
+  ];
   const aspects = new Set([
     ...Object.keys(now).filter((key) => !isDeepStrictEqual(old[key], now[key])),
     ...others.flatMap(({ kind }) => ASPECTS[kind] ?? []),
   ]);
-  const { type } = ((workload as LiveObject).spec?.['strategy'] ?? {}) as { readonly type?: string };
-  const stops = type === 'Recreate' && before !== undefined && revisionOf(before) !== revisionOf(workload);
+  const { type } = ((workload as LiveObject).spec?.['strategy'] ?? {}) as {
+    readonly type?: string;
+  };
+  const stops =
+    type === 'Recreate' && before !== undefined && revisionOf(before) !== revisionOf(workload);
   return `${[...aspects].join(', ') || 'settings'}${stops ? '; it stops before the new version starts' : ''}`;
 }
 
@@ -119,13 +134,18 @@ export function planText(plan: Plan, app: Application): string {
   const services = app.services.flatMap((service) => {
     const { key, name, workload } = service;
     const gone = obsolete.filter((object) => serviceNameOf(object) === name);
-    if (gone.length === 0 && !objectsOfService(service).some((object) => isChanged(plan, object))) return [];
+    if (gone.length === 0 && !objectsOfService(service).some((object) => isChanged(plan, object)))
+      return [];
     if (workload.kind === 'Job' && isChanged(plan, workload)) return [['run', key]];
-    return [known.has(name) ? ['update', `${key}: ${updateText(plan, service, gone)}`] : ['create', key]];
+    return [
+      known.has(name) ? ['update', `${key}: ${updateText(plan, service, gone)}`] : ['create', key],
+    ];
   });
   const removed = [...new Set(obsolete.filter((object) => !isClaim(object)).map(serviceNameOf))]
     .filter((name) => !app.services.some((service) => service.name === name))
     .map((name) => ['remove', name]);
-  const deleted = obsolete.filter(isClaim).map((claim) => ['delete', `${claimText(claim)}, with its data`]);
+  const deleted = obsolete
+    .filter(isClaim)
+    .map((claim) => ['delete', `${claimText(claim)}, with its data`]);
   return formatTable([...volumes, ...services, ...removed, ...deleted]);
 }

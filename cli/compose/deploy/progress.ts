@@ -10,7 +10,8 @@ const RESTARTS_LIMIT = 3;
 /** A pod that fits nowhere may be waiting for its volume, or for old pods to end. */
 const UNSCHEDULABLE_TIMEOUT_MS = 30_000;
 /** Reasons of a waiting container that do not pass by themselves. */
-const FATAL = /^(ImagePullBackOff|ErrImageNeverPull|InvalidImageName|CreateContainer(Config)?Error|RunContainerError)$/;
+const FATAL =
+  /^(ImagePullBackOff|ErrImageNeverPull|InvalidImageName|CreateContainer(Config)?Error|RunContainerError)$/;
 
 export type Progress =
   | { readonly state: 'pending' | 'started' | 'ready' }
@@ -23,12 +24,15 @@ interface Condition {
 }
 
 const isTrue = (conditions: unknown, type: string): boolean =>
-  ((conditions ?? []) as readonly Condition[]).some((one) => one.type === type && one.status === 'True');
+  ((conditions ?? []) as readonly Condition[]).some(
+    (one) => one.type === type && one.status === 'True',
+  );
 
 export const hasFailed = ({ kind, status }: LiveObject): boolean =>
   kind === 'Job' && isTrue(status?.['conditions'], 'Failed');
 
-const isRunning = ({ status }: Pod): boolean => status?.containerStatuses?.[0]?.state?.running !== undefined;
+const isRunning = ({ status }: Pod): boolean =>
+  status?.containerStatuses?.[0]?.state?.running !== undefined;
 const isUnschedulable = ({ status }: Pod): boolean =>
   status?.conditions?.some(({ reason }) => reason === 'Unschedulable') === true;
 
@@ -72,13 +76,19 @@ export function progressOf(observation: Observation): Progress {
     return { state: 'failed', reason: 'its pods fit on no machine' };
   const isOverdue = workload.kind !== 'Job' && areDependenciesReady && stateAgeMs > readyTimeoutMs;
   if (isOverdue && unready.some(isRunning))
-    return { state: 'failed', reason: `it is not healthy after ${Math.round(readyTimeoutMs / 1_000)} s` };
+    return {
+      state: 'failed',
+      reason: `it is not healthy after ${Math.round(readyTimeoutMs / 1_000)} s`,
+    };
   return { state };
 }
 
 /** Changes whenever a pod is added, starts or becomes ready. The timeouts count from the last such change. */
 export const milestoneOf = (pods: readonly Pod[]): string =>
   pods
-    .map(({ metadata, status }) => `${metadata?.name} ${status?.phase} ${isTrue(status?.conditions, 'Ready')}`)
+    .map(
+      ({ metadata, status }) =>
+        `${metadata?.name} ${status?.phase} ${isTrue(status?.conditions, 'Ready')}`,
+    )
     .sort()
     .join();

@@ -33,7 +33,10 @@ export interface ProjectObjects {
   readonly client: Client;
   readonly namespace: string;
   /** The objects of this kind that have the project's label, and these labels too. */
-  readonly list: <T = LiveObject>(kind: string, labels?: Readonly<Record<string, string>>) => Promise<readonly T[]>;
+  readonly list: <T = LiveObject>(
+    kind: string,
+    labels?: Readonly<Record<string, string>>,
+  ) => Promise<readonly T[]>;
   /** The objects that earlier deployments have left. */
   readonly owned: () => Promise<readonly LiveObject[]>;
   readonly get: <T = LiveObject>(kind: string, name: string) => Promise<T | undefined>;
@@ -48,14 +51,21 @@ export function lastAppliedOf({ metadata }: LiveObject): LiveObject | undefined 
   return text ? (JSON.parse(text) as LiveObject) : undefined;
 }
 
-export async function openProject(session: Session, project: string, namespace: string): Promise<ProjectObjects> {
+export async function openProject(
+  session: Session,
+  project: string,
+  namespace: string,
+): Promise<ProjectObjects> {
   const { client } = session;
   const resources = await session.resources();
   const resourceOf = (kind: string): Resource => resources.named(kind);
   const orMissing = (error: unknown): undefined => {
     if (!isNotFound(error)) throw error;
   };
-  const list = async <T>(kind: string, labels: Readonly<Record<string, string>> = {}): Promise<readonly T[]> => {
+  const list = async <T>(
+    kind: string,
+    labels: Readonly<Record<string, string>> = {},
+  ): Promise<readonly T[]> => {
     const pairs = Object.entries({ ...selectorOf(project), ...labels });
     const labelSelector = pairs.map((pair) => pair.join('=')).join();
     const path = withQuery(pathOf(resourceOf(kind), namespace), { labelSelector });
@@ -66,12 +76,17 @@ export async function openProject(session: Session, project: string, namespace: 
     client,
     namespace,
     list,
-    owned: async () => (await Promise.all(OWNED_KINDS.map((kind) => list<LiveObject>(kind)))).flat(),
+    owned: async () =>
+      (await Promise.all(OWNED_KINDS.map((kind) => list<LiveObject>(kind)))).flat(),
     get: <T>(kind: string, name: string) =>
       client.json<T>({ path: pathOf(resourceOf(kind), namespace, name) }).catch(orMissing),
     apply: async (object, isDryRun = false) => {
       const name = `${object.kind} ${object.metadata.name}`;
-      const placed = { manifest: manifestsOf(object, name)[0]!, resource: resourceOf(object.kind), namespace };
+      const placed = {
+        manifest: manifestsOf(object, name)[0]!,
+        resource: resourceOf(object.kind),
+        namespace,
+      };
       try {
         return await applyManifest(client, placed, { isDryRun });
       } catch (error) {

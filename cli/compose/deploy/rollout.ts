@@ -32,7 +32,10 @@ export interface Rollout {
 /** The services whose workloads are applied, by name. */
 type Tracked = Map<string, { progress: Progress; milestone: string; sinceMs: number }>;
 
-export async function applyChanged({ objects, plan }: Rollout, all: readonly KubeObject[]): Promise<void> {
+export async function applyChanged(
+  { objects, plan }: Rollout,
+  all: readonly KubeObject[],
+): Promise<void> {
   for (const object of all) if (isChanged(plan, object)) await objects.apply(object);
 }
 
@@ -78,7 +81,9 @@ async function observe({ objects }: Rollout, service: AppService, tracked: Track
 
 /** Compose carries on without a service that others depend on only with `required: false`. */
 function isOptional({ services }: Application, name: string): boolean {
-  const uses = services.flatMap(({ dependencies }) => dependencies.filter((one) => one.name === name));
+  const uses = services.flatMap(({ dependencies }) =>
+    dependencies.filter((one) => one.name === name),
+  );
   return uses.length > 0 && uses.every(({ isRequired }) => !isRequired);
 }
 
@@ -105,18 +110,26 @@ async function runServices(rollout: Rollout, tracked: Tracked): Promise<Failure 
           if (asFailure(error).exitCode !== EXIT.unreachable) throw error;
         });
         const { progress } = tracked.get(service.name)!;
-        if (progress.state === 'failed' && !isOptional(app, service.name)) return { service, ...progress };
-        if (progress.state === 'failed') terminal.err(`Warning: going on without ${service.key}: ${progress.reason}.\n`);
-        if (progress.state === 'failed' || progress.state === 'ready') waiting = waiting.filter((one) => one !== service);
+        if (progress.state === 'failed' && !isOptional(app, service.name))
+          return { service, ...progress };
+        if (progress.state === 'failed')
+          terminal.err(`Warning: going on without ${service.key}: ${progress.reason}.\n`);
+        if (progress.state === 'failed' || progress.state === 'ready')
+          waiting = waiting.filter((one) => one !== service);
       }
       if (waiting.length === 0) return undefined;
       await delay(POLL_INTERVAL_MS, undefined, { signal });
     }
   } catch (error) {
     if (terminal.interrupted.aborted)
-      throw refused('Interrupted. The services that were changed go on rolling out; deploy again to finish.');
+      throw refused(
+        'Interrupted. The services that were changed go on rolling out; deploy again to finish.',
+      );
     if (!signal.aborted) throw error;
-    return { service: waiting[0]!, reason: `it is not ready after ${timeoutMs / 1_000} s (--timeout)` };
+    return {
+      service: waiting[0]!,
+      reason: `it is not ready after ${timeoutMs / 1_000} s (--timeout)`,
+    };
   }
 }
 
@@ -159,13 +172,21 @@ async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly st
 export async function rollOut(rollout: Rollout): Promise<void> {
   const { app, terminal } = rollout;
   // Every name resolves before the first pod starts.
-  await applyChanged(rollout, [...app.claims, ...app.services.flatMap(({ prerequisites }) => prerequisites)]);
+  await applyChanged(rollout, [
+    ...app.claims,
+    ...app.services.flatMap(({ prerequisites }) => prerequisites),
+  ]);
   const tracked: Tracked = new Map();
   const failure = await runServices(rollout, tracked);
-  if (failure === undefined) return applyChanged(rollout, app.services.flatMap(({ routes }) => routes));
+  if (failure === undefined)
+    return applyChanged(
+      rollout,
+      app.services.flatMap(({ routes }) => routes),
+    );
   const { service, reason } = failure;
   terminal.err(await diagnosisOf(rollout, service));
   const restored = await rollBack(rollout, tracked);
-  const outcome = restored.length === 0 ? '' : ` Rolled back to the previous version: ${restored.join(', ')}.`;
+  const outcome =
+    restored.length === 0 ? '' : ` Rolled back to the previous version: ${restored.join(', ')}.`;
   throw refused(`${service.key} failed: ${reason}.${outcome}`);
 }

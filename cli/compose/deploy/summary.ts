@@ -19,10 +19,15 @@ import type { Rollout } from './rollout.ts';
 const POLL_INTERVAL_MS = 250;
 /** The time that a route has to get an address, and then its first certificate. */
 const ROUTE_TIMEOUT_MS = 30_000;
-const ACME_COMMAND = 'skein annotate ingressclass skein acme.skein.dev/server=letsencrypt acme.skein.dev/terms=agreed';
+const ACME_COMMAND =
+  'skein annotate ingressclass skein acme.skein.dev/server=letsencrypt acme.skein.dev/terms=agreed';
 
 /** Reads until `isDone`, or until the timeout. */
-async function poll<T>({ terminal }: Rollout, read: () => Promise<T>, isDone: (value: T) => boolean): Promise<T> {
+async function poll<T>(
+  { terminal }: Rollout,
+  read: () => Promise<T>,
+  isDone: (value: T) => boolean,
+): Promise<T> {
   const endMs = performance.now() + ROUTE_TIMEOUT_MS;
   for (;;) {
     const value = await read();
@@ -32,13 +37,17 @@ async function poll<T>({ terminal }: Rollout, read: () => Promise<T>, isDone: (v
 }
 
 const isServed = (route: LiveObject | undefined): boolean =>
-  route?.spec?.['type'] === 'NodePort' || ((route as Ingress | undefined)?.status?.loadBalancer?.ingress ?? []).length > 0;
+  route?.spec?.['type'] === 'NodePort' ||
+  ((route as Ingress | undefined)?.status?.loadBalancer?.ingress ?? []).length > 0;
 
 function urlsOf(route: LiveObject): readonly string[] {
   if (route.kind === 'Ingress')
-    return routedUrls({ ingresses: [route as Ingress], routes: [], gateways: [] }).map(({ url }) => url);
+    return routedUrls({ ingresses: [route as Ingress], routes: [], gateways: [] }).map(
+      ({ url }) => url,
+    );
   const { type, ports = [] } = (route as Service).spec!;
-  if (type === 'NodePort') return ports.map(({ port, nodePort }) => `port ${port} at node port ${nodePort}`);
+  if (type === 'NodePort')
+    return ports.map(({ port, nodePort }) => `port ${port} at node port ${nodePort}`);
   return loadBalancerUrls(route as Service).map(({ url }) => url);
 }
 
@@ -46,21 +55,34 @@ function stateText(workload: LiveObject): string {
   const { kind, spec = {}, status = {} } = workload;
   if (kind === 'Job') return hasFailed(workload) ? 'failed' : 'completed';
   const [ready = 0, wanted = 0] =
-    kind === 'DaemonSet' ? [status['numberReady'], status['desiredNumberScheduled']] : [status['readyReplicas'], spec['replicas']];
+    kind === 'DaemonSet'
+      ? [status['numberReady'], status['desiredNumberScheduled']]
+      : [status['readyReplicas'], spec['replicas']];
   return `${Number(ready)}/${Number(wanted)} ready`;
 }
 
 /** Waits for the certificates of a new Ingress, if the cluster orders any. Returns a warning if one is missing. */
-async function certificateWarning(rollout: Rollout, ingress: KubeObject): Promise<string | undefined> {
+async function certificateWarning(
+  rollout: Rollout,
+  ingress: KubeObject,
+): Promise<string | undefined> {
   const { objects, plan } = rollout;
   const { tls = [] } = (ingress as Ingress).spec!;
   const lacking = async (): Promise<readonly string[]> => {
-    const secrets = await Promise.all(tls.map(({ secretName }) => objects.get('Secret', secretName!)));
+    const secrets = await Promise.all(
+      tls.map(({ secretName }) => objects.get('Secret', secretName!)),
+    );
     return tls.flatMap(({ hosts = [] }, index) => (secrets[index] === undefined ? hosts : []));
   };
   const ingressClass = await objects.get<IngressClass>('IngressClass', 'skein').catch(() => null);
-  const hasAcme = ingressClass === null || ingressClass?.metadata?.annotations?.['acme.skein.dev/server'] !== undefined;
-  const hosts = await poll(rollout, lacking, ({ length }) => length === 0 || !hasAcme || !isChanged(plan, ingress));
+  const hasAcme =
+    ingressClass === null ||
+    ingressClass?.metadata?.annotations?.['acme.skein.dev/server'] !== undefined;
+  const hosts = await poll(
+    rollout,
+    lacking,
+    ({ length }) => length === 0 || !hasAcme || !isChanged(plan, ingress),
+  );
   if (hosts.length === 0) return undefined;
   const advice = hasAcme
     ? `The name must resolve to the machines; \`skein describe -n ${objects.namespace} ingress ${ingress.metadata.name}\` shows the order.`
@@ -68,12 +90,22 @@ async function certificateWarning(rollout: Rollout, ingress: KubeObject): Promis
   return `${hosts.join(', ')} has no trusted certificate yet. ${advice}`;
 }
 
-async function rowOf(rollout: Rollout, service: AppService, routes: readonly LiveObject[]): Promise<readonly string[]> {
+async function rowOf(
+  rollout: Rollout,
+  service: AppService,
+  routes: readonly LiveObject[],
+): Promise<readonly string[]> {
   const { key, workload, claims } = service;
-  const volumes = rollout.app.claims.filter(({ metadata }) => claims.some(({ claim }) => claim === metadata.name));
+  const volumes = rollout.app.claims.filter(({ metadata }) =>
+    claims.some(({ claim }) => claim === metadata.name),
+  );
   const live = await rollout.objects.get(workload.kind, workload.metadata.name);
   const own = routes.filter((route) => service.routes.some((one) => idOf(one) === idOf(route)));
-  return [key, stateText(live ?? workload), [...own.flatMap(urlsOf), ...volumes.map(claimText)].join('   ')];
+  return [
+    key,
+    stateText(live ?? workload),
+    [...own.flatMap(urlsOf), ...volumes.map(claimText)].join('   '),
+  ];
 }
 
 /** Throws if a route is not served, because another object has its port or its host name, for example. */
@@ -81,18 +113,29 @@ export async function printSummary(rollout: Rollout): Promise<void> {
   const { objects, app, terminal } = rollout;
   const wanted = app.services.flatMap(({ routes }) => routes);
   const routes = await Promise.all(
-    wanted.map(async (route) => (await poll(rollout, () => objects.get(route.kind, route.metadata.name), isServed)) ?? route),
+    wanted.map(
+      async (route) =>
+        (await poll(rollout, () => objects.get(route.kind, route.metadata.name), isServed)) ??
+        route,
+    ),
   );
   const served = routes.filter(isServed);
   const ingresses = served.filter(({ kind }) => kind === 'Ingress');
-  const warnings = await Promise.all(ingresses.map((ingress) => certificateWarning(rollout, ingress)));
-  terminal.out(formatTable(await Promise.all(app.services.map((service) => rowOf(rollout, service, served)))));
+  const warnings = await Promise.all(
+    ingresses.map((ingress) => certificateWarning(rollout, ingress)),
+  );
+  terminal.out(
+    formatTable(await Promise.all(app.services.map((service) => rowOf(rollout, service, served)))),
+  );
   for (const warning of warnings) if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
   const unserved = routes.filter((route) => !isServed(route));
   for (const route of unserved) {
     const query = { about: idOf(route), starting: 'true' };
-    const findings = await listFindings(objects.client, app.namespace, query).catch((): FindingObject[] => []);
+    const findings = await listFindings(objects.client, app.namespace, query).catch(
+      (): FindingObject[] => [],
+    );
     for (const finding of findings) terminal.err(findingText(finding, Date.now()));
   }
-  if (unserved.length > 0) throw refused(`The services run, but no machine serves ${unserved.map(idOf).join(', ')}.`);
+  if (unserved.length > 0)
+    throw refused(`The services run, but no machine serves ${unserved.map(idOf).join(', ')}.`);
 }

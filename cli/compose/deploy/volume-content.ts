@@ -48,7 +48,11 @@ function obstacleOf({ status }: Pod): string | undefined {
   return unschedulable?.message;
 }
 
-async function copy(objects: ProjectObjects, pod: KubeObject, signal: AbortSignal): Promise<string | undefined> {
+async function copy(
+  objects: ProjectObjects,
+  pod: KubeObject,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   const read = (): Promise<Pod | undefined> => objects.get<Pod>('Pod', pod.metadata.name);
   // An interrupted deployment may have left it.
   if ((await read()) === undefined) await objects.create(pod);
@@ -68,7 +72,9 @@ export async function fillVolume(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const pod = copyingPod(service, claim, initialContent);
-  const obstacle = await copy(objects, pod, signal).catch((error: unknown) => asFailure(error).message);
+  const obstacle = await copy(objects, pod, signal).catch(
+    (error: unknown) => asFailure(error).message,
+  );
   await objects.remove(pod);
   if (obstacle === undefined || signal.aborted) return undefined;
   return `volume ${claim} starts without the files that the image has in ${initialContent}: ${obstacle.trim()}`;

@@ -20,7 +20,8 @@ const PULL_POLICIES: Readonly<Record<string, string>> = {
 };
 
 /** Kubernetes would expand `$(NAME)` and `$$`. */
-const literal = (text: string): string => (/\$[$(]/.test(text) ? text.replaceAll('$', '$$$$') : text);
+const literal = (text: string): string =>
+  /\$[$(]/.test(text) ? text.replaceAll('$', '$$$$') : text;
 
 const shellWord = (word: string): string => `'${word.replaceAll("'", String.raw`'\''`)}'`;
 
@@ -160,7 +161,10 @@ export function containerOf(context: ServiceContext): {
     ports: declaredPorts(context).map(({ port, ...rest }) => ({ containerPort: port, ...rest })),
     resources: resourcesOf(context),
     securityContext: securityOf(context),
-    lifecycle: compact({ postStart: hookOf(service.post_start), preStop: hookOf(service.pre_stop) }),
+    lifecycle: compact({
+      postStart: hookOf(service.post_start),
+      preStop: hookOf(service.pre_stop),
+    }),
     stdin: service.stdin_open || undefined,
     tty: service.tty || undefined,
   });

@@ -19,14 +19,25 @@ const SECTIONS = {
   project: z.strictObject({ zones: listOf(name).optional(), storage_class: name.optional() }),
   service: z.strictObject({
     host: listOf(z.string(HOST_RULE).toLowerCase().regex(HOST, HOST_RULE)).optional(),
-    path: z.string().regex(/^\/\S*$/, 'must be a path such as /api').optional(),
-    port: z.coerce.number(PORT_RULE).int(PORT_RULE).min(1, PORT_RULE).max(65_535, PORT_RULE).optional(),
+    path: z
+      .string()
+      .regex(/^\/\S*$/, 'must be a path such as /api')
+      .optional(),
+    port: z.coerce
+      .number(PORT_RULE)
+      .int(PORT_RULE)
+      .min(1, PORT_RULE)
+      .max(65_535, PORT_RULE)
+      .optional(),
     tls: flag.optional(),
     job: flag.optional(),
     pull_secret: name.optional(),
   }),
   volume: z.strictObject({
-    size: z.string(SIZE_RULE).regex(/^[1-9]\d*[MGT]i?$/, SIZE_RULE).optional(),
+    size: z
+      .string(SIZE_RULE)
+      .regex(/^[1-9]\d*[MGT]i?$/, SIZE_RULE)
+      .optional(),
     storage_class: name.optional(),
   }),
 } as const;

@@ -45,7 +45,10 @@ export function healthOf(context: ServiceContext): Health {
   if (command === undefined) {
     const { service, extension } = context;
     if (service.healthcheck !== undefined && check.test === undefined && check.disable !== true)
-      context.warn(['healthcheck'], "has no `test`, and the image's own check is not used: add one");
+      context.warn(
+        ['healthcheck'],
+        "has no `test`, and the image's own check is not used: add one",
+      );
     // A new pod must not get requests before it listens.
     const isServing = extension.host !== undefined || (service.ports ?? []).length > 0;
     const isDisabled = check.disable === true || check.test?.[0] === 'NONE';

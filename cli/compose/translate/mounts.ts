@@ -3,7 +3,13 @@
 import type { Volume, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
 import type { ComposeModel, ComposeMount, KeyPath } from '../project.ts';
 import { quantityOf } from './container.ts';
-import type { ClaimMount, KubeObject, Reporter, ServiceContext, TranslationInput } from './context.ts';
+import type {
+  ClaimMount,
+  KubeObject,
+  Reporter,
+  ServiceContext,
+  TranslationInput,
+} from './context.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
 import { compact, existingName, metadataOf, objectName } from './names.ts';
 import { bindMount, fileMount } from './uploads.ts';
@@ -26,10 +32,18 @@ export function claimOf(
 ): KubeObject | undefined {
   const { model } = input.project;
   const volume = model.volumes![key]!;
-  const error: Reporter['error'] = (path, message) => reporter.error(['volumes', key, ...path], message);
-  const { size = DEFAULT_SIZE, storage_class = defaultClass } = extensionOf('volume', volume, error);
+  const error: Reporter['error'] = (path, message) =>
+    reporter.error(['volumes', key, ...path], message);
+  const { size = DEFAULT_SIZE, storage_class = defaultClass } = extensionOf(
+    'volume',
+    volume,
+    error,
+  );
   if ((volume.driver ?? 'local') !== 'local')
-    error(['driver'], `${JSON.stringify(volume.driver)} is not supported: set ${EXTENSION}.storage_class`);
+    error(
+      ['driver'],
+      `${JSON.stringify(volume.driver)} is not supported: set ${EXTENSION}.storage_class`,
+    );
   if (volume.external === true) return undefined;
   return {
     apiVersion: 'v1',
@@ -48,16 +62,26 @@ const inMemory = (mountPath: string, bytes?: string): Mounted => ({
   mount: { mountPath },
 });
 
-function volumeMount(context: ServiceContext, mount: ComposeMount, at: KeyPath): Mounted | undefined {
+function volumeMount(
+  context: ServiceContext,
+  mount: ComposeMount,
+  at: KeyPath,
+): Mounted | undefined {
   const { source, target: mountPath, read_only: isReadOnly = false, volume } = mount;
   if (!source) {
-    context.warn(at, `is anonymous, so each new pod loses the changes in ${mountPath}: name the volume to keep them`);
+    context.warn(
+      at,
+      `is anonymous, so each new pod loses the changes in ${mountPath}: name the volume to keep them`,
+    );
     // Without a mount, the container has the image's files there, as a new volume would.
-    return context.service.read_only === true ? { source: { emptyDir: {} }, mount: { mountPath } } : undefined;
+    return context.service.read_only === true
+      ? { source: { emptyDir: {} }, mount: { mountPath } }
+      : undefined;
   }
   const { model } = context.project;
   const claim = claimNameOf(model, source);
-  const isFilled = volume?.nocopy !== true && !volume?.subpath && model.volumes?.[source]?.external !== true;
+  const isFilled =
+    volume?.nocopy !== true && !volume?.subpath && model.volumes?.[source]?.external !== true;
   return {
     source: { persistentVolumeClaim: { claimName: claim } },
     mount: compact({ mountPath, subPath: volume?.subpath, readOnly: isReadOnly || undefined }),
@@ -88,7 +112,9 @@ function mountOf(context: ServiceContext, mount: ComposeMount, at: KeyPath): Mou
 function tmpfsMount({ warn }: ServiceContext, entry: string, at: KeyPath): Mounted {
   const [path = '', options = ''] = entry.split(':');
   const [size, count, unit = ''] = /\bsize=(\d+)([kmg]?)b?(?=,|$)/i.exec(options) ?? [];
-  const others = options.split(',').filter((option) => option !== size && !/^(rw|exec|)$/.test(option));
+  const others = options
+    .split(',')
+    .filter((option) => option !== size && !/^(rw|exec|)$/.test(option));
   if (others.length > 0) warn(at, `has options without effect: ${others.join(', ')}`);
   const bytes = Number(count) * 1_024 ** ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase());
   return inMemory(path, String(bytes));
@@ -107,12 +133,17 @@ export function mountsOf(context: ServiceContext): Mounts {
     ...(service.volumes ?? []).map((one, index) => mountOf(context, one, ['volumes', index])),
     ...(service.tmpfs ?? []).map((one, index) => tmpfsMount(context, one, ['tmpfs', index])),
     ...(['configs', 'secrets'] as const).flatMap((section) =>
-      (service[section] ?? []).map((one, index) => fileMount(context, section, one, [section, index])),
+      (service[section] ?? []).map((one, index) =>
+        fileMount(context, section, one, [section, index]),
+      ),
     ),
     quantityOf(service.shm_size) === undefined ? undefined : inMemory('/dev/shm', service.shm_size),
   ].filter((one) => one !== undefined);
   // A pod names each claim once, however often it mounts it.
-  const named = all.map((one, index) => ({ ...one, name: one.claim ? objectName(one.claim.claim) : `${index + 1}-mount` }));
+  const named = all.map((one, index) => ({
+    ...one,
+    name: one.claim ? objectName(one.claim.claim) : `${index + 1}-mount`,
+  }));
   return {
     volumes: [...new Map(named.map(({ name, source }) => [name, { name, ...source }])).values()],
     volumeMounts: named.map(({ name, mount }) => ({ name, ...mount })),

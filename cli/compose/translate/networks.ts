@@ -25,11 +25,16 @@ export function policyOf(context: ServiceContext): readonly KubeObject[] {
   const isSeparated = own.length > 0 && Object.keys(model.networks ?? {}).length > 1;
   if (!isOffline && !isSeparated) return [];
   const members = own.map((network) => ({
-    podSelector: { matchLabels: { [PROJECT_LABEL]: objectName(model.name), [labelOf(network)]: 'true' } },
+    podSelector: {
+      matchLabels: { [PROJECT_LABEL]: objectName(model.name), [labelOf(network)]: 'true' },
+    },
   }));
   const ports = [
     ...(extension.host === undefined ? [] : [{ port: MAIN_PORT, protocol: 'TCP' }]),
-    ...publishedPorts(context).map(({ target, protocol }) => ({ port: target, protocol: protocol.toUpperCase() })),
+    ...publishedPorts(context).map(({ target, protocol }) => ({
+      port: target,
+      protocol: protocol.toUpperCase(),
+    })),
   ];
   return [
     {

@@ -19,16 +19,23 @@ const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch
 
 function nodeRequirements({ service, error, warn }: ServiceContext): NodeSelectorRequirement[] {
   const [os = 'linux', architecture] = service.platform?.split('/') ?? [];
-  if (os !== 'linux') error(['platform'], `is ${service.platform}, but the machines run Linux containers`);
+  if (os !== 'linux')
+    error(['platform'], `is ${service.platform}, but the machines run Linux containers`);
   const constraints = service.deploy?.placement?.constraints ?? [];
   const all = [...constraints, ...(architecture ? [`node.platform.arch==${architecture}`] : [])];
   return all.flatMap((constraint, index) => {
     const at = ['deploy', 'placement', 'constraints', index];
-    const [, subject = '', sign, value = ''] = /^\s*(\S+?)\s*(==|!=)\s*(.+?)\s*$/.exec(constraint) ?? [];
-    const key = Object.hasOwn(NODE_LABELS, subject) ? NODE_LABELS[subject] : /^node\.labels\.(.+)/.exec(subject)?.[1];
+    const [, subject = '', sign, value = ''] =
+      /^\s*(\S+?)\s*(==|!=)\s*(.+?)\s*$/.exec(constraint) ?? [];
+    const key = Object.hasOwn(NODE_LABELS, subject)
+      ? NODE_LABELS[subject]
+      : /^node\.labels\.(.+)/.exec(subject)?.[1];
     if (subject === 'node.role') warn(at, 'has no effect: machines have no roles');
     else if (key === undefined)
-      error(at, `${JSON.stringify(constraint)} is not supported: compare node.hostname, node.labels.NAME or node.platform.arch`);
+      error(
+        at,
+        `${JSON.stringify(constraint)} is not supported: compare node.hostname, node.labels.NAME or node.platform.arch`,
+      );
     if (key === undefined) return [];
     const wanted = subject === 'node.platform.arch' ? (ARCHITECTURES[value] ?? value) : value;
     return [{ key, operator: sign === '==' ? 'In' : 'NotIn', values: [wanted] }];
@@ -40,7 +47,11 @@ function nameResolution({ service, warn, error }: ServiceContext): Partial<PodSp
   for (const [index, entry] of (service.extra_hosts ?? []).entries()) {
     const [, host = '', ip = ''] = /^([^=:]+)[=:]\[?(.*?)\]?$/.exec(entry) ?? [];
     if (isIP(ip) !== 0) hosts.set(ip, [...(hosts.get(ip) ?? []), host]);
-    else error(['extra_hosts', index], `maps ${host} to ${ip}, but a pod may run on any machine: give an IP address`);
+    else
+      error(
+        ['extra_hosts', index],
+        `maps ${host} to ${ip}, but a pod may run on any machine: give an IP address`,
+      );
   }
   if (service.dns?.length)
     warn(['dns'], 'has no effect: `skein dns --forward` sets the DNS servers of all pods');
@@ -55,21 +66,32 @@ function nameResolution({ service, warn, error }: ServiceContext): Partial<PodSp
   });
 }
 
-const OWN_NAMESPACES = { network_mode: /^(none|bridge|default)$/, pid: /^$/, ipc: /^(private|shareable)$/ } as const;
+const OWN_NAMESPACES = {
+  network_mode: /^(none|bridge|default)$/,
+  pid: /^$/,
+  ipc: /^(private|shareable)$/,
+} as const;
 
 /** Whether the service shares this Linux namespace with its machine. */
-function isHosts({ service, error }: ServiceContext, key: keyof typeof OWN_NAMESPACES): true | undefined {
+function isHosts(
+  { service, error }: ServiceContext,
+  key: keyof typeof OWN_NAMESPACES,
+): true | undefined {
   const mode = service[key];
   if (mode === 'host') return true;
   if (mode && !OWN_NAMESPACES[key].test(mode))
-    error([key], `${JSON.stringify(mode)} is not supported: each service has its own pod, so write Kubernetes manifests to share one`);
+    error(
+      [key],
+      `${JSON.stringify(mode)} is not supported: each service has its own pod, so write Kubernetes manifests to share one`,
+    );
   return undefined;
 }
 
 function groupsOf({ service, error }: ServiceContext): number[] {
   return (service.group_add ?? []).flatMap((group, index) => {
     const id = numericId(String(group));
-    if (id === undefined) error(['group_add', index], `is ${JSON.stringify(group)}, but must be a numeric ID`);
+    if (id === undefined)
+      error(['group_add', index], `is ${JSON.stringify(group)}, but must be a numeric ID`);
     return id ?? [];
   });
 }

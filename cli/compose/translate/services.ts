@@ -35,7 +35,10 @@ const serviceObject = (context: ServiceContext, name: string, spec: object): Kub
  * A headless Service is reachable on any port in every Kubernetes cluster. The virtual IP also keeps clients working
  * that resolve the name only once.
  */
-export function internalServices(context: ServiceContext, aliases: readonly string[]): readonly KubeObject[] {
+export function internalServices(
+  context: ServiceContext,
+  aliases: readonly string[],
+): readonly KubeObject[] {
   const { name, namespace, project, service } = context;
   const ports = declaredPorts(context).map((one) => ({ ...one, targetPort: one.name }));
   const selector = selectorOf(project.model.name, name);
@@ -73,7 +76,10 @@ function reportBoundPorts(context: ServiceContext): void {
     const advice = isLoopback(port.host_ip)
       ? `reach it with \`${forward}\``
       : 'remove the address to publish it on all machines';
-    context.warn(['ports', index], `is bound to ${port.host_ip}, so it is not published: ${advice}`);
+    context.warn(
+      ['ports', index],
+      `is bound to ${port.host_ip}, so it is not published: ${advice}`,
+    );
   }
 }
 
@@ -83,7 +89,9 @@ function servicePortOf(context: ServiceContext, given: ComposePort): ServicePort
   // Of a range, Docker takes any free port.
   const port = Number.parseInt(published ?? '', 10) || target;
   const guessed = [443, 8443].includes(target) ? 'https' : NOT_HTTP.has(target) ? 'tcp' : 'http';
-  const declared = declaredPorts(context).find((one) => one.port === target && one.protocol === protocol);
+  const declared = declaredPorts(context).find(
+    (one) => one.port === target && one.protocol === protocol,
+  );
   return compact<ServicePort>({
     name: `${protocol === 'TCP' ? guessed : given.protocol}-${port}`,
     port,
@@ -135,7 +143,10 @@ function ingressOf(context: ServiceContext): readonly KubeObject[] {
       metadata: metadataOf(context, context.name),
       spec: compact({
         tls: tls ? certificates : undefined,
-        rules: hosts.map((host) => ({ host, http: { paths: [{ path, pathType: 'Prefix', backend }] } })),
+        rules: hosts.map((host) => ({
+          host,
+          http: { paths: [{ path, pathType: 'Prefix', backend }] },
+        })),
       }),
     },
   ];

@@ -7,10 +7,7 @@ import type { Reporter } from './context.ts';
 import { EXTENSION } from './extension.ts';
 
 /** A key without a rule gets a warning. `*` matches any name or index. */
-type Rule =
-  | true
-  | readonly ['warn' | 'error', advice: string]
-  | { readonly [key: string]: Rule };
+type Rule = true | readonly ['warn' | 'error', advice: string] | { readonly [key: string]: Rule };
 
 const honoured = (keys: string): Record<string, true> =>
   Object.fromEntries(keys.split(' ').map((key) => [key, true]));
@@ -84,7 +81,10 @@ const PROJECT: Rule = {
   }),
   volumes: each({
     ...honoured(`name external driver ${EXTENSION}`),
-    driver_opts: ['error', `set ${EXTENSION}.storage_class, or create a claim and mark the volume \`external\``],
+    driver_opts: [
+      'error',
+      `set ${EXTENSION}.storage_class, or create a claim and mark the volume \`external\``,
+    ],
   }),
   configs: each(FILE_SOURCE),
   secrets: each(FILE_SOURCE),

@@ -23,7 +23,10 @@ import { reportUnsupportedKeys } from './supported-keys.ts';
 import { isOneShot, revisionOf, workloadOf } from './workload.ts';
 
 const pathText = (path: KeyPath): string =>
-  path.map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`)).join('').slice(1);
+  path
+    .map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`))
+    .join('')
+    .slice(1);
 
 /** The keys of the services, each after its dependencies. The reader has refused cycles. */
 function inStartOrder({ services }: ComposeModel): readonly string[] {
@@ -45,20 +48,25 @@ function contextOf(input: TranslationInput, key: string, reporter: Reporter): Se
   return { ...input, key, name: objectName(key), service, extension, warn, error };
 }
 
-function dependenciesOf(context: ServiceContext, all: ReadonlyMap<string, ServiceContext>): readonly Dependency[] {
-  return Object.entries(context.service.depends_on ?? {}).flatMap(([key, { condition, required }]) => {
-    const other = all.get(key);
-    if (other === undefined) return [];
-    const at = ['depends_on', key];
-    // The health check of an image is known once the image is built.
-    const isBuiltLater = other.service.build !== undefined && !other.images.has(key);
-    if (condition === 'service_healthy' && !hasHealthcheck(other) && !isBuiltLater)
-      context.warn(at, `waits only until ${key} runs: give ${key} a \`healthcheck\``);
-    if (condition === 'service_completed_successfully' && !isOneShot(other))
-      context.error(at, `waits until ${key} exits, but its ${EXTENSION}.job is false`);
-    const until = condition === 'service_started' ? 'started' : 'ready';
-    return [{ name: other.name, until, isRequired: required }];
-  });
+function dependenciesOf(
+  context: ServiceContext,
+  all: ReadonlyMap<string, ServiceContext>,
+): readonly Dependency[] {
+  return Object.entries(context.service.depends_on ?? {}).flatMap(
+    ([key, { condition, required }]) => {
+      const other = all.get(key);
+      if (other === undefined) return [];
+      const at = ['depends_on', key];
+      // The health check of an image is known once the image is built.
+      const isBuiltLater = other.service.build !== undefined && !other.images.has(key);
+      if (condition === 'service_healthy' && !hasHealthcheck(other) && !isBuiltLater)
+        context.warn(at, `waits only until ${key} runs: give ${key} a \`healthcheck\``);
+      if (condition === 'service_completed_successfully' && !isOneShot(other))
+        context.error(at, `waits until ${key} exits, but its ${EXTENSION}.job is false`);
+      const until = condition === 'service_started' ? 'started' : 'ready';
+      return [{ name: other.name, until, isRequired: required }];
+    },
+  );
 }
 
 /** Leaves out the aliases that another service has, since a name leads to one Service. */
@@ -66,7 +74,8 @@ function ownAliases(context: ServiceContext, owners: Map<string, string>): reado
   return aliasesOf(context).filter((alias) => {
     const owner = owners.get(alias) ?? context.key;
     owners.set(alias, owner);
-    if (owner !== context.key) context.warn([], `shares the name ${alias} with ${owner}, which alone gets it`);
+    if (owner !== context.key)
+      context.warn([], `shares the name ${alias} with ${owner}, which alone gets it`);
     return owner === context.key;
   });
 }
@@ -84,7 +93,10 @@ function servicesOf(contexts: ReadonlyMap<string, ServiceContext>): readonly App
     const restartsWith = Object.entries(service.depends_on ?? {})
       .filter(([other, { restart }]) => restart === true && done.has(other))
       .map(([other]) => revisionOf(done.get(other)!.workload));
-    const names = isOneShot(context) && !container.ports ? [] : internalServices(context, ownAliases(context, owners));
+    const names =
+      isOneShot(context) && !container.ports
+        ? []
+        : internalServices(context, ownAliases(context, owners));
     done.set(key, {
       key,
       name,
@@ -106,26 +118,34 @@ const distinct = (objects: readonly KubeObject[]): readonly KubeObject[] => [
   ...new Map(objects.map((object) => [idOf(object), object])).values(),
 ];
 
-export const objectsOfService = ({ prerequisites, workload, routes }: AppService): readonly KubeObject[] => [
-  ...prerequisites,
+export const objectsOfService = ({
+  prerequisites,
   workload,
-  ...routes,
-];
+  routes,
+}: AppService): readonly KubeObject[] => [...prerequisites, workload, ...routes];
 
 /** Different names in the file can become the same name in Kubernetes. */
-function reportCollisions(named: readonly (readonly [KeyPath, KubeObject])[], { error }: Reporter): void {
+function reportCollisions(
+  named: readonly (readonly [KeyPath, KubeObject])[],
+  { error }: Reporter,
+): void {
   const seen = new Map<string, KeyPath>();
   for (const [path, object] of named) {
     const first = seen.get(idOf(object));
     if (first === undefined) seen.set(idOf(object), path);
-    else error(path, `needs the ${object.kind} ${object.metadata.name}, as ${pathText(first)} does: rename one of them`);
+    else
+      error(
+        path,
+        `needs the ${object.kind} ${object.metadata.name}, as ${pathText(first)} does: rename one of them`,
+      );
   }
 }
 
 export function translateProject(input: TranslationInput): Application {
   const { model, locate, inactiveServices, declaredVolumes } = input.project;
   const [warnings, errors] = [new Set(input.project.warnings), new Set<string>()];
-  const sentence = (path: KeyPath, text: string): string => `${locate(path)}: ${pathText(path)} ${text}.`;
+  const sentence = (path: KeyPath, text: string): string =>
+    `${locate(path)}: ${pathText(path)} ${text}.`;
   const reporter: Reporter = {
     warn: (path, text) => void warnings.add(sentence(path, text)),
     error: (path, text) => void errors.add(sentence(path, text)),
@@ -133,10 +153,15 @@ export function translateProject(input: TranslationInput): Application {
   reportUnsupportedKeys(model, reporter);
   for (const [key, { driver = 'bridge' }] of Object.entries(model.networks ?? {})) {
     if (driver !== 'bridge' && driver !== 'overlay')
-      reporter.error(['networks', key, 'driver'], `${JSON.stringify(driver)} is not supported: remove it to use the pod network`);
+      reporter.error(
+        ['networks', key, 'driver'],
+        `${JSON.stringify(driver)} is not supported: remove it to use the pod network`,
+      );
   }
   const { zones = [], storage_class } = extensionOf('project', model, reporter.error);
-  const services = servicesOf(new Map(inStartOrder(model).map((key) => [key, contextOf(input, key, reporter)])));
+  const services = servicesOf(
+    new Map(inStartOrder(model).map((key) => [key, contextOf(input, key, reporter)])),
+  );
   const claims = Object.keys(model.volumes ?? {}).flatMap((key) => {
     const claim = claimOf(input, key, storage_class, reporter);
     return claim === undefined ? [] : [[['volumes', key], claim] as const];
@@ -159,7 +184,13 @@ export function translateProject(input: TranslationInput): Application {
 }
 
 /** All objects, in an order in which they can be applied. */
-export function manifestsOf({ project, namespace, zones, claims, services }: Application): readonly KubeObject[] {
+export function manifestsOf({
+  project,
+  namespace,
+  zones,
+  claims,
+  services,
+}: Application): readonly KubeObject[] {
   const metadata = metadataOf({ project: { model: { name: project } }, namespace }, 'placement');
   const placement = { apiVersion: 'skein.dev/v1', kind: 'Placement', metadata, spec: { zones } };
   return [

@@ -22,7 +22,8 @@ type Kind = 'ConfigMap' | 'Secret';
 const READABLE = 0o444;
 const EXECUTABLE = 0o555;
 /** These describe the machine that a container runs on, so a copy from this one would be wrong. */
-const SYSTEM_PATH = /^\/(proc|sys|dev|run|var\/run|var\/log|var\/lib\/docker|lib\/modules)(\/|$)|^\/$/;
+const SYSTEM_PATH =
+  /^\/(proc|sys|dev|run|var\/run|var\/log|var\/lib\/docker|lib\/modules)(\/|$)|^\/$/;
 
 const NAMED_VOLUME = 'for data, use a named volume';
 const LIMIT_TEXT = `${UPLOAD_LIMIT.bytes / 1e6} MB or ${UPLOAD_LIMIT.files} files`;
@@ -54,7 +55,9 @@ function upload(
     };
   });
   const valuesOf = (wanted: string): Record<string, string> =>
-    Object.fromEntries(entries.filter(({ field }) => field === wanted).map(({ key, value }) => [key, value]));
+    Object.fromEntries(
+      entries.filter(({ field }) => field === wanted).map(({ key, value }) => [key, value]),
+    );
   const content = compact({ data: valuesOf('data'), binaryData: valuesOf('binaryData') });
   const name = `${context.name}-${kind === 'Secret' ? 'secret' : 'files'}-${hashOf(content)}`;
   const items = entries.map(({ key, path, mode: own }) => ({ key, path, mode: own }));
@@ -117,7 +120,10 @@ export function bindMount(
 }
 
 /** The bytes of a config or secret, or why there are none. */
-function bytesOf(context: ServiceContext, { file, environment, content }: ComposeFile): Uint8Array | string {
+function bytesOf(
+  context: ServiceContext,
+  { file, environment, content }: ComposeFile,
+): Uint8Array | string {
   if (file === undefined) {
     const text = environment === undefined ? content : context.project.environment[environment];
     return text === undefined ? `the variable ${environment} is not set` : Buffer.from(text);

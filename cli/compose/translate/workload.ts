@@ -38,25 +38,43 @@ function annotationsOf(
 ): Record<string, string> {
   const entries = Object.entries(given ?? {});
   if (entries.some(([key]) => /^(traefik\.|caddy)/.test(key)))
-    warn(at, `configure a proxy that reads them from Docker: publish the service with ${EXTENSION}.host`);
+    warn(
+      at,
+      `configure a proxy that reads them from Docker: publish the service with ${EXTENSION}.host`,
+    );
   return Object.fromEntries(
     entries.filter(([key]) => {
-      if (!ANNOTATION_KEY.test(key)) warn([...at, key], 'is not a valid key in Kubernetes, and is left out');
+      if (!ANNOTATION_KEY.test(key))
+        warn([...at, key], 'is not a valid key in Kubernetes, and is left out');
       return ANNOTATION_KEY.test(key);
     }),
   );
 }
 
 /** Two versions must not write to one volume, or listen on the same port of a machine. */
-function stopsFirst({ service }: ServiceContext, replicas: number, claims: readonly ClaimMount[]): boolean {
+function stopsFirst(
+  { service }: ServiceContext,
+  replicas: number,
+  claims: readonly ClaimMount[],
+): boolean {
   const { order } = service.deploy?.update_config ?? {};
   if (order !== undefined) return order === 'stop-first';
-  return service.network_mode === 'host' || (replicas <= 1 && claims.some(({ isReadOnly }) => !isReadOnly));
+  return (
+    service.network_mode === 'host' ||
+    (replicas <= 1 && claims.some(({ isReadOnly }) => !isReadOnly))
+  );
 }
 
-function strategyOf(context: ServiceContext, replicas: number, claims: readonly ClaimMount[]): DeploymentStrategy {
+function strategyOf(
+  context: ServiceContext,
+  replicas: number,
+  claims: readonly ClaimMount[],
+): DeploymentStrategy {
   const { parallelism } = context.service.deploy?.update_config ?? {};
-  const rolling = (maxSurge: number | string, maxUnavailable: number | string): DeploymentStrategy => ({
+  const rolling = (
+    maxSurge: number | string,
+    maxUnavailable: number | string,
+  ): DeploymentStrategy => ({
     type: 'RollingUpdate',
     rollingUpdate: { maxSurge, maxUnavailable },
   });
@@ -95,7 +113,10 @@ export interface PodParts {
   readonly restartsWith: readonly string[];
 }
 
-export function workloadOf(context: ServiceContext, { spec, claims, restartsWith }: PodParts): KubeObject {
+export function workloadOf(
+  context: ServiceContext,
+  { spec, claims, restartsWith }: PodParts,
+): KubeObject {
   const { service, name, project, warn, error } = context;
   const { mode, replicas = service.scale, labels } = service.deploy ?? {};
   const matchLabels = selectorOf(project.model.name, name);
@@ -105,8 +126,12 @@ export function workloadOf(context: ServiceContext, { spec, claims, restartsWith
   };
   const podLabels = { ...matchLabels, ...networkLabels(context) };
   const revision = hashOf([spec, annotations, podLabels, restartsWith]);
-  const metadata = compact({ labels: { app: name, ...podLabels, [REVISION_LABEL]: revision }, annotations });
-  if (mode === 'global-job') error(['deploy', 'mode'], 'global-job is not supported: use replicated-job');
+  const metadata = compact({
+    labels: { app: name, ...podLabels, [REVISION_LABEL]: revision },
+    annotations,
+  });
+  if (mode === 'global-job')
+    error(['deploy', 'mode'], 'global-job is not supported: use replicated-job');
   if (isOneShot(context)) return jobOf(context, { metadata, spec }, replicas ?? 1);
   if (limitsRestarts(context)) {
     const advice = `a container that exits is always restarted. To run it once, set ${EXTENSION}.job: true`;
@@ -122,7 +147,8 @@ export function workloadOf(context: ServiceContext, { spec, claims, restartsWith
   };
   const rollout = compact({
     selector: { matchLabels },
-    minReadySeconds: spec.containers[0]!.readinessProbe === undefined ? MIN_READY_SECONDS : undefined,
+    minReadySeconds:
+      spec.containers[0]!.readinessProbe === undefined ? MIN_READY_SECONDS : undefined,
     revisionHistoryLimit: HISTORY_LIMIT,
   });
   const strategy = strategyOf(context, replicas ?? 1, claims);
