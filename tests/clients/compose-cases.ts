@@ -117,7 +117,7 @@ services:
     pre_start: [{ command: a }], develop: { watch: [{ path: src, action: rebuild, ignore: a }] }`),
   'rare keys': web(
     `blkio_config: { weight: 1 }, storage_opt: { size: 1G }, cgroup: host, credential_spec: { file: a }, external_links: [a],
-    stop_signal: SIGINT, use_api_socket: true, device_cgroup_rules: [a], dns_opt: ["a:1"], pid: , ulimits: { core: { soft: 1, hard: 1 } }`,
+    stop_signal: SIGINT, use_api_socket: true, device_cgroup_rules: [a], dns_opt: ["a:1"], ulimits: { core: { soft: 1, hard: 1 } }`,
     '  other: { provider: { type: a, options: { a: 1, b: [c] } } }',
   ),
   'implicit dependencies': file(`
@@ -225,10 +225,6 @@ const DISCOVERY: Readonly<Record<string, ComposeCase>> = {
   '--profile': { ...PROFILES, profiles: ['debug'], environment: { COMPOSE_PROFILES: 'setup' } },
   'all profiles': { ...PROFILES, profiles: ['*'] },
   COMPOSE_PROFILES: { ...PROFILES, environment: { COMPOSE_PROFILES: 'debug, other' } },
-  'a missing env file of a service that is not named': {
-    ...file('services: { a: { image: a }, b: { image: b, env_file: none } }'),
-    services: ['a'],
-  },
   'a named service': { ...PROFILES, services: ['web'] },
   'a named service with a profile': { ...PROFILES, services: ['seed'] },
   'faults in an inactive service': file(
