@@ -14,7 +14,7 @@ import { checkSchema } from './schema.ts';
 import { dropUnusedResources, selectProfiles, selectServices } from './selection.ts';
 import { readServiceFiles } from './service-files.ts';
 import { child, entriesOf, locate, withoutEntry } from './tree.ts';
-import { castBeforeSchema, castValues } from './value-types.ts';
+import { castBeforeSchema, castValues } from './casts.ts';
 
 export type { ProjectRequest } from './discovery.ts';
 
