@@ -56,7 +56,7 @@ export { createSystemRandom } from './system-random.ts';
 export type { ActorSystem, RemoteResolver } from './system.ts';
 export { systemAuthorities } from './system-trust.ts';
 export { trusting } from './trust.ts';
-export { wait } from './wait.ts';
+export { wait, withTimeout } from './wait.ts';
 export { findPasteFault } from './yaml/paste-faults.ts';
 export { readJson } from './yaml/json-stream.ts';
 export { readYaml, readYamlContent, repeatedKeys } from './yaml/read-yaml.ts';

@@ -5,15 +5,16 @@
 // The manifests are written here, from configuration and layers alone. The digest of an image therefore does not depend
 // on its local name, or on what a builder adds to an export.
 
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { captureProgram, runProgram } from '../../runtime/index.ts';
 import type { ProgramOptions } from '../../runtime/index.ts';
+import type { ComposeBuild } from '../compose/project.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { buildCommand, isDocker, localName } from './build-command.ts';
 import type { BuildBackend, BuildRequest } from './build-command.ts';
-import { createIndex, createManifest, throwIfInterrupted } from './image-archive.ts';
+import { blobOf, createIndex, createManifest, throwIfInterrupted } from './image-archive.ts';
 import type { ArchivedBlob, ArchivedImage } from './image-archive.ts';
 import { exportBySave, exportToDirectory } from './image-export.ts';
 import type { RunBuilder } from './image-export.ts';
@@ -135,6 +136,35 @@ function emulationHint(platform: string): string {
   return ` This machine is ${own}, so RUN steps for ${platform} need emulation (on Debian: apt install qemu-user-static).`;
 }
 
+function isFromScratch({
+  context,
+  dockerfile = 'Dockerfile',
+  dockerfile_inline,
+}: ComposeBuild): boolean {
+  const path = resolve(context, dockerfile);
+  const text = dockerfile_inline ?? (existsSync(path) ? readFileSync(path, 'utf8') : '');
+  return /^\s*FROM\s+scratch(\s|$)/im.test(text);
+}
+
+/**
+ * Checks the architecture of a built image. For `FROM scratch`, Buildah's cache and Docker's legacy builder ignore the
+ * platform, so there the configuration is corrected.
+ */
+function configFor(
+  { tag, build }: BuildRequest,
+  platform: string,
+  config: ArchivedBlob,
+): ArchivedBlob {
+  const [, architecture, variant] = platform.split('/');
+  const parsed = JSON.parse(config.content.toString()) as { architecture: string };
+  if (parsed.architecture === architecture) return config;
+  if (isFromScratch(build))
+    return blobOf(Buffer.from(JSON.stringify({ ...parsed, architecture, variant })));
+  throw refused(
+    `${tag} was built for ${parsed.architecture}, but the cluster needs ${platform}: check that the base image exists for that platform.`,
+  );
+}
+
 function createBuilder(terminal: Terminal, program: string, backend: BuildBackend): Builder {
   const buildPlatform = async (
     request: BuildRequest,
@@ -151,18 +181,11 @@ function createBuilder(terminal: Terminal, program: string, backend: BuildBacken
     const run: RunBuilder = (words) =>
       runShown(terminal, program, words, {}, `${program} failed to export ${tag}.`);
     const target = join(directory, platform.replaceAll('/', '-'));
-    const { config, layers } = await (isDocker(backend)
+    const { config: exported, layers } = await (isDocker(backend)
       ? exportBySave(run, localName(tag), target, terminal.interrupted)
       : exportToDirectory(run, backend, localName(tag), target));
-    const parsed = JSON.parse(config.content.toString()) as {
-      architecture: string;
-      config?: BuiltImage['config'];
-    };
-    if (parsed.architecture !== platform.split('/')[1]) {
-      throw refused(
-        `${program} built ${tag} for ${parsed.architecture}, but the cluster needs ${platform}: check that the base image exists for that platform.`,
-      );
-    }
+    const config = configFor(request, platform, exported);
+    const parsed = JSON.parse(config.content.toString()) as Partial<Pick<BuiltImage, 'config'>>;
     const manifest = await createManifest(config, layers);
     return {
       platform,

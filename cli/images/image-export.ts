@@ -7,7 +7,8 @@ import { blobOf, unpackArchive } from './image-archive.ts';
 import type { ArchivedBlob, SavedImage } from './image-archive.ts';
 
 export interface ExportedImage {
-  readonly config: ArchivedBlob & { readonly content: Buffer };
+  /** Its content is in memory. */
+  readonly config: ArchivedBlob;
   readonly layers: readonly ArchivedBlob[];
 }
 
@@ -22,10 +23,7 @@ const fileBlob = (digest: string, content: string): ArchivedBlob => ({
   content,
 });
 
-function readConfig(path: string): ExportedImage['config'] {
-  const content = readFileSync(path);
-  return { ...blobOf(content), content };
-}
+const readConfig = (path: string): ArchivedBlob => blobOf(readFileSync(path));
 
 /** For Podman and Buildah. Their `dir` transport keeps the configuration as it is, while `oci` drops HEALTHCHECK. */
 export async function exportToDirectory(

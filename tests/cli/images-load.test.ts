@@ -11,6 +11,10 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { pack } from 'tar-fs';
+import { createBlobFetcher } from '../../actors/node/images/blob-fetcher.ts';
+import { createImageReplicas } from '../../actors/node/images/image-replicas.ts';
+import { loadedImages } from '../../actors/objects/images/loaded-images.ts';
+import { createSystemClock } from '../../runtime/index.ts';
 import { createDiskLoadedBlobs } from '../../actors/node/images/disk-loaded-blobs.ts';
 import type { LoadedBlobs } from '../../actors/node/images/loaded-blobs.ts';
 import type { SharedImages } from '../../actors/node/images/open-images.ts';
@@ -68,9 +72,16 @@ describe('images from a file', () => {
   before(async () => {
     store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: '2' }] });
     loadedBlobs = createDiskLoadedBlobs(join(directory, 'kept'));
-    const work = { images: { loadedBlobs } as SharedImages };
     const mesh = createMemoryMeshes(['peer-1']).get('peer-1')!;
-    api = await startApiServer({ store, extras: [loadedImagesResource({ store, mesh, work })] });
+    const clock = createSystemClock();
+    const fetchBlob = createBlobFetcher(loadedBlobs, [loadedBlobs.open]);
+    const loaded = () => loadedImages(store.view);
+    const { replicate } = createImageReplicas({ mesh, loadedBlobs, fetchBlob, loaded, clock });
+    const work = { images: { loadedBlobs, fetchBlob, replicate } as SharedImages };
+    api = await startApiServer({
+      store,
+      extras: [loadedImagesResource({ store, mesh, work }, clock)],
+    });
   });
   after(async () => {
     await api.close();

@@ -8,7 +8,7 @@ import { createHash } from 'node:crypto';
 /** A peer that has an image usually has all of its blobs. */
 const HOLDERS_LIMIT = 3;
 const FETCHERS_LIMIT = 2;
-const LOADED_IMAGE_REPLICAS = 2;
+export const LOADED_IMAGE_REPLICAS = 2;
 const OTHERS_LIMIT = 32;
 
 export interface BlobSourceInputs {

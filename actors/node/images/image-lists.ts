@@ -75,11 +75,26 @@ export function serveImageList(stream: Duplex, list: Result<ImageList>): void {
   else stream.destroy(list.error);
 }
 
+const listHeader = z.object({ replicate: z.string() });
+
+/** The digest of the loaded image that a request is limited to, if any. */
+export const requestedReplica = (header: unknown): string | undefined =>
+  listHeader.safeParse(header).data?.replicate;
+
+/**
+ * With `replicate`, the other peer reports only on the loaded image with that digest (`image-replicas.ts`). A peer of
+ * release 0.2 ignores the field and sends its whole list.
+ */
 export async function requestImageList(
   mesh: Pick<Mesh, 'openStream'>,
   peer: string,
+  replicate?: string,
 ): Promise<Result<ImageList>> {
-  const opened = await mesh.openStream(peer, LIST_PROTOCOL, {});
+  const opened = await mesh.openStream(
+    peer,
+    LIST_PROTOCOL,
+    replicate === undefined ? {} : { replicate },
+  );
   if (!opened.ok) return opened;
   const stream = opened.value;
   stream.end();

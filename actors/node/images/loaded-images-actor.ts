@@ -3,12 +3,12 @@
 //
 //   reconcile each minute, or when images are added or removed --> fetch blobs one by one --> reconcile again
 
-import { asSkeinError, SkeinError, unreachable } from '../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import { unreachable } from '../../../runtime/index.ts';
+import type { Actor, Context, Result, SkeinError } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
-import type { OpenBlob } from '../../objects/images/engine-content.ts';
+import { fetchImage } from './blob-fetcher.ts';
+import type { FetchBlob } from './blob-fetcher.ts';
 import { loadedImageHolders } from './blob-sources.ts';
-import { receiveChunk } from './image-loading.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
 
 const RECONCILE_INTERVAL_MS = 60_000;
@@ -21,7 +21,7 @@ export interface LoadedImagesOptions {
   readonly loaded: () => readonly LoadedImage[];
   /** All peers with a container engine that have not left the zone, and whether each is alive. */
   readonly peers: () => readonly { readonly peer: string; readonly isAlive: boolean }[];
-  readonly ask: (digest: string, offset: number) => Promise<Result<OpenBlob>>;
+  readonly fetchBlob: FetchBlob;
   /** Calls back when images are added or removed. Returns a function that stops watching. */
   readonly watch: (changed: () => void) => () => void;
 }
@@ -113,38 +113,8 @@ function reconcile(state: LoadedImagesState, ctx: Context<LoadedImagesMessage>):
 async function completeAll(state: LoadedImagesState, own: readonly LoadedImage[]): Promise<void> {
   const missing: SkeinError[] = [];
   for (const image of own) {
-    try {
-      await complete(state, image);
-    } catch (error) {
-      missing.push(asSkeinError(error));
-    }
+    const fetched = await fetchImage(state.fetchBlob, image);
+    if (!fetched.ok) missing.push(fetched.error);
   }
   if (missing[0] !== undefined) throw missing[0];
-}
-
-/** Fetches the missing blobs of an image. Throws the reason if the image stays incomplete. */
-async function complete(
-  { loadedBlobs, ask }: LoadedImagesState,
-  image: LoadedImage,
-): Promise<void> {
-  for (const { digest, sizeBytes } of image.blobs) {
-    const begun = await receiveChunk(loadedBlobs, {
-      digest,
-      sizeBytes,
-      offset: 0,
-      bytes: new Uint8Array(),
-    });
-    if (!begun.ok) throw begun.error;
-    let offset = begun.value;
-    if (offset === sizeBytes) continue;
-    const opened = await ask(digest, offset);
-    if (!opened.ok) throw opened.error;
-    for await (const bytes of opened.value.bytes) {
-      const taken = await receiveChunk(loadedBlobs, { digest, sizeBytes, offset, bytes });
-      if (!taken.ok) throw taken.error;
-      offset = taken.value;
-    }
-    if (offset < sizeBytes)
-      throw new SkeinError('unavailable', `the transfer of ${digest} was interrupted`);
-  }
 }

@@ -14,15 +14,20 @@ import type { ImageStore } from '../../objects/images/image-store.ts';
 import { knownImage, rememberImage } from '../../objects/images/known-images.ts';
 import { imageReferenceIn, keptImage, keptImages } from '../../objects/federation/spread-images.ts';
 import { loadedImages } from '../../objects/images/loaded-images.ts';
+import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import { credentialsIn } from '../../objects/images/registry-secrets.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { BlobFiles } from './blob-files.ts';
 import { createBlobDownloads } from './blob-downloads.ts';
+import { createBlobFetcher } from './blob-fetcher.ts';
+import type { FetchBlob } from './blob-fetcher.ts';
 import { requestBlob } from './blob-protocol.ts';
 import { withCredentialProviders } from './credential-providers.ts';
 import type { CredentialPlugins } from './credential-providers.ts';
-import { LIST_PROTOCOL, listImages, serveImageList } from './image-lists.ts';
+import { LIST_PROTOCOL, listImages, requestedReplica, serveImageList } from './image-lists.ts';
 import type { ImageList } from './image-lists.ts';
+import { createImageReplicas } from './image-replicas.ts';
+import type { ImageReplicas } from './image-replicas.ts';
 import { blobOrder, loadedImageHolders } from './blob-sources.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
 import type { OpenImageServer } from './image-server.ts';
@@ -50,6 +55,8 @@ export interface SharedImagesDependencies extends ImagePorts {
   >;
   readonly store: Pick<Store, 'view' | 'transact'>;
   readonly view: Pick<ObjectView, 'get' | 'list' | 'podsOnNode'>;
+  /** Asks other machines for a blob of a loaded image. Default: the peers of this zone. */
+  readonly openRemoteBlob?: (digest: string, offset: number) => Promise<Result<OpenBlob>>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -63,6 +70,8 @@ export interface SharedImages {
   readonly problem: () => Promise<string | undefined>;
   /** The blobs of loaded images. */
   readonly loadedBlobs: LoadedBlobs;
+  readonly fetchBlob: FetchBlob;
+  readonly replicate: ImageReplicas['replicate'];
   readonly close: () => void;
 }
 
@@ -96,6 +105,24 @@ export async function requestLoadedBlob(
     given = await requestBlob(mesh, step.peer, { digest, offset }, clock);
   }
   return given;
+}
+
+/** Replicates loaded images, and tells other peers which images this one has. */
+function serveImages(deps: SharedImagesDependencies): Omit<SharedImages, 'images' | 'problem'> {
+  const { engine, mesh, store, loadedBlobs, clock } = deps;
+  const loaded = (): readonly LoadedImage[] => loadedImages(store.view);
+  const fetchBlob = createBlobFetcher(loadedBlobs, [
+    (digest, offset) => engine.content!.open(digest, offset),
+    deps.openRemoteBlob ?? ((digest, offset) => requestLoadedBlob(mesh, clock, digest, offset)),
+  ]);
+  const replicas = createImageReplicas({ mesh, loadedBlobs, fetchBlob, loaded, clock });
+  const list: SharedImages['list'] = () => listImages(engine, loadedBlobs, loaded());
+  const close = mesh.handleStream(LIST_PROTOCOL, (_peer, header, stream) => {
+    const digest = requestedReplica(header);
+    const listing = digest === undefined ? list() : replicas.store(digest);
+    void listing.then((listed) => serveImageList(stream, listed));
+  });
+  return { list, loadedBlobs, fetchBlob, replicate: replicas.replicate, close };
 }
 
 export async function openImages(deps: SharedImagesDependencies): Promise<SharedImages> {
@@ -165,13 +192,10 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
     ...shared,
     referenceIn: (namespace, image) => imageReferenceIn(view, store.view, namespace, image),
   };
-  const list: SharedImages['list'] = () =>
-    listImages(engine, deps.loadedBlobs, loadedImages(store.view));
-  const stopServing = mesh.handleStream(LIST_PROTOCOL, (_peer, _header, stream) => {
-    void list().then((listed) => serveImageList(stream, listed));
-  });
+  const served = serveImages(deps);
   const { credentialPlugins: plugins } = deps;
   return {
+    ...served,
     images: plugins === undefined ? images : withCredentialProviders(images, plugins, clock, log),
     problem: async () => {
       const isUsed = Object.keys(settings().mirrors).length + loadedImages(store.view).length > 0;
@@ -179,10 +203,8 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
       const isUnsupported = probe?.ok === false && probe.error.code === 'unsupported';
       return isUnsupported ? 'its container engine is not containerd' : problem;
     },
-    list,
-    loadedBlobs: deps.loadedBlobs,
     close: () => {
-      stopServing();
+      served.close();
       pullServer.close();
     },
   };

@@ -1,7 +1,6 @@
 // The images feature: peers share pulled images, and keep replicas of loaded ones.
 
 import { prefixEnd } from '../../../consensus/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import { loadedImagesActor } from '../../node/images/loaded-images-actor.ts';
 import type { LoadedImagesOptions } from '../../node/images/loaded-images-actor.ts';
@@ -26,10 +25,14 @@ import { fetchLoadedBlob, serveImagesToZones } from './zone-images.ts';
 export const imagesFeature: Feature = {
   recordRules: ({ view }) => [imageSettingsRule, knownImagesRule(view), loadedImagesRule],
   start: ({ parts, node, ports: { clock } }) => {
-    if (node !== undefined) spawnLoadedImages(parts, node, clock);
+    if (node !== undefined) spawnLoadedImages(parts, node);
     return {
       prepareStop: serveImagesToZones(parts, node?.images, clock),
-      resources: [imageSettingsResource(parts), imageResource(parts), loadedImagesResource(parts)],
+      resources: [
+        imageSettingsResource(parts),
+        imageResource(parts),
+        loadedImagesResource(parts, clock),
+      ],
       survey: async () => {
         const problem = await node?.images?.problem();
         return problem === undefined ? {} : { imageSharing: problem.slice(0, 512) };
@@ -42,8 +45,9 @@ export const imagesFeature: Feature = {
 export async function shareImages(
   driver: ContainerDriver,
   { pods, clock, random, log }: PeerPorts,
-  { mesh, store, objects }: OpenedParts,
+  parts: OpenedParts,
 ): Promise<{ readonly driver: ContainerDriver; readonly images: SharedImages | undefined }> {
+  const { mesh, store, objects } = parts;
   const { images: engine } = driver;
   if (pods.images === undefined || engine?.content === undefined) {
     return { driver, images: undefined };
@@ -54,6 +58,7 @@ export async function shareImages(
     mesh,
     store,
     view: objects.view,
+    openRemoteBlob: (digest, offset) => fetchLoadedBlob(parts, clock, digest, offset),
     clock,
     random,
     log: log.child({ part: 'images' }),
@@ -62,7 +67,7 @@ export async function shareImages(
 }
 
 /** Keeps replicas of the images that users have loaded. */
-function spawnLoadedImages(parts: OpenedParts, { images }: NodeParts, clock: Clock): void {
+function spawnLoadedImages(parts: OpenedParts, { images }: NodeParts): void {
   const { system, mesh, store, objects } = parts;
   if (images === undefined) return;
   const options: LoadedImagesOptions = {
@@ -74,7 +79,7 @@ function spawnLoadedImages(parts: OpenedParts, { images }: NodeParts, clock: Clo
         .members()
         .filter(({ status, facts }) => status !== 'left' && facts.drivers?.includes('cri') === true)
         .map(({ peer, status }) => ({ peer, isAlive: peer === mesh.self || status === 'alive' })),
-    ask: (digest, offset) => fetchLoadedBlob(parts, clock, digest, offset),
+    fetchBlob: images.fetchBlob,
     watch: (changed) => {
       const stops = [
         watchAlways(store, LOADED_PREFIX, prefixEnd(LOADED_PREFIX), {

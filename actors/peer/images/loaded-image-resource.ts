@@ -1,19 +1,23 @@
 // Images that users load from a file, as an API resource: first the blobs in chunks, then the image's name.
 
+import { gunzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
-import { ok } from '../../../runtime/index.ts';
+import { ok, withTimeout } from '../../../runtime/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import { parseImageReference } from '../../kinds/values/image-reference.ts';
 import { blobsOf, receiveChunk } from '../../node/images/image-loading.ts';
+import type { SharedImages } from '../../node/images/open-images.ts';
 import { isDigest } from '../../objects/images/engine-content.ts';
 import {
   BLOBS_LIMIT,
   LOADED_IMAGES,
   LOADED_IMAGES_LIMIT,
+  loadedImage,
   loadedImages,
   loadedKey,
 } from '../../objects/images/loaded-images.ts';
@@ -23,18 +27,25 @@ import type { NodeParts } from '../peer-parts.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
 const kind = 'LoadedImage';
+/** Well within a client's timeout. The transfer goes on, and the client asks again. */
+const FETCH_TIMEOUT_MS = 2_000;
+const UNZIPPED_LIMIT_BYTES = 4 << 20;
 
 const digest = z.string().refine(isDigest, 'must be a digest: sha256:…');
+const piece = z.strictObject({
+  digest,
+  sizeBytes: z.number().int().nonnegative(),
+  offset: z.number().int().nonnegative(),
+  data: z.base64(),
+  encoding: z.literal('gzip').optional(),
+  /** Asks the peer to copy the blob from a machine that has it. */
+  fetch: z.boolean().optional(),
+});
+const namedImage = z.strictObject({ image: z.string(), digest });
 const loadRequest = z.union([
-  z.strictObject({
-    piece: z.strictObject({
-      digest,
-      sizeBytes: z.number().int().nonnegative(),
-      offset: z.number().int().nonnegative(),
-      data: z.base64(),
-    }),
-  }),
-  z.strictObject({ image: z.string(), digest }),
+  z.strictObject({ piece }),
+  z.strictObject({ replicate: namedImage }),
+  namedImage,
 ]);
 
 export interface LoadedImagesDependencies {
@@ -50,11 +61,34 @@ const nameOf = (image: string): string => {
   return `${last.toLowerCase().replace(/[^a-z0-9.]+/g, '-')}-${hash64(image).slice(0, 8)}`;
 };
 
-export function loadedImagesResource({
-  store,
-  mesh,
-  work,
-}: LoadedImagesDependencies): ExtraResource {
+const replyStatus = (status: object) => reply({ kind, apiVersion, metadata: {}, status });
+
+async function receivePiece(
+  { loadedBlobs, fetchBlob }: SharedImages,
+  { data, encoding, fetch, ...position }: z.infer<typeof piece>,
+  clock: Clock,
+): ReturnType<ExtraResource['handler']> {
+  // If no machine has the blob, the fetch fails, and the client sends the bytes.
+  if (
+    fetch === true &&
+    (await withTimeout(clock, FETCH_TIMEOUT_MS, fetchBlob(position))) === undefined
+  ) {
+    return replyStatus({ hereBytes: await loadedBlobs.begun(position.digest), isFetching: true });
+  }
+  let bytes = Buffer.from(data, 'base64');
+  try {
+    if (encoding === 'gzip') bytes = gunzipSync(bytes, { maxOutputLength: UNZIPPED_LIMIT_BYTES });
+  } catch {
+    return refuse('invalid', `data must be the gzip of at most ${UNZIPPED_LIMIT_BYTES} bytes`);
+  }
+  const taken = await receiveChunk(loadedBlobs, { ...position, bytes });
+  return taken.ok ? replyStatus({ hereBytes: taken.value }) : taken;
+}
+
+export function loadedImagesResource(
+  { store, mesh, work }: LoadedImagesDependencies,
+  clock: Clock,
+): ExtraResource {
   const { view } = store;
   const objectOf = ({ name, digest: root, blobs }: LoadedImage): object => ({
     kind,
@@ -84,18 +118,15 @@ export function loadedImagesResource({
     }
     const asked = loadRequest.safeParse(body['spec']);
     if (!asked.success) {
-      return refuse('invalid', 'spec must have either piece, or image and digest');
+      return refuse('invalid', 'spec must have either piece, replicate, or image and digest');
     }
-    const loadedBlobs = work?.images?.loadedBlobs;
-    if (loadedBlobs === undefined) return redirect();
-    if ('piece' in asked.data) {
-      const { data, ...position } = asked.data.piece;
-      const taken = await receiveChunk(loadedBlobs, {
-        ...position,
-        bytes: Buffer.from(data, 'base64'),
-      });
-      if (!taken.ok) return taken;
-      return reply({ kind, apiVersion, metadata: {}, status: { hereBytes: taken.value } });
+    const images = work?.images;
+    if (images === undefined) return redirect();
+    if ('piece' in asked.data) return receivePiece(images, asked.data.piece, clock);
+    if ('replicate' in asked.data) {
+      const { image, digest: root } = asked.data.replicate;
+      const found = loadedImage(view, image);
+      return replyStatus(await images.replicate(found?.digest === root ? found : undefined));
     }
     const { image, digest: root } = asked.data;
     const reference = parseImageReference(image);
@@ -105,7 +136,7 @@ export function loadedImagesResource({
         `${JSON.stringify(image)} is not an image name with a tag, such as app:1`,
       );
     }
-    const blobs = await blobsOf(loadedBlobs, root);
+    const blobs = await blobsOf(images.loadedBlobs, root);
     if (!blobs.ok) return blobs;
     if (blobs.value.length > BLOBS_LIMIT) {
       return refuse('invalid', `${image} has more than ${BLOBS_LIMIT} blobs: load one platform`);
@@ -140,8 +171,9 @@ export function loadedImagesResource({
     kind,
     description:
       'Images that were loaded from a file. A create uploads a chunk of a blob (`spec.piece`), or ' +
-      'gives an uploaded manifest its name (`spec.image` and `spec.digest`). See `skein images ' +
-      'load`.',
+      'gives an uploaded manifest its name (`spec.image` and `spec.digest`). With ' +
+      '`spec.replicate`, it replicates an image and returns the machines that store it. See ' +
+      '`skein images load`.',
     verbs: ['list', 'create', 'delete'],
     handler: (request) => {
       if (request.verb === 'create') return load(request);

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createBlobFetcher } from '../../../../actors/node/images/blob-fetcher.ts';
 import { loadedImagesActor } from '../../../../actors/node/images/loaded-images-actor.ts';
 import type { LoadedBlobs } from '../../../../actors/node/images/loaded-blobs.ts';
 import type { LoadedImage } from '../../../../actors/objects/images/loaded-images.ts';
@@ -59,10 +60,12 @@ describe('the loaded images actor', () => {
       loadedBlobs: memoryBlobs(whole),
       loaded: () => [imageOf('lost:1', LOST), imageOf('there:1', THERE)],
       peers: () => [{ peer: 'a', isAlive: true }],
-      ask: async (digest) =>
-        digest === THERE
-          ? ok({ sizeBytes: BYTES.length, bytes: bytes() })
-          : failed(new SkeinError('not-found', `nobody has ${digest}`)),
+      fetchBlob: createBlobFetcher(memoryBlobs(whole), [
+        async (digest) =>
+          digest === THERE
+            ? ok({ sizeBytes: BYTES.length, bytes: bytes() })
+            : failed(new SkeinError('not-found', `nobody has ${digest}`)),
+      ]),
       watch: () => () => undefined,
     });
     await simulation.run({ untilMs: 1_000 });

@@ -1,0 +1,152 @@
+// An upload sends only the blobs that no peer has, and ends once two live machines store the image.
+
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { ExtraReply, ExtraRequest } from '../../../../actors/api/extra-resources.ts';
+import { createDiskBlobFiles } from '../../../../actors/node/images/disk-blob-files.ts';
+import { createDiskLoadedBlobs } from '../../../../actors/node/images/disk-loaded-blobs.ts';
+import { openImages } from '../../../../actors/node/images/open-images.ts';
+import type { SharedImagesDependencies } from '../../../../actors/node/images/open-images.ts';
+import { loadedImagesResource } from '../../../../actors/peer/images/loaded-image-resource.ts';
+import type { Client, Request } from '../../../../cli/client/client.ts';
+import { blobOf } from '../../../../cli/images/image-archive.ts';
+import type { ArchivedImage } from '../../../../cli/images/image-archive.ts';
+import { listLoadedImages, unloadImage, uploadImage } from '../../../../cli/images/image-upload.ts';
+import { refused } from '../../../../cli/shell/failure.ts';
+import { levelKey } from '../../../../consensus/index.ts';
+import { createSystemClock, failed, ok, SkeinError, unwrap } from '../../../../runtime/index.ts';
+import { createMemoryStore } from '../../objects/memory-store.ts';
+import { createMemoryMeshes } from './memory-meshes.ts';
+
+const BASE = blobOf(Buffer.alloc(1 << 20, 'base'));
+const UNINTERRUPTED = new AbortController().signal;
+
+function imageOf(version: string): ArchivedImage {
+  const [config, top] = ['config', 'top'].map((part) => blobOf(Buffer.from(`${part} ${version}`)));
+  const [first, ...layers] = [config!, BASE, top!].map(({ digest, sizeBytes: size }) => ({
+    digest,
+    size,
+  }));
+  const manifest = blobOf(Buffer.from(JSON.stringify({ config: first, layers })));
+  return { names: [], digest: manifest.digest, blobs: [manifest, config!, BASE, top!] };
+}
+
+/** Peers without the replication actor, so that only the upload's own requests copy blobs. */
+async function openZone(directory: string, names: readonly string[], engineWithBase?: string) {
+  const store = createMemoryStore();
+  store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: '2' }] });
+  const clock = createSystemClock();
+  const meshes = createMemoryMeshes(names);
+  const requests: string[] = [];
+  const clients = new Map<string, Client>();
+  for (const [name, mesh] of meshes) {
+    const open = async (digest: string) =>
+      name === engineWithBase && digest === BASE.digest
+        ? ok({ sizeBytes: BASE.sizeBytes, bytes: [BASE.content] })
+        : failed(new SkeinError('not-found', 'not in the engine'));
+    const images = await openImages({
+      engine: { content: { open } },
+      files: createDiskBlobFiles(join(directory, `${name}-downloads`)),
+      loadedBlobs: createDiskLoadedBlobs(join(directory, name)),
+      openServer: async () => ({ close: () => undefined }),
+      mesh,
+      store,
+      clock,
+    } as unknown as SharedImagesDependencies);
+    const { handler } = loadedImagesResource({ store, mesh, work: { images } }, clock);
+    const json = async ({ method, path, body }: Request): Promise<unknown> => {
+      requests.push(JSON.stringify(body));
+      const verb = { POST: 'create', DELETE: 'delete' }[method ?? ''] ?? 'list';
+      const request = { verb, body, name: path.split('/').at(-1), behalf: { type: 'user' } };
+      return (unwrap(await handler(request as unknown as ExtraRequest)) as ExtraReply).body;
+    };
+    clients.set(name, { json } as Client);
+  }
+  const holders = async ({ blobs }: ArchivedImage): Promise<readonly string[]> => {
+    const found: string[] = [];
+    for (const name of names) {
+      const { size } = createDiskLoadedBlobs(join(directory, name));
+      const sizes = await Promise.all(blobs.map(({ digest }) => size(digest)));
+      if (!sizes.includes(undefined)) found.push(name);
+    }
+    return found;
+  };
+  return {
+    requests,
+    holders,
+    at: (name: string): Client => clients.get(name)!,
+    upload: (name: string, image: ArchivedImage) =>
+      uploadImage(clients.get(name)!, image, 'app:1', UNINTERRUPTED),
+    setDown: (name: string) => Object.assign(meshes.get(name)!.member(name)!, { status: 'dead' }),
+  };
+}
+
+describe('the upload of an image', () => {
+  let directory: string;
+  beforeEach(() => void (directory = mkdtempSync(join(tmpdir(), 'skein-replicas-'))));
+  // A third peer may still be writing its replica.
+  afterEach(() => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
+
+  it('sends only new blobs, to any peer, and ends with two replicas', async () => {
+    const names = ['a', 'b', 'c', 'd', 'e'];
+    const zone = await openZone(directory, names);
+    for (const name of names) {
+      const image = imageOf(name);
+      const { sent, warning } = await zone.upload(name, image);
+      assert.equal(sent.includes(BASE.digest), name === 'a');
+      assert.equal(warning, undefined);
+      assert.ok((await zone.holders(image)).length >= 2);
+    }
+    assert.ok(zone.requests.join('').length < BASE.sizeBytes / 10, 'chunks are compressed');
+  });
+
+  for (const owner of ['a', 'b']) {
+    it(`takes a layer from the engine of peer ${owner}`, async () => {
+      const zone = await openZone(directory, ['a', 'b'], owner);
+      assert.ok(!(await zone.upload('a', imageOf('1'))).sent.includes(BASE.digest));
+    });
+  }
+
+  it('offers no blob if the zone has the image, unless its blobs are lost', async () => {
+    const zone = await openZone(directory, ['a']);
+    await zone.upload('a', imageOf('1'));
+    zone.requests.length = 0;
+    assert.deepEqual(await zone.upload('a', imageOf('1')), { sent: [] });
+    assert.ok(zone.requests.every((body) => body.includes('replicate')));
+    rmSync(join(directory, 'a'), { recursive: true });
+    assert.equal((await zone.upload('a', imageOf('1'))).sent.length, 4);
+  });
+
+  it('counts only machines that are up, and warns if that is one', async () => {
+    const zone = await openZone(directory, ['a', 'b', 'c']);
+    zone.setDown('b');
+    for (const version of ['1', '2', '3', '4']) {
+      await zone.upload('a', imageOf(version));
+      assert.deepEqual(await zone.holders(imageOf(version)), ['a', 'c']);
+    }
+    zone.setDown('c');
+    assert.match((await zone.upload('a', imageOf('4'))).warning ?? '', /stored only on a,/);
+  });
+
+  it('uses only the requests of release 0.2 with a peer of that release', async () => {
+    const zone = await openZone(directory, ['a']);
+    const json = (request: Request): Promise<unknown> =>
+      /"(replicate|fetch|encoding)"/.test(JSON.stringify(request.body))
+        ? Promise.reject(refused('unknown field', { code: 422, reason: 'Invalid' }))
+        : zone.at('a').json(request);
+    const { warning } = await uploadImage({ json } as Client, imageOf('1'), 'app:1', UNINTERRUPTED);
+    assert.match(warning ?? '', /earlier release/);
+    assert.deepEqual(await zone.holders(imageOf('1')), ['a']);
+  });
+
+  it('is listed until it is unloaded', async () => {
+    const zone = await openZone(directory, ['a']);
+    await zone.upload('a', imageOf('1'));
+    const listed = [{ image: 'docker.io/library/app:1', digest: imageOf('1').digest }];
+    assert.deepEqual(await listLoadedImages(zone.at('a')), listed);
+    await unloadImage(zone.at('a'), 'app:1');
+    assert.deepEqual(await listLoadedImages(zone.at('a')), []);
+  });
+});
