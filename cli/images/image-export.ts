@@ -15,7 +15,7 @@ export interface ExportedImage {
 /** Runs the builder with these arguments. Throws if it fails. */
 export type RunBuilder = (args: readonly string[]) => Promise<void>;
 
-const readJson = <T>(path: string): T => JSON.parse(readFileSync(path, 'utf8')) as T;
+const readJson = (path: string): unknown => JSON.parse(readFileSync(path, 'utf8'));
 
 const fileBlob = (digest: string, content: string): ArchivedBlob => ({
   digest,
@@ -35,10 +35,10 @@ export async function exportToDirectory(
   // Podman compresses for this transport only on request.
   const flags = backend === 'buildah' ? ['--disable-compression'] : [];
   await run(['push', '--quiet', ...flags, name, `dir:${directory}`]);
-  const { config, layers } = readJson<{
+  const { config, layers } = readJson(join(directory, 'manifest.json')) as {
     config: { digest: string };
     layers: readonly { digest: string }[] | null;
-  }>(join(directory, 'manifest.json'));
+  };
   const pathOf = (digest: string): string => join(directory, digest.replace('sha256:', ''));
   return {
     config: readConfig(pathOf(config.digest)),
@@ -57,9 +57,9 @@ export async function exportBySave(
   await run(['save', `--output=${archive}`, name]);
   await unpackArchive(archive, directory, interrupted);
   rmSync(archive);
-  const [saved] = readJson<readonly [SavedImage]>(join(directory, 'manifest.json'));
+  const [saved] = readJson(join(directory, 'manifest.json')) as readonly [SavedImage];
   const configPath = join(directory, saved.Config);
-  const { rootfs } = readJson<{ rootfs: { diff_ids: readonly string[] } }>(configPath);
+  const { rootfs } = readJson(configPath) as { rootfs: { diff_ids: readonly string[] } };
   // Since Docker 25 a layer's file is named by its digest. Before, layers are uncompressed, so that is their diff ID.
   const layers = (saved.Layers ?? []).map((path, index) => {
     const digest = path.startsWith('blobs/') ? `sha256:${basename(path)}` : rootfs.diff_ids[index]!;

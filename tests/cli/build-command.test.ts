@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { ComposeBuild } from '../../cli/compose/project.ts';
-import { BUILD_KEYS, buildCommand } from '../../cli/images/build-command.ts';
+import { BUILD_KEYS } from '../../cli/images/builder.ts';
+import { buildCommand } from '../../cli/images/build-command.ts';
 import type { BuildBackend, BuildCommand } from '../../cli/images/build-command.ts';
 
 const secrets = {

@@ -128,7 +128,8 @@ export function testBuilder(name: string, setup: () => BuilderSetup): void {
     const { build, errStream, interrupt } = createProject(name, setup());
     errStream.isTTY = true;
     errStream.on('data', (text) => String(text).includes('42nd') && interrupt.abort());
-    const section = { dockerfile_inline: `${BASE}RUN echo $((40 + 2))nd; sleep 600` };
+    // The step also ends when its output is closed, because a builder may leave its container behind.
+    const section = { dockerfile_inline: `${BASE}RUN while echo $((40 + 2))nd; do sleep 1; done` };
     await assert.rejects(build(section), /Interrupted/);
   });
 }

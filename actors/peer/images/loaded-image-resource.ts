@@ -1,6 +1,5 @@
 // Images that users load from a file, as an API resource: first the blobs in chunks, then the image's name.
 
-import { gunzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
@@ -11,6 +10,7 @@ import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import { parseImageReference } from '../../kinds/values/image-reference.ts';
 import { blobsOf, receiveChunk } from '../../node/images/image-loading.ts';
+import { readBody } from '../../node/images/manifest.ts';
 import type { SharedImages } from '../../node/images/open-images.ts';
 import { isDigest } from '../../objects/images/engine-content.ts';
 import {
@@ -63,6 +63,12 @@ const nameOf = (image: string): string => {
 
 const replyStatus = (status: object) => reply({ kind, apiVersion, metadata: {}, status });
 
+/** Undefined if the data is not gzip, or too large. */
+function gunzip(zipped: Buffer<ArrayBuffer>): Promise<Buffer | undefined> {
+  const bytes = new Blob([zipped]).stream().pipeThrough(new DecompressionStream('gzip'));
+  return readBody(bytes, 'a chunk', UNZIPPED_LIMIT_BYTES).catch(() => undefined);
+}
+
 async function receivePiece(
   { loadedBlobs, fetchBlob }: SharedImages,
   { data, encoding, fetch, ...position }: z.infer<typeof piece>,
@@ -75,10 +81,9 @@ async function receivePiece(
   ) {
     return replyStatus({ hereBytes: await loadedBlobs.begun(position.digest), isFetching: true });
   }
-  let bytes = Buffer.from(data, 'base64');
-  try {
-    if (encoding === 'gzip') bytes = gunzipSync(bytes, { maxOutputLength: UNZIPPED_LIMIT_BYTES });
-  } catch {
+  const sent = Buffer.from(data, 'base64');
+  const bytes = encoding === 'gzip' ? await gunzip(sent) : sent;
+  if (bytes === undefined) {
     return refuse('invalid', `data must be the gzip of at most ${UNZIPPED_LIMIT_BYTES} bytes`);
   }
   const taken = await receiveChunk(loadedBlobs, { ...position, bytes });
