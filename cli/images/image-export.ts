@@ -7,14 +7,15 @@ import { blobOf, unpackArchive } from './image-archive.ts';
 import type { ArchivedBlob, SavedImage } from './image-archive.ts';
 
 export interface ExportedImage {
-  readonly config: ArchivedBlob & { readonly content: Buffer };
+  /** Its content is in memory. */
+  readonly config: ArchivedBlob;
   readonly layers: readonly ArchivedBlob[];
 }
 
 /** Runs the builder with these arguments. Throws if it fails. */
 export type RunBuilder = (args: readonly string[]) => Promise<void>;
 
-const readJson = <T>(path: string): T => JSON.parse(readFileSync(path, 'utf8')) as T;
+const readJson = (path: string): unknown => JSON.parse(readFileSync(path, 'utf8'));
 
 const fileBlob = (digest: string, content: string): ArchivedBlob => ({
   digest,
@@ -22,10 +23,7 @@ const fileBlob = (digest: string, content: string): ArchivedBlob => ({
   content,
 });
 
-function readConfig(path: string): ExportedImage['config'] {
-  const content = readFileSync(path);
-  return { ...blobOf(content), content };
-}
+const readConfig = (path: string): ArchivedBlob => blobOf(readFileSync(path));
 
 /** For Podman and Buildah. Their `dir` transport keeps the configuration as it is, while `oci` drops HEALTHCHECK. */
 export async function exportToDirectory(
@@ -37,10 +35,10 @@ export async function exportToDirectory(
   // Podman compresses for this transport only on request.
   const flags = backend === 'buildah' ? ['--disable-compression'] : [];
   await run(['push', '--quiet', ...flags, name, `dir:${directory}`]);
-  const { config, layers } = readJson<{
+  const { config, layers } = readJson(join(directory, 'manifest.json')) as {
     config: { digest: string };
     layers: readonly { digest: string }[] | null;
-  }>(join(directory, 'manifest.json'));
+  };
   const pathOf = (digest: string): string => join(directory, digest.replace('sha256:', ''));
   return {
     config: readConfig(pathOf(config.digest)),
@@ -59,9 +57,9 @@ export async function exportBySave(
   await run(['save', `--output=${archive}`, name]);
   await unpackArchive(archive, directory, interrupted);
   rmSync(archive);
-  const [saved] = readJson<readonly [SavedImage]>(join(directory, 'manifest.json'));
+  const [saved] = readJson(join(directory, 'manifest.json')) as readonly [SavedImage];
   const configPath = join(directory, saved.Config);
-  const { rootfs } = readJson<{ rootfs: { diff_ids: readonly string[] } }>(configPath);
+  const { rootfs } = readJson(configPath) as { rootfs: { diff_ids: readonly string[] } };
   // Since Docker 25 a layer's file is named by its digest. Before, layers are uncompressed, so that is their diff ID.
   const layers = (saved.Layers ?? []).map((path, index) => {
     const digest = path.startsWith('blobs/') ? `sha256:${basename(path)}` : rootfs.diff_ids[index]!;
