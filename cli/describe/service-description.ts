@@ -56,10 +56,12 @@ export async function serviceDescription(
   });
   const { items } = await client.json<ApiList<Slice>>({ path });
   const endpoints = endpointLines(items);
+  const virtualIps = metadata?.annotations?.['skein.dev/virtual-ip-addresses'];
   const facts: readonly Line[] = [
     ['Selector', mapText(spec['selector'] as Readonly<Record<string, string>> | undefined)],
     ['Type', orNone(spec['type'])],
     ['Cluster IP', orNone(spec['clusterIP'])],
+    ...(virtualIps === undefined ? [] : [['Virtual IP', virtualIps] as const]),
     ['Ports', ((spec['ports'] ?? []) as readonly ServicePort[]).map(portText).join('\n')],
     ['Session affinity', orNone(spec['sessionAffinity'])],
     ['Endpoints', endpoints.length === 0 ? '<none>' : endpoints.join('\n')],

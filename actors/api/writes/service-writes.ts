@@ -1,10 +1,11 @@
 // Allocates and releases a Service's addresses in the transaction that writes the Service.
 
-import type { Service, ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import type { AllocationContext } from '../../objects/routing/service-addresses.ts';
-import { allocateAddresses, releaseAddresses } from '../../objects/routing/service-addresses.ts';
+import { allocationContext } from '../../objects/routing/service-addresses.ts';
+import { allocateService, releaseService } from '../../objects/routing/service-allocation.ts';
 import type { Exchange } from '../exchange.ts';
 import { StatusError } from '../status.ts';
 import type { Also } from './commit.ts';
@@ -14,18 +15,18 @@ export interface AddressedService {
   readonly also: Also;
 }
 
-function contextOf({ gateway }: Exchange, { metadata }: Service): AllocationContext {
-  return {
-    view: gateway.store.view,
-    isAlive: (uid) => gateway.objects.view.getByUid('Service', uid) !== undefined,
-    uid: metadata?.uid ?? '',
-    seed: `${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`,
-  };
-}
+const contextOf = ({ gateway }: Exchange, service: Service): AllocationContext =>
+  allocationContext(gateway.store.view, gateway.objects.view, service);
 
-function allocated(asked: ServiceSpec, context: AllocationContext) {
+/** Allocates the Service's addresses and ports, and releases the ones that only `old` used. Throws 422. */
+export function addressChanges(
+  exchange: Exchange,
+  service: Service,
+  old: Service | undefined,
+): AddressedService {
   try {
-    return allocateAddresses(asked, context);
+    const { object, ...also } = allocateService(service, old, contextOf(exchange, service));
+    return { object, also };
   } catch (error) {
     if (!(error instanceof SkeinError)) throw error;
     const { message } = error;
@@ -37,25 +38,6 @@ function allocated(asked: ServiceSpec, context: AllocationContext) {
   }
 }
 
-/** Allocates the Service's addresses and ports, and releases the ones that only `old` used. Throws 422. */
-export function addressChanges(
-  exchange: Exchange,
-  service: Service,
-  old: Service | undefined,
-): AddressedService {
-  const context = contextOf(exchange, service);
-  const asked: ServiceSpec = service.spec ?? {};
-  const { spec, allocation } = allocated(asked, context);
-  const released = releaseAddresses(old?.spec, spec, context);
-  return {
-    object: { ...service, spec } as KubernetesObject,
-    also: {
-      compare: [...allocation.compare, ...released.compare],
-      success: [...allocation.success, ...released.success],
-    },
-  };
-}
-
 /** Releases everything that a deleted Service had. */
 export const addressRelease = (exchange: Exchange, service: Service): Also =>
-  releaseAddresses(service.spec, undefined, contextOf(exchange, service));
+  releaseService(service, contextOf(exchange, service));

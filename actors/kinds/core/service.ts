@@ -5,6 +5,7 @@ import type { KindDefinition } from '../kind-definition.ts';
 import { formatSelector, selectorOfLabels } from '../values/label-selectors.ts';
 import { labelProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn, wideColumn } from '../columns.ts';
+import { VIRTUAL_IP_ADDRESSES, withVirtualIps } from './service-annotations.ts';
 import { validateServiceSize } from './service-size.ts';
 import {
   isExternal,
@@ -62,6 +63,7 @@ export const serviceKind: KindDefinition<'Service'> = {
     prepareUpdate: (next, old) => {
       dropOldTypeFields(next.spec, old.spec);
       keepAddresses(next, old);
+      next.metadata = withVirtualIps(next, old.metadata?.annotations?.[VIRTUAL_IP_ADDRESSES]);
     },
   },
 };

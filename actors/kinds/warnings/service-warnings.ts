@@ -1,11 +1,13 @@
 // Warns of Service fields that have no effect. Pure.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
+import { annotationWarnings } from '../core/service-annotations.ts';
 import { addressWarnings, rangeWarnings } from './address-warnings.ts';
 import type { Warnings } from './deprecated-names.ts';
 
-export function serviceWarnings({ metadata, spec = {} }: Readonly<Service>): Warnings {
-  const found: string[] = [];
+export function serviceWarnings(service: Readonly<Service>): Warnings {
+  const { metadata, spec = {} } = service;
+  const found = [...annotationWarnings(service)];
   const hints = 'service.kubernetes.io/topology-aware-hints';
   if (metadata?.annotations?.[hints] !== undefined) {
     const instead = 'service.kubernetes.io/topology-mode';

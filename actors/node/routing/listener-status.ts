@@ -68,7 +68,7 @@ export function listenerStatusesOf(
   const proxied = routes
     .all()
     .flatMap((route) =>
-      (route.remotePod ? [] : frontendsOf(route))
+      (route.remotePod || route.isVirtual ? [] : frontendsOf(route))
         .filter(({ isNear }) => !isNear)
         .map(({ address, port }) => listenerAt(route, textOf(address, port))),
     );

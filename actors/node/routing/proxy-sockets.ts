@@ -1,5 +1,6 @@
 // Decides which userspace proxy listeners this peer opens for each route. Pure.
 
+import { ANY_PORT } from './route-table.ts';
 import type { Route } from './route-table.ts';
 import { directAddress, familyOf, needsProxy } from './services/frontends.ts';
 import type { Side } from './services/frontends.ts';
@@ -37,7 +38,7 @@ export function socketsOf(
   isKernel: boolean,
 ): readonly ProxySocket[] {
   const { key: routeKey, port, protocol, nodePort, clusterIP, clusterIPs, outside } = route;
-  if (protocol === 'SCTP') return [];
+  if (protocol === 'SCTP' || port === ANY_PORT) return [];
   const socket = (
     what: string,
     host: string,
@@ -64,9 +65,10 @@ export function socketsOf(
             takes: 'health',
           }),
         ];
-  const own = route.remotePod
-    ? []
-    : [socket('', addresses.frontAddress, port, { isMovable: true })];
+  const own =
+    route.remotePod || route.isVirtual
+      ? []
+      : [socket('', addresses.frontAddress, port, { isMovable: true })];
   if (isKernel) {
     const sides = outside.isLocal ? (['inside', 'outside'] as const) : (['inside'] as const);
     const rests = clusterIPs.flatMap((host) =>

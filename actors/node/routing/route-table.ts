@@ -14,6 +14,9 @@ import type { Candidate, NodeLocation } from './services/endpoint-choice.ts';
 /** The default session affinity timeout, as in Kubernetes. */
 export const DEFAULT_AFFINITY_SECONDS = 10_800;
 
+/** The port of a route for all ports of a virtual IP, and of its endpoints: the client's port is left unchanged. */
+export const ANY_PORT = 0;
+
 /** A source range that matches no client. */
 const NO_CLIENT_RANGE = '255.255.255.255/32';
 
@@ -80,6 +83,8 @@ export interface Route {
   readonly isNodeLocal?: boolean;
   /** Set for a route of an alias, whose connections all go to this pod of another zone. */
   readonly remotePod?: { readonly zone: string; readonly name: string };
+  /** Whether the route belongs to a virtual IP, whose ports are those of the pods. */
+  readonly isVirtual?: boolean;
   /** Whether a client that one endpoint refuses is sent to another endpoint; see services/frontends.ts. */
   readonly isRetried?: boolean;
 }

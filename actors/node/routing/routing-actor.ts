@@ -32,6 +32,7 @@ import type { PodPaths } from './pod-network/pod-paths.ts';
 import { specialIpProblems } from '../../values/ip-addresses.ts';
 import { answerHealth } from './services/health-check-node-port.ts';
 import { proxiedService } from './services/proxied-services.ts';
+import { virtualIpRoutes } from './services/virtual-ip-routes.ts';
 import { contestedPorts, watchHostPorts, ownedFrontends } from './services/owned-ports.ts';
 import type { PortOwnership } from './services/owned-ports.ts';
 import type { KernelServices } from './services/kernel-services.ts';
@@ -291,7 +292,7 @@ function reassignPorts(state: RoutingState): void {
 }
 
 function routesNow(
-  { view, endpointHealth, remoteZones, dnsAddress }: RoutingState,
+  { view, endpointHealth, remoteZones, dnsAddress, kernel }: RoutingState,
   key: string,
 ): readonly Route[] {
   const [namespace, name] = key.split('/') as [string, string];
@@ -299,9 +300,11 @@ function routesNow(
   if (proxied === undefined) return [];
   if (dnsAddress !== undefined && proxied.service.spec?.clusterIP === dnsAddress) return [];
   const { service, slices } = proxied;
-  if (!remoteZones.isShared(namespace)) return routesOf(service, slices, endpointHealth);
+  const virtual = kernel ? virtualIpRoutes(view, remoteZones, proxied, endpointHealth) : [];
+  if (!remoteZones.isShared(namespace))
+    return [...routesOf(service, slices, endpointHealth), ...virtual];
   const aliases = aliasRoutes(service, remoteZones.aliases(service));
-  return [...sharedRoutes(view, remoteZones, proxied, endpointHealth), ...aliases];
+  return [...sharedRoutes(view, remoteZones, proxied, endpointHealth), ...aliases, ...virtual];
 }
 
 function close({ slots, refused, kernel }: RoutingState, name: string): void {

@@ -1,6 +1,6 @@
 // Allocates cluster IPs and node ports of Services: each is a key, written in the Service's transaction.
 
-import type { ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { Service, ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
 import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Compare, Operation, StoreView } from '../../../consensus/index.ts';
 import {
@@ -15,6 +15,7 @@ import {
 import type { Address, Cidr } from '../../values/cidr.ts';
 import { isHealthChecked } from '../../kinds/core/service-validation.ts';
 import { SERVING_DUTY } from '../federation/pod-aliases.ts';
+import type { ObjectView } from '../objects.ts';
 import { API_SERVICE, DNS_SERVICE } from './cluster-addresses.ts';
 import { addedRanges, addedRangesKey } from './added-ranges.ts';
 import { familyOf } from './range-rules.ts';
@@ -65,6 +66,11 @@ export interface Allocation {
   readonly success: readonly Operation[];
 }
 
+export const joinAllocations = (all: readonly Allocation[]): Allocation => ({
+  compare: all.flatMap(({ compare }) => compare),
+  success: all.flatMap(({ success }) => success),
+});
+
 /** The inputs for allocating a Service's addresses and ports. */
 export interface AllocationContext {
   readonly view: StoreView;
@@ -78,6 +84,17 @@ export interface AllocationContext {
    */
   readonly seed: string;
 }
+
+export const allocationContext = (
+  records: StoreView,
+  objects: Pick<ObjectView, 'getByUid'>,
+  { metadata }: Pick<Service, 'metadata'>,
+): AllocationContext => ({
+  view: records,
+  isAlive: (uid) => objects.getByUid('Service', uid) !== undefined,
+  uid: metadata?.uid ?? '',
+  seed: `${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`,
+});
 
 /** The 32-bit FNV-1a hash, so that a name gets the same address on every peer. */
 function hash(words: string): number {
@@ -209,6 +226,29 @@ export function allocateAlias(
   return found && { address: addressOf(found.index), allocation: found.allocation };
 }
 
+/** The ranges that new addresses come from, and the condition that none of them is closed concurrently. */
+function openRanges(view: StoreView): readonly [readonly string[], Allocation] {
+  const added = addedRanges(view);
+  const open = Object.keys(added).filter((range) => added[range] === 'open');
+  const to = view.get(addedRangesKey)?.modRevision ?? 0;
+  const still = { target: 'mod', key: addedRangesKey, is: '=', to } as const;
+  const compare = open.length > 0 ? [still] : [];
+  return [[...networkOf(view).services, ...open], { compare, success: [] }];
+}
+
+/** Allocates an address that is none of the Service's pod aliases. Throws `invalid` if all ranges are full. */
+export function allocateVirtualIp(
+  family: string,
+  context: AllocationContext,
+): { readonly address: string; readonly allocation: Allocation } {
+  const [ranges, stillOpen] = openRanges(context.view);
+  for (const range of ranges.filter((one) => familyOf(one) === family)) {
+    const found = allocateAlias(range, context, new Set());
+    if (found) return { ...found, allocation: joinAllocations([found.allocation, stillOpen]) };
+  }
+  throw refuse('metadata.annotations', 'no virtual IP is free: add a range, as a ServiceCIDR');
+}
+
 /** A Service that drops its second IP family need not clear that family's fields itself. */
 function narrowed(spec: ServiceSpec, { view, uid }: AllocationContext): ServiceSpec {
   const [first = '', second] = requestedAddresses(spec);
@@ -227,22 +267,15 @@ function allocateClusterAddresses(
   const families = familiesOf(spec, network.services.map(familyOf));
   if (spec.clusterIP === 'None') return [{ ...families, clusterIPs: ['None'] }, []];
   const asked = requestedAddresses(spec);
-  const added = addedRanges(context.view);
-  const open = Object.keys(added).filter((range) => added[range] === 'open');
+  const [open, stillOpen] = openRanges(context.view);
   const found = families.ipFamilies.map((family, index) => {
-    const ranges = [...network.services, ...open].filter((one) => familyOf(one) === family);
+    const ranges = open.filter((one) => familyOf(one) === family);
     return allocateAddress(ranges, asked[index], network, context);
   });
-  // A range may be closed concurrently.
-  const to = context.view.get(addedRangesKey)?.modRevision ?? 0;
-  const still = { target: 'mod', key: addedRangesKey, is: '=', to } as const;
   const clusterIPs = found.map(([address]) => address);
   return [
     { ...families, clusterIP: clusterIPs[0]!, clusterIPs },
-    [
-      ...found.map(([, allocation]) => allocation),
-      ...(open.length > 0 ? [{ compare: [still], success: [] }] : []),
-    ],
+    [...found.map(([, allocation]) => allocation), stillOpen],
   ];
 }
 
@@ -327,7 +360,14 @@ export function releaseAddresses(
 ): Allocation {
   const still = keysOf(previous);
   const freed = [...keysOf(old)].filter((key) => !still.has(key));
-  const mine = freed.filter((key) => context.view.get(key)?.value === context.uid);
+  return releaseKeys(freed, context);
+}
+
+export function releaseKeys(
+  keys: readonly string[],
+  context: Pick<AllocationContext, 'view' | 'uid'>,
+): Allocation {
+  const mine = keys.filter((key) => context.view.get(key)?.value === context.uid);
   return {
     compare: mine.map((key) => ({ target: 'value', key, is: '=', to: context.uid })),
     success: mine.map((key) => ({ type: 'delete', key })),
@@ -344,16 +384,8 @@ export function allocateAddresses(
 ): { readonly spec: ServiceSpec; readonly allocation: Allocation } {
   const [own, addressAllocations] = allocateClusterAddresses(spec, context);
   const [ports, portAllocations] = allocatePorts(spec, context);
-  const all = [...addressAllocations, ...portAllocations];
   return {
-    spec: {
-      ...spec,
-      ...own,
-      ...ports,
-    },
-    allocation: {
-      compare: all.flatMap(({ compare }) => compare),
-      success: all.flatMap(({ success }) => success),
-    },
+    spec: { ...spec, ...own, ...ports },
+    allocation: joinAllocations([...addressAllocations, ...portAllocations]),
   };
 }

@@ -3,11 +3,12 @@
 //
 //   labelled objects     are indexed by each label
 //   selecting objects    are indexed by the rarest label that their selector requires
-//   Services and slices  are indexed by the nodes, pods and addresses that they route to
+//   Services and slices  are indexed by the nodes, pods and addresses that they route to, and by DNS aliases
 
 import type { Labels, Selector } from '../../kinds/values/label-selectors.ts';
 import { selectorOf, selectorOfLabels } from '../../kinds/values/label-selectors.ts';
 import type { KindId, KubernetesObject, ObjectKey, Stored } from '../../kinds/kinds.ts';
+import { dnsAliasesOf } from '../../kinds/core/service-annotations.ts';
 import { canonicalAddress } from '../../values/cidr.ts';
 import { createTermIndex } from './term-index.ts';
 
@@ -27,11 +28,12 @@ export type SelectingKind =
 /** The kinds that are indexed by their routing targets. */
 export type RoutingKind = 'Service' | 'EndpointSlice';
 
-/** A routing target of a Service or a slice: the uid of a pod, the name of a node, or an address. */
+/** A routing target of a Service or a slice: the uid of a pod, the name of a node, an address, or ALIAS.NAMESPACE. */
 export type RoutingTarget =
   | { readonly pod: string }
   | { readonly node: string }
-  | { readonly address: string };
+  | { readonly address: string }
+  | { readonly dnsAlias: string };
 
 export interface SelectionIndex {
   readonly put: (at: string, key: ObjectKey, object: Stored<KindId>) => void;
@@ -84,10 +86,14 @@ function targetsOf(kind: KindId, object: Stored<KindId>): readonly RoutingTarget
   if (kind === 'Service') {
     const { clusterIP = '', clusterIPs = [clusterIP] } = (object as Stored<'Service'>).spec ?? {};
     // `None` is not an address, and an IPv6 address can be written in several ways.
-    return clusterIPs.flatMap((text) => {
+    const addresses = clusterIPs.flatMap((text) => {
       const address = canonicalAddress(text);
       return address === undefined ? [] : [{ address }];
     });
+    const aliases = dnsAliasesOf(object as Stored<'Service'>).map((alias) => ({
+      dnsAlias: `${alias}.${object.metadata?.namespace}`,
+    }));
+    return [...addresses, ...aliases];
   }
   if (kind !== 'EndpointSlice') return [];
   return ((object as Stored<'EndpointSlice'>).endpoints ?? []).flatMap(

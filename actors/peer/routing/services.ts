@@ -4,6 +4,7 @@ import { dialDatagrams } from '../../node/containers/streams/dial-datagrams.ts';
 import { dial } from '../../node/containers/streams/local-pod-streams.ts';
 import { addedRangesActor } from '../../node/routing/added-ranges-actor.ts';
 import { createBalancer } from '../../node/routing/balancer.ts';
+import type { NameView } from '../../node/routing/dns/cluster-records.ts';
 import { createCustomNames } from '../../node/routing/dns/custom-names.ts';
 import { dnsActor } from '../../node/routing/dns/dns-actor.ts';
 import { dnsFailoverActor } from '../../node/routing/dns/dns-failover-actor.ts';
@@ -11,11 +12,12 @@ import { createRemoteZones } from '../../node/routing/federation/remote-zones.ts
 import { localClients } from '../../node/routing/federation/local-clients.ts';
 import { createZoneDialer } from '../../node/routing/federation/zone-dialer.ts';
 import { createForwarder } from '../../node/routing/forwarder.ts';
-import { podRangesOf } from '../../node/routing/pod-network/remote-machines.ts';
+import { createRangeTest, podRangesOf } from '../../node/routing/pod-network/remote-machines.ts';
 import { tunnelAddress } from '../../node/routing/pod-network/route-plan.ts';
 import { routingActor } from '../../node/routing/routing-actor.ts';
 import { createKernelServices } from '../../node/routing/services/kernel-services.ts';
 import { isProxiedByOthers } from '../../node/routing/services/proxied-services.ts';
+import { routedVirtualIps } from '../../node/routing/services/virtual-ip-routes.ts';
 import { createServiceRanges } from '../../objects/routing/added-ranges.ts';
 import { createPortWatch } from '../../objects/routing/port-watch.ts';
 import { dnsAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
@@ -96,8 +98,17 @@ export function spawnRouting(
   const pool = { node, store, view: objects.view, mesh, announcer };
   system.spawn('pool', poolActor, pool, supervision);
   const customNames = createCustomNames(store.view);
+  const virtualIpsOf: NameView['virtualIpsOf'] = (service) =>
+    nftables === undefined || podNetwork?.podPaths.isForeign() !== false
+      ? []
+      : routedVirtualIps(
+          objects.view,
+          service,
+          remoteZones.holderOf,
+          createRangeTest(networkOf(store.view).pods),
+        );
   const names = {
-    view: { ...objects.view, remoteZones },
+    view: { ...objects.view, remoteZones, virtualIpsOf },
     network,
     customNames,
     sockets,

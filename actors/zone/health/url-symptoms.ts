@@ -1,5 +1,6 @@
 // The first link of the chain: which route or Service answers a URL, and which of their symptoms concern it. Pure.
 
+import { recordedVirtualIps } from '../../kinds/core/service-annotations.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { Subject } from '../../objects/health/finding.ts';
 import type { HttpRoute } from '../../objects/ingress/http-routes.ts';
@@ -37,11 +38,15 @@ function routeAt(url: URL, { routes }: Observations): HttpRoute | undefined {
   return undefined;
 }
 
-function answersAt(url: URL, { metadata, spec, status }: Stored<'Service'>): boolean {
+function answersAt(url: URL, service: Stored<'Service'>): boolean {
+  const { metadata, spec, status } = service;
   const host = url.hostname.replaceAll(/^\[|\]$/g, '');
   const isNamed =
     `${host}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`) &&
     /^[^.]+\.[^.]+(\.svc\b.*)?$/.test(host);
+  // Clients of a headless Service choose their ports themselves.
+  if (isNamed && spec?.clusterIP === 'None') return true;
+  if (recordedVirtualIps(service).includes(host)) return true;
   const addresses = [
     ...(spec?.clusterIPs ?? []),
     ...(status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip),

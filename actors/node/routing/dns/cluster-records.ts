@@ -1,6 +1,7 @@
 // The DNS records of Services and pods, by Kubernetes' DNS-based service discovery, version 1.1.0. Pure.
 //
 //   SERVICE.NAMESPACE.svc                   its cluster addresses; headless: its ready pods; ExternalName: a CNAME
+//   ALIAS.NAMESPACE.svc                     the same, for a name in the Service's annotation
 //   HOST.SERVICE.NAMESPACE.svc              one pod of the Service
 //   _PORT._PROTOCOL.SERVICE.NAMESPACE.svc   the SRV record of a named port
 //   A-B-C-D.NAMESPACE.pod                   the address A.B.C.D; likewise for IPv6
@@ -10,6 +11,7 @@ import type { SrvData } from 'dns-packet';
 import { CLUSTER_DOMAIN } from '../../../objects/routing/cluster-addresses.ts';
 import { isIpAddress, isIpv4, isIpv6, withoutLeadingZeros } from '../../../values/ip-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
+import { ALIAS_LABELS_LIMIT } from '../../../kinds/core/service-annotations.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { RemoteZones } from '../federation/remote-zones.ts';
 import { slicesForDns } from '../federation/shared-routes.ts';
@@ -25,12 +27,14 @@ export interface NameView extends Pick<
 > {
   /** Adds the pods of other zones. */
   readonly remoteZones?: RemoteZones | undefined;
+  /** The addresses that replace the pods' in answers for a headless Service. Default: none. */
+  readonly virtualIpsOf?: (service: Stored<'Service'>) => readonly string[];
 }
 
 const SCHEMA_VERSION = '1.1.0';
 
-/** The longest name that can exist, without the cluster's domain: `_PORT._PROTOCOL.SERVICE.NAMESPACE.svc`. */
-const LABELS_LIMIT = 5;
+/** The longest name that can exist, without the cluster's domain: `ALIAS.NAMESPACE.svc`. */
+const LABELS_LIMIT = ALIAS_LABELS_LIMIT + 2;
 
 /**
  * All records of a name, which is given by its labels without the cluster's domain. Empty when only names below it
@@ -40,7 +44,6 @@ export function recordsAt(
   labels: readonly string[],
   view: NameView,
 ): readonly ClusterRecord[] | undefined {
-  // Resolvers first try each external name with the cluster's search domains. These need no lookup in the store.
   if (labels.length > LABELS_LIMIT) return undefined;
   const [tree, namespace, name, ...inside] = labels.toReversed();
   if (tree === undefined) return [];
@@ -50,13 +53,35 @@ export function recordsAt(
   if (tree !== 'svc' && tree !== 'pod') return undefined;
   if (namespace === undefined) return [];
   const isPort = inside.length === 2 && inside.every((label) => label.startsWith('_'));
-  if (inside.length > 1 && !isPort) return undefined;
+  // Resolvers first try each external name with the cluster's search domains. These need only a lookup in one index.
+  if (inside.length > 1 && !isPort) return aliasRecords(labels, view);
   if (view.get('Namespace', '', namespace) === undefined) return undefined;
   if (name === undefined) return [];
   if (tree === 'pod') return inside.length === 0 ? podRecords(name) : undefined;
   const service = view.get('Service', namespace, name);
-  return service === undefined ? undefined : serviceRecords(service, inside, view);
+  const records = service && serviceRecords(service, inside, view);
+  if (records !== undefined || (service && ownsName(service, inside, view))) return records;
+  return aliasRecords(labels, view);
 }
+
+function aliasRecords(labels: readonly string[], view: NameView): readonly ClusterRecord[] | undefined {
+  if (labels.at(-1) !== 'svc') return undefined;
+  const [oldest] = view
+    .listLeadingTo('Service', { dnsAlias: labels.slice(0, -1).join('.') })
+    .toSorted((a, b) => (seniorityOf(a) < seniorityOf(b) ? -1 : 1));
+  return oldest && serviceRecords(oldest, [], view);
+}
+
+/** Creation times have whole seconds, so the name breaks ties. */
+const seniorityOf = ({ metadata }: Stored<'Service'>): string =>
+  `${metadata?.creationTimestamp} ${metadata?.name}`;
+
+/** A Service and its pods keep their names while they are not ready, so that no alias gets their clients. */
+const ownsName = (service: Stored<'Service'>, [host]: readonly string[], view: NameView): boolean =>
+  host === undefined ||
+  slicesForDns(view, view.remoteZones, service).some(({ endpoints }) =>
+    endpoints.some((one) => one.addresses.some((address) => hostOf(one, address) === host)),
+  );
 
 function podRecords(label: string): readonly ClusterRecord[] | undefined {
   const records = addressRecords([label.replaceAll('-', '.'), label.replaceAll('-', ':')]);
@@ -87,6 +112,8 @@ function serviceRecords(
   if (first === undefined && !isHeadless) {
     return [...addressRecords(clusterIPs), ...ports().map(srvRecord)];
   }
+  const virtual = first === undefined ? (view.virtualIpsOf?.(service) ?? []) : [];
+  if (virtual.length > 0) return [...addressRecords(virtual), ...ports().map(srvRecord)];
   const pods = readyPods(service, view).filter(({ host }) => first === undefined || host === first);
   // By the specification, a headless Service without any ready pod has no name.
   if (pods.length === 0) return undefined;

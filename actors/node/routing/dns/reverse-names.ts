@@ -22,7 +22,8 @@ export function namesOf(address: string, view: NameView): readonly string[] | un
       .filter((one) => one.conditions?.ready !== false && one.addresses.includes(address))
       .map((one) => `${hostOf(one, address)}.${domainOf(service)}`);
   });
-  const names = [...new Set([...services, ...pods])];
+  const virtual = holder && view.virtualIpsOf?.(holder).includes(address) ? [domainOf(holder)] : [];
+  const names = [...new Set([...services, ...virtual, ...pods])];
   return names.length === 0 ? undefined : names;
 }
 

@@ -5,6 +5,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
 import type { Clock, Random, Result } from '../../../../runtime/index.ts';
 import { shuffled } from '../../../../runtime/index.ts';
+import { wantsVirtualIp } from '../../../kinds/core/service-annotations.ts';
 import { isSharedWith } from '../../../objects/federation/charter.ts';
 import type {
   CrossZoneHandlers,
@@ -29,6 +30,7 @@ import { refusalIn } from '../policies/policy-evaluator.ts';
 import { routesOf } from '../route-table.ts';
 import type { Endpoint, EndpointHealth } from '../route-table.ts';
 import { proxiedService } from '../services/proxied-services.ts';
+import { asOrdinaryService } from '../services/virtual-ip-routes.ts';
 import { createFlowTracker } from './datagram-flows.ts';
 import { remoteClientEnd } from './remote-policies.ts';
 
@@ -44,25 +46,37 @@ export interface RemoteConnectionOptions extends Required<
   readonly random: Random;
 }
 
+/** The uids of the pods behind the Service that other zones may reach at the target's port. */
+function podsWithPort(
+  { view, records }: RemoteConnectionOptions,
+  { namespace, service, port, protocol }: EndpointTarget,
+): ReadonlySet<string | undefined> {
+  const slices = slicesOfService(view, namespace, service);
+  const found = describeEndpoints(view, networkOf(records), namespace, slices).filter(({ group }) =>
+    reachablePorts(group).some((one) => one.port === port && one.protocol === protocol),
+  );
+  return new Set(found.map(({ pod }) => pod?.metadata?.uid));
+}
+
 /** The endpoint for a connection to one pod: the pod must be behind the Service, and have the port. */
 function namedEndpoint(
-  { view, records }: RemoteConnectionOptions,
-  { namespace, service, pod: name = '', port, protocol }: EndpointTarget,
+  options: RemoteConnectionOptions,
+  target: EndpointTarget,
 ): readonly Endpoint[] {
-  const pod = view.get('Pod', namespace, name);
+  const { namespace, pod: name = '', port } = target;
+  const pod = options.view.get('Pod', namespace, name);
   if (pod === undefined || typeof port !== 'number') return [];
-  const slices = slicesOfService(view, namespace, service);
-  const hasPort = describeEndpoints(view, networkOf(records), namespace, slices)
-    .filter((one) => one.pod?.metadata?.uid === pod.metadata?.uid)
-    .flatMap(({ group }) => reachablePorts(group))
-    .some((one) => one.port === port && one.protocol === protocol);
-  return hasPort ? [{ node: pod.spec?.nodeName ?? '', podUid: pod.metadata?.uid ?? '', port }] : [];
+  const podUid = pod.metadata?.uid ?? '';
+  return podsWithPort(options, target).has(podUid)
+    ? [{ node: pod.spec?.nodeName ?? '', podUid, port }]
+    : [];
 }
 
 function serviceEndpoints(
   options: RemoteConnectionOptions,
-  { namespace, service, port, protocol }: EndpointTarget,
+  target: EndpointTarget,
 ): readonly Endpoint[] {
+  const { namespace, service, port, protocol } = target;
   const { view, records, node } = options;
   const proxied = proxiedService(view, namespace, service);
   if (proxied === undefined) return [];
@@ -71,6 +85,13 @@ function serviceEndpoints(
     isReachable: (other) => nodeHealthOf(options, other).isReachable,
     isDoubted: (other, pod) => nodeHealthOf(options, other).unready.includes(pod),
   };
+  if (wantsVirtualIp(proxied.service) && typeof port === 'number') {
+    const ordinary = asOrdinaryService(proxied, [], [{ port, protocol }]);
+    const pods = podsWithPort(options, target);
+    return routesOf(ordinary.service, ordinary.slices, health)
+      .flatMap(({ endpoints }) => endpoints)
+      .filter((endpoint) => 'podUid' in endpoint && pods.has(endpoint.podUid));
+  }
   const slices = localSlices(view, records, proxied.service, proxied.slices);
   const route = routesOf(proxied.service, slices, health).find(
     (one) => one.protocol === protocol && (one.port === port || one.portName === port),

@@ -48,7 +48,7 @@ export type ZoneDialer = (
 /** The groups of endpoints in the zone that the client's egress rules allow; empty if they allow none. */
 function allowedGroups(
   { view, records }: ZoneDialerOptions,
-  { namespace, port, portName, protocol, remotePod }: Route,
+  { namespace, port, portName, protocol, remotePod, isVirtual }: Route,
   { report }: ServingZone,
   client: LocalClient,
 ): readonly number[] | 'all' {
@@ -60,7 +60,7 @@ function allowedGroups(
     at !== undefined && refusalIn(view, { from, to, port: at, protocol }, 'out') === undefined;
   if (report === undefined) return allows(remoteEnd(network), port) ? 'all' : [];
   const portOf = ({ served }: EndpointGroup): number | undefined =>
-    remotePod === undefined ? served.find(({ name }) => name === portName)?.port : port;
+    remotePod || isVirtual ? port : served.find(({ name }) => name === portName)?.port;
   const named = remotePod && report.pods.find(({ name }) => name === remotePod.name);
   return report.groups
     .filter(({ id }) => remotePod === undefined || id === named?.group)

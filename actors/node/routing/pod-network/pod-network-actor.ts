@@ -151,6 +151,7 @@ function handleOwnership(state: PodNetworkState, outcome: Result<boolean>, ctx: 
   state.isOurs = outcome.value;
   if (state.isOurs) refresh(state, ctx);
   else {
+    state.podPaths.markForeign();
     state.gate.open();
     state.notifyKnown();
   }

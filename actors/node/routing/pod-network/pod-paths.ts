@@ -27,6 +27,9 @@ export interface PathReport {
 }
 
 export interface PodPathTable extends PodPaths {
+  /** Whether the engine has a network of its own, so that there will be no paths. */
+  readonly isForeign: () => boolean;
+  readonly markForeign: () => void;
   /** Sends an MTU-sized probe to each live machine. Takes at most a second. */
   readonly examine: () => Promise<readonly PathReport[]>;
   readonly examineBy: (examine: PodPathTable['examine']) => void;
@@ -44,6 +47,7 @@ export function createPodPathTable(): PodPathTable {
   let shown: ReadonlyMap<string, readonly string[]> = new Map();
   let examine: PodPathTable['examine'] = () => Promise.resolve([]);
   let shownLasting: ReadonlySet<string> = new Set();
+  let isForeign = false;
   const listeners = new Set<(nodes: readonly string[]) => void>();
   const textsOf = (): ReadonlyMap<string, string> =>
     new Map([...shown].map(([node, all]) => [node, `${all.join()} ${shownLasting.has(node)}`]));
@@ -57,6 +61,8 @@ export function createPodPathTable(): PodPathTable {
       listeners.add(changed);
       return () => void listeners.delete(changed);
     },
+    isForeign: () => isForeign,
+    markForeign: () => void (isForeign = true),
     examine: () => examine(),
     examineBy: (next) => (examine = next),
     show: (ranges, lasting = new Set()) => {

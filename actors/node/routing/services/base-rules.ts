@@ -17,10 +17,17 @@ function backends(
   family: Family,
   choosing: EndpointSelectionMode,
 ): Readonly<Record<string, string>> {
-  const maps = PROTOCOLS.map((protocol) => {
+  const maps = PROTOCOLS.flatMap((protocol) => {
     const frontendKey = `${family} daddr . ${protocol} dport`;
     const slot = choosing === 'numbers' ? 'numgen random mod 65536' : `${protocol} sport`;
-    return [`map ${protocol}-backends`, `typeof ${frontendKey} . ${slot} : ${frontendKey};`];
+    return [
+      [`map ${protocol}-backends`, `typeof ${frontendKey} . ${slot} : ${frontendKey};`],
+      ...(protocol === 'sctp'
+        ? []
+        : [
+            [`map any-${protocol}-backends`, `typeof ${family} daddr . ${slot} : ${family} daddr;`],
+          ]),
+    ];
   });
   return Object.fromEntries(maps) as Record<string, string>;
 }
@@ -50,6 +57,8 @@ export const serviceRuleSection: RuleSection = {
       // Frontends only for local pods and host processes, at addresses where external clients get only this machine's
       // endpoints.
       'map near-services': `type ${frontendKey} : verdict;`,
+      // Frontends for all ports of a virtual IP.
+      'map virtual-ips': `type ${address} . inet_proto : verdict;`,
       ...backends(family, choosing),
       ...sources(address),
       // Hairpin: pods that reach themselves through a Service.
@@ -66,7 +75,10 @@ export const serviceRuleSection: RuleSection = {
     };
   },
   chains: (family) => ({
-    'to-services': [`${family} daddr . meta l4proto . th dport vmap @services`],
+    'to-services': [
+      `${family} daddr . meta l4proto . th dport vmap @services`,
+      `${family} daddr . meta l4proto vmap @virtual-ips`,
+    ],
     'to-near-services': [`${family} daddr . meta l4proto . th dport vmap @near-services`],
     'in-own-name': [
       `${family} daddr @service-ranges snat to meta skuid map @${PROXY_SOURCES}`,

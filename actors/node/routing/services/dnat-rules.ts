@@ -2,8 +2,11 @@
 //
 //   services:      ADDRESS . tcp . PORT -> goto tcp-3         one of three, at random
 //   tcp-backends:  ADDRESS . PORT . 0 -> POD . PORT           and so for 1 and 2
+//
+// A frontend for all ports has the same elements without PORT, in `virtual-ips` and `any-tcp-backends`.
 
 import type { EndpointSelectionMode, Family, RulesetChange } from '../nftables/ruleset.ts';
+import { ANY_PORT } from '../route-table.ts';
 import { targetsOf, textOf } from './frontend-targets.ts';
 import type { TargetAddress, Target } from './frontend-targets.ts';
 import { familyOf } from './frontends.ts';
@@ -49,7 +52,10 @@ export function frontendRules(
     : randomSelection(frontend, targets, choosing, owned);
   const guard = guardOf(family, chain, frontend);
   const allowed = sources.filter((source) => familyOf(source) === family);
-  const key = `${address} . ${protocol} . ${port}`;
+  const [map, key] =
+    port === ANY_PORT
+      ? ['virtual-ips', `${address} . ${protocol}`]
+      : [isNear ? 'near-services' : 'services', `${address} . ${protocol} . ${port}`];
   const unique = [...new Map(targets.map((target) => [target.address, target])).values()];
   return {
     frontend,
@@ -59,7 +65,7 @@ export function frontendRules(
       ...(guard === undefined ? [] : [guard]),
       {
         type: 'element',
-        in: isNear ? 'near-services' : 'services',
+        in: map,
         key,
         value: `goto ${guard?.name ?? chain}`,
         ...owned,
@@ -94,13 +100,24 @@ function randomSelection(
   const protocol = name.toLowerCase();
   const isOne = new Set(targets.map(textOf)).size === 1;
   const count = isOne ? 1 : slotsFor(targets.length, choosing);
-  const { map, lookup, keyOf } = slotKeys(choosing, protocol, { count, isNear });
-  const chain = `${isNear ? 'near-' : ''}${protocol}-${count}`;
-  const rule = `dnat ${family} to ${family} daddr . ${protocol} dport . ${lookup} map @${map}`;
+  const { map: backends, lookup, keyOf } = slotKeys(choosing, protocol, { count, isNear });
+  const prefix = port === ANY_PORT ? 'any-' : '';
+  const withPort = (host: string, at: number | string): string =>
+    port === ANY_PORT ? host : `${host} . ${at}`;
+  const map = `${prefix}${backends}`;
+  const chain = `${isNear ? 'near-' : ''}${prefix}${protocol}-${count}`;
+  const destination = withPort(`${family} daddr`, `${protocol} dport`);
+  const rule = `dnat ${family} to ${destination} . ${lookup} map @${map}`;
   const slots = Array.from({ length: count }, (_, slot): RuleObject => {
     const target = targets[slot % targets.length]!;
-    const key = `${address} . ${port} . ${keyOf(slot)}`;
-    return { type: 'element', in: map, key, value: `${target.address} . ${target.port}`, ...owned };
+    const key = `${withPort(address, port)} . ${keyOf(slot)}`;
+    return {
+      type: 'element',
+      in: map,
+      key,
+      value: withPort(target.address, target.port),
+      ...owned,
+    };
   });
   return { chain, kept: [{ type: 'chain', name: chain, rules: [rule] }, ...slots] };
 }

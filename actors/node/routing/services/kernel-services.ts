@@ -2,6 +2,7 @@
 
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { EndpointSelectionMode, Family, RulesetChange, Ruleset } from '../nftables/ruleset.ts';
+import { ANY_PORT } from '../route-table.ts';
 import type { MachineShell } from './machine-shell.ts';
 import { enableHairpin } from './hairpin.ts';
 import { createFrontendTable } from './frontend-table.ts';
@@ -11,6 +12,7 @@ import type { FrontendRules } from './dnat-rules.ts';
 import { familyOf } from './frontends.ts';
 import type { Frontend } from './frontends.ts';
 import { deleteFlow, listFlows, staleFlows } from './stale-conntrack.ts';
+import type { Flow } from './stale-conntrack.ts';
 
 export interface KernelServices {
   /**
@@ -78,12 +80,17 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
       if (here.length === 0) continue;
       const protocols = new Set(here.map((frontend) => frontend.split(' . ')[1]!));
       const printed = await shell.ask(listFlows(family, protocols));
-      const stale = staleFlows(printed, ({ protocol, address, port }) => {
+      const stale = staleFlows(printed, (flow) => {
+        const { protocol, address, port } = flow;
         const frontend = `${address} . ${protocol} . ${port}`;
         // Services may also have been deleted unnoticed.
         const isOurs =
           frontends.has(frontend) || (isService(address) && isProxiedByOthers?.(address) !== true);
-        return table.targetsOf(frontend) ?? (isOurs ? NOWHERE : undefined);
+        return (
+          table.targetsOf(frontend) ??
+          virtualIpTargets(table, flow) ??
+          (isOurs ? NOWHERE : undefined)
+        );
       });
       if (stale.length > 0) shell.run(stale.map(deleteFlow));
     }
@@ -136,6 +143,15 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
       !/^\S+ (?:via|dev|from) /m.test(await shell.ask(`ip -o route get ${address}`)),
     settled: () => rules.settled(),
   };
+}
+
+/** The targets of a virtual IP, at the flow's own port; undefined for other addresses. */
+function virtualIpTargets(
+  table: FrontendTable,
+  { protocol, address, port }: Omit<Flow, 'target'>,
+): ReadonlySet<string> | undefined {
+  const targets = table.targetsOf(`${address} . ${protocol} . ${ANY_PORT}`);
+  return targets && new Set(Array.from(targets, (target) => `${target.split(' ')[0]} ${port}`));
 }
 
 function fixedElements(

@@ -1,13 +1,14 @@
 // Selects the Services and EndpointSlices that this machine proxies. Others are left to the proxy that their
 // `service-proxy-name` label names. Pure.
 
+import { wantsVirtualIp } from '../../../kinds/core/service-annotations.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { slicesOfService } from '../../../objects/routing/service-slices.ts';
 
 /** Another service proxy claims Services with this label. */
 const PROXY_LABEL = 'service.kubernetes.io/service-proxy-name';
-/** EndpointSlices with this label are only used for DNS. */
+/** EndpointSlices with this label are only used for DNS and for virtual IPs. */
 const HEADLESS_LABEL = 'service.kubernetes.io/headless';
 
 export interface ProxiedService {
@@ -24,7 +25,9 @@ export function proxiedService(
   const service = view.get('Service', namespace, name);
   if (service === undefined || hasLabel(service, PROXY_LABEL)) return undefined;
   const slices = slicesOfService(view, namespace, name).filter(
-    (slice) => !hasLabel(slice, PROXY_LABEL) && !hasLabel(slice, HEADLESS_LABEL),
+    (slice) =>
+      !hasLabel(slice, PROXY_LABEL) &&
+      (wantsVirtualIp(service) || !hasLabel(slice, HEADLESS_LABEL)),
   );
   return { service, slices };
 }

@@ -13,8 +13,8 @@ import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { deletionOf, isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { chargeQuotas } from '../../../objects/pod-admission/quota.ts';
-import { allocateAddresses, releaseAddresses } from '../../../objects/routing/service-addresses.ts';
-import type { AllocationContext } from '../../../objects/routing/service-addresses.ts';
+import { allocationContext } from '../../../objects/routing/service-addresses.ts';
+import { allocateService, releaseService } from '../../../objects/routing/service-allocation.ts';
 import { withStatusOf } from '../../../objects/store/proposed-writes.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { writersOfWorkload } from '../../../objects/federation/writers.ts';
@@ -132,11 +132,7 @@ export function removal(
     kind === 'Namespace' ? ending(present as Namespace, nowMs) : deletionOf(kind, present, nowMs);
   const freed =
     kind === 'Service' && write.type === 'delete'
-      ? releaseAddresses(
-          (present as Service).spec,
-          undefined,
-          contextOf({ records, view }, present),
-        )
+      ? releaseService(present as Service, allocationContext(records, view, present))
       : NOTHING;
   const isWritten = write.type === 'delete' || !isEnding(present);
   return {
@@ -157,16 +153,6 @@ function ending(namespace: Namespace, nowMs: number): ObjectWrite {
   return { type: 'update', kind: 'Namespace', object };
 }
 
-const contextOf = (
-  { records, view }: Pick<MirrorContext, 'records' | 'view'>,
-  { metadata }: KubernetesObject,
-): AllocationContext => ({
-  view: records,
-  isAlive: (uid) => view.getByUid('Service', uid) !== undefined,
-  uid: metadata?.uid ?? '',
-  seed: `${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`,
-});
-
 /**
  * Allocates a mirrored Service's addresses and ports in this zone. A port that is already taken is replaced by a free
  * port.
@@ -176,16 +162,9 @@ function addressed(
   service: Service,
   old: Service | undefined,
 ): { readonly object: Service } & Pick<Transaction, 'compare' | 'success'> {
-  const context = contextOf(here, service);
-  const allocate = (asked: Service['spec']) => {
-    const { spec, allocation } = allocateAddresses(asked ?? {}, context);
-    const freed = releaseAddresses(old?.spec, spec, context);
-    return {
-      object: { ...service, spec },
-      compare: [...allocation.compare, ...freed.compare],
-      success: [...allocation.success, ...freed.success],
-    };
-  };
+  const context = allocationContext(here.records, here.view, service);
+  const allocate = (spec: Service['spec'] = {}) =>
+    allocateService({ ...service, spec }, old, context);
   try {
     return allocate(service.spec);
   } catch (error) {

@@ -7,6 +7,7 @@ import type {
   ServiceSpec,
 } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
+import { VIRTUAL_IP_ADDRESSES } from '../../../kinds/core/service-annotations.ts';
 import { isCustom } from '../../../kinds/kinds.ts';
 import type { KindId, KubernetesObject, ObjectTypes } from '../../../kinds/kinds.ts';
 import type { ServedKind, ServedKinds } from '../../../kinds/served-kinds.ts';
@@ -19,6 +20,7 @@ const OWN_ANNOTATIONS = [
   'pv.kubernetes.io/',
   'volume.kubernetes.io/',
   'volume.beta.kubernetes.io/storage-provisioner',
+  VIRTUAL_IP_ADDRESSES,
 ];
 const isOwn = ([name]: readonly [string, string]): boolean =>
   OWN_ANNOTATIONS.some((prefix) => name.startsWith(prefix));

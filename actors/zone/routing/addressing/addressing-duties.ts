@@ -10,6 +10,7 @@ import { podRangeController } from './pod-range-controller.ts';
 import type { Membership } from './pod-range-controller.ts';
 import { serviceAddressController } from './service-address-controller.ts';
 import { serviceRangeController } from './service-range-controller.ts';
+import { virtualIpController } from './virtual-ip-controller.ts';
 import type { RemoteAddresses } from '../../../objects/global-dns/public-addresses.ts';
 
 export const addressingDuties = (
@@ -19,10 +20,12 @@ export const addressingDuties = (
   /** The ports of this peer, which are assumed to be those of all peers. */
   ownPorts: readonly number[] = [],
   remote?: RemoteAddresses,
-): readonly DutyDefinition[] =>
-  [
+): readonly DutyDefinition[] => [
+  ...[
     serviceRangeController(store.view),
     serviceAddressController,
     podRangeController(store, membership),
     loadBalancerController(store, createPortWatch(store, objects.view), ownPorts, remote),
-  ].map((controller) => controllerDuty(controller, objects));
+  ].map((controller) => controllerDuty(controller, objects)),
+  { ...controllerDuty(virtualIpController(store.view), objects), levelFeature: 'virtual-ips' },
+];

@@ -14,6 +14,7 @@ import { createZoneDialer } from '../../../../../actors/node/routing/federation/
 import { createForwarder } from '../../../../../actors/node/routing/forwarder.ts';
 import type { Route } from '../../../../../actors/node/routing/route-table.ts';
 import { proxiedService } from '../../../../../actors/node/routing/services/proxied-services.ts';
+import { virtualIpRoutes } from '../../../../../actors/node/routing/services/virtual-ip-routes.ts';
 import type { KindName } from '../../../../../actors/kinds/kinds.ts';
 import { acceptCrossZoneConnections } from '../../../../../actors/objects/federation/cross-zone-connection.ts';
 import { storeKey } from '../../../../../actors/objects/store/object-keys.ts';
@@ -66,7 +67,11 @@ function routingIn(clusters: TiedClusters, name: string) {
   const routes = (service: string): readonly Route[] => {
     const proxied = proxiedService(view, SHOP, service)!;
     const aliases = aliasRoutes(proxied.service, remoteZones.aliases(proxied.service));
-    return [...sharedRoutes(view, remoteZones, proxied, health), ...aliases];
+    return [
+      ...sharedRoutes(view, remoteZones, proxied, health),
+      ...aliases,
+      ...virtualIpRoutes(view, remoteZones, proxied, health),
+    ];
   };
   const open = async (route: Route | undefined, client: LocalClient, address = '10.244.0.2') => {
     const dialZone = createZoneDialer({ ...shared, links, remoteZones, clientAt: () => client });

@@ -76,6 +76,31 @@ describe('a Service of a shared namespace', () => {
     assert.deepEqual(office.servers('web'), ['10.244.0.2:8080']);
   });
 
+  it('has a virtual IP of its own in each zone, which leads to the declared ports of remote pods', async () => {
+    const metadata = { annotations: { 'skein.dev/virtual-ip': 'true' } };
+    const spec = { clusterIP: 'None', ipFamilies: ['IPv4'], selector: { app: 'db' } };
+    await paris.create('Service', 'db', { metadata, spec });
+    paris.pod('far', { app: 'db' });
+    paris.slice('db', ['far']);
+    await zones.settle();
+    const routeTo = (port: number) =>
+      office.routes('db').find((one) => one.isVirtual && one.port === port);
+    const key = addressKey(routeTo(0)!.clusterIP);
+    assert.equal(office.store.view.get(key)?.value, office.get('Service', 'db')!.metadata!.uid);
+    assert.ok(paris.routes('db').some(({ isVirtual }) => isVirtual));
+    assert.equal(await office.ask(routeTo(8080)), 'far:8080/TCP');
+    assert.equal(await office.ask({ ...routeTo(9000)!, port: 22 }), 'refused');
+    const client = office.pod('client', {});
+    await zones.policy({ policyTypes: ['Egress'], egress: [{ ports: [{ port: 9000 }] }] });
+    assert.equal(await office.ask(routeTo(8080), client), 'refused');
+    assert.equal(await office.ask(routeTo(9000), client), 'far:9000/TCP');
+    await paris.change('Service', 'db', {
+      metadata: { annotations: { 'skein.dev/virtual-ip': 'false' } },
+    });
+    await zones.settle();
+    assert.equal(office.store.view.get(key), undefined);
+  });
+
   it('stays on its node with internalTrafficPolicy Local', async () => {
     await zones.service('agent', { internalTrafficPolicy: 'Local' });
     paris.pod('far', {});

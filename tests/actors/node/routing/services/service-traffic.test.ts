@@ -9,6 +9,7 @@ import { ruleSections } from '../../../../../actors/node/routing/nftables/rule-s
 import { createRulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
 import type { RulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
 import { createShellNetworkLinks } from '../../../../../actors/node/routing/pod-network/shell-network-links.ts';
+import { ANY_PORT } from '../../../../../actors/node/routing/route-table.ts';
 import { createPersistentShell } from '../../../../../actors/node/routing/services/persistent-shell.ts';
 import { createKernelServices } from '../../../../../actors/node/routing/services/kernel-services.ts';
 import type { KernelServices } from '../../../../../actors/node/routing/services/kernel-services.ts';
@@ -236,6 +237,30 @@ for (const choosing of ['numbers', 'clients'] as const) {
         let pods = await podsFor(question, 1);
         while (pods[0] !== `${begin}4`) pods = await podsFor(question, 1);
         await lead(places([3]));
+      }
+    });
+
+    it('keep their port at a virtual IP, follow its pods, and are refused without pods', async () => {
+      const virtual = (pods: readonly number[]): Promise<void> => {
+        const endpoints = pods.map((last) => ({ ...endpoint(last), port: ANY_PORT }));
+        return lead(places([], { port: ANY_PORT, endpoints }));
+      };
+      for (const [to, begin] of [
+        [SERVICES.ip, '10.244.0.'],
+        [SERVICES.ip6, 'fd00:244::'],
+      ] as const) {
+        const tcp = { protocol: 'tcp', to, port: 8080 } as const;
+        const udp = { ...tcp, protocol: 'udp' } as const;
+        await virtual([2, 3]);
+        assert.deepEqual(await podsFor(tcp, 60), [`${begin}2`, `${begin}3`]);
+        assert.deepEqual(await podsFor({ ...tcp, port: 8081 }, 1), ['ECONNREFUSED']);
+        assert.notDeepEqual(await podsFor(udp, 1), [`${begin}4`]);
+        await virtual([4]);
+        // The flow is ended a moment after the rules have changed.
+        let pods = await podsFor(udp, 1);
+        while (pods[0] !== `${begin}4`) pods = await podsFor(udp, 1);
+        await virtual([]);
+        assert.deepEqual(await podsFor(tcp, 1), ['ECONNREFUSED']);
       }
     });
 
