@@ -64,7 +64,10 @@ export function recordsAt(
   return aliasRecords(labels, view);
 }
 
-function aliasRecords(labels: readonly string[], view: NameView): readonly ClusterRecord[] | undefined {
+function aliasRecords(
+  labels: readonly string[],
+  view: NameView,
+): readonly ClusterRecord[] | undefined {
   if (labels.at(-1) !== 'svc') return undefined;
   const [oldest] = view
     .listLeadingTo('Service', { dnsAlias: labels.slice(0, -1).join('.') })
