@@ -78,7 +78,13 @@ export function commandOf({ words: [, ...line] }: CommandLine): Command {
 const isManifest = (text: string): boolean =>
   parseAllDocuments(text).some((document) => {
     const object = document.errors.length === 0 ? (document.toJS() as unknown) : undefined;
-    return typeof object === 'object' && object !== null && 'kind' in object;
+    // An AuthenticationConfiguration is a file for `skein user oidc`, not an object of the API.
+    return (
+      typeof object === 'object' &&
+      object !== null &&
+      'kind' in object &&
+      object.kind !== 'AuthenticationConfiguration'
+    );
   });
 
 /** Every manifest in a document, and every file of examples/ that is one. A chart's templates are not. */

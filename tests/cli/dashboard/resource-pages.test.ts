@@ -69,7 +69,7 @@ describe('the pages of machines, Services, storage, Jobs and alerts', function (
 
   it('list URLs and ready endpoints, marked by the findings, and filter them', async () => {
     const page = await open('#/services');
-    await row(page, /example.org\/ web 2 of 3 ready/).waitFor();
+    await row(page, /example.org web 2 of 3 ready/).waitFor();
     await row(page, /admin-ui does not exist/).waitFor();
     await row(page, /^cart shop Fault no endpoints/).waitFor();
     const link = page.getByRole('link', { name: 'https://shop.example.org/cart' });

@@ -69,7 +69,13 @@ export function templateRemedy(text: string, label: string, owner: Subject, spec
 
 export const deleteRemedy = (text: string, label: string, subject: Subject): Remedy => ({
   ...runRemedy(text, subject.namespace, 'delete', targetOf(subject)),
-  request: { label, method: 'DELETE', path: objectPath(subject) },
+  // The API's default for a Job would leave its pods behind.
+  request: {
+    label,
+    method: 'DELETE',
+    path: objectPath(subject),
+    body: { propagationPolicy: 'Background' },
+  },
 });
 
 export function createRemedy(
