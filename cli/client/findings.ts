@@ -1,6 +1,7 @@
 // Asks a peer's diagnoser for its findings.
 
 import type { FindingObject } from '../../actors/index.ts';
+import { asFailure, isNotFound, refused } from '../shell/failure.ts';
 import type { Client } from './client.ts';
 
 /** The peer may wait for other peers, for ports and for logs. */
@@ -14,9 +15,14 @@ export async function listFindings(
 ): Promise<readonly FindingObject[]> {
   const within = namespace === '' ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   const path = `/apis/skein.dev/v1${within}/findings?${new URLSearchParams(query).toString()}`;
-  const { items } = await client.json<{ readonly items: readonly FindingObject[] }>({
-    path,
-    timeoutMs: FINDINGS_TIMEOUT_MS,
-  });
-  return items;
+  try {
+    const request = { path, timeoutMs: FINDINGS_TIMEOUT_MS };
+    return (await client.json<{ readonly items: readonly FindingObject[] }>(request)).items;
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+    throw refused(
+      'This peer runs a release that explains only pods, Jobs and Deployments: upgrade it, or ask another with --peer.',
+      asFailure(error).status,
+    );
+  }
 }

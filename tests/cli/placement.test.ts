@@ -77,8 +77,11 @@ describe('the placement of a pod', () => {
     const none = await api.skein(['why', 'pod/nobody']);
     assert.notEqual(none.code, 0);
     assert.match(none.err, /nobody/);
-    const other = await api.skein(['why', 'node/large']);
-    assert.match(other.err, /pods/);
+  });
+
+  it('is all that a peer without findings explains', async () => {
+    const { err } = await api.skein(['why', 'node/large']);
+    assert.match(err, /explains only pods, Jobs and Deployments: upgrade it/);
   });
 
   it('is explained for a whole Job, with its position in the queue', async () => {
