@@ -10,17 +10,17 @@ import { idOf, objectsOfService } from '../translate/translate.ts';
 import { revisionOf, templateOf } from '../translate/workload.ts';
 import { hasFailed } from './progress.ts';
 import { lastAppliedOf } from './project-objects.ts';
-import type { LiveObject, ProjectObjects } from './project-objects.ts';
+import type { ProjectObjects } from './project-objects.ts';
 
 export interface Plan {
   /** What applying each object does, by its ID. */
   readonly outcomes: ReadonlyMap<string, Outcome>;
   /** The project's objects before the deployment, by their IDs. */
-  readonly live: ReadonlyMap<string, LiveObject>;
+  readonly live: ReadonlyMap<string, KubeObject>;
   /** The objects that the file no longer has. */
-  readonly obsolete: readonly LiveObject[];
+  readonly obsolete: readonly KubeObject[];
   /** The claims that the file no longer has, and that the user has not asked to delete. */
-  readonly retainedClaims: readonly LiveObject[];
+  readonly retainedClaims: readonly KubeObject[];
 }
 
 export const serviceNameOf = ({ metadata }: KubeObject): string =>
@@ -64,7 +64,7 @@ export async function planDeployment(
       !app.inactiveServices.includes(serviceNameOf(object)) &&
       !(isClaim(object) && app.declaredClaims.includes(object.metadata.name)),
   );
-  const isRetained = (object: LiveObject): boolean => isClaim(object) && !deletesVolumes;
+  const isRetained = (object: KubeObject): boolean => isClaim(object) && !deletesVolumes;
   return {
     outcomes,
     live,
@@ -89,7 +89,7 @@ function aspectsOf(workload: KubeObject): Readonly<Record<string, unknown>> {
     ports,
     healthcheck: readinessProbe?.exec && readinessProbe,
     resources,
-    replicas: (workload as LiveObject).spec?.['replicas'],
+    replicas: workload.spec?.['replicas'],
   };
 }
 
@@ -99,7 +99,7 @@ const ASPECTS: Readonly<Record<string, string>> = {
   NetworkPolicy: 'networks',
 };
 
-function updateText(plan: Plan, service: AppService, gone: readonly LiveObject[]): string {
+function updateText(plan: Plan, service: AppService, gone: readonly KubeObject[]): string {
   const { workload } = service;
   const before = plan.live.get(idOf(workload));
   const applied = before && lastAppliedOf(before);
@@ -112,7 +112,7 @@ function updateText(plan: Plan, service: AppService, gone: readonly LiveObject[]
     ...Object.keys(now).filter((key) => !isDeepStrictEqual(old[key], now[key])),
     ...others.flatMap(({ kind }) => ASPECTS[kind] ?? []),
   ]);
-  const { type } = ((workload as LiveObject).spec?.['strategy'] ?? {}) as {
+  const { type } = (workload.spec?.['strategy'] ?? {}) as {
     readonly type?: string;
   };
   const stops =
@@ -120,7 +120,7 @@ function updateText(plan: Plan, service: AppService, gone: readonly LiveObject[]
   return `${[...aspects].join(', ') || 'settings'}${stops ? '; it stops before the new version starts' : ''}`;
 }
 
-export const claimText = ({ metadata, spec }: LiveObject): string =>
+export const claimText = ({ metadata, spec }: KubeObject): string =>
   `volume ${metadata.name}, ${(spec as { resources: { requests: { storage: string } } }).resources.requests.storage}`;
 
 /** One line for each volume and service that changes. Empty if nothing does. */

@@ -1,9 +1,9 @@
 // Decides from a workload and its new pods whether a service has started, is ready, or has failed. Pure.
 
+import type { KubeObject } from '../translate/context.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { rolloutProgress } from '../../rollout/rollout-progress.ts';
 import type { RolledKind } from '../../rollout/rollout-progress.ts';
-import type { LiveObject } from './project-objects.ts';
 
 /** The third restart comes after 30 s, which lets a program outlast the start of its database. */
 const RESTARTS_LIMIT = 3;
@@ -28,7 +28,7 @@ const isTrue = (conditions: unknown, type: string): boolean =>
     (one) => one.type === type && one.status === 'True',
   );
 
-export const hasFailed = ({ kind, status }: LiveObject): boolean =>
+export const hasFailed = ({ kind, status }: KubeObject): boolean =>
   kind === 'Job' && isTrue(status?.['conditions'], 'Failed');
 
 const isRunning = ({ status }: Pod): boolean =>
@@ -37,7 +37,7 @@ const isUnschedulable = ({ status }: Pod): boolean =>
   status?.conditions?.some(({ reason }) => reason === 'Unschedulable') === true;
 
 export interface Observation {
-  readonly workload: LiveObject;
+  readonly workload: KubeObject;
   /** The pods of the new revision. */
   readonly pods: readonly Pod[];
   /** The time since its pods last made progress, or since its dependencies became ready. */
@@ -55,7 +55,7 @@ function podFailure({ status }: Pod, areDependenciesReady: boolean): string | un
   return isCrashing && areDependenciesReady ? 'its container keeps exiting' : undefined;
 }
 
-function isComplete(workload: LiveObject): boolean {
+function isComplete(workload: KubeObject): boolean {
   const { kind, status, metadata } = workload;
   if (kind === 'Job') return isTrue(status?.['conditions'], 'Complete');
   // A missed progress deadline may be that of the previous revision, and the deployment has its own timeout.

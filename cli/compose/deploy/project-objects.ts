@@ -9,12 +9,10 @@ import { pathOf } from '../../client/resources.ts';
 import type { Resource } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
 import { withQuery } from '../../client/watch.ts';
-import type { ApiList, ApiObject } from '../../client/watch.ts';
+import type { ApiList } from '../../client/watch.ts';
 import { asFailure, CommandFailure, isNotFound } from '../../shell/failure.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { selectorOf } from '../translate/names.ts';
-
-export type LiveObject = KubeObject & Pick<ApiObject, 'spec' | 'status'>;
 
 /** The kinds that the translation produces, in the order in which they are removed. */
 const OWNED_KINDS = [
@@ -33,22 +31,22 @@ export interface ProjectObjects {
   readonly client: Client;
   readonly namespace: string;
   /** The objects of this kind that have the project's label, and these labels too. */
-  readonly list: <T = LiveObject>(
+  readonly list: <T = KubeObject>(
     kind: string,
     labels?: Readonly<Record<string, string>>,
   ) => Promise<readonly T[]>;
   /** The objects that earlier deployments have left. */
-  readonly owned: () => Promise<readonly LiveObject[]>;
-  readonly get: <T = LiveObject>(kind: string, name: string) => Promise<T | undefined>;
+  readonly owned: () => Promise<readonly KubeObject[]>;
+  readonly get: <T = KubeObject>(kind: string, name: string) => Promise<T | undefined>;
   readonly apply: (object: KubeObject, isDryRun?: boolean) => Promise<Outcome>;
   readonly create: (object: KubeObject) => Promise<void>;
   readonly remove: (object: KubeObject) => Promise<void>;
 }
 
 /** The manifest that was applied last, if the object has a record of it. */
-export function lastAppliedOf({ metadata }: LiveObject): LiveObject | undefined {
+export function lastAppliedOf({ metadata }: KubeObject): KubeObject | undefined {
   const text = metadata.annotations?.[LAST_APPLIED];
-  return text ? (JSON.parse(text) as LiveObject) : undefined;
+  return text ? (JSON.parse(text) as KubeObject) : undefined;
 }
 
 export async function openProject(
@@ -77,7 +75,7 @@ export async function openProject(
     namespace,
     list,
     owned: async () =>
-      (await Promise.all(OWNED_KINDS.map((kind) => list<LiveObject>(kind)))).flat(),
+      (await Promise.all(OWNED_KINDS.map((kind) => list<KubeObject>(kind)))).flat(),
     get: <T>(kind: string, name: string) =>
       client.json<T>({ path: pathOf(resourceOf(kind), namespace, name) }).catch(orMissing),
     apply: async (object, isDryRun = false) => {

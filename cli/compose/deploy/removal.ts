@@ -1,9 +1,10 @@
 // Removes the objects and images that a Compose project no longer needs.
 
+import type { KubeObject } from '../translate/context.ts';
 import { idOf } from '../translate/translate.ts';
 import { unloadUnusedImages } from './images.ts';
 import { isUpload, serviceNameOf } from './plan.ts';
-import type { LiveObject, ProjectObjects } from './project-objects.ts';
+import type { ProjectObjects } from './project-objects.ts';
 
 /** The kinds with pod templates, including the earlier revisions that `skein rollout undo` returns to. */
 const TEMPLATE_KINDS = ['Deployment', 'ReplicaSet', 'DaemonSet', 'ControllerRevision', 'Job'];
@@ -12,7 +13,7 @@ const TEMPLATE_KINDS = ['Deployment', 'ReplicaSet', 'DaemonSet', 'ControllerRevi
 export async function removeObsolete(
   objects: ProjectObjects,
   project: string,
-  obsolete: readonly LiveObject[],
+  obsolete: readonly KubeObject[],
   remaining: readonly string[],
 ): Promise<void> {
   for (const object of obsolete) if (!isUpload(object)) await objects.remove(object);

@@ -13,7 +13,6 @@ import type { AppService, KubeObject } from '../translate/context.ts';
 import { idOf } from '../translate/translate.ts';
 import { claimText, isChanged } from './plan.ts';
 import { hasFailed } from './progress.ts';
-import type { LiveObject } from './project-objects.ts';
 import type { Rollout } from './rollout.ts';
 
 const POLL_INTERVAL_MS = 250;
@@ -36,11 +35,11 @@ async function poll<T>(
   }
 }
 
-const isServed = (route: LiveObject | undefined): boolean =>
+const isServed = (route: KubeObject | undefined): boolean =>
   route?.spec?.['type'] === 'NodePort' ||
   ((route as Ingress | undefined)?.status?.loadBalancer?.ingress ?? []).length > 0;
 
-function urlsOf(route: LiveObject): readonly string[] {
+function urlsOf(route: KubeObject): readonly string[] {
   if (route.kind === 'Ingress')
     return routedUrls({ ingresses: [route as Ingress], routes: [], gateways: [] }).map(
       ({ url }) => url,
@@ -51,7 +50,7 @@ function urlsOf(route: LiveObject): readonly string[] {
   return loadBalancerUrls(route as Service).map(({ url }) => url);
 }
 
-function stateText(workload: LiveObject): string {
+function stateText(workload: KubeObject): string {
   const { kind, spec = {}, status = {} } = workload;
   if (kind === 'Job') return hasFailed(workload) ? 'failed' : 'completed';
   const [ready = 0, wanted = 0] =
@@ -93,7 +92,7 @@ async function certificateWarning(
 async function rowOf(
   rollout: Rollout,
   service: AppService,
-  routes: readonly LiveObject[],
+  routes: readonly KubeObject[],
 ): Promise<readonly string[]> {
   const { key, workload, claims } = service;
   const volumes = rollout.app.claims.filter(({ metadata }) =>

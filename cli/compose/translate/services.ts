@@ -24,7 +24,11 @@ export function aliasesOf({ key, name, service, project }: ServiceContext): read
   return [...new Set(all.map((alias) => alias.toLowerCase()))].filter((alias) => alias !== name);
 }
 
-const serviceObject = (context: ServiceContext, name: string, spec: object): KubeObject => ({
+const serviceObject = (
+  context: ServiceContext,
+  name: string,
+  spec: Readonly<Record<string, unknown>>,
+): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Service',
   metadata: metadataOf(context, name),

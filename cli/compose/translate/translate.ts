@@ -20,7 +20,7 @@ import { policyOf } from './networks.ts';
 import { podSettingsOf } from './pod.ts';
 import { aliasesOf, internalServices, routesOf } from './services.ts';
 import { reportUnsupportedKeys } from './supported-keys.ts';
-import { isOneShot, revisionOf, workloadOf } from './workload.ts';
+import { isOneShot, revisionOf, templateOf, workloadOf } from './workload.ts';
 
 const pathText = (path: KeyPath): string =>
   path
@@ -162,6 +162,13 @@ export function translateProject(input: TranslationInput): Application {
   const services = servicesOf(
     new Map(inStartOrder(model).map((key) => [key, contextOf(input, key, reporter)])),
   );
+  for (const { key, workload } of zones.length > 1 ? services : []) {
+    if (workload.kind !== 'Job' && templateOf(workload).spec!.containers[0]!.ports === undefined)
+      reporter.warn(
+        ['services', key],
+        'has no `expose`, and other zones reach only declared ports',
+      );
+  }
   const claims = Object.keys(model.volumes ?? {}).flatMap((key) => {
     const claim = claimOf(input, key, storage_class, reporter);
     return claim === undefined ? [] : [[['volumes', key], claim] as const];
