@@ -35,7 +35,6 @@ export interface BuiltImage extends ArchivedImage {
       StartInterval?: number;
       Retries?: number;
     };
-    readonly ExposedPorts?: Readonly<Record<string, unknown>>;
   };
 }
 

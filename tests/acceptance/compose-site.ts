@@ -13,6 +13,9 @@ export const MACHINES = ['m1', 'm2', 'm3'] as const;
 const buildahFiles = (home: string): Readonly<Record<string, string>> => ({
   'containers/storage.conf': `[storage]\ndriver = "overlay"\ngraphroot = "${home}/containers/root"\nrunroot = "${home}/containers/run"\n[storage.options.overlay]\nskip_mount_home = "true"\n`,
   'containers/registries.conf': `[[registry]]\nprefix = "docker.io"\nlocation = "${LAPTOP}"\ninsecure = true\n`,
+  // They hide the other builders of this machine.
+  'bin/docker': '#!/bin/sh\nexit 1\n',
+  'bin/podman': '#!/bin/sh\nexit 1\n',
   'bin/buildah': `#!/bin/sh
 export CONTAINERS_STORAGE_CONF=${home}/containers/storage.conf CONTAINERS_REGISTRIES_CONF=${home}/containers/registries.conf
 export BUILDAH_ISOLATION=chroot

@@ -90,7 +90,6 @@ export function testBuilder(name: string, setup: () => BuilderSetup): void {
     };
     const first = await build(section);
     assert.deepEqual(first.config.Healthcheck, { Test: ['CMD-SHELL', 'true'], Interval: 5e9 });
-    assert.deepEqual(first.config.ExposedPorts, { '80/tcp': {} });
     for (const { digest, content } of first.blobs) {
       assert.equal(
         blobOf(typeof content === 'string' ? readFileSync(content) : content).digest,

@@ -91,15 +91,21 @@ function bindProblem(content: LocalContent): string | undefined {
   }
 }
 
+/** Users who may only view a namespace can read its ConfigMaps. */
+const isConfidential = ({ path, bytes }: LocalFile): boolean =>
+  basename(path).startsWith('.env') || Buffer.from(bytes).includes('PRIVATE KEY-----');
+
 export function bindMount(
   context: ServiceContext,
   { source = '', target, read_only }: ComposeMount,
   at: KeyPath,
 ): Mounted | undefined {
   const shown = shownPath(context, source);
-  if (source === context.service.build?.context) {
-    const remedy = 'The image has it already: keep this mount in a file for development only';
-    context.error(at, `mounts ${shown}, the service's source code. ${remedy}`);
+  if (source === context.service.build?.context && read_only !== true) {
+    context.warn(
+      at,
+      `is left out: it mounts the source code in ${shown}, which the Dockerfile must copy into the image`,
+    );
     return undefined;
   }
   const content: LocalContent = SYSTEM_PATH.test(source)
@@ -114,7 +120,7 @@ export function bindMount(
     context.warn(at, `mounts a read-only copy of ${shown}. Add \`:ro\`; ${NAMED_VOLUME}`);
   const subPath = content.type === 'file' ? content.files[0]!.path : undefined;
   return {
-    ...upload(context, 'ConfigMap', content.files),
+    ...upload(context, content.files.some(isConfidential) ? 'Secret' : 'ConfigMap', content.files),
     mount: compact({ mountPath: target, subPath, readOnly: true }),
   };
 }
