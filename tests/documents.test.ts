@@ -58,6 +58,9 @@ function linkTrouble(document: Document, link: string): string | undefined {
   return anchorsOf(target).includes(anchor) ? undefined : 'leads to no heading';
 }
 
+/** The files of a user's Compose project. */
+const USERS_FILE = /^compose\.(\w+\.)?yaml$/;
+
 /** Paths in code: files by their ending, folders by the slash behind them or a top-level folder before them. */
 function pathsIn(document: Document): readonly string[] {
   const { text } = document;
@@ -68,6 +71,7 @@ function pathsIn(document: Document): readonly string[] {
   const word = /(?<![\w./~$*{<>@-])(?:\.{1,2}\/)*\w[\w.-]*(?:\/[\w.-]+)*\/?(?![\w*{/])/g;
   return code
     .flatMap((part) => part.match(word) ?? [])
+    .filter((path) => !USERS_FILE.test(path))
     .filter(
       (path) =>
         /\w\.(ts|mjs|md|yaml|service)$/.test(path) ||

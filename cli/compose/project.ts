@@ -182,8 +182,8 @@ export interface ComposeProject {
   readonly directory: string;
   /** Services that the files define and that the profiles or the command line leave out. */
   readonly inactiveServices: readonly string[];
-  /** The keys of all top-level volumes, including those that no active service uses. */
-  readonly declaredVolumes: readonly string[];
+  /** The names of all top-level volumes by their keys, including those that no active service uses. */
+  readonly declaredVolumes: Names<string>;
   /** The variables of the shell and of `.env`. */
   readonly environment: Names<string>;
   /** Where a value was written, as `compose.yaml:12`. For a default value, where its closest parent was. */

@@ -47,7 +47,7 @@ export async function startLoad(site: Site, address: string): Promise<Load> {
     'KILL',
     process.execPath,
   ];
-  const child = spawn(program!, [...args, '-e', PROGRAM, address, SITE_NAME], {
+  const child = spawn(program, [...args, '-e', PROGRAM, address, SITE_NAME], {
     cwd: site.laptopHome,
     stdio: ['ignore', 'pipe', 'inherit'],
   });

@@ -10,7 +10,7 @@ import { insist } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 /** Commands that remove a peer, or whose output depends on the machine, have their own tests. */
-const OF_THEIR_OWN = ['leave', 'peers remove', 'doctor'];
+const OF_THEIR_OWN = ['leave', 'peers remove', 'doctor', 'deploy'];
 
 /** Expects the command to succeed, and names the document if it does not. */
 const works = (at: string, command: () => Promise<Ran>): Promise<Ran> =>

@@ -13,7 +13,7 @@ import { loadProject } from './load.ts';
 import { checkSchema } from './schema.ts';
 import { dropUnusedResources, selectProfiles, selectServices } from './selection.ts';
 import { readServiceFiles } from './service-files.ts';
-import { child, entriesOf, locate, withoutEntry } from './tree.ts';
+import { child, entriesOf, locate, textOf, withoutEntry } from './tree.ts';
 import { castBeforeSchema, castValues } from './casts.ts';
 
 export type { ProjectRequest } from './discovery.ts';
@@ -60,7 +60,9 @@ export function readProject(
     model: modelOf(active),
     directory: source.directory,
     inactiveServices: keysOf('services').filter((key) => !child(active, 'services', key)),
-    declaredVolumes: keysOf('volumes'),
+    declaredVolumes: Object.fromEntries(
+      keysOf('volumes').map((key) => [key, textOf(whole, 'volumes', key, 'name')!]),
+    ),
     environment: Object.fromEntries(variables),
     locate: (path) => locate(child(active, ...path.slice(0, 2)) ? active : whole, path),
     warnings: [...reader.warnings],

@@ -1,7 +1,7 @@
 // Translates the volumes of a Compose project and the mounts of its services.
 
 import type { Volume, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
-import type { ComposeModel, ComposeMount, KeyPath } from '../project.ts';
+import type { ComposeMount, ComposeProject, KeyPath } from '../project.ts';
 import { quantityOf } from './container.ts';
 import type {
   ClaimMount,
@@ -18,8 +18,8 @@ import type { Mounted } from './uploads.ts';
 const DEFAULT_SIZE = '10Gi';
 
 /** The namespace separates projects, so the claim lacks the prefix that Compose gives a volume. */
-export function claimNameOf(model: ComposeModel, key: string): string {
-  const { name = key } = model.volumes?.[key] ?? {};
+export function claimNameOf({ model, declaredVolumes }: ComposeProject, key: string): string {
+  const name = declaredVolumes[key]!;
   return name === `${model.name}_${key}` ? objectName(key) : existingName(name);
 }
 
@@ -48,7 +48,7 @@ export function claimOf(
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata: metadataOf(input, claimNameOf(model, key)),
+    metadata: metadataOf(input, claimNameOf(input.project, key)),
     spec: compact({
       accessModes: ['ReadWriteOnce'],
       storageClassName: storage_class,
@@ -79,7 +79,7 @@ function volumeMount(
       : undefined;
   }
   const { model } = context.project;
-  const claim = claimNameOf(model, source);
+  const claim = claimNameOf(context.project, source);
   const isFilled =
     volume?.nocopy !== true && !volume?.subpath && model.volumes?.[source]?.external !== true;
   return {

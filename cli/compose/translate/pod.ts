@@ -89,7 +89,7 @@ function isHosts(
 
 function groupsOf({ service, error }: ServiceContext): number[] {
   return (service.group_add ?? []).flatMap((group, index) => {
-    const id = numericId(String(group));
+    const id = numericId(group);
     if (id === undefined)
       error(['group_add', index], `is ${JSON.stringify(group)}, but must be a numeric ID`);
     return id ?? [];

@@ -184,7 +184,7 @@ export function translateProject(input: TranslationInput): Application {
     claims: claims.map(([, claim]) => claim),
     zones,
     inactiveServices: inactiveServices.map(objectName),
-    declaredClaims: declaredVolumes.map((key) => claimNameOf(model, key)),
+    declaredClaims: Object.keys(declaredVolumes).map((key) => claimNameOf(input.project, key)),
     warnings: [...warnings],
     errors: [...errors],
   };

@@ -151,7 +151,7 @@ describe('reading a Compose project', () => {
     const extension = { host: 'shop.example.org', zones: [], tls: false };
     assert.deepEqual(project.model.services['web']!['x-skein'], extension);
     assert.deepEqual(project.inactiveServices, ['debug']);
-    assert.deepEqual(project.declaredVolumes, ['data']);
+    assert.deepEqual(Object.keys(project.declaredVolumes), ['data']);
     assert.equal(project.model.volumes, undefined);
     assert.equal(project.environment['HOST'], 'shop.example.org');
   });

@@ -194,6 +194,13 @@ describe('the translation of a Compose project', () => {
     assert.match(app.warnings.join(), /other zones reach only declared ports/);
   });
 
+  it('knows the claims of volumes that no active service uses, so that they are never deleted', () => {
+    const { claims, declaredClaims } = translate(
+      web('', 'volumes: { a_b: {}, c: { name: orders } }'),
+    );
+    assert.deepEqual([claims, declaredClaims], [[], ['a-b', 'orders']]);
+  });
+
   const REPORTED: readonly (readonly [string, 'warnings' | 'errors', RegExp])[] = [
     ['cpu_shares: 512', 'warnings', /cpu_shares is not supported/],
     ['deploy: { resources: { limits: { pids: 9 } } }', 'warnings', /limits.pids is not supported/],
