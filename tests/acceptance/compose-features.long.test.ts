@@ -97,7 +97,7 @@ describe('a Compose project on real machines', function () {
       /it stops before[^]*store failed.*Rolled back/,
     );
     await eventually(
-      () => run(fetchIn('my-api', 'http://store')),
+      () => run(`${fetchIn('my-api', 'http://store')} || true`),
       (text) => text === 'written\n',
     );
   });

@@ -31,7 +31,7 @@ export async function lastLines(
   const reading =
     'job' in source
       ? readers.searchJobLog(source.namespace, source.job, LINES)
-      : containerLines(source, readers, late);
+      : latestLines(source, readers, late);
   const lines = (await Promise.race([reading.catch(() => undefined), late])) ?? [];
   return lines
     .filter((line, at) => line.trim() !== '' && line !== lines[at - 1])
@@ -39,8 +39,21 @@ export async function lastLines(
     .map((line) => line.slice(0, LINE_LENGTH_LIMIT));
 }
 
+type ContainerLog = Exclude<LogSource, { readonly job: string }>;
+
+/** A container may have restarted since its status was written, so the other run is read if this one has no output. */
+async function latestLines(
+  source: ContainerLog,
+  readers: LogReaders,
+  late: Promise<void>,
+): Promise<readonly string[]> {
+  const lines = await containerLines(source, readers, late);
+  if (lines.some((line) => line.trim() !== '')) return lines;
+  return containerLines({ ...source, previous: !source.previous }, readers, late);
+}
+
 async function containerLines(
-  { node, uid, container, previous }: Exclude<LogSource, { readonly job: string }>,
+  { node, uid, container, previous }: ContainerLog,
   { readLog }: LogReaders,
   late: Promise<void>,
 ): Promise<readonly string[]> {

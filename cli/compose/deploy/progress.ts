@@ -55,7 +55,7 @@ function podFailure({ status }: Pod, areDependenciesReady: boolean): string | un
   return isCrashing && areDependenciesReady ? 'its container keeps exiting' : undefined;
 }
 
-function isComplete(workload: KubeObject): boolean {
+export function isComplete(workload: KubeObject): boolean {
   const { kind, status, metadata } = workload;
   if (kind === 'Job') return isTrue(status?.['conditions'], 'Complete');
   // A missed progress deadline may be that of the previous revision, and the deployment has its own timeout.

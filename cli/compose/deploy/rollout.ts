@@ -13,13 +13,14 @@ import { idOf } from '../translate/translate.ts';
 import { revisionOf, templateOf } from '../translate/workload.ts';
 import { isChanged, isUpload, serviceNameOf } from './plan.ts';
 import type { Plan } from './plan.ts';
-import { hasFailed, milestoneOf, progressOf } from './progress.ts';
+import { hasFailed, isComplete, milestoneOf, progressOf } from './progress.ts';
 import type { Progress } from './progress.ts';
 import { lastAppliedOf } from './project-objects.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { fillVolume } from './volume-content.ts';
 
 const POLL_INTERVAL_MS = 250;
+const ROLLBACK_TIMEOUT_MS = 60_000;
 
 export interface Rollout {
   readonly objects: ProjectObjects;
@@ -137,17 +138,26 @@ async function runServices(rollout: Rollout, tracked: Tracked): Promise<Failure 
 async function diagnosisOf({ objects }: Rollout, { workload }: AppService): Promise<string> {
   const query = { about: idOf(workload), starting: 'true' };
   const findings = await listFindings(objects.client, objects.namespace, query).catch(() => []);
-  return findings.map((finding) => findingText(finding, Date.now())).join('');
+  return findings
+    .map(({ metadata, status }) => {
+      // The next deployment would undo a change to the objects, and the rollback renumbers their revisions.
+      const remedies = status.remedies.filter(
+        ({ edit, request }) => edit === undefined && request?.method !== 'PATCH',
+      );
+      return findingText({ metadata, status: { ...status, remedies } }, Date.now());
+    })
+    .join('');
 }
 
 /**
- * Restores what ran before, and returns the names of the restored services. A service that has become ready with a
+ * Restores what ran before, and returns the restored services. A service that has become ready with a
  * volume stays, because the old version may not read what the new one wrote.
  */
-async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly string[]> {
+async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly AppService[]> {
   const { objects, app, plan } = rollout;
-  const restored: string[] = [];
-  for (const { key, name, workload, prerequisites, claims } of app.services.toReversed()) {
+  const restored: AppService[] = [];
+  for (const service of app.services.toReversed()) {
+    const { name, workload, prerequisites, claims } = service;
     const state = tracked.get(name)?.progress.state;
     if (state === 'ready' && claims.some(({ isReadOnly }) => !isReadOnly)) continue;
     const changed = [...prerequisites, ...(state === undefined ? [] : [workload])].filter(
@@ -162,10 +172,28 @@ async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly st
       // After `skein rollout undo`, the running template is not the one that was applied last.
       const template = object === workload ? { template: templateOf(live) } : {};
       await objects.apply({ ...applied, spec: { ...applied.spec, ...template } });
-      if (object === workload) restored.unshift(key);
+      if (object === workload) restored.unshift(service);
     }
   }
   return restored;
+}
+
+/** Waits until the restored services are ready, and says how that ended. */
+async function rollbackText(
+  { objects, terminal }: Rollout,
+  restored: readonly AppService[],
+): Promise<string> {
+  if (restored.length === 0) return '';
+  const signal = abortWithin(terminal.interrupted, ROLLBACK_TIMEOUT_MS);
+  const keys = restored.map(({ key }) => key).join(', ');
+  for (const { key, workload } of restored) {
+    while (!isComplete((await objects.get(workload.kind, workload.metadata.name)) ?? workload)) {
+      if (signal.aborted)
+        return ` Rolled back ${keys}, but ${key} is not ready yet: \`skein why\` says why.`;
+      await delay(POLL_INTERVAL_MS);
+    }
+  }
+  return ` Rolled back to the previous version: ${keys}.`;
 }
 
 /** Throws if a service fails, after printing its diagnosis and rolling back. */
@@ -185,8 +213,6 @@ export async function rollOut(rollout: Rollout): Promise<void> {
     );
   const { service, reason } = failure;
   terminal.err(await diagnosisOf(rollout, service));
-  const restored = await rollBack(rollout, tracked);
-  const outcome =
-    restored.length === 0 ? '' : ` Rolled back to the previous version: ${restored.join(', ')}.`;
+  const outcome = await rollbackText(rollout, await rollBack(rollout, tracked));
   throw refused(`${service.key} failed: ${reason}.${outcome}`);
 }

@@ -50,7 +50,7 @@ export const logOf = ({ pod, status }: ContainerCase, hasEnded = true): LogSourc
   node: pod.spec?.nodeName ?? '',
   uid: pod.metadata?.uid ?? '',
   container: status.name,
-  previous: hasEnded && status.state?.terminated === undefined,
+  previous: hasEnded && status.state?.running !== undefined,
 });
 
 const changeRemedy = (one: ContainerCase, text: string, label: string, change: object): Remedy =>
