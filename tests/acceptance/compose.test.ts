@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import type { PodList } from 'kubernetes-types/core/v1.d.ts';
 import { eventually } from '../until.ts';
 import { MACHINES, prepareComposeSite, runOnLaptop } from './compose-site.ts';
 import { useSite } from './site-fixture.ts';
@@ -15,10 +16,19 @@ describe('the tutorial of a Compose project', function () {
   let load: Load | undefined;
   after(() => load?.stop());
 
-  const nodesOf = async (service: string): Promise<readonly string[]> => {
-    const query = `-l app=${service} -o jsonpath='{.items[?(@.status.containerStatuses[0].ready==true)].spec.nodeName}'`;
-    return (await runOnLaptop(site(), `skein get pods -n shop ${query}`)).match(/\bm\d\b/g) ?? [];
-  };
+  /** The machines of the service's ready pods. */
+  async function nodesOf(service: string): Promise<readonly string[]> {
+    const output = await runOnLaptop(
+      site(),
+      `skein get pods -n shop -l app=${service} -o json 2>/dev/null`,
+    );
+    return (JSON.parse(output) as PodList).items
+      .filter(({ metadata }) => metadata?.deletionTimestamp === undefined)
+      .filter(({ status }) =>
+        status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True'),
+      )
+      .map(({ spec }) => spec!.nodeName!);
+  }
 
   async function checkRequests(): Promise<void> {
     await load!.stop();
