@@ -130,7 +130,7 @@ export async function openFaultCluster(site: Site) {
         assert.equal(sent.code, 0, sent.output);
       } else {
         await run(
-          `cat > /tmp/${fault.name}.sed <<'EOF'\n${fault.edits ?? ''}\nEOF\nexport NS=${fault.name} EDITOR='sed -i -f /tmp/${fault.name}.sed'\n${line}\n${fault.afterwards ?? ''}`,
+          `cat > /tmp/${fault.name}.sed <<'EOF'\n${fault.edits ?? ''}\nEOF\nexport NS=${fault.name} EDITOR='sed -i -f /tmp/${fault.name}.sed'\n${line}`,
         );
       }
     },

@@ -20,8 +20,6 @@ export interface Fault {
   readonly remedy?: number;
   /** For a remedy that opens an editor: what the user changes, as a sed script. */
   readonly edits?: string;
-  /** What the user does after the remedy, as its text says. */
-  readonly afterwards?: string;
 }
 
 export const IMAGE = 'busybox:uclibc';

@@ -218,7 +218,6 @@ export const CONTAINER_FAULTS: readonly Fault[] = [
     rule: 'cannot-start',
     says: /image busybox:2/,
     edits: 's/busybox:2/busybox:uclibc/',
-    afterwards: `until skein why sts/web -n $NS | grep 'skein delete pod/web-0' > /tmp/remedy; do sleep 1; done; sh /tmp/remedy`,
   },
   {
     name: 'daemon-crash',

@@ -91,7 +91,7 @@ function withRollback(
   return isServing ? [rollback, ...remedies] : [...remedies, rollback];
 }
 
-/** A StatefulSet does not update a pod that never became ready, even after its template was corrected. */
+/** With `OnDelete` or a partition, a StatefulSet keeps a broken pod after its template was corrected. */
 function withReplacement(
   object: Stored<'StatefulSet'>,
   pod: Pod,
