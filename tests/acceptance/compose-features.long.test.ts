@@ -137,6 +137,16 @@ describe('a Compose project on real machines', function () {
     await run('skein undeploy -p job');
   });
 
+  it('retries a crashing service once its cause is fixed elsewhere', async () => {
+    const client = `{ image: 'busybox:uclibc', init: true, command: [sh, -c, 'wget -qO- http://server && exec sleep inf'] }`;
+    const deploy = 'skein deploy -p retry -f retry.yaml';
+    writeOnLaptop(site(), { 'app/retry.yaml': `services:\n  client: ${client}\n` });
+    assert.match(await failure(deploy), /client failed: its container keeps exiting/);
+    await run(`echo '  server: { image: nginx }' >> retry.yaml`);
+    assert.match(await run(deploy), /^client +1\/1 ready/m);
+    await run('skein undeploy -p retry');
+  });
+
   it('leaves nothing behind', async () => {
     await run('skein undeploy');
     const left =

@@ -47,7 +47,7 @@ export interface Observation {
   readonly readyTimeoutMs: number;
 }
 
-function podFailure({ status }: Pod, areDependenciesReady: boolean): string | undefined {
+export function podFailure({ status }: Pod, areDependenciesReady = true): string | undefined {
   const { state, restartCount = 0 } = status?.containerStatuses?.[0] ?? {};
   const { reason = '' } = state?.waiting ?? {};
   if (FATAL.test(reason)) return `its container cannot start (${reason})`;

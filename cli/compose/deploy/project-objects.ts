@@ -40,7 +40,7 @@ export interface ProjectObjects {
   readonly get: <T = KubeObject>(kind: string, name: string) => Promise<T | undefined>;
   readonly apply: (object: KubeObject, isDryRun?: boolean) => Promise<Outcome>;
   readonly create: (object: KubeObject) => Promise<void>;
-  readonly remove: (object: KubeObject) => Promise<void>;
+  readonly remove: (object: Pick<KubeObject, 'kind' | 'metadata'>) => Promise<void>;
 }
 
 /** The manifest that was applied last, if the object has a record of it. */

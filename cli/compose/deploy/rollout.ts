@@ -13,7 +13,7 @@ import { idOf } from '../translate/translate.ts';
 import { revisionOf, templateOf } from '../translate/workload.ts';
 import { isChanged, isUpload, serviceNameOf } from './plan.ts';
 import type { Plan } from './plan.ts';
-import { hasFailed, isComplete, milestoneOf, progressOf } from './progress.ts';
+import { hasFailed, isComplete, milestoneOf, podFailure, progressOf } from './progress.ts';
 import type { Progress } from './progress.ts';
 import { lastAppliedOf } from './project-objects.ts';
 import type { ProjectObjects } from './project-objects.ts';
@@ -33,10 +33,7 @@ export interface Rollout {
 /** The services whose workloads are applied, by name. */
 type Tracked = Map<string, { progress: Progress; milestone: string; sinceMs: number }>;
 
-export async function applyChanged(
-  { objects, plan }: Rollout,
-  all: readonly KubeObject[],
-): Promise<void> {
+async function applyChanged({ objects, plan }: Rollout, all: readonly KubeObject[]): Promise<void> {
   for (const object of all) if (isChanged(plan, object)) await objects.apply(object);
 }
 
@@ -47,33 +44,46 @@ function mayStart({ dependencies }: AppService, tracked: Tracked): boolean {
   });
 }
 
+const newPodsOf = ({ objects }: Rollout, { name, workload }: AppService): Promise<readonly Pod[]> =>
+  objects.list<Pod>('Pod', { [SERVICE_LABEL]: name, [REVISION_LABEL]: revisionOf(workload) });
+
 async function start(rollout: Rollout, service: AppService, signal: AbortSignal): Promise<void> {
   const { objects, plan, terminal } = rollout;
+  const before = plan.live.get(idOf(service.workload));
   for (const { claim, initialContent } of service.claims) {
-    const { status } = plan.live.get(`PersistentVolumeClaim/${claim}`) ?? {};
-    if (initialContent === undefined || status?.['phase'] === 'Bound') continue;
+    const found = plan.live.get(`PersistentVolumeClaim/${claim}`);
+    // A claim whose volume is in another zone is not bound in this one.
+    const isUsed =
+      found !== undefined && (found.status?.['phase'] === 'Bound' || before !== undefined);
+    if (initialContent === undefined || isUsed) continue;
     const warning = await fillVolume(objects, service, { claim, initialContent }, signal);
     if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
   }
   signal.throwIfAborted();
-  const before = plan.live.get(idOf(service.workload));
   if (before !== undefined && hasFailed(before)) await objects.remove(before);
+  // The cause may have been fixed elsewhere, and these pods would wait minutes for their next attempt.
+  for (const pod of await newPodsOf(rollout, service)) {
+    if (podFailure(pod) !== undefined)
+      await objects.remove({ kind: 'Pod', metadata: { name: pod.metadata!.name! } });
+  }
   await applyChanged(rollout, [service.workload]);
 }
 
-async function observe({ objects }: Rollout, service: AppService, tracked: Tracked): Promise<void> {
+async function observe(rollout: Rollout, service: AppService, tracked: Tracked): Promise<void> {
   const { name, workload: wanted, dependencies, readyTimeoutMs } = service;
   const [workload, pods] = await Promise.all([
-    objects.get(wanted.kind, wanted.metadata.name),
-    objects.list<Pod>('Pod', { [SERVICE_LABEL]: name, [REVISION_LABEL]: revisionOf(wanted) }),
+    rollout.objects.get(wanted.kind, wanted.metadata.name),
+    newPodsOf(rollout, service),
   ]);
-  if (workload === undefined) throw refused(`${idOf(wanted)} was deleted during the deployment.`);
-  if (revisionOf(workload) !== revisionOf(wanted))
+  const [own, nowMs] = [tracked.get(name)!, performance.now()];
+  if (workload === undefined || revisionOf(workload) !== revisionOf(wanted)) {
+    // In a spread namespace, this zone may not have mirrored the write yet.
+    if (own.milestone === '') return;
     throw refused(`${idOf(wanted)} was changed during the deployment: is someone else deploying?`);
+  }
   const areDependenciesReady = dependencies.every(({ name: other }) =>
     ['ready', 'failed'].includes(tracked.get(other)!.progress.state),
   );
-  const [own, nowMs] = [tracked.get(name)!, performance.now()];
   const milestone = `${areDependenciesReady} ${milestoneOf(pods)}`;
   if (milestone !== own.milestone) Object.assign(own, { milestone, sinceMs: nowMs });
   const stateAgeMs = nowMs - own.sinceMs;
@@ -150,8 +160,8 @@ async function diagnosisOf({ objects }: Rollout, { workload }: AppService): Prom
 }
 
 /**
- * Restores what ran before, and returns the restored services. A service that has become ready with a
- * volume stays, because the old version may not read what the new one wrote.
+ * Restores what ran before, and returns the restored services. A service that has become ready with a volume stays,
+ * because the old version may not read what the new one wrote.
  */
 async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly AppService[]> {
   const { objects, app, plan } = rollout;
