@@ -108,13 +108,16 @@ function createConnectionGuard(store: Store): (user: User, connection: OpenConne
 export function createCredentialChecks(ports: CredentialPorts): CredentialChecks {
   const { store, clock } = ports;
   const guard = createConnectionGuard(store);
-  const writing = new Set<string>();
+  /** When each credential may be written again. */
+  const retryAtMs = new Map<string, number>();
 
   /** Requests do not wait for these writes, so that they work without a quorum. */
   const inBackground = (id: string, write: () => Promise<unknown>): void => {
-    if (writing.has(id) || !hasLevelFeature(store.view, 'users')) return;
-    writing.add(id);
-    void write().finally(() => clock.setTimer(WRITE_RETRY_MS, () => writing.delete(id)));
+    const nowMs = clock.monotonicMs();
+    if (nowMs < (retryAtMs.get(id) ?? -Infinity) || !hasLevelFeature(store.view, 'users')) return;
+    for (const [other, atMs] of retryAtMs) if (atMs <= nowMs) retryAtMs.delete(other);
+    retryAtMs.set(id, nowMs + WRITE_RETRY_MS);
+    void write();
   };
 
   /** A credential of an earlier release is listed from its first use on. */
