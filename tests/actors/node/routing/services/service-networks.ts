@@ -30,10 +30,10 @@ export interface ServiceNetworks {
   readonly close: () => Promise<void>;
 }
 
-/** Each pod answers at port 8080 who it is. */
+/** Each pod answers at port 8080 who it is. The list of clients is cut, so that it fits into a datagram. */
 const SERVE = `
 const heard = [];
-const say = (pod) => JSON.stringify({ pod, heard });
+const say = (pod) => JSON.stringify({ pod, heard: heard.slice(-1000) });
 for (const pod of process.argv.slice(1)) {
   require('net').createServer((s) => { s.on('error', () => {}); s.end(say(pod)); }).listen(8080, pod, () => process.send(''));
   const udp = require('dgram').createSocket(pod.includes(':') ? 'udp6' : 'udp4');
@@ -49,7 +49,7 @@ const ask = ({ protocol, to, port, from, isVain }) => new Promise((resolve) => {
   const end = (text) => resolve(JSON.parse(text));
   if (protocol === 'tcp') {
     const socket = require('net').connect({ host: to, port, localAddress: from });
-    return socket.on('data', end).on('error', (e) => resolve({ pod: e.code, heard: [] }));
+    return require('stream/consumers').text(socket).then(end, (e) => resolve({ pod: e.code, heard: [] }));
   }
   const key = to + port + from;
   const socket = sockets.get(key) ?? require('dgram').createSocket(to.includes(':') ? 'udp6' : 'udp4');
