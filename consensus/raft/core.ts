@@ -106,8 +106,10 @@ export interface RaftCore {
   /** Bytes of entries in a leader's log that are not applied yet. */
   unappliedBytes: number;
   transfer: { readonly to: ReplicaId; elapsed: number } | undefined;
-  /** Whether a leader may have something to send. Checked once per Ready, so that much is sent together. */
+  /** Whether a leader may have something to send to all. Checked once per Ready, so that much is sent together. */
   isSendDue: boolean;
+  /** The followers that may have something due because they responded, while nothing changed for the others. */
+  readonly dueFollowers: Set<ReplicaId>;
   readonly reads: ReadQueue;
 
   outbox: Message[];

@@ -8,7 +8,7 @@ import { campaign } from './election.ts';
 import { switchConf } from './membership.ts';
 import type { Append, CommitNotice, Heartbeat, InstallSnapshot } from './messages.ts';
 import { appendToLog, findConflictByTerm, lastIndex, restoreLog, termAt } from './raft-log.ts';
-import type { Entry } from './types.ts';
+import type { Entry, SnapshotMeta } from './types.ts';
 
 /** There is a leader in this term: follow it. */
 function follow(
@@ -30,18 +30,24 @@ export function stepAppend(core: RaftCore, message: Append): void {
   const { commit } = core.apply;
   if (message.prevIndex < commit) return accept(core, message, commit);
   if (termAt(core.log, message.prevIndex) !== message.prevTerm) return reject(core, message);
+  accept(core, message, appendMatching(core, message));
+}
+
+/** Appends entries whose predecessor is in this log, and commits what it may. Returns the index of the last one. */
+export function appendMatching(core: RaftCore, message: Append): number {
+  const { commit } = core.apply;
   const fresh = firstConflict(core, message.entries);
   if (fresh !== undefined) {
     assert(
       fresh > commit,
-      `leader ${message.from} overwrites entry ${fresh}, committed up to ${commit}`,
+      `replica ${message.from} overwrites entry ${fresh}, committed up to ${commit}`,
     );
     appendToLog(core.log, message.entries.slice(fresh - message.prevIndex - 1));
   }
   const last = message.prevIndex + message.entries.length;
   // After `last` this log may contain another leader's entries.
   commitTo(core, Math.min(message.commit, last));
-  accept(core, message, last);
+  return last;
 }
 
 export function stepCommit(core: RaftCore, message: CommitNotice): void {
@@ -90,20 +96,21 @@ export function stepHeartbeat(core: RaftCore, message: Heartbeat): void {
  */
 export function stepInstallSnapshot(core: RaftCore, message: InstallSnapshot): void {
   follow(core, message);
-  const { meta } = message;
-  if (meta.index <= core.apply.commit) return accept(core, message, core.apply.commit);
-  if (termAt(core.log, meta.index) === meta.term) {
-    // The log already has every entry that the snapshot covers, so only the commit index must advance.
-    commitTo(core, meta.index);
-    return accept(core, message, meta.index);
-  }
+  takeSnapshot(core, message.meta);
+  accept(core, message, core.apply.commit);
+}
+
+/** Advances the commit index to the snapshot's, and replaces the log with the snapshot if necessary. */
+export function takeSnapshot(core: RaftCore, meta: SnapshotMeta): void {
+  if (meta.index <= core.apply.commit) return;
+  // If the log already has every entry that the snapshot covers, only the commit index must advance.
+  if (termAt(core.log, meta.index) === meta.term) return commitTo(core, meta.index);
   restoreLog(core.log, meta);
   core.apply.commit = meta.index;
   core.apply.handed = meta.index;
   core.apply.confs = [];
   core.pendingSnapshot = meta;
   switchConf(core, meta.conf, []);
-  accept(core, message, meta.index);
 }
 
 /** The leader transfers its leadership: campaign without a pre-vote, since this is no disturbance. */

@@ -94,6 +94,7 @@ export function createCore(
     unappliedBytes: 0,
     transfer: undefined,
     isSendDue: false,
+    dueFollowers: new Set(),
     reads: createReadQueue(),
     outbox: [],
     held: [],

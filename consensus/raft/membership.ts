@@ -83,6 +83,7 @@ export function switchConf(core: RaftCore, conf: ConfState, added: readonly Repl
   }
   if (!isVoter(conf, core.config.id)) {
     // This leader was removed or became a learner. The others should learn what is committed, then elect a new leader.
+    core.isSendDue = true;
     sendDue(core);
     becomeFollower(core, core.term, 0);
     return;

@@ -24,6 +24,7 @@ import type { Entry, HardState } from './types.ts';
 export function hasReady(core: RaftCore): boolean {
   return (
     core.isSendDue ||
+    core.dueFollowers.size > 0 ||
     core.outbox.length > 0 ||
     core.held.length > 0 ||
     core.reads.forward.length > 0 ||
@@ -39,7 +40,7 @@ export function hasReady(core: RaftCore): boolean {
 
 /** Returns everything there is to do; nothing is returned twice. */
 export function takeReady(core: RaftCore): Ready {
-  if (core.role === 'leader' && core.isSendDue) sendDue(core);
+  if (core.role === 'leader') sendDue(core);
   forwardReads(core);
   const persist = takePersist(core);
   const softState = changedSoftState(core);

@@ -47,7 +47,7 @@ import { reportSnapshot, reportUnreachable, tickLeader } from './leader.ts';
 import { applyConfChange, proposeConfChange } from './membership.ts';
 import type { ConfProposalOutcome } from './membership.ts';
 import { checkMessage } from './messages.ts';
-import type { Message } from './messages.ts';
+import type { Append, Message } from './messages.ts';
 import { applied, hasReady, persisted, takeReady } from './outgoing.ts';
 import { propose } from './proposal.ts';
 import type { ProposalOutcome } from './proposal.ts';
@@ -56,7 +56,9 @@ import { readIndex } from './read-index.ts';
 import type { ReadHaste, ReadOutcome } from './read-index.ts';
 import type { Ready } from './ready.ts';
 import { raftRules } from './rules.ts';
-import { followersOf, statusOf } from './status.ts';
+import { learn, relayTo } from './relay.ts';
+import type { Relay } from './relay.ts';
+import { followerOf, followersOf, statusOf } from './status.ts';
 import type { FollowerStatus, RaftStatus } from './status.ts';
 import { stepMessage } from './step.ts';
 import { transferLeader } from './transfer.ts';
@@ -128,6 +130,11 @@ export interface Raft {
   readonly status: () => RaftStatus;
   /** The leader's status of every other member; empty in other roles. */
   readonly followers: () => ReadonlyMap<ReplicaId, FollowerStatus>;
+  readonly follower: (id: ReplicaId) => FollowerStatus | undefined;
+  /** The committed entries after an index, for an observer. Undefined if they are compacted. */
+  readonly relayTo: (to: ReplicaId, after: number) => Relay<Append> | undefined;
+  /** Handles entries or a snapshot that another replica relayed. Throws like `step`. */
+  readonly learn: (relay: Relay) => void;
 }
 
 /** Only tests that break a rule pass `rules`. Throws like createCore. */
@@ -162,6 +169,12 @@ export function createRaft(
     compact: (index) => compact(core, index),
     status: () => statusOf(core),
     followers: () => followersOf(core),
+    follower: (id) => followerOf(core, id),
+    relayTo: (to, after) => relayTo(core, to, after),
+    learn: (relay) => {
+      checkAddressed(core, relay.message);
+      learn(core, relay);
+    },
   };
 }
 
@@ -172,6 +185,11 @@ function tick(core: RaftCore): void {
 }
 
 function step(core: RaftCore, message: Message): void {
+  checkAddressed(core, message);
+  stepMessage(core, message);
+}
+
+function checkAddressed(core: RaftCore, message: Message): void {
   checkMessage(message);
   const { id } = core.config;
   if (message.to !== id || message.from === id) {
@@ -183,7 +201,6 @@ function step(core: RaftCore, message: Message): void {
       },
     );
   }
-  stepMessage(core, message);
 }
 
 function snapshotTaken(core: RaftCore, meta: SnapshotMeta): void {

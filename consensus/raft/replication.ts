@@ -52,18 +52,24 @@ export function appendAsLeader(
 
 /** Sends what is due. Called once per Ready, so that everything since the last one is sent together. */
 export function sendDue(core: RaftCore): void {
+  const { isSendDue, dueFollowers } = core;
   core.isSendDue = false;
   // Only voters confirm a read, so its cost does not grow with the zone.
-  if (startReadRound(core)) sendHeartbeats(core, (id) => isVoter(core.conf, id));
-  for (const [id, progress] of core.progress) {
-    if (id === core.config.id) continue;
-    const isCommitDue = canBumpCommit(progress, core.apply.commit);
-    let isDue = progress.isAppendDue || (isCommitDue && progress.state === 'probe');
-    progress.isAppendDue = false;
-    while (sendAppend(core, id, progress, isDue)) isDue = false;
-    if (!isPaused(progress) && canBumpCommit(progress, core.apply.commit)) {
-      sendCommit(core, id, progress);
-    }
+  if (isSendDue && startReadRound(core)) sendHeartbeats(core, (id) => isVoter(core.conf, id));
+  for (const id of isSendDue ? core.progress.keys() : dueFollowers) {
+    const progress = core.progress.get(id);
+    if (progress !== undefined && id !== core.config.id) sendDueTo(core, id, progress);
+  }
+  if (dueFollowers.size > 0) dueFollowers.clear();
+}
+
+function sendDueTo(core: RaftCore, id: ReplicaId, progress: Progress): void {
+  const isCommitDue = canBumpCommit(progress, core.apply.commit);
+  let isDue = progress.isAppendDue || (isCommitDue && progress.state === 'probe');
+  progress.isAppendDue = false;
+  while (sendAppend(core, id, progress, isDue)) isDue = false;
+  if (!isPaused(progress) && canBumpCommit(progress, core.apply.commit)) {
+    sendCommit(core, id, progress);
   }
 }
 
@@ -183,7 +189,7 @@ export function stepAccepted(core: RaftCore, message: AppendAccepted, progress: 
   if (progress.state === 'probe') becomeReplicate(progress);
   else if (progress.state === 'snapshot') resumeAfterSnapshot(core, progress);
   advanceCommit(core);
-  core.isSendDue = true;
+  core.dueFollowers.add(message.from);
   if (core.transfer?.to === message.from) offerLeadership(core);
 }
 
@@ -206,7 +212,7 @@ export function stepRejected(core: RaftCore, message: AppendRejected, progress: 
       : message.hintIndex;
   if (!stepBack(progress, message.prevIndex, hint)) return;
   progress.isAppendDue = true;
-  core.isSendDue = true;
+  core.dueFollowers.add(message.from);
 }
 
 export function stepHeartbeatReply(
@@ -218,7 +224,7 @@ export function stepHeartbeatReply(
   progress.isPaused = false;
   if (progress.match < lastIndex(core.log) || progress.state === 'probe') {
     progress.isAppendDue = true;
-    core.isSendDue = true;
+    core.dueFollowers.add(message.from);
   }
   stepReadAck(core, message);
 }

@@ -23,6 +23,7 @@ export function resetRole(core: RaftCore, term: number): void {
   core.pendingConfIndex = 0;
   core.unappliedBytes = 0;
   core.isSendDue = false;
+  core.dueFollowers.clear();
   abandonReads(core);
 }
 

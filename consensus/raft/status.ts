@@ -66,20 +66,27 @@ export function statusOf(core: RaftCore): RaftStatus {
   };
 }
 
+/** The status of another member, if this replica is the leader. */
+export function followerOf(core: RaftCore, id: ReplicaId): FollowerStatus | undefined {
+  const progress = id === core.config.id ? undefined : core.progress.get(id);
+  if (progress === undefined) return undefined;
+  return {
+    state: progress.state,
+    match: progress.match,
+    next: progress.next,
+    isPaused: isPaused(progress),
+    inflight: inflightOf(progress),
+    pendingSnapshot: progress.pendingSnapshot,
+    ticksSinceContact: core.now - progress.lastContact,
+  };
+}
+
 /** The status of all other members, if this replica is the leader. */
 export function followersOf(core: RaftCore): Map<ReplicaId, FollowerStatus> {
   const followers = new Map<ReplicaId, FollowerStatus>();
-  for (const [id, progress] of core.progress) {
-    if (id === core.config.id) continue;
-    followers.set(id, {
-      state: progress.state,
-      match: progress.match,
-      next: progress.next,
-      isPaused: isPaused(progress),
-      inflight: inflightOf(progress),
-      pendingSnapshot: progress.pendingSnapshot,
-      ticksSinceContact: core.now - progress.lastContact,
-    });
+  for (const id of core.progress.keys()) {
+    const follower = followerOf(core, id);
+    if (follower !== undefined) followers.set(id, follower);
   }
   return followers;
 }

@@ -2,9 +2,10 @@
 // recover from.
 
 import type { Disk } from '../log/disk.ts';
+import { membersOf } from '../raft/conf-change/draft.ts';
 import type { ReplicaId } from '../raft/types.ts';
 import { epochOf } from '../replica/epoch.ts';
-import { replicaRecord } from '../replica/replica-records.ts';
+import { replicaRecord, replicaRecords } from '../replica/replica-records.ts';
 import type { StoreView } from '../store/store.ts';
 import { readStoredReplica, withLog } from './stored-replica.ts';
 
@@ -32,6 +33,7 @@ export interface Survey {
   readonly voters: readonly Member[];
   /** The former voters while the voters are being changed; otherwise empty. */
   readonly votersOutgoing: readonly Member[];
+  /** The replicas without a vote, observers too. */
   readonly learners: readonly Member[];
   /** The store with all entries applied, for counting. */
   readonly view: StoreView;
@@ -54,6 +56,10 @@ export function surveyLog(disk: Disk, directory: string): Promise<Survey> {
         peer: replicaRecord(machine.view, replica)?.peer,
         isSelf: replica === replicaId,
       }));
+    const inConf = new Set(membersOf(conf));
+    const observers = replicaRecords(machine.view)
+      .map(({ replica }) => replica)
+      .filter((replica) => !inConf.has(replica));
     return {
       replica: replicaId,
       epoch: epochOf(machine.view),
@@ -63,7 +69,7 @@ export function surveyLog(disk: Disk, directory: string): Promise<Survey> {
       revision: machine.view.revision(),
       voters: members(conf.voters),
       votersOutgoing: members(conf.votersOutgoing),
-      learners: members([...conf.learners, ...conf.learnersNext]),
+      learners: members([...conf.learners, ...conf.learnersNext, ...observers]),
       view: machine.view,
     };
   });

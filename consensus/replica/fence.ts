@@ -6,9 +6,11 @@
 import { SkeinError } from '../../runtime/index.ts';
 import { formatEpoch } from './epoch.ts';
 import { isIncarnationCredible, decideEpoch, provesLoss } from './fencing.ts';
+import { giveDirections } from './directions.ts';
 import type { Fenced, Sender, WireMessage } from './protocol.ts';
 import { replicaRecord, replicaRecords } from './replica-records.ts';
 import type { Replica, ReplicaContext } from './replica.ts';
+import { peersInTurn } from './routes.ts';
 import { SEEK_AFTER_TICKS } from './timing.ts';
 
 /** How many peers a replica without a leader queries at once; the next round queries other peers. */
@@ -153,8 +155,9 @@ export function isLossProven(replica: Replica, message: WireMessage, ctx: Replic
   return true;
 }
 
-/** Call this when a replica's record changes: cached checks of incarnation numbers are dropped. */
+/** Call this when a replica's record changes: everything that was cached about the replicas is dropped. */
 export function recordsChanged(replica: Replica, ctx: ReplicaContext): void {
+  replica.roster = undefined;
   replica.lives.clear();
   const { self, machine } = replica;
   const recorded = replicaRecord(machine.view, self.replica)?.life;
@@ -171,10 +174,9 @@ export function seekLeader(replica: Replica, nowMs: number): void {
   const { role, ticksSinceContact } = replica.raft.status();
   if (role === 'leader' || ticksSinceContact < SEEK_AFTER_TICKS) return;
   replica.askedAtMs = nowMs;
-  const peers = replica.joinThrough();
-  const first = replica.ticks % Math.max(1, peers.length);
-  const turn = [...peers.slice(first), ...peers.slice(0, first)].slice(0, SOUGHT_AT_ONCE);
-  for (const peer of turn) replica.replicaAt(peer).tell({ type: 'seek', from: replica.self });
+  for (const peer of peersInTurn(replica, SOUGHT_AT_ONCE)) {
+    replica.replicaAt(peer).tell({ type: 'seek', from: replica.self });
+  }
 }
 
 /** Only a leader that has applied an entry of its own term knows all members of the zone. */
@@ -185,6 +187,7 @@ export function seekAsked(replica: Replica, from: Sender): void {
   if ([...voters, ...votersOutgoing, ...learners, ...learnersNext].includes(from.replica)) return;
   const records = replicaRecords(replica.machine.view);
   const newest = records.filter(({ peer }) => peer === from.peer).at(-1);
-  if (newest?.replica === from.replica) return;
-  tellFenced(replica, from, 'removed');
+  if (newest?.replica !== from.replica) return tellFenced(replica, from, 'removed');
+  // An observer that was away for long may know none of the present members.
+  giveDirections(replica, from);
 }

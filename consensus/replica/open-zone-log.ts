@@ -29,6 +29,7 @@ import type { ZoneMemory } from './memory.ts';
 import type { ProposalGuard, PeerHealth } from './replica.ts';
 import { defaultSnapshotFloorBytes } from './snapshot-schedule.ts';
 import { snapshotChunksActor } from './snapshot-transfers.ts';
+import { MEMBERS_LIMIT } from './standby-selection.ts';
 import { createStatusCell } from './status-cell.ts';
 import { ELECTION_TIMEOUT_MS, raftTiming } from './timing.ts';
 import { createZoneStore } from './zone-store.ts';
@@ -49,6 +50,8 @@ export interface ZoneLogOptions {
   readonly retention?: Retention;
   /** The memory available for the zone's log and state. Default: unlimited. */
   readonly memory?: ZoneMemory;
+  /** The most voters and learners together; further replicas are observers. Default: nine. */
+  readonly membersLimit?: number;
   /** This peer's failure domain. Voters are spread over the domains. */
   readonly domain: string;
   /** This peer votes and keeps the log, but runs no pods. It is set when the peer joins, and cannot change later. */
@@ -153,6 +156,7 @@ export async function openZoneLog(
       chunksAt: (peer) => system.ref(formatAddress({ peer, path: snapshotsProtocol.path })),
       snapshotBytes: reader.bytes(),
       snapshotFloorBytes: options.snapshotFloorBytes ?? defaultSnapshotFloorBytes,
+      membersLimit: options.membersLimit ?? MEMBERS_LIMIT,
       joinThrough: options.joinThrough,
       setAside: aside,
       markLog: (why) => markLog(disk, directory, why, random),

@@ -2,6 +2,7 @@
 
 import type { ActorRef, ErrorCode, Result } from '../../runtime/index.ts';
 import type { Append, InstallSnapshot, Message } from '../raft/messages.ts';
+import type { Relay } from '../raft/relay.ts';
 import type { ReplicaId, SnapshotMeta } from '../raft/types.ts';
 import type { CommandAnswer } from '../store/state-machine.ts';
 import type { Lease, Revision } from '../store/store.ts';
@@ -55,9 +56,12 @@ export interface HandedWrite {
 }
 
 /** Raft's messages as they are sent: an append carries its entries as bytes, see entry-packing.ts. */
-export type WireMessage =
-  | Exclude<Message, Append>
-  | (Omit<Append, 'entries'> & { readonly entries: Uint8Array });
+export type WireMessage = Exclude<Message, Append> | WireAppend;
+
+export type WireAppend = Omit<Append, 'entries'> & { readonly entries: Uint8Array };
+
+/** The Raft message that announces a snapshot. One for an observer does not come from the leader. */
+export type Announcement = InstallSnapshot & { readonly isRelayed?: true };
 
 /** Messages from other replicas, checked on arrival. */
 export type RemoteMessage =
@@ -90,6 +94,19 @@ export type RemoteMessage =
   | { readonly type: 'holds'; readonly from: Sender; readonly bytes: number }
   /** A new replica asks to join as a learner; repeated until it gets a message from the leader. */
   | ({ readonly type: 'join'; readonly from: Sender } & ReplicaTraits)
+  /** Answers `join` with the leader's peer and, for a replica that is to be an observer, with its possible sources. */
+  | {
+      readonly type: 'directions';
+      readonly from: Sender;
+      readonly leader: string;
+      readonly sources: readonly string[];
+    }
+  /** An observer asks for the committed entries after an index. The answer waits for some, up to a heartbeat interval. */
+  | { readonly type: 'fetch'; readonly from: Sender; readonly after: number }
+  | ({ readonly type: 'relay'; readonly from: Sender; readonly append: WireAppend } & Omit<
+      Relay,
+      'message'
+    >)
   /** This replica is leaving permanently; repeated until it is removed. */
   | { readonly type: 'leave'; readonly from: Sender }
   /** The leader of `term` has removed the receiving replica, which would not learn of its removal otherwise. */
@@ -133,7 +150,7 @@ export interface SnapshotChunk {
   readonly data: Uint8Array;
   readonly isLast: boolean;
   /** The Raft message that announces the snapshot, passed to Raft once all chunks have arrived. */
-  readonly announcement: InstallSnapshot;
+  readonly announcement: Announcement;
 }
 
 export type RenewReply =

@@ -6,9 +6,13 @@ import { compactionsDue } from '../store/compaction.ts';
 import { createDiskWatch } from './disk-watch.ts';
 import { createEntryPacker } from './entry-packing.ts';
 import { refresh, REFRESH_INTERVAL_TICKS } from './freshness.ts';
+import { giveDirections } from './directions.ts';
+import { askToJoin, directionsReceived } from './joining.ts';
+import { considerFetching, createUpstream, fetch, relayReceived } from './observing.ts';
+import { answerFetches, answerOldFetches, createHeldFetches, fetchAsked } from './relaying.ts';
 import { createLagMeter, timeoutFactorOf } from './lag.ts';
 import { endExpiredLeases, keepLease, renewalAnswered, renewForPeer } from './leases.ts';
-import { admitSender, fencedByOther, isLossProven, seekAsked, seekLeader } from './fence.ts';
+import { admitSender, fencedByOther, isLossProven, seekAsked } from './fence.ts';
 import { continueLeaving, handOver, finishLeaving, startLeaving } from './leaving.ts';
 import { createLogWrites } from './log-writes.ts';
 import { createPendingWrites } from './pending-writes.ts';
@@ -36,12 +40,7 @@ import { createSnapshotSender } from './snapshot-sender.ts';
 import { chunkRead, chunkReceived, chunkWanted, nudgeTransfers } from './snapshot-transfers.ts';
 import { createCoverage, saveSnapshotIfDue, snapshotDropped, snapshotSaved } from './snapshots.ts';
 import { stepChecked } from './step.ts';
-import {
-  MEMBERSHIP_RETRY_MS,
-  PROGRESS_INTERVAL_TICKS,
-  STATUS_INTERVAL_TICKS,
-  TICK_MS,
-} from './timing.ts';
+import { PROGRESS_INTERVAL_TICKS, STATUS_INTERVAL_TICKS, TICK_MS } from './timing.ts';
 import { createVoterWatch } from './voter-watch.ts';
 import { considerVoters, joinAsked, leaveAsked } from './voters.ts';
 
@@ -62,6 +61,9 @@ export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
       holdings: createHoldings(),
       sender: createSnapshotSender(),
       receiver: createSnapshotReceiver(options.machine.restore, options.shares.snapshotBytes),
+      fetches: createHeldFetches(),
+      upstream: createUpstream(),
+      roster: undefined,
       routes: new Map(),
       lives: new Map(),
       fenced: undefined,
@@ -81,6 +83,8 @@ export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
       compactingTo: 0,
       endingLeases: new Map(),
       askedAtMs: Number.NEGATIVE_INFINITY,
+      askedRounds: 0,
+      directedTo: undefined,
       leaving: undefined,
       hasLeft: false,
     };
@@ -102,7 +106,9 @@ export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
   },
   receive: (replica, message, ctx) => {
     handle(replica, message, ctx);
-    if (replica.fenced === undefined) handleReady(replica, ctx);
+    if (replica.fenced !== undefined) return replica;
+    handleReady(replica, ctx);
+    answerFetches(replica);
     return replica;
   },
   stopped: (replica) => {
@@ -122,6 +128,9 @@ function handle(replica: Replica, message: ReplicaMessage, ctx: ReplicaContext):
     case 'room':
     case 'holds':
     case 'join':
+    case 'directions':
+    case 'fetch':
+    case 'relay':
     case 'leave':
     case 'left':
     case 'seek':
@@ -151,6 +160,8 @@ function fromReplica(replica: Replica, message: RemoteMessage, ctx: ReplicaConte
         // If this replica has lost data, the rest of the message is ignored.
         if (isLossProven(replica, each, ctx)) return;
         stepChecked(replica, each, ctx);
+        if (each.type === 'append' || each.type === 'heartbeat')
+          replica.upstream.leaderHeardAtTick = replica.ticks;
       }
       return;
     case 'hand-over':
@@ -166,7 +177,14 @@ function fromReplica(replica: Replica, message: RemoteMessage, ctx: ReplicaConte
     case 'holds':
       return handleMemoryReport(replica, message, ctx.clock.monotonicMs());
     case 'join':
+      giveDirections(replica, message.from);
       return joinAsked(replica, message);
+    case 'directions':
+      return directionsReceived(replica, message);
+    case 'fetch':
+      return fetchAsked(replica, message, ctx);
+    case 'relay':
+      return relayReceived(replica, message, ctx);
     case 'leave':
       return leaveAsked(replica, message.from);
     case 'left':
@@ -230,6 +248,8 @@ function fromSelf(replica: Replica, message: SelfMessage, ctx: ReplicaContext): 
     case 'flush':
       replica.isFlushDue = false;
       return flush(replica, ctx);
+    case 'fetch-due':
+      return fetch(replica, ctx.clock.monotonicMs());
     case 'persisted':
       writeEnded(replica, ctx);
       replica.raft.persisted(message.token);
@@ -276,6 +296,8 @@ function tick(replica: Replica, ctx: ReplicaContext): void {
     compactRevisions(replica);
   }
   askToJoin(replica, now);
+  considerFetching(replica, now);
+  answerOldFetches(replica, now);
   continueLeaving(replica, now);
   if (replica.ticks % REFRESH_INTERVAL_TICKS === 0) refresh(replica, ctx);
   replica.ticks += 1;
@@ -318,22 +340,6 @@ function flush(replica: Replica, ctx: ReplicaContext): void {
   );
   for (const part of cutBySize(writes, ({ command }) => command.length)) {
     replica.replicaAt(peer).tell({ type: 'hand-over', from: replica.self, writes: part });
-  }
-}
-
-/**
- * A replica that is in no configuration sends join requests to the members it knows, until one of them sends it data.
- */
-function askToJoin(replica: Replica, nowMs: number): void {
-  if (nowMs - replica.askedAtMs < MEMBERSHIP_RETRY_MS) return;
-  const { conf, leader } = replica.raft.status();
-  if (conf.voters.length > 0) return seekLeader(replica, nowMs);
-  if (leader !== 0) return;
-  for (const peer of replica.joinThrough()) {
-    // While the mesh knows no other peer, the next tick checks again.
-    replica.askedAtMs = nowMs;
-    const { self, traits } = replica;
-    replica.replicaAt(peer).tell({ type: 'join', from: self, ...traits });
   }
 }
 

@@ -70,6 +70,13 @@ export const replicaProtocol: Protocol<RemoteMessage> = {
       if (!isText(domain, NAME_LIMIT)) return 'invalid domain';
       return isWitness === undefined || isWitness === true ? undefined : 'invalid isWitness';
     }),
+    directions: fromReplica(({ leader, sources }) =>
+      isText(leader, NAME_LIMIT) && isList(sources, (peer) => isText(peer, NAME_LIMIT))
+        ? undefined
+        : 'invalid peers',
+    ),
+    fetch: fromReplica(({ after }) => (isCount(after) ? undefined : 'invalid index')),
+    relay: fromReplica((value) => (isRelay(value) ? undefined : 'invalid relay')),
     leave: fromReplica(() => undefined),
     seek: fromReplica(() => undefined),
     left: fromReplica(({ term }) => (isCount(term) ? undefined : 'invalid term')),
@@ -136,6 +143,12 @@ const isRefusal = ({ sequences, code, message, reason }: Fields): boolean =>
   refusalCodes.has(code as ErrorCode) &&
   isText(message, REFUSAL_TEXT_LIMIT) &&
   isText(reason, NAME_LIMIT);
+
+const isRelay = ({ from, append, leader, ticksSinceContact }: Fields): boolean =>
+  isOfReplica(append, from as Sender) &&
+  (append as Fields)['type'] === 'append' &&
+  isCount(leader) &&
+  isCount(ticksSinceContact);
 
 function isSnapshotChunk(value: Fields): boolean {
   const { from, chunk, data, meta, isLast, announcement } = value as unknown as SnapshotChunk;

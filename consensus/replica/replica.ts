@@ -1,10 +1,10 @@
 // The state of the replica actor.
 
 import type { DiskFullTable } from './disk-full-table.ts';
-import type { Transaction } from '../store/store.ts';
+import type { StoreStatus, Transaction } from '../store/store.ts';
 import type { ActorRef, Context, Result, SkeinError } from '../../runtime/index.ts';
 import type { Raft } from '../raft/raft.ts';
-import type { Entry, HardState, ReplicaId, SnapshotMeta } from '../raft/types.ts';
+import type { ConfState, Entry, HardState, ReplicaId, SnapshotMeta } from '../raft/types.ts';
 import type { LogStorage } from '../log/log-storage.ts';
 import type { SetAside } from '../log/set-aside.ts';
 import type { Retention } from '../store/compaction.ts';
@@ -127,6 +127,37 @@ export interface Holdings {
   reportedAtMs: number;
 }
 
+/** The fetches of observers that wait for the next commit. */
+export interface HeldFetches {
+  readonly waiting: Map<
+    ReplicaId,
+    { readonly from: Sender; readonly after: number; readonly sinceMs: number }
+  >;
+  /** The commit index and the leader when the fetches were last checked. */
+  commit: number;
+  leader: ReplicaId;
+}
+
+/** Where this replica gets entries while it is an observer. */
+export interface Upstream {
+  /** The peer that it fetches from; undefined while the leader replicates to it. */
+  source: string | undefined;
+  /** How many sources it has tried. */
+  attempts: number;
+  askedAtMs: number;
+  heardAtMs: number;
+  /** When the leader itself last sent entries or a heartbeat. */
+  leaderHeardAtTick: number;
+  /** The sources that another replica has named, for a replica whose own log names none that answer. */
+  directed: readonly string[];
+}
+
+/** The peers of the zone's replicas, sorted. */
+export interface Roster extends Pick<StoreStatus, 'learners' | 'voters' | 'witnesses'> {
+  /** The configuration that the lists were made for. */
+  readonly conf: ConfState;
+}
+
 export interface ReplicaOptions {
   /** This replica's identity. Its epoch is that of the replica's data, or of the first replica that sent it data. */
   self: Sender;
@@ -161,6 +192,8 @@ export interface ReplicaOptions {
   readonly snapshotFloorBytes: number;
   /** How much memory of this peer each part may use. */
   readonly shares: MemoryShares;
+  /** The most voters and learners together, in a zone that supports observers. */
+  readonly membersLimit: number;
   /** The peers to which a replica sends join requests while it is not a member. */
   readonly joinThrough: () => readonly string[];
   /** The earlier log that was set aside when this log was created; it is reported once. */
@@ -177,6 +210,7 @@ export interface ReplicaOptions {
 export type SelfMessage =
   | { readonly type: 'tick' }
   | { readonly type: 'flush' }
+  | { readonly type: 'fetch-due' }
   | { readonly type: 'persisted'; readonly token: number }
   | { readonly type: 'room-sought' }
   | { readonly type: 'snapshot-saved'; readonly meta: SnapshotMeta; readonly bytes: number }
@@ -210,6 +244,10 @@ export interface Replica extends ReplicaOptions {
   readonly holdings: Holdings;
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;
+  readonly fetches: HeldFetches;
+  readonly upstream: Upstream;
+  /** Cached until the configuration or a replica's record changes. */
+  roster: Roster | undefined;
   /** The peer of each replica, learned from received messages. The replica records in the store cover the rest. */
   readonly routes: Map<ReplicaId, string>;
   /** The incarnation number in each replica's last message. Cleared whenever a replica's record changes. */
@@ -239,6 +277,9 @@ export interface Replica extends ReplicaOptions {
   readonly endingLeases: Map<number, number>;
   /** When this replica last asked to join or to be removed. */
   askedAtMs: number;
+  askedRounds: number;
+  /** The peer to which the next request to join goes, if one was named. */
+  directedTo: string | undefined;
   /** Set while this replica is leaving the zone permanently. */
   leaving: Extract<LocalRequest, { type: 'leave-zone' }>['settle'] | undefined;
   /** Whether this replica was removed from the zone, in which case the absence of a leader is expected. */

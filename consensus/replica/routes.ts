@@ -26,3 +26,12 @@ export function leadingPeer(replica: Replica): string | undefined {
   const hasLostContact = role !== 'leader' && ticksSinceContact > timeoutTicks;
   return leader === 0 || hasLostContact ? undefined : peerOf(replica, leader);
 }
+
+/** Up to `count` of the zone's other peers. Each call returns the next ones. */
+export function peersInTurn(replica: Replica, count: number): readonly string[] {
+  const peers = replica.joinThrough();
+  if (peers.length <= count) return peers;
+  // Replica ids are random, so many replicas that ask at once begin with different peers.
+  const first = (replica.self.replica + count * replica.askedRounds++) % peers.length;
+  return Array.from({ length: count }, (_, i) => peers[(first + i) % peers.length]!);
+}

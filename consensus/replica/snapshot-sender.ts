@@ -4,8 +4,8 @@
 //                        \______ wanted n, late: what is in the window is sent again
 //                        \______ acknowledgement timeout ______________________________________________--> failed
 
-import type { InstallSnapshot } from '../raft/messages.ts';
 import type { ReplicaId } from '../raft/types.ts';
+import type { Announcement } from './protocol.ts';
 
 /**
  * The most unconfirmed chunks to one receiver. With 1 MiB each, they are well below the limit of the mesh's bulk lane.
@@ -21,7 +21,7 @@ interface SentChunk {
 }
 
 interface Transfer {
-  readonly announcement: InstallSnapshot;
+  readonly announcement: Announcement;
   readonly chunks: AsyncIterator<Uint8Array>;
   /** The receiver has everything before this chunk. */
   wanted: number;
@@ -46,14 +46,14 @@ export type SenderStep =
       readonly read: number;
       readonly next: () => Promise<Uint8Array | undefined>;
     }
-  | ({ readonly type: 'send'; readonly announcement: InstallSnapshot } & SentChunk)
+  | ({ readonly type: 'send'; readonly announcement: Announcement } & SentChunk)
   | { readonly type: 'done' };
 
 export interface SnapshotSender {
   /** Starts a snapshot transfer, replacing any transfer in progress to the same replica. */
   readonly start: (
     to: ReplicaId,
-    announcement: InstallSnapshot,
+    announcement: Announcement,
     chunks: AsyncIterable<Uint8Array>,
     nowMs: number,
   ) => readonly SenderStep[];
@@ -73,6 +73,8 @@ export interface SnapshotSender {
   ) => readonly SenderStep[];
   /** Removes the transfers whose receivers have stopped responding, and returns those receivers. */
   readonly expired: (nowMs: number) => readonly ReplicaId[];
+  /** The replicas to which a transfer is in progress. */
+  readonly receivers: () => readonly ReplicaId[];
 }
 
 export function createSnapshotSender(): SnapshotSender {
@@ -149,6 +151,7 @@ export function createSnapshotSender(): SnapshotSender {
       const again = isLate ? transfer.window.map((sent) => send(transfer, sent)) : [];
       return [...again, ...readOn(transfer)];
     },
+    receivers: () => [...transfers.keys()],
     expired: (nowMs) => {
       const stalled = [...transfers].filter(
         ([, transfer]) => nowMs - transfer.heardAtMs > RECEIVER_TIMEOUT_MS,

@@ -5,15 +5,14 @@
 
 import { receiverChecksOf } from '../../runtime/index.ts';
 import type { Actor, ActorRef } from '../../runtime/index.ts';
-import type { InstallSnapshot } from '../raft/messages.ts';
 import type { ReplicaId } from '../raft/types.ts';
-import type { RemoteMessage, SnapshotChunk } from './protocol.ts';
+import type { Announcement, RemoteMessage, SnapshotChunk } from './protocol.ts';
 import { snapshotsProtocol } from './replica-protocol.ts';
 import type { Replica, ReplicaContext } from './replica.ts';
 import { peerOf } from './routes.ts';
 import type { ChunkRequest } from './snapshot-receiver.ts';
 import type { SenderStep } from './snapshot-sender.ts';
-import { stepChecked } from './step.ts';
+import { ignoringMalformed, stepChecked } from './step.ts';
 
 /** Receives chunks on the bulk lane and passes them to this peer's replica. */
 export const snapshotChunksActor: Actor<
@@ -21,7 +20,7 @@ export const snapshotChunksActor: Actor<
   ActorRef<SnapshotChunk>,
   ActorRef<SnapshotChunk>
 > = {
-  // The mailbox holds more chunks than senders can have unacknowledged, since only the leader sends.
+  // The mailbox holds more chunks than senders can have unacknowledged, since only one replica sends.
   mailboxLimit: 100,
   ...receiverChecksOf(snapshotsProtocol),
   start: (replica) => replica,
@@ -32,13 +31,12 @@ export const snapshotChunksActor: Actor<
 };
 
 /**
- * Handles Raft's request to send a snapshot to `message.to`: sends the newest snapshot, then the message that announces
- * it.
+ * Sends the newest snapshot to `message.to`, with the message that announces it.
  */
 export function offerSnapshot(
   replica: Replica,
   ctx: ReplicaContext,
-  message: InstallSnapshot,
+  message: Omit<Announcement, 'meta'>,
 ): void {
   const found = replica.log.readSnapshot();
   if (found === undefined || peerOf(replica, message.to) === undefined) {
@@ -72,7 +70,7 @@ export function chunkWanted(
 }
 
 /**
- * Handles a chunk from the leader: restores it into a new state, and announces the snapshot to Raft once it is
+ * Handles a chunk: restores it into a new state, and announces the snapshot to Raft once it is
  * complete. When the snapshot is malformed or the disk is full, the chunk is not answered, and the snapshot is sent
  * again later.
  */
@@ -89,7 +87,13 @@ export function chunkReceived(replica: Replica, ctx: ReplicaContext, chunk: Snap
   }
   if (taken.type !== 'wanted') return;
   askForChunk(replica, taken.want);
-  if (taken.isWhole) stepChecked(replica, chunk.announcement, ctx);
+  const { announcement } = chunk;
+  if (announcement.isRelayed === true) replica.upstream.heardAtMs = ctx.clock.monotonicMs();
+  if (!taken.isWhole) return;
+  if (announcement.isRelayed !== true) return stepChecked(replica, announcement, ctx);
+  ignoringMalformed(ctx, () =>
+    replica.raft.learn({ message: announcement, leader: 0, ticksSinceContact: 0 }),
+  );
 }
 
 /** Called with each tick: requests late chunks again, and gives up on receivers that have stopped responding. */

@@ -124,6 +124,7 @@ export function installation(replica: Replica, meta: SnapshotMeta): Installation
     restoration.finish(meta.index);
     replica.coverage = createCoverage(meta.index, bytes);
     replica.lives.clear();
+    replica.roster = undefined;
   };
   return { meta, chunks, hardState: replica.lastHardState, finish };
 }

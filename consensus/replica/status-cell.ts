@@ -28,12 +28,20 @@ export function createStatusCell(): StatusCell {
       return () => listeners.delete(changed);
     },
     post: (status) => {
-      const isChanged = shape(status) !== shape(current);
+      const isChanged = !isSameShape(status, current);
       current = status;
       if (isChanged) for (const changed of listeners) changed(status);
     },
   };
 }
 
-const shape = ({ role, term, leader, voters, learners, fullDisks }: StoreStatus): string =>
-  JSON.stringify([role, term, leader, voters, learners, fullDisks]);
+const isSameShape = (a: StoreStatus, b: StoreStatus): boolean =>
+  a.role === b.role &&
+  a.term === b.term &&
+  a.leader === b.leader &&
+  isSameList(a.voters, b.voters) &&
+  isSameList(a.learners, b.learners) &&
+  isSameList(a.fullDisks ?? [], b.fullDisks ?? []);
+
+const isSameList = (a: readonly string[], b: readonly string[]): boolean =>
+  a === b || (a.length === b.length && a.every((peer, i) => peer === b[i]));

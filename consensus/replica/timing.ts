@@ -36,3 +36,12 @@ export const MEMBERSHIP_RETRY_MS = 500;
 
 /** After this many ticks without a leader, a member asks other peers whether the zone has continued without it. */
 export const SEEK_AFTER_TICKS = raftTiming.electionTicks * 4;
+
+/** The shortest time between two fetches of an observer. Entries that are committed meanwhile are relayed together. */
+export const FETCH_INTERVAL_MS = 10;
+
+/** How long a source holds a fetch for which it has no entries. */
+export const FETCH_HOLD_MS = raftTiming.learnerHeartbeatTicks * TICK_MS;
+
+/** After this long without an answer, an observer tries another source. */
+export const FETCH_TIMEOUT_MS = 2 * FETCH_HOLD_MS;

@@ -1,17 +1,20 @@
 // Decides which replicas should vote: one change at a time, never one that makes the quorum harder to reach.
 //
-//   a new replica ---> learner --caught up, and a seat is free---> voter
-//                         ^                                          |
-//                         +--dead for long, or another fits better---+      left cleanly, disk lost ---> out
+//   a new replica --> observer <--> learner --caught up, and a seat is free---> voter
+//                                      ^                                          |
+//                                      +--dead for long, or another fits better---+    left, disk lost --> out
 
 import type { Candidate } from './voter-spread.ts';
 import { assert } from '../../runtime/index.ts';
 import type { ReplicaId } from '../raft/types.ts';
+import { selectStandby } from './standby-selection.ts';
 import { bestSwap, penaltyOf, isLower, witnessSeats } from './voter-spread.ts';
 
 export interface VoterLimits {
   /** The maximum number of voters: an odd number, at most `VOTERS_LIMIT`. */
   readonly maxVoters: number;
+  /** The most voters and learners together. Further replicas are observers. Default: unlimited. */
+  readonly maxMembers?: number;
   /** A voter that is dead for longer than this is replaced. */
   readonly replaceAfterMs: number;
   /** A better-placed learner replaces a live voter once the learner has been alive and caught up for this long. */
@@ -78,10 +81,11 @@ export function selectVoters(
   candidates: readonly Candidate[],
   limits: VoterLimits = voterLimits,
 ): VoterChange | undefined {
-  const { maxVoters } = limits;
+  const { maxVoters, maxMembers = Infinity, replaceAfterMs } = limits;
   assert(oddFloor(maxVoters) === maxVoters && maxVoters <= VOTERS_LIMIT, `${maxVoters} voters`);
   const members = new Set([...current.voters, ...current.learners]);
-  const addLearners = candidates.filter(({ id, superseded }) => !members.has(id) && !superseded);
+  const standby = selectStandby(current, candidates, maxMembers, replaceAfterMs);
+  const addLearners = standby.filter(({ id }) => !members.has(id));
   if (addLearners.length > 0) {
     return change({ addLearners: addLearners.slice(0, STEPS_LIMIT).map(idOf) });
   }
@@ -90,7 +94,8 @@ export function selectVoters(
   const known = new Map(candidates.map((candidate) => [candidate.id, candidate]));
   const isOver = (id: ReplicaId): boolean => known.get(id)?.superseded ?? true;
   const outside = [...members].filter((id) => !chosen.includes(id));
-  const remove = outside.filter(isOver).slice(0, STEPS_LIMIT);
+  const staying = new Set([...voters, ...standby.map(idOf)]);
+  const remove = outside.filter((id) => isOver(id) || !staying.has(id)).slice(0, STEPS_LIMIT);
   const promote = chosen.filter((id) => !voters.includes(id));
   const demote = outside.filter((id) => voters.includes(id) && !isOver(id));
   if (promote.length + demote.length + remove.length === 0) return undefined;
@@ -137,6 +142,7 @@ function poolOf(
   { replaceAfterMs }: VoterLimits,
 ): Pool {
   const staying = candidates.filter(({ id }) => voters.includes(id));
+  const learning = new Set(learners);
   return {
     leader: staying.find(({ id }) => id === leader),
     staying,
@@ -145,8 +151,7 @@ function poolOf(
         !superseded && (id === leader || deadForMs <= replaceAfterMs),
     ),
     ready: candidates.filter(
-      ({ id, alive, caughtUp, superseded }) =>
-        learners.includes(id) && alive && caughtUp && !superseded,
+      ({ id, alive, caughtUp, superseded }) => learning.has(id) && alive && caughtUp && !superseded,
     ),
   };
 }

@@ -1,6 +1,7 @@
 // Membership management at the leader: records replicas that join, removes those that leave, and proposes the next
 // configuration change.
 
+import { hasLevelFeature } from '../store/format-levels.ts';
 import type { Transaction } from '../store/store.ts';
 import type { ConfStep } from '../raft/conf-change/change.ts';
 import type { RaftStatus } from '../raft/status.ts';
@@ -21,7 +22,7 @@ import type { ReplicaRecord } from './replica-records.ts';
 import type { Replica, ReplicaContext } from './replica.ts';
 import { peerOf } from './routes.ts';
 import { VOTER_CHECK_INTERVAL_MS } from './timing.ts';
-import { selectVoters } from './voter-selection.ts';
+import { selectVoters, voterLimits } from './voter-selection.ts';
 import type { VoterChange } from './voter-selection.ts';
 import type { Candidate } from './voter-spread.ts';
 
@@ -101,7 +102,9 @@ export function considerVoters(replica: Replica, ctx: ReplicaContext): void {
   recordIncarnations(replica);
   const candidates = candidatesFrom(replica, status, nowMs);
   if (yieldLeadership(replica, ctx, status)) return;
-  const change = selectVoters(conf, replica.self.replica, candidates);
+  const hasObservers = hasLevelFeature(replica.machine.view, 'observers');
+  const limits = { ...voterLimits, ...(hasObservers && { maxMembers: replica.membersLimit }) };
+  const change = selectVoters(conf, replica.self.replica, candidates, limits);
   if (change === undefined) return;
   const outcome = replica.raft.proposeConfChange({ transition: 'auto', steps: stepsOf(change) });
   if (outcome.accepted) {
@@ -167,7 +170,7 @@ function candidateOf(
   { replica: id, ...record }: ReplicaRecord,
 ) {
   const isSelf = id === replica.self.replica;
-  const match = replica.raft.followers().get(id)?.match ?? 0;
+  const match = replica.raft.follower(id)?.match ?? 0;
   const hasSpace = !replica.diskSpace.short.has(id);
   return {
     id,
@@ -187,7 +190,7 @@ const leaderCandidate = (
   record: ReplicaRecord,
 ): LeaderCandidate => ({
   ...candidateOf(replica, status, record),
-  match: replica.raft.followers().get(record.replica)?.match ?? status.lastIndex,
+  match: replica.raft.follower(record.replica)?.match ?? status.lastIndex,
 });
 
 /** The voters that could replace this leader, excluding voters that are leaving. */

@@ -67,6 +67,7 @@ export const LEVELS = [
       'global-dns': 'Zones publish public endpoints, and serve delegated domains as name servers.',
       'jobs-anywhere': 'The home zone may assign Jobs to other zones.',
       'virtual-ips': 'A headless Service may have a virtual IP for all ports.',
+      observers: 'Beyond nine replicas, the others get committed entries from a follower.',
       users: 'The zone has invited users and OIDC providers, and revokes tokens and certificates.',
     },
   },

@@ -10,17 +10,22 @@ export interface ZoneRunOptions {
   /** How many consecutive seeds to run, if the seed is a number. */
   readonly count: number;
   readonly faults: readonly string[] | undefined;
+  readonly hasObservers: boolean;
   readonly isVerbose: boolean;
 }
 
 /** Whether nothing was wrong. */
 export async function runZoneSeeds(options: ZoneRunOptions): Promise<boolean> {
-  const { seed, count, isVerbose } = options;
+  const { seed, count, hasObservers, isVerbose } = options;
   const faults = options.faults && zoneFaults.filter((kind) => options.faults?.includes(kind));
   let wrong = 0;
   let operations = 0;
   for (let at = 0; at < count; at++) {
-    const report = await runZone({ seed: count === 1 ? seed : Number(seed) + at, faults });
+    const report = await runZone({
+      seed: count === 1 ? seed : Number(seed) + at,
+      faults,
+      hasObservers,
+    });
     const { acknowledged, unknown, refused } = report.clients;
     operations += acknowledged + unknown + refused;
     if (report.wrongs.length > 0) {

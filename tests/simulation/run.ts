@@ -15,6 +15,7 @@ const { values } = parseArgs({
   options: {
     seed: { type: 'string' },
     zone: { type: 'boolean', default: false },
+    observers: { type: 'boolean', default: false },
     mesh: { type: 'boolean', default: false },
     charter: { type: 'boolean', default: false },
     seeds: { type: 'string', default: '1' },
@@ -42,7 +43,7 @@ if (values.charter) {
    or: npm run simulate -- --mesh --seed N [--peers N] [--wan] [--scenario NAME,NAME] [--verbose]
    or: npm run simulate -- --zones 3 --seed N [--count N] [--peers N] [--minutes M] [--verbose]
    or: npm run simulate -- --charter [--seed N] [--seeds N] [--without RULE]
-   or: npm run simulate -- --zone --seed N [--count N] [--verbose]
+   or: npm run simulate -- --zone --seed N [--count N] [--observers] [--verbose]
        [--faults ${zoneFaults.join(',')}]`);
   process.exitCode = 2;
 } else if (values.mesh) {
@@ -60,8 +61,14 @@ if (values.charter) {
   });
   process.exitCode = isRight ? 0 : 1;
 } else if (values.zone) {
-  const { seed, count, verbose: isVerbose } = values;
-  const isRight = await runZoneSeeds({ seed, count: Number(count), faults: named, isVerbose });
+  const { seed, count, observers: hasObservers, verbose: isVerbose } = values;
+  const isRight = await runZoneSeeds({
+    seed,
+    count: Number(count),
+    faults: named,
+    hasObservers,
+    isVerbose,
+  });
   process.exitCode = isRight ? 0 : 1;
 } else {
   const count = Number(values.count);

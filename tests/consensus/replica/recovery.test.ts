@@ -198,7 +198,7 @@ describe('a zone whose quorum is permanently lost', () => {
     const { epoch } = await recover(zone, 'd');
     await startAll(zone, ['a', 'b', 'd', 'e']);
     await until(zone, () =>
-      [...zone.members.keys()].every((name) => epochAt(zone, name) === epoch),
+      ['a', 'b', 'd', 'e'].every((name) => zone.members.has(name) && epochAt(zone, name) === epoch),
     );
     assert.equal(keysUnder(zone, 'b', '/before/'), 3);
     assert.deepEqual(zone.fenced.map(({ name }) => name).sort(), ['a', 'b', 'e']);

@@ -4,7 +4,7 @@
 import type { Proposal, StoreView } from '../../../consensus/index.ts';
 import { snapshotsProtocol } from '../../../consensus/replica/replica-protocol.ts';
 import { openZoneLog } from '../../../consensus/replica/open-zone-log.ts';
-import type { ZoneLog } from '../../../consensus/replica/open-zone-log.ts';
+import type { ZoneLog, ZoneLogOptions } from '../../../consensus/replica/open-zone-log.ts';
 import { isFenced } from '../../../consensus/replica/fence.ts';
 import { ENVELOPE_LIMIT_BYTES } from '../../../mesh/messages/envelope.ts';
 import {
@@ -36,7 +36,7 @@ export interface SimulatedZone {
   readonly start: (
     name: string,
     isFounder?: boolean,
-    traits?: { readonly domain?: string; readonly isWitness?: boolean },
+    traits?: Partial<Pick<ZoneLogOptions, 'domain' | 'foundingLevel' | 'isWitness'>>,
   ) => Promise<Member>;
   /** Names of peers that a person has cordoned, say. */
   readonly withdrawn: Set<string>;

@@ -58,7 +58,10 @@ export function isTogether(zone: Zone): boolean {
   if (leader === undefined || zone.members.size !== zone.machines.size) return false;
   const { voters, learners } = leader;
   const isListed = (name: string): boolean => voters.includes(name) || learners.includes(name);
-  if (voters.length % 2 === 0 || voters.length < Math.min(5, oddFloor(zone.members.size))) {
+  if (
+    voters.length % 2 === 0 ||
+    voters.length < oddFloor(Math.min(5, zone.members.size, zone.membersLimit))
+  ) {
     return false;
   }
   return [...zone.members.values()].every(({ name, zone: opened, machine }) => {

@@ -1,6 +1,7 @@
 // The parameters that a seed gives a run: the zone's size, its retention limits, and the possible faults.
 
 import type { RaftConfig } from '../../../consensus/raft/config.ts';
+import { MEMBERS_LIMIT } from '../../../consensus/replica/standby-selection.ts';
 import type { Retention } from '../../../consensus/store/compaction.ts';
 import type { SeededRandom } from '../../../runtime/index.ts';
 import { pick } from '../../../runtime/index.ts';
@@ -32,6 +33,8 @@ export type ZoneFault = (typeof zoneFaults)[number];
 export interface Plan {
   /** Peers to begin with; the first founds the zone, the others join it. */
   readonly size: number;
+  /** The most voters and learners; further peers are observers. */
+  readonly membersLimit: number;
   readonly stormMs: number;
   /** The storm waits for the zone to have so many voters. */
   readonly votersBefore: number;
@@ -62,16 +65,24 @@ const sizes = [1, 2, 3, 3, 3, 4, 5, 5, 5, 7] as const;
 const faultShare = 0.45;
 const recoveredShare = 0.15;
 
-export function planOf(random: SeededRandom, only?: readonly ZoneFault[]): Plan {
-  const size = pick(random, sizes)!;
+/** With `hasObservers`, a zone of six or seven peers has room for only three voters and one learner. */
+export function planOf(
+  random: SeededRandom,
+  only?: readonly ZoneFault[],
+  hasObservers = false,
+): Plan {
+  const size = pick(random, hasObservers ? [6, 7] : sizes)!;
+  const membersLimit = hasObservers ? 4 : MEMBERS_LIMIT;
+  const voters = oddFloor(Math.min(size, 5, membersLimit));
   const drawn = zoneFaults.filter(() => random.float() < faultShare);
   const faults = (only ?? drawn).filter((fault) => isFair(fault, size, only ?? drawn));
-  const liars = faults.includes('lying-disk') ? (size >= 5 ? ['b', 'c'] : ['b']) : [];
+  const liars = faults.includes('lying-disk') ? (voters >= 5 ? ['b', 'c'] : ['b']) : [];
   const fastest = 60 + random.integer(300);
   return {
     size,
+    membersLimit,
     stormMs: 4_000 + random.integer(4_000),
-    votersBefore: random.float() < 0.7 ? oddFloor(Math.min(size, 5)) : 1,
+    votersBefore: random.float() < 0.7 ? voters : 1,
     faults,
     pauseMs: [fastest, fastest * (2 + random.integer(3))],
     leaderShare: random.float() * 0.8,

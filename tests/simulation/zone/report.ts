@@ -7,8 +7,9 @@ import type { ZoneReport } from './scenario.ts';
 const shownLines = 40;
 
 /** The one line that runs this again. */
-export const zoneCommandOf = ({ seed, onlyFaults }: ZoneReport): string =>
+export const zoneCommandOf = ({ seed, onlyFaults, plan }: ZoneReport): string =>
   `npm run simulate -- --zone --seed ${seed}` +
+  (plan.membersLimit < plan.size ? ' --observers' : '') +
   (onlyFaults === undefined ? '' : ` --faults ${onlyFaults.join(',')}`);
 
 export function formatZoneReport(report: ZoneReport): string {

@@ -46,6 +46,7 @@ export interface Flaw {
 export interface ZoneScenarioOptions {
   readonly seed: number | string;
   readonly faults?: readonly ZoneFault[] | undefined;
+  readonly hasObservers?: boolean | undefined;
   readonly flaw?: Flaw;
 }
 
@@ -81,7 +82,7 @@ interface Epoch {
 export async function runZone(options: ZoneScenarioOptions): Promise<ZoneReport> {
   const { seed, flaw = {} } = options;
   const simulation = createSimulation(seed);
-  const plan = planOf(simulation.random.fork('plan'), options.faults);
+  const plan = planOf(simulation.random.fork('plan'), options.faults, options.hasObservers);
   const judge = createJudge<Check>(simulation.nowMs);
   const machines = new Map<string, StateMachine>();
   const isWrong = (): boolean => judge.wrongs().length > 0;

@@ -15,8 +15,8 @@ const usualSeed = 5_161_400;
 const searchedSeeds = 1_000;
 // Real time depends on the machine, so the run is bounded by virtual time.
 
-async function weather(seed: number): Promise<ZoneReport> {
-  const report = await runZone({ seed });
+async function weather(seed: number, hasObservers = false): Promise<ZoneReport> {
+  const report = await runZone({ seed, hasObservers });
   equal(report.wrongs.length, 0, formatZoneFailure(report));
   return report;
 }
@@ -34,6 +34,10 @@ describe('a simulated zone', function () {
     // A simulation in which nothing happens proves nothing.
     ok(acknowledged > 30 * storms, `only ${acknowledged} operations were acknowledged`);
     this.test!.title += ` (${acknowledged} operations acknowledged, ${terms} terms)`;
+  });
+
+  it(`keeps them with observers through ${storms / 2} storms, seeds ${base} and on`, async () => {
+    for (let seed = base; seed < base + storms / 2; seed++) await weather(seed, true);
   });
 
   for (const { seed, found } of failedZoneSeeds) {

@@ -62,6 +62,7 @@ export interface ZoneOptions {
 export interface Zone {
   readonly simulation: Simulation;
   readonly network: ZoneNetwork;
+  readonly membersLimit: number;
   /** Those whose process runs, frozen or not. */
   readonly members: ReadonlyMap<string, Member>;
   /** Those that belong to the zone, up or down. */
@@ -217,6 +218,7 @@ export function createZoneOf(options: ZoneOptions): Zone {
         segmentBytes: plan.segmentBytes,
         snapshotFloorBytes: plan.snapshotFloorBytes,
         retention: plan.retention,
+        membersLimit: plan.membersLimit,
         domain: `domain-${name}`,
         isFounder: machine.isFounder,
         health: health(name),
@@ -253,6 +255,7 @@ export function createZoneOf(options: ZoneOptions): Zone {
   return {
     simulation,
     network,
+    membersLimit: plan.membersLimit,
     members,
     machines,
     start,
