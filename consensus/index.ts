@@ -11,12 +11,29 @@ export { surveyLog } from './recover/survey-log.ts';
 export type { Member, Survey } from './recover/survey-log.ts';
 export { epochKey, epochOf, formatEpoch, foundingEpoch } from './replica/epoch.ts';
 export { isFenced } from './replica/fence.ts';
+export { sharesOf } from './replica/memory.ts';
 export type { ZoneMemory } from './replica/memory.ts';
 export { openZoneLog } from './replica/open-zone-log.ts';
 export type { ZoneLog } from './replica/open-zone-log.ts';
 export type { Proposal, ProposalGuard } from './replica/replica.ts';
 export { replicaProtocol, snapshotsProtocol } from './replica/replica-protocol.ts';
 export { forgetReplicasOf } from './replica/replica-records.ts';
+export type { RemoteMessage } from './replica/protocol.ts';
+export { fullPeersKey, fullPeersSetting, wantedFullPeers } from './replica/role-selection.ts';
+export type { PeerTraits } from './replica/role-selection.ts';
+export { createStatusCell } from './replica/status-cell.ts';
+export { isMarkedLight, markLight, unmarkLight } from './slice/light-marker.ts';
+export { openSliceFile } from './slice/slice-file.ts';
+export {
+  charactersOf,
+  PART_CHARACTERS,
+  slicePart,
+  slicePosition,
+  sliceRowOf,
+} from './slice/slice-update.ts';
+export type { SliceEntry, SlicePart, SlicePosition, SliceRow } from './slice/slice-update.ts';
+export { createSlice } from './slice/slice.ts';
+export type { Slice } from './slice/slice.ts';
 export {
   FIRST_LEVEL,
   levelKey,
@@ -29,7 +46,7 @@ export {
 } from './store/format-levels.ts';
 export type { LevelFeature } from './store/format-levels.ts';
 export { readValues } from './store/state-values.ts';
-export { prefixEnd } from './store/store.ts';
+export { endOfKeys, prefixEnd } from './store/store.ts';
 export type {
   Compare,
   KeyValue,

@@ -84,6 +84,7 @@ export type {
 } from './federation/federation.ts';
 export { isPodLink } from './links/own-addresses.ts';
 export { ENDPOINTS_LIMIT, PUBLIC_ADDRESSES_LIMIT } from './federation/status-values.ts';
+export { FEDERATION_SERVICES } from './federation/federation.ts';
 export { ownZoneReport } from './federation/own-status.ts';
 export type { OwnState } from './federation/own-status.ts';
 export { standaloneLinks } from './federation/standalone.ts';

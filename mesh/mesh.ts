@@ -57,6 +57,10 @@ export interface NodeFacts {
   readonly keepsSeries?: boolean;
   /** Whether the peer is a witness: it votes and stores its zone's Raft log, but runs no pods. */
   readonly isWitness?: boolean;
+  /** Whether the peer holds only its slice of the state. Absent in releases that have no light peers. */
+  readonly isLight?: boolean;
+  /** The largest state for which the peer has memory. */
+  readonly maxStateBytes?: number;
   /**
    * Published by a peer that is stopping and will be back within this many milliseconds. The peer's next run removes
    * the fact.

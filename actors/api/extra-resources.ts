@@ -70,6 +70,8 @@ export interface ExtraResource {
   readonly spec?: z.ZodType;
   readonly shortNames?: readonly string[];
   readonly verbs: readonly ExtraVerb[];
+  /** It is about the peer that receives the request, so a light peer does not forward it. */
+  readonly isOfPeer?: true;
   /** Left out of discovery, because it has no objects. Default: false. */
   readonly isUnlisted?: boolean;
   /** The columns of tables; without them clients show only basic ones. */

@@ -53,6 +53,8 @@ export interface ApiOptions {
   /** Whether this peer has the keys to decrypt Secrets. Default: yes. */
   readonly canOpenSecrets?: () => boolean;
   readonly accountTokens: AccountTokens;
+  /** Set on a light peer, which lacks most ServiceAccounts and pods. */
+  readonly reviewAccountToken?: TokenReview;
   /**
    * Whether the Raft leader may still run Skein's first release, which refuses status writes that change other fields,
    * and resizes of running pods. Default: no.

@@ -287,3 +287,7 @@ export function fromSkeinError(error: SkeinError, resource: Named, name: string)
       return unreachable(error.code);
   }
 }
+
+/** The Status for an error that concerns no particular object. */
+export const statusOfError = (error: SkeinError): Status =>
+  fromSkeinError(error, { group: '', plural: '', kind: '' }, '').status;

@@ -8,6 +8,7 @@ import type { ApiHandler } from '../api/api-server.ts';
 import type { ExtraResources } from '../api/extra-resources.ts';
 import type { ApiOptions } from '../api/options.ts';
 import type { RunningPeer } from './feature.ts';
+import { reviewAtFullPeer, withFullPeer } from './light-peers/api-forwarding.ts';
 import { userAuthentication } from './users/feature.ts';
 
 export function createPeerApi(
@@ -17,7 +18,7 @@ export function createPeerApi(
 ): ApiHandler {
   const { options, ports, parts, streams, measuring } = peer;
   const { clock, random, log } = ports;
-  const { store, objects, federation, secretKeys } = parts;
+  const { store, objects, federation, secretKeys, mesh, fullPeer } = parts;
   const { requests, print: metrics } = measuring.exposition;
   const api: ApiOptions = {
     store,
@@ -30,6 +31,7 @@ export function createPeerApi(
     ...userAuthentication(peer),
     canOpenSecrets: () => secretKeys?.isReady() ?? true,
     accountTokens: ports.api.accountTokens,
+    ...(fullPeer !== undefined && { reviewAccountToken: reviewAtFullPeer(fullPeer) }),
     mayLeaderBeOlder: () => !hasLevelFeature(store.view, 'status-metadata'),
     extras: [...ports.api.extras(parts), ...resources],
     memoryBytes: ports.zoneLog.memory?.bytes,
@@ -47,6 +49,7 @@ export function createPeerApi(
     onAnswered: requests.record,
   };
   const own = withRelayedUsers(createApiHandler(api), api);
+  if (fullPeer !== undefined) return withFullPeer(own, api, { node: options.name, mesh, fullPeer });
   const { zoneHttp } = ports.api;
   return zoneHttp === undefined ? own : withAllZones(own, api, federation, zoneHttp);
 }

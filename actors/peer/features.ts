@@ -9,6 +9,7 @@ import { globalDnsFeature } from './global-dns/feature.ts';
 import { healthFeature } from './health/feature.ts';
 import { imagesFeature } from './images/feature.ts';
 import { ingressFeature } from './ingress/feature.ts';
+import { lightPeersFeature } from './light-peers/feature.ts';
 import { logsFeature } from './logs/feature.ts';
 import { metricsFeature } from './metrics/feature.ts';
 import { pkiFeature } from './pki/feature.ts';
@@ -37,5 +38,6 @@ export const FEATURES: readonly Feature[] = [
   aggregationFeature,
   backupFeature,
   upgradeFeature,
+  lightPeersFeature,
   healthFeature,
 ];

@@ -56,7 +56,7 @@ export const evictThrough =
 
 /**
  * Errors: forbidden (the last peer, or the last one that is no witness), timeout (pods did not end), unavailable (no
- * other full peer is alive to take over). Completed steps are not undone, and the next call continues from there.
+ * other full peer that runs pods is alive to take over). Completed steps are not undone, and the next call continues from there.
  */
 export async function leaveZone(
   name: string,

@@ -1,4 +1,4 @@
-// Connects a peer to its zone: joins the mesh, and opens its replica of the Raft log and the objects in it.
+// Connects a peer to its zone: joins the mesh, and opens its replica of the Raft log, or its slice, and the objects in it.
 
 import {
   NEWEST_LEVEL,
@@ -28,6 +28,11 @@ import { admitWrites } from './admitted-writes.ts';
 import { withFirstReleaseGuard } from './containers/first-release-streams.ts';
 import type { OpenedPeer } from './feature.ts';
 import { openFederation } from './federation/feature.ts';
+import { openLightLog } from './light-peers/light-log.ts';
+import type { LightLog } from './light-peers/light-log.ts';
+import { awaitPromotion, peerTraits, readRole } from './light-peers/peer-role.ts';
+import type { PeerRole } from './light-peers/peer-role.ts';
+import { asAuthored } from './light-peers/signed-writes.ts';
 import { othersInZone, peerHealth } from './peer-health.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { OpenedParts } from './peer-parts.ts';
@@ -45,6 +50,8 @@ export interface OpenedZone
   extends Pick<OpenedPeer, 'convert' | 'parts'>, Pick<ApiOptions, 'admission' | 'authorization'> {
   readonly extensions: ExtensionMemory;
   readonly webhooks: ReturnType<typeof createWebhookMeter>;
+  /** Call it after the peer's last write. A peer that is to become a light peer gives up its replica. */
+  readonly leaveLog: () => Promise<void>;
   /** Call it after the actors have stopped. */
   readonly close: () => Promise<void>;
 }
@@ -61,10 +68,15 @@ export async function openZone(
   const peer = ports.mesh.transport.self;
   const system = createActorSystem({ peer, clock, random, log, dispatcher, processing, onFailure });
   opened.push(() => system.stop());
-  const mesh = await joinMesh(options, ports, system);
+  const role = await readRole(ports);
+  const mesh = await joinMesh(options, ports, system, role);
   opened.push(() => mesh.stop());
-  const zoneLog = await openRaftLog(options, ports, { system, mesh }, known);
-  opened.push(() => zoneLog.close());
+  const light = role.isLight ? await openSlice(options, ports, { system, mesh }, role) : undefined;
+  const zoneLog = light ?? (await openRaftLog(options, ports, { system, mesh }, known, role));
+  const fullPeer = light?.fullPeer;
+  const leaveLog = (): Promise<void> => role.leaveLog(zoneLog);
+  opened.unshift(leaveLog);
+  opened.push(() => zoneLog.close(), role.store);
   const secretKeys = ports.zoneLog.keepSecretKeys?.(zoneLog.store);
   const store =
     secretKeys === undefined ? zoneLog.store : createSealingStore(zoneLog.store, secretKeys);
@@ -80,22 +92,39 @@ export async function openZone(
   const writing = { plain, store, authorization, ask, node: options.name };
   const { objects, admission, convert } = admitWrites({ ...writing, ...extensions, onCall }, ports);
   known.objects = objects;
-  const { federation, charter } = openFederation(options, ports, { mesh, store, objects });
+  const { federation, charter } = openFederation(options, ports, {
+    mesh,
+    store,
+    objects,
+    fullPeer,
+  });
   opened.push(() => Promise.resolve(federation.stop()));
-  const parts = { system, mesh, federation, charter, zoneLog, store, objects, secretKeys };
+  const parts = {
+    system,
+    mesh,
+    federation,
+    charter,
+    zoneLog,
+    fullPeer,
+    store,
+    objects,
+    secretKeys,
+  };
   const close = async (): Promise<void> => {
     federation.stop();
     await mesh.stop();
     secretKeys?.stop();
     await zoneLog.close();
+    await role.store();
   };
-  return { parts, admission, authorization, convert, extensions, webhooks, close };
+  return { parts, admission, authorization, convert, extensions, webhooks, leaveLog, close };
 }
 
 async function joinMesh(
   options: PeerOptions,
   ports: PeerPorts,
   system: ActorSystem,
+  role: PeerRole,
 ): Promise<Mesh> {
   const { clock, log } = ports;
   const { transport, timing } = ports.mesh;
@@ -116,6 +145,7 @@ async function joinMesh(
       api: options.api,
       version: options.version,
       protocol: protocolAt(NEWEST_LEVEL),
+      ...role.facts,
       ...(options.isWitness === true ? { isWitness: true } : { isStarting: true }),
     },
     protocols: [replicaProtocol, snapshotsProtocol, logReplicationProtocol],
@@ -125,11 +155,30 @@ async function joinMesh(
   return withFirstReleaseGuard(anyStreams);
 }
 
+async function openSlice(
+  options: PeerOptions,
+  { zoneLog, mesh: { signer }, clock, log }: PeerPorts,
+  { system, mesh }: Pick<OpenedParts, 'mesh' | 'system'>,
+  role: PeerRole,
+): Promise<LightLog> {
+  const own = { node: options.name, signer, onNewEpoch: role.dropSlice };
+  const light = await openLightLog({
+    ...zoneLog,
+    ...own,
+    mesh,
+    clock,
+    log: log.child({ part: 'slice' }),
+  });
+  awaitPromotion(system, light.store, role);
+  return light;
+}
+
 function openRaftLog(
   options: PeerOptions,
   ports: PeerPorts,
   { system, mesh }: Pick<OpenedParts, 'mesh' | 'system'>,
   known: LateParts,
+  role: PeerRole,
 ): Promise<ZoneLog> {
   const { clock, random } = ports;
   return openZoneLog({
@@ -143,10 +192,13 @@ function openRaftLog(
     isWitness: options.isWitness === true,
     health: peerHealth(mesh, clock),
     isWithdrawn: (peer) => isCordoned(known.objects, mesh.member(peer)?.facts.name),
-    judge: (proposal) =>
-      known.writeGuard === undefined
-        ? stillOpening()
-        : known.writeGuard(openedProposal(proposal, known.secretKeys)),
+    judge: (proposed) => {
+      if (known.writeGuard === undefined) return stillOpening();
+      const proposal = asAuthored(ports.mesh.signer, proposed);
+      if (proposal instanceof SkeinError) return proposal;
+      return known.writeGuard(openedProposal(proposal, known.secretKeys));
+    },
+    roles: { peers: () => peerTraits(mesh, options.zone), onReleased: role.change },
     joinThrough: () => othersInZone(mesh, options.zone),
   });
 }

@@ -30,11 +30,12 @@ export function peerHealth(mesh: Pick<Mesh, 'member' | 'onMember'>, clock: Clock
   };
 }
 
-/** The other peers of the zone, which this peer's Raft replica can ask to add it as a member. */
+/** The other full peers of the zone, which this peer's Raft replica can ask to add it as a member. */
 export const othersInZone = (mesh: Mesh, zone: string): string[] =>
   mesh
     .members()
     .filter(
-      ({ peer, status, facts }) => peer !== mesh.self && status === 'alive' && facts.zone === zone,
+      ({ peer, status, facts }) =>
+        peer !== mesh.self && status === 'alive' && facts.zone === zone && facts.isLight !== true,
     )
     .map(({ peer }) => peer);

@@ -24,6 +24,7 @@ import type { GeoVolumes } from '../node/storage/geo/geo-attacher.ts';
 import type { CharterClient } from '../objects/federation/charter.ts';
 import type { Objects } from '../objects/objects.ts';
 import type { SecretKeyring } from '../zone/pki/secret-key-distribution.ts';
+import type { FullPeerAccess } from './light-peers/light-log.ts';
 import type { NodeProbe } from './health/probe/probe-run.ts';
 
 /** The parts that exist as soon as the log is open. */
@@ -35,6 +36,8 @@ export interface OpenedParts {
   /** Changes the charter. */
   readonly charter: CharterClient;
   readonly zoneLog: ZoneLog;
+  /** Set on a light peer, whose store holds only its slice of the state. */
+  readonly fullPeer: FullPeerAccess | undefined;
   readonly store: Store;
   readonly objects: Objects;
   /** Undefined if Secrets are not encrypted at rest. */
@@ -47,7 +50,7 @@ export interface PeerParts extends OpenedParts {
   readonly work: NodeParts | undefined;
 }
 
-/** The parts that only a full peer has, not a witness: its Node, and what its pods need. */
+/** The parts that a witness lacks: its Node, and what its pods need. */
 export interface NodeParts extends NodeRegistration {
   readonly addresses: NodeAddresses;
   readonly driver: ContainerDriver;

@@ -78,6 +78,8 @@ export interface PeerPorts {
   readonly api: ApiPorts;
   /** Called for every actor that failed permanently. The peer must end then. */
   readonly onFailure: (path: string, error: Error) => void;
+  /** Asks for the peer to be stopped and started again, while its pods keep running. */
+  readonly restart: (why: string) => void;
 }
 
 /** How this peer reaches others and proves its identity. */

@@ -139,7 +139,8 @@ async function compose(
   const features: readonly StartedFeature[] = FEATURES.flatMap(
     (feature) => feature.start?.(running) ?? [],
   );
-  if (options.safeMode === undefined) spawnDuties(parts, ownDuties(duties, options));
+  const mayHoldDuties = options.safeMode === undefined && parts.fullPeer === undefined;
+  if (mayHoldDuties) spawnDuties(parts, ownDuties(duties, options));
   const resources = features.flatMap((feature) => feature.resources ?? []);
   const gateway: ApiHandler = createPeerApi(
     running,
@@ -149,7 +150,7 @@ async function compose(
   for (const feature of features) feature.onApi?.(gateway);
   const stop: Peer['stop'] = async ({ endPods } = { endPods: false }) => {
     closing.abort();
-    await stopPeer(running, openedNode, features, endPods);
+    await stopPeer(running, openedNode, features, endPods, zone.leaveLog);
     await zone.close();
   };
   return { ...parts, gateway, streams, resources, registered, stop };
@@ -177,12 +178,14 @@ async function stopPeer(
   { access, fencing, streams }: OpenedNode,
   features: readonly StartedFeature[],
   endPods: boolean,
+  leaveLog: () => Promise<void>,
 ): Promise<void> {
   const { system, zoneLog } = parts;
   for (const feature of features.toReversed()) feature.prepareStop?.();
   if (endPods) fencing?.zoneFence.stop();
   else await fencing?.depart();
   await handOver(zoneLog, ports.clock);
+  await leaveLog();
   await system.stop();
   if (endPods && access !== undefined) await haltAllPods(access.driver);
   for (const feature of features.toReversed()) await feature.stop?.({ endPods });

@@ -51,8 +51,9 @@ const onInterrupt = (signal: AbortSignal): Promise<'interrupted'> =>
 const isFenced = (error: unknown): boolean =>
   error instanceof SkeinError && error.details['reason'] === 'fenced';
 
-const isSafeModeOver = (error: unknown): boolean =>
-  error instanceof SkeinError && error.details['reason'] === 'safe-mode';
+/** Whether safe mode is over, or the peer changes between full peer and light peer. */
+const isPlannedRestart = (error: unknown): boolean =>
+  error instanceof SkeinError && ['safe-mode', 'restart'].includes(String(error.details['reason']));
 
 async function host(invocation: Invocation, address: string | undefined): Promise<number> {
   const { terminal } = invocation;
@@ -80,13 +81,14 @@ async function hostUntilEnd(invocation: Invocation, options: HostOptions): Promi
     try {
       return await hostOnce(invocation, options);
     } catch (error) {
-      if (!isSafeModeOver(error) && (!isFenced(error) || restarts++ >= RESTARTS_LIMIT)) throw error;
+      if (!isPlannedRestart(error) && (!isFenced(error) || restarts++ >= RESTARTS_LIMIT))
+        throw error;
       options.log.warn('this peer starts again', { why: (error as Error).message });
     }
   }
 }
 
-/** Runs the peer until it is stopped or fails. Throws if it is fenced or its safe mode is over. */
+/** Runs the peer until it is stopped or fails. Throws if it is to start again. */
 async function hostOnce({ args, terminal }: Invocation, options: HostOptions): Promise<number> {
   if (terminal.interrupted.aborted) return EXIT.done;
   const interrupted = onInterrupt(terminal.interrupted);
@@ -105,7 +107,7 @@ async function hostOnce({ args, terminal }: Invocation, options: HostOptions): P
   }
   await hosted.stop();
   if (end === undefined) return EXIT.done;
-  if (isFenced(end) || isSafeModeOver(end)) throw end;
+  if (isFenced(end) || isPlannedRestart(end)) throw end;
   throw refused(`This peer stopped with an error: ${end.message}`);
 }
 

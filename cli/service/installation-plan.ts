@@ -53,7 +53,7 @@ export function planData({ options, args, previous, stored }: InstallationReques
     args.isSet('witness') !== true
   ) {
     throw refused(
-      `A witness cannot become a full peer. Run \`skein leave --peer ${membership.name}\`, then join again with --unset witness.`,
+      `A witness cannot become a peer that runs pods. Run \`skein leave --peer ${membership.name}\`, then join again with --unset witness.`,
     );
   }
   const changed = Object.keys(rangeFlags).find(

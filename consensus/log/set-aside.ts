@@ -77,6 +77,23 @@ export async function wasSetAside(disk: Disk, directory: string): Promise<boolea
   return (await disk.list(directory)).includes(noteName);
 }
 
+/** Deletes a log that the zone no longer needs, except for the files in `kept`. The caller must hold the lock. */
+export async function discardLog(
+  disk: Disk,
+  directory: string,
+  why: string,
+  kept: readonly string[],
+): Promise<void> {
+  if (!(await wasSetAside(disk, directory))) {
+    await writeSmallFile(disk, directory, noteName, { why, directories: [] } satisfies Note);
+  }
+  for (const name of await disk.list(directory)) {
+    const isKept = name === noteName || name.startsWith('lock.') || kept.includes(name);
+    if (!isKept) await disk.remove(`${directory}/${name}`);
+  }
+  await disk.syncDirectory(directory);
+}
+
 async function moveFiles(disk: Disk, directory: string, target: string): Promise<void> {
   await disk.makeDirectory(target);
   const names = (await disk.list(directory)).filter(

@@ -8,6 +8,7 @@ import { finishSuccession } from '../log/log-replacement.ts';
 import { decodeConfChange } from '../raft/conf-change/change.ts';
 import { nextConf } from '../raft/conf-change/changer.ts';
 import type { ConfState } from '../raft/types.ts';
+import { LIGHT_MARKER } from '../slice/light-marker.ts';
 import { createStateMachine } from '../store/state-machine.ts';
 import type { Restoration, StateMachine } from '../store/state-machine.ts';
 
@@ -30,7 +31,10 @@ export async function withLog<T>(
   directory: string,
   work: () => Promise<T>,
 ): Promise<T> {
-  await listLog(disk, directory);
+  if ((await listLog(disk, directory)).includes(LIGHT_MARKER)) {
+    const sentence = `this is a light peer, which holds only its own part of the zone's state: use a full peer, such as a voter`;
+    throw new SkeinError('not-found', sentence, { directory });
+  }
   const release = await disk.lock(directory);
   try {
     return await work();

@@ -14,7 +14,7 @@ export function askToJoin(replica: Replica, nowMs: number): void {
   if (nowMs - replica.askedAtMs < MEMBERSHIP_RETRY_MS) return;
   const { conf, leader } = replica.raft.status();
   if (conf.voters.length > 0) return seekLeader(replica, nowMs);
-  if (leader !== 0) return;
+  if (leader !== 0 || replica.roleWatch.isReleased) return;
   const { directedTo } = replica;
   replica.directedTo = undefined;
   for (const peer of directedTo === undefined
@@ -26,8 +26,10 @@ export function askToJoin(replica: Replica, nowMs: number): void {
   }
 }
 
-const sendJoin = ({ replicaAt, self, traits }: Replica, peer: string): void =>
-  replicaAt(peer).tell({ type: 'join', from: self, ...traits });
+function sendJoin({ replicaAt, self, traits, shares }: Replica, peer: string): void {
+  const limit = Number.isFinite(shares.stateBytes) && { maxStateBytes: shares.stateBytes };
+  replicaAt(peer).tell({ type: 'join', from: self, ...traits, ...limit });
+}
 
 export function directionsReceived(
   replica: Replica,

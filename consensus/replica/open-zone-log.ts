@@ -26,7 +26,7 @@ import { replicaActor } from './replica-actor.ts';
 import { replicaDependencies } from './replica-dependencies.ts';
 import { assertHeld, sharesOf } from './memory.ts';
 import type { ZoneMemory } from './memory.ts';
-import type { ProposalGuard, PeerHealth } from './replica.ts';
+import type { ProposalGuard, PeerHealth, RolePorts } from './replica.ts';
 import { defaultSnapshotFloorBytes } from './snapshot-schedule.ts';
 import { snapshotChunksActor } from './snapshot-transfers.ts';
 import { MEMBERS_LIMIT } from './standby-selection.ts';
@@ -52,6 +52,8 @@ export interface ZoneLogOptions {
   readonly memory?: ZoneMemory;
   /** The most voters and learners together; further replicas are observers. Default: nine. */
   readonly membersLimit?: number;
+  /** Without them, every peer is a full peer. */
+  readonly roles?: RolePorts;
   /** This peer's failure domain. Voters are spread over the domains. */
   readonly domain: string;
   /** This peer votes and keeps the log, but runs no pods. It is set when the peer joins, and cannot change later. */
@@ -157,6 +159,7 @@ export async function openZoneLog(
       snapshotBytes: reader.bytes(),
       snapshotFloorBytes: options.snapshotFloorBytes ?? defaultSnapshotFloorBytes,
       membersLimit: options.membersLimit ?? MEMBERS_LIMIT,
+      roles: options.roles,
       joinThrough: options.joinThrough,
       setAside: aside,
       markLog: (why) => markLog(disk, directory, why, random),

@@ -11,7 +11,7 @@ import type { Lease, Revision } from '../store/store.ts';
 export interface ReplicaTraits {
   /** The replica's failure domain. */
   readonly domain: string;
-  /** True for a witness, which votes and keeps the log but runs no pods; absent for a full peer. */
+  /** True for a witness, which votes and keeps the log but runs no pods; absent for any other peer. */
   readonly isWitness?: true;
 }
 
@@ -93,7 +93,13 @@ export type RemoteMessage =
   /** The state is near the sender's memory limit. Repeated as long as this is so. */
   | { readonly type: 'holds'; readonly from: Sender; readonly bytes: number }
   /** A new replica asks to join as a learner; repeated until it gets a message from the leader. */
-  | ({ readonly type: 'join'; readonly from: Sender } & ReplicaTraits)
+  | ({
+      readonly type: 'join';
+      readonly from: Sender;
+      readonly maxStateBytes?: number;
+    } & ReplicaTraits)
+  /** The leader asks a full peer to become a light peer, or a light peer to become a full peer. */
+  | { readonly type: 'role'; readonly from: Sender; readonly isLight: boolean }
   /** Answers `join` with the leader's peer and, for a replica that is to be an observer, with its possible sources. */
   | {
       readonly type: 'directions';

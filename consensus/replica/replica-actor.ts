@@ -23,6 +23,7 @@ import { createBriefing, proposeFor } from './proposals.ts';
 import { createQuorumRounds } from './reads.ts';
 import { handleReady, writeCommit } from './ready.ts';
 import { replicaProtocol } from './replica-protocol.ts';
+import { considerRoles, createRoleWatch, roleReceived } from './roles.ts';
 import { leadingPeer, peerOf } from './routes.ts';
 import { postStatus } from './replica-status.ts';
 import type {
@@ -80,6 +81,7 @@ export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
       diskWatch: createDiskWatch(),
       votersDueMs: 0,
       voterWatch: createVoterWatch(),
+      roleWatch: createRoleWatch(),
       compactingTo: 0,
       endingLeases: new Map(),
       askedAtMs: Number.NEGATIVE_INFINITY,
@@ -128,6 +130,7 @@ function handle(replica: Replica, message: ReplicaMessage, ctx: ReplicaContext):
     case 'room':
     case 'holds':
     case 'join':
+    case 'role':
     case 'directions':
     case 'fetch':
     case 'relay':
@@ -178,7 +181,9 @@ function fromReplica(replica: Replica, message: RemoteMessage, ctx: ReplicaConte
       return handleMemoryReport(replica, message, ctx.clock.monotonicMs());
     case 'join':
       giveDirections(replica, message.from);
-      return joinAsked(replica, message);
+      return joinAsked(replica, message, ctx.clock.monotonicMs());
+    case 'role':
+      return roleReceived(replica, message);
     case 'directions':
       return directionsReceived(replica, message);
     case 'fetch':
@@ -292,6 +297,7 @@ function tick(replica: Replica, ctx: ReplicaContext): void {
   saveSnapshotIfDue(replica, ctx);
   if (replica.wasLeader) {
     considerVoters(replica, ctx);
+    considerRoles(replica, now);
     endExpiredLeases(replica, now);
     compactRevisions(replica);
   }

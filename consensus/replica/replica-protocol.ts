@@ -66,7 +66,9 @@ export const replicaProtocol: Protocol<RemoteMessage> = {
       typeof hasRoom === 'boolean' ? undefined : 'invalid hasRoom',
     ),
     holds: fromReplica(({ bytes }) => (isCount(bytes) ? undefined : 'invalid number of bytes')),
-    join: fromReplica(({ domain, isWitness }) => {
+    role: fromReplica(({ isLight }) => (typeof isLight === 'boolean' ? undefined : 'invalid role')),
+    join: fromReplica(({ domain, isWitness, maxStateBytes = 0 }) => {
+      if (!isCount(maxStateBytes)) return 'invalid number of bytes';
       if (!isText(domain, NAME_LIMIT)) return 'invalid domain';
       return isWitness === undefined || isWitness === true ? undefined : 'invalid isWitness';
     }),

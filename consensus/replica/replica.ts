@@ -23,6 +23,7 @@ import type {
   HandedWrite,
 } from './protocol.ts';
 import type { QuorumRounds } from './reads.ts';
+import type { PeerTraits } from './role-selection.ts';
 import type { LogWrites } from './log-writes.ts';
 import type { SnapshotReceiver } from './snapshot-receiver.ts';
 import type { SnapshotSender } from './snapshot-sender.ts';
@@ -158,6 +159,25 @@ export interface Roster extends Pick<StoreStatus, 'learners' | 'voters' | 'witne
   readonly conf: ConfState;
 }
 
+/** What a zone with light peers needs from the rest of a peer. */
+export interface RolePorts {
+  /** The peers of the zone, as gossip describes them. */
+  readonly peers: () => readonly PeerTraits[];
+  /** Called once when this peer is to become a light peer. It should then leave the log and restart. */
+  readonly onReleased: () => void;
+}
+
+export interface RoleWatch {
+  /** When the leader checks the roles next. */
+  dueMs: number;
+  /** Since when the leader has expected each peer's replica. */
+  readonly expected: Map<string, number>;
+  /** Since when the leader has seen each recorded replica's peer as a light peer. */
+  orphans: ReadonlyMap<ReplicaId, number>;
+  /** Whether this peer was told to become a light peer. */
+  isReleased: boolean;
+}
+
 export interface ReplicaOptions {
   /** This replica's identity. Its epoch is that of the replica's data, or of the first replica that sent it data. */
   self: Sender;
@@ -194,6 +214,8 @@ export interface ReplicaOptions {
   readonly shares: MemoryShares;
   /** The most voters and learners together, in a zone that supports observers. */
   readonly membersLimit: number;
+  /** Without them, every peer is a full peer. */
+  readonly roles: RolePorts | undefined;
   /** The peers to which a replica sends join requests while it is not a member. */
   readonly joinThrough: () => readonly string[];
   /** The earlier log that was set aside when this log was created; it is reported once. */
@@ -271,6 +293,7 @@ export interface Replica extends ReplicaOptions {
   /** When the voters are checked next, by the monotonic clock. */
   votersDueMs: number;
   readonly voterWatch: VoterWatch;
+  readonly roleWatch: RoleWatch;
   /** The last compaction that this leader proposed. */
   compactingTo: number;
   /** Leases whose end was proposed, and when. It is proposed again only if it is not applied. */

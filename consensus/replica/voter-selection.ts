@@ -67,13 +67,13 @@ interface Pool {
 }
 
 const oddFloor = (count: number): number => Math.max(1, count % 2 === 0 ? count - 1 : count);
-const isFull = ({ isWitness }: Candidate): boolean => !isWitness;
+const runsPods = ({ isWitness }: Candidate): boolean => !isWitness;
 const idOf = ({ id }: Candidate): ReplicaId => id;
 
 /**
  * The next change; undefined when the configuration is right. The number of voters is 1, 3 or 5. It grows when enough
  * replicas are alive and caught up, shrinks only when a voter left cleanly, and never after a failure. A witness votes
- * where `witnessSeats` allows it, or in place of a dead voter, and at least one voter is always a full peer.
+ * where `witnessSeats` allows it, or in place of a dead voter, and at least one voter always runs pods.
  */
 export function selectVoters(
   current: Configuration,
@@ -165,8 +165,8 @@ function withoutLeader(
   leader: ReplicaId,
   { kept, ready }: Pool,
 ): readonly ReplicaId[] | undefined {
-  if (kept.some((candidate) => candidate.alive && isFull(candidate))) return undefined;
-  const heir = best(kept, ready.filter(isFull), 0);
+  if (kept.some((candidate) => candidate.alive && runsPods(candidate))) return undefined;
+  const heir = best(kept, ready.filter(runsPods), 0);
   return heir && [...voters.filter((id) => id !== leader), heir.id];
 }
 
@@ -179,7 +179,7 @@ function reliefOf({ voters }: Configuration, { leader, ready }: Pool): Candidate
   if (voters.length > 1 || leader === undefined) return undefined;
   const { isWitness, isWithdrawn } = leader;
   if (!isWitness && !isWithdrawn) return undefined;
-  return ready.find((candidate) => isFull(candidate) && (isWitness || !candidate.isWithdrawn));
+  return ready.find((candidate) => runsPods(candidate) && (isWitness || !candidate.isWithdrawn));
 }
 
 /**
@@ -192,7 +192,7 @@ function filled(
   { maxVoters }: VoterLimits,
 ): readonly Candidate[] | undefined {
   const witnessed = witnessSeats([...kept, ...ready]);
-  const full = [...kept, ...ready].filter(isFull).length;
+  const full = [...kept, ...ready].filter(runsPods).length;
   const wanted = full === 2 ? 2 + witnessed : full;
   // Only live replicas let the number of voters grow. Dead voters without a replacement stay voters, and a witness is
   // never the only voter.
@@ -210,14 +210,14 @@ function filled(
   ]) {
     const waiting = new Set(tier);
     while (chosen.length < size) {
-      const isLast = chosen.length === size - 1 && !chosen.some(isFull);
-      const next = best(chosen, isLast ? [...waiting].filter(isFull) : [...waiting], witnessed);
+      const isLast = chosen.length === size - 1 && !chosen.some(runsPods);
+      const next = best(chosen, isLast ? [...waiting].filter(runsPods) : [...waiting], witnessed);
       if (next === undefined) break;
       waiting.delete(next);
       if (!chosen.includes(next)) chosen.push(next);
     }
   }
-  return chosen.length === size && chosen.some(isFull) ? chosen : undefined;
+  return chosen.length === size && chosen.some(runsPods) ? chosen : undefined;
 }
 
 /** The candidate that, added to `chosen`, spreads the voters best. */

@@ -32,8 +32,8 @@ const domainsOf = (candidates: readonly Candidate[]): Set<string> =>
   new Set(candidates.map(({ domain }) => domain));
 
 /**
- * How many witnesses should vote. One witness votes as the third voter beside two full peers, or from a third failure
- * domain when all full peers are in two domains, since the zone then survives the loss of either domain. Otherwise no
+ * How many witnesses should vote. One witness votes as the third voter beside two other peers, or from a third failure
+ * domain when all others are in two domains, since the zone then survives the loss of either domain. Otherwise no
  * witness votes.
  */
 export function witnessSeats(available: readonly Candidate[]): 0 | 1 {

@@ -20,6 +20,7 @@ import {
 } from './replica-records.ts';
 import type { ReplicaRecord } from './replica-records.ts';
 import type { Replica, ReplicaContext } from './replica.ts';
+import { admitReplica } from './roles.ts';
 import { peerOf } from './routes.ts';
 import { VOTER_CHECK_INTERVAL_MS } from './timing.ts';
 import { selectVoters, voterLimits } from './voter-selection.ts';
@@ -41,11 +42,13 @@ const propose = (replica: Replica, transaction: Transaction): void =>
 /** Handles a new replica's request to join, which the replica repeats until it is recorded. */
 export function joinAsked(
   replica: Replica,
-  { from, ...traits }: Extract<RemoteMessage, { type: 'join' }>,
+  message: Extract<RemoteMessage, { type: 'join' }>,
+  nowMs: number,
 ): void {
+  const { from } = message;
   if (replica.raft.status().role !== 'leader') return;
   if (replica.machine.view.get(replicaKey(from.replica)) !== undefined) return;
-  propose(replica, recordReplica(from, traits));
+  if (admitReplica(replica, message, nowMs)) propose(replica, recordReplica(from, message));
 }
 
 /** A replica is leaving permanently. If it is the leader itself, it first transfers its leadership. */

@@ -68,6 +68,7 @@ export const LEVELS = [
       'jobs-anywhere': 'The home zone may assign Jobs to other zones.',
       'virtual-ips': 'A headless Service may have a virtual IP for all ports.',
       observers: 'Beyond nine replicas, the others get committed entries from a follower.',
+      'light-peers': 'A peer may hold only its slice of the state, which a full peer sends it.',
       users: 'The zone has invited users and OIDC providers, and revokes tokens and certificates.',
     },
   },

@@ -154,7 +154,8 @@ export interface SlowDisk {
 
 /** What this peer knows about its zone's log. */
 export interface StoreStatus {
-  readonly role: 'leader' | 'follower' | 'candidate' | 'learner';
+  /** A light peer has no replica. It gets the rest of its status from a full peer. */
+  readonly role: 'leader' | 'follower' | 'candidate' | 'learner' | 'light';
   readonly term: number;
   /** The peer that leads, if known. */
   readonly leader?: string;

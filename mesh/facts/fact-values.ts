@@ -59,6 +59,8 @@ const schemas: Readonly<Record<string, z.ZodType>> = {
   podNetwork: z.object({ key: text.optional() }),
   keepsSeries: z.boolean(),
   isWitness: z.boolean(),
+  isLight: z.boolean(),
+  maxStateBytes: z.number().nonnegative(),
   returnsWithinMs: z.number().int().min(0).max(RETURN_LIMIT_MS),
   isStarting: z.boolean(),
   unready: z.array(text).max(UNREADY_LIMIT),

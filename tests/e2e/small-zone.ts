@@ -22,6 +22,17 @@ import { eventually } from '../until.ts';
 /** The polling interval. */
 const PACE_MS = 25;
 
+/** Runs any test with light peers: all that join after this many. */
+const FULL_PEERS = process.env['SKEIN_FULL_PEERS'];
+
+export const fullPeerSettings = (count: number | undefined): string =>
+  JSON.stringify({
+    apiVersion: 'skein.dev/v1',
+    kind: 'FullPeerSettings',
+    metadata: { name: 'zone' },
+    spec: { count },
+  });
+
 interface ZonePeer {
   readonly child: ChildPeer;
   readonly ready: Ready;
@@ -126,8 +137,11 @@ export function createSmallZone(
     return client;
   };
 
-  const makeToken = async (member: string): Promise<string> =>
-    (await insist(() => ask(member, ['token', 'create', '--admin']))).out.trim();
+  const makeToken = async (member: string): Promise<string> => {
+    if (FULL_PEERS !== undefined)
+      await insist(() => ask(member, ['create', '-f', '-'], fullPeerSettings(Number(FULL_PEERS))));
+    return (await insist(() => ask(member, ['token', 'create', '--admin']))).out.trim();
+  };
 
   const start = async (
     name: string,

@@ -106,7 +106,7 @@ export interface Cluster {
    * Called before a peer sends a request to its engine, and before it receives the response. May return a delay in ms.
    */
   readonly onEngine: (told: EngineListener) => void;
-  /** Called whenever a peer has come up, including after each restart. */
+  /** Called whenever a full peer has come up, including after each restart. */
   readonly onUp: (told: (member: Member, peer: Peer) => void) => void;
   readonly start: (member: Member) => void;
   /** The process is killed; with `power`, its machine loses what was not synced and its containers end too. */
@@ -117,8 +117,11 @@ export interface Cluster {
   readonly stop: (member: Member, how?: 'process' | 'shutdown') => Promise<void>;
   /** The pods that clients have asked to delete, as NAMESPACE/NAME. */
   readonly deletedByUser: Set<string>;
-  /** Members whose peer is up and not frozen. */
-  readonly up: () => readonly (Member & { readonly life: Life & { readonly peer: Peer } })[];
+  /** Members whose peer is up as a full peer, and not frozen. */
+  readonly up: () => readonly UpMember[];
+  /** Like `up` and `onUp`, for light peers. */
+  readonly lightPeers: () => readonly UpMember[];
+  readonly onLightPeer: (told: (member: Member, peer: Peer) => void) => void;
 }
 
 export type ContainerListener = (
@@ -158,6 +161,8 @@ export interface ClusterOptions {
   /** How many of the peers (the last ones) are witnesses; default none. */
   readonly witnesses?: number;
   readonly containerFaults?: ContainerFaults;
+  /** The memory of a peer for the zone's state; default unlimited. */
+  readonly memoryBytes?: (member: Member) => number | undefined;
   /** Provides the port for scheduled backups to each run of a peer. */
   readonly backups?: (member: Member, life: Life) => PeerPorts['api']['backups'];
   /** Gives each machine a storage driver; default: there is none. */
@@ -168,7 +173,7 @@ export interface ClusterOptions {
   readonly notifyReceiver?: (member: Member) => PeerPorts['api']['notifyReceiver'];
 }
 
-export type UpMember = ReturnType<Cluster['up']>[number];
+export type UpMember = Member & { readonly life: Life & { readonly peer: Peer } };
 
 const createWorld = (seed: string | number): World => {
   const simulation = createSimulation(seed);
@@ -184,6 +189,7 @@ export function createCluster(options: ClusterOptions): Cluster {
   const failures: PeerFailure[] = [];
   const lineListeners: LineListener[] = [];
   const listeners: ((member: Member, peer: Peer) => void)[] = [];
+  const lightListeners: typeof listeners = [];
   const containerListeners: ContainerListener[] = [];
   const engineListeners: EngineListener[] = [];
   const all: Member[] = [];
@@ -262,11 +268,13 @@ export function createCluster(options: ClusterOptions): Cluster {
     };
     member.life = life;
     log.info(`the world: ${member.name} starts`, { life: life.number });
+    const starting = new AbortController();
     const heard = overheard(log.child({ peer: member.name }), (level, message, fields) => {
       for (const told of lineListeners) told(member, level, message, fields);
     });
     const ports = portsOf(member, life, { network, guests }, heard, {
       onFailure: (path, error) => fail(member, life, path, error),
+      restart: () => host.schedule(0, () => restart(member, life, starting)),
       onEngine: (call, moment) =>
         Math.max(0, ...engineListeners.map((told) => told(member, call, moment) ?? 0)),
       backups: options.backups?.(member, life),
@@ -275,11 +283,18 @@ export function createCluster(options: ClusterOptions): Cluster {
       notifyReceiver: options.notifyReceiver?.(member),
     });
     host.schedule(0, () => {
-      startPeer(optionsOf(members(), member, member === all[0], zone ?? 'sim'), ports).then(
+      const peerOptions = optionsOf(members(), member, member === all[0], zone ?? 'sim');
+      const bytes = options.memoryBytes?.(member);
+      const zoneLog = {
+        ...ports.zoneLog,
+        ...(bytes !== undefined && { memory: { bytes, remedy: '' } }),
+      };
+      startPeer({ ...peerOptions, signal: starting.signal }, { ...ports, zoneLog }).then(
         (peer) => {
-          if (host.status() === 'crashed' || peer === undefined) return;
+          if (host.status() === 'crashed') return;
           life.peer = peer;
-          for (const told of listeners) told(member, peer);
+          if (peer === undefined || starting.signal.aborted) return restart(member, life);
+          for (const told of peer.fullPeer ? lightListeners : listeners) told(member, peer);
         },
         (error: unknown) =>
           fail(
@@ -290,6 +305,13 @@ export function createCluster(options: ClusterOptions): Cluster {
           ),
       );
     });
+  };
+
+  /** Restarts a peer as `skein up` does. A start that is under way is cancelled first, and calls this again. */
+  const restart = (member: Member, life: Life, starting?: AbortController): void => {
+    if (life.peer === undefined && starting !== undefined) return starting.abort();
+    if (life.isStopping) return;
+    void stop(member).then(() => simulation.schedule(0, () => start(member)));
   };
 
   const leave = (member: Member): void => {
@@ -361,7 +383,15 @@ export function createCluster(options: ClusterOptions): Cluster {
     },
     stop,
     deletedByUser: new Set(),
-    up: () => members().filter(isUp),
+    up: () =>
+      members()
+        .filter(isUp)
+        .filter(({ life }) => life.peer.fullPeer === undefined),
+    lightPeers: () =>
+      members()
+        .filter(isUp)
+        .filter(({ life }) => life.peer.fullPeer !== undefined),
+    onLightPeer: (told) => void lightListeners.push(told),
   };
 }
 
@@ -398,12 +428,13 @@ function portsOf(
   log: Logger,
   {
     onFailure,
+    restart,
     onEngine,
     backups,
     storage,
     geoVolumes,
     notifyReceiver,
-  }: Pick<PeerPorts, 'onFailure'> &
+  }: Pick<PeerPorts, 'onFailure' | 'restart'> &
     Pick<EngineWatch, 'onEngine'> & {
       readonly backups: PeerPorts['api']['backups'];
       readonly storage: SimulatedStorage | undefined;
@@ -482,6 +513,7 @@ function portsOf(
       ...(notifyReceiver === undefined ? {} : { notifyReceiver }),
     },
     onFailure,
+    restart,
   };
 }
 

@@ -14,7 +14,8 @@ import type { Cluster, UpMember } from './cluster.ts';
 /** Empty once the zone has converged. `duties` are the duties that must have a holder. */
 export function unmet(cluster: Cluster, duties: ReadonlySet<string>): readonly string[] {
   const up = cluster.up();
-  if (up.length < cluster.members().length) return [`${up.length} peers are up`];
+  const count = up.length + cluster.lightPeers().length;
+  if (up.length === 0 || count < cluster.members().length) return [`${count} peers are up`];
   const leaving = cluster.members().filter(({ standing }) => standing === 'leaving');
   if (leaving.length > 0) return leaving.map(({ name }) => `${name} has not left yet`);
   const { objects, store } = up[0]!.life.peer;

@@ -26,6 +26,7 @@ const { values } = parseArgs({
     count: { type: 'string', default: '1' },
     peers: { type: 'string', default: '10' },
     witnesses: { type: 'string', default: '0' },
+    'full-peers': { type: 'string' },
     minutes: { type: 'string', default: '1' },
     faults: { type: 'string' },
     verbose: { type: 'boolean', default: false },
@@ -38,7 +39,7 @@ if (values.charter) {
   const isRight = runCharterSeeds({ seed: Number(seed), seeds: Number(seeds), without });
   process.exitCode = isRight ? 0 : 1;
 } else if (values.seed === undefined) {
-  console.error(`usage: npm run simulate -- --seed N [--count N] [--peers N] [--witnesses N] [--minutes M] [--verbose]
+  console.error(`usage: npm run simulate -- --seed N [--count N] [--peers N] [--witnesses N] [--full-peers N] [--minutes M] [--verbose]
        [--faults ${faultKinds.join(',')}]
    or: npm run simulate -- --mesh --seed N [--peers N] [--wan] [--scenario NAME,NAME] [--verbose]
    or: npm run simulate -- --zones 3 --seed N [--count N] [--peers N] [--minutes M] [--verbose]
@@ -77,6 +78,7 @@ if (values.charter) {
       seed: count === 1 ? values.seed : Number(values.seed) + at,
       peers: Number(values.peers),
       witnesses: Number(values.witnesses),
+      fullPeers: values['full-peers'] === undefined ? undefined : Number(values['full-peers']),
       minutes: Number(values.minutes),
       ...(named === undefined
         ? {}

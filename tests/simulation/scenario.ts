@@ -27,6 +27,7 @@ import type { History } from './history.ts';
 import { watchLeadership } from './leadership.ts';
 import type { Leadership } from './leadership.ts';
 import { noFaults } from './simulated-container-driver.ts';
+import { checkSlices, setFullPeers } from './slice-checker.ts';
 import { createWriters, disturbWriters, judgeWriters } from './single-writers.ts';
 import { createDeployment, createLocalWriter } from './steady-workloads.ts';
 import { judgeWatcher, startWatcher } from './watching.ts';
@@ -50,6 +51,8 @@ export interface ScenarioOptions {
   readonly peers?: number;
   /** So many of them are witnesses; default none. */
   readonly witnesses?: number;
+  /** The number of full peers, if the others are to be light peers. */
+  readonly fullPeers?: number | undefined;
   /** How long the storm lasts; default 1. */
   readonly minutes?: number;
   /** The faults that can happen. By default the seed picks a subset. */
@@ -60,6 +63,7 @@ export interface Report {
   readonly seed: string;
   readonly peers: number;
   readonly witnesses: number;
+  readonly fullPeers: number | undefined;
   readonly minutes: number;
   /** The violations found; empty if Skein behaved correctly. */
   readonly wrongs: readonly string[];
@@ -88,7 +92,7 @@ interface Run {
 
 /** Rejects only when the simulator itself is at fault, or an event of the world threw. */
 export async function runScenario(options: ScenarioOptions): Promise<Report> {
-  const { seed, peers = 10, witnesses = 0, minutes = 1 } = options;
+  const { seed, peers = 10, witnesses = 0, minutes = 1, fullPeers } = options;
   const nodes = peers - witnesses;
   const weather: ContainerWeather = { ...noFaults };
   const cluster = createCluster({ seed, size: peers, witnesses, containerFaults: weather });
@@ -100,6 +104,7 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
   watchLines(cluster, judge.wrong);
   judgeWriters(cluster, judge.wrong);
   const judgeHarm = checkHarm(cluster, judge.wrong);
+  checkSlices(cluster, judge.wrong);
   const run: Run = { cluster, judge, history, leadership };
 
   const random = simulation.random.fork('scenario');
@@ -109,6 +114,7 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
   let storm: Storm | undefined;
   let convergedMs: number | undefined;
   if (await boot(run, deployments, kinds)) {
+    if (fullPeers !== undefined) await must(cluster, judge, setFullPeers(fullPeers));
     workload = startWorkload({
       cluster,
       random: random.fork('workload'),
@@ -143,6 +149,7 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
     seed: String(seed),
     peers,
     witnesses,
+    fullPeers,
     minutes,
     wrongs: judge.wrongs,
     digest: simulation.digest(),

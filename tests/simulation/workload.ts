@@ -123,7 +123,7 @@ async function takeTurn(
     : base === 0
       ? creation(expectation, mark, options, random)
       : change(expectation, read, mark, options, random);
-  const target = pick(random, options.cluster.up());
+  const target = pick(random, [...options.cluster.up(), ...options.cluster.lightPeers()]);
   if (target === undefined) return undefined;
   const answer = await call(options.cluster, target, wish);
   const fate = fateOf(answer);

@@ -15,7 +15,14 @@ const CATCH_UP_MS = 1_000;
 
 type TokenOptions = Pick<
   ApiOptions,
-  'accountTokens' | 'objects' | 'store' | 'reviewToken' | 'credentials' | 'oidc' | 'clock'
+  | 'accountTokens'
+  | 'objects'
+  | 'store'
+  | 'reviewToken'
+  | 'credentials'
+  | 'oidc'
+  | 'clock'
+  | 'reviewAccountToken'
 >;
 
 /** The claims need no check for this: the message says only what the holder can read in the token. */
@@ -57,6 +64,8 @@ export function createTokenReview(options: TokenOptions): TokenReview {
     if (claims === undefined) return reviewOwn(token, audiences);
     const known = userOfClaims(claims, objects.view, audiences);
     if (known !== undefined) return known;
+    if (options.reviewAccountToken !== undefined)
+      return options.reviewAccountToken(token, audiences);
     // The ServiceAccount may be so new that it has not been replicated to this peer yet.
     const caughtUp = await store.barrier(CATCH_UP_MS);
     return caughtUp.ok ? userOfClaims(claims, objects.view, audiences) : undefined;

@@ -19,7 +19,7 @@ import { refusal } from '../request/api-request.ts';
 import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
 import type { ResourceRoute, Route } from '../request/route.ts';
 import { reviewOf } from '../reviews/review-table.ts';
-import { badRequest, fromSkeinError, StatusError } from '../status.ts';
+import { badRequest, StatusError, statusOfError } from '../status.ts';
 import { oneWayProtocol } from '../streams/one-way-websocket.ts';
 import { withJobPodScope } from './job-pod-scope.ts';
 import { mergedList } from './merged-list.ts';
@@ -113,9 +113,7 @@ async function answerAcross(
 
 function refused({ log }: ApiOptions, error: unknown): ApiResponse {
   if (error instanceof StatusError) return refusal(error.status);
-  if (error instanceof SkeinError) {
-    return refusal(fromSkeinError(error, { group: '', plural: '', kind: '' }, '').status);
-  }
+  if (error instanceof SkeinError) return refusal(statusOfError(error));
   log.error('a request across zones failed', { why: String(error) });
   return refusal(new StatusError(500, 'InternalError', `Internal error: ${String(error)}`).status);
 }

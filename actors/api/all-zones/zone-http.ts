@@ -5,7 +5,12 @@ import type { ApiHandler } from '../api-server.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 
 /** Who sends the requests of a stream. */
-export type StreamCaller = Pick<ApiRequest, 'certificateUser' | 'certificate' | 'from'> & {
+export type StreamCaller = Pick<
+  ApiRequest,
+  'certificateUser' | 'certificate' | 'certificateExpiredAt' | 'from'
+> & {
+  /** The requests were sent to a light peer of this zone, and may go on to other zones. */
+  readonly isFromLightPeer?: true;
   /** The credentials and the impersonation of a user of this zone. Such headers in the stream are ignored. */
   readonly headers?: ApiRequest['headers'];
 };

@@ -10,11 +10,11 @@ import type {
 import type { Http2ServerRequest } from 'node:http2';
 import type { Duplex, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { asSkeinError } from '../../../runtime/index.ts';
+import { asSkeinError, SkeinError } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { refusal } from '../request/api-request.ts';
 import type { JsonResponse, ProxyTarget } from '../request/api-request.ts';
-import { badRequest, tooManyRequests, unavailable } from '../status.ts';
+import { badRequest, statusOfError, tooManyRequests, unavailable } from '../status.ts';
 import { startTls } from '../../objects/routing/services/service-client.ts';
 import { joinConnection } from '../streams/port-forward.ts';
 import { TOKEN_PROTOCOL } from '../authentication.ts';
@@ -143,6 +143,12 @@ const requestOf = (
 const unreachable = (why: string): JsonResponse =>
   refusal(unavailable(`error trying to reach service: ${why}`).status);
 
+function fullPeerLost(): JsonResponse {
+  const why =
+    'this light peer lost its full peer during the request: a write may or may not have been applied';
+  return refusal(statusOfError(new SkeinError('timeout', why)));
+}
+
 export function createHttpProxy(clock: Clock): HttpProxy {
   let proxied = 0;
   const agent = createServerAgent();
@@ -171,6 +177,7 @@ export function createHttpProxy(clock: Clock): HttpProxy {
       return started(options);
     }
     const dialled = await dial();
+    if (!dialled.ok && target.isFullPeer) return refusal(statusOfError(dialled.error));
     if (!dialled.ok) return unreachable(dialled.error.message);
     const plain = dialled.value;
     // Like Kubernetes, this does not verify the certificate of a pod, which has no known authority.
@@ -184,8 +191,10 @@ export function createHttpProxy(clock: Clock): HttpProxy {
   };
 
   const bounded = async (
+    { isFullPeer }: ProxyTarget,
     pass: () => Promise<JsonResponse | undefined>,
   ): Promise<JsonResponse | undefined> => {
+    if (isFullPeer) return pass();
     if (proxied >= PROXIED_LIMIT) {
       const why = `${PROXIED_LIMIT} requests are already being proxied: try again in a second`;
       return refusal(tooManyRequests(why).status);
@@ -210,7 +219,7 @@ export function createHttpProxy(clock: Clock): HttpProxy {
     const { request: message, response } = whole;
     const asked = await ask(message, target, {});
     if (!('destroy' in asked)) return asked;
-    limited(asked);
+    if (!target.isFullPeer) limited(asked);
     const isBare = !isFramed(message) && Number(message.headers['content-length'] ?? 0) === 0;
     if (isBare) asked.end();
     else message.pipe(asked);
@@ -225,7 +234,7 @@ export function createHttpProxy(clock: Clock): HttpProxy {
         if (response.headersSent) response.destroy();
         // The target may close an idle connection just as it is reused, so a read is retried once.
         else if (isRead && isCut && !isSecond) resolve(forward(whole, target, true));
-        else resolve(unreachable(error.message));
+        else resolve(target.isFullPeer ? fullPeerLost() : unreachable(error.message));
       });
       asked.on('response', (upstream) => {
         const isPage = hasLinks(message.method, upstream);
@@ -251,10 +260,10 @@ export function createHttpProxy(clock: Clock): HttpProxy {
   };
 
   return {
-    forward: (message, target) => bounded(() => forward(message, target)),
+    forward: (message, target) => bounded(target, () => forward(message, target)),
 
     upgrade: (message, socket, head, target) =>
-      bounded(async () => {
+      bounded(target, async () => {
         const asked = await ask(message, target, {
           connection: 'Upgrade',
           upgrade: message.headers.upgrade ?? '',

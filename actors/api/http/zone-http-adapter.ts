@@ -41,14 +41,25 @@ export const zoneHttpAdapter =
     const read = createRequestReader(clock, () => undefined);
     const readRequest: ReadRequest = (message) => {
       const request = read(message);
-      const { headers: identity, onRequest, ...caller } = callers.get(message.socket)!;
+      const {
+        headers: identity,
+        onRequest,
+        isFromLightPeer,
+        ...caller
+      } = callers.get(message.socket)!;
       onRequest();
       // Without the scope, a request never goes on to a further zone.
       const kept = Object.entries(request.headers).filter(
         ([name]) => name !== ZONES_HEADER && !isIdentityHeader(name),
       );
       const headers = { ...Object.fromEntries(kept), ...identity };
-      return { ...request, from: undefined, ...caller, headers, isFromZone: true };
+      return {
+        ...request,
+        from: undefined,
+        ...caller,
+        headers,
+        ...(!isFromLightPeer && { isFromZone: true }),
+      };
     };
     const requests = createRequestServer({ gateway, clock, log, readRequest });
     const server = createServer({ maxHeaderSize: HEADER_LIMIT_BYTES, requireHostHeader: false });

@@ -14,6 +14,8 @@ import type { RemoteOrigin } from '../federation/remote-identifiers.ts';
 export interface ProxyTarget {
   readonly dial: () => ReturnType<PortDialer>;
   readonly isSecure: boolean;
+  /** The target is the API of a light peer's full peer, which has its own limits and timeouts. */
+  readonly isFullPeer?: true;
   /** The path after `proxy`, as it was sent, without the query. */
   readonly path: string;
   /** The path up to and including `proxy`, for rewriting redirects. */

@@ -80,6 +80,8 @@ export function createObjectView(store: Store, parsedMost = PARSED_OBJECTS_LIMIT
     const changes = reset();
     stopWatch = store.watch(FIRST_KEY, LAST_KEY, revision, {
       events: follow,
+      // A light peer gets no events for the revisions that change nothing in its slice.
+      progress: (at) => follow(at, []),
       ended: (reason) => {
         if (closed) return;
         if (reason === 'compacted') start();

@@ -23,6 +23,7 @@ import { writersDuty } from '../../zone/federation/writers/writers-duty.ts';
 import { clusterKey, peersPrefix } from '../../zone/pki/records.ts';
 import { cronJobController } from '../../zone/replication/cron-job/cron-job-controller.ts';
 import type { Feature } from '../feature.ts';
+import { forwardingLinks } from '../light-peers/zone-forwarding.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
@@ -85,10 +86,10 @@ export const federationFeature: Feature = {
 export function openFederation(
   { zone: name }: PeerOptions,
   ports: PeerPorts,
-  { mesh, store, objects }: Pick<OpenedParts, 'mesh' | 'objects' | 'store'>,
+  { mesh, store, objects, fullPeer }: Pick<OpenedParts, 'fullPeer' | 'mesh' | 'objects' | 'store'>,
 ): Pick<OpenedParts, 'charter'> & { readonly federation: ReturnType<typeof openFederationLinks> } {
   const { clock, random, log } = ports;
-  const federation = openFederationLinks(ports, mesh, store);
+  const federation = forwardingLinks(openFederationLinks(ports, mesh, store), mesh, fullPeer);
   const charter = createCharterClient({
     store,
     federation,

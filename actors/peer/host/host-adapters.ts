@@ -66,7 +66,7 @@ import { createTcpProxyListener } from '../../node/routing/tcp-proxy-listener.ts
 import { measureProcess } from '../../node/metrics/telemetry/peer/process-metrics.ts';
 
 /** The ports that do not depend on the peer's membership. */
-type MachineSide = Omit<PeerPorts, 'mesh' | 'services' | 'api' | 'onFailure'> & {
+type MachineSide = Omit<PeerPorts, 'mesh' | 'services' | 'api' | 'onFailure' | 'restart'> & {
   readonly mesh: Omit<MeshPorts, 'transport' | 'revocations'>;
   readonly services: Omit<ServicePorts, 'claimAddress'>;
 };

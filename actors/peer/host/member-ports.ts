@@ -1,6 +1,7 @@
 // Completes the ports of a real machine with those that need the peer's membership: transport, tokens and signatures.
 
 import { isFenced } from '../../../consensus/index.ts';
+import { SkeinError } from '../../../runtime/index.ts';
 import { openKubeletListener } from '../../api/http/kubelet-listener.ts';
 import type { KubeletListener } from '../../api/http/kubelet-listener.ts';
 import { KUBELET_PORT } from '../../objects/metrics/kubelet-api.ts';
@@ -99,6 +100,7 @@ export function memberPorts(
       extras: (deps) =>
         resourcesOf(prepared, admission, deps, () => end.leave(deps, peer()!.gateway)),
     },
+    restart: (why) => end.fail(new SkeinError('stopped', why, { reason: 'restart' })),
     onFailure: (path, error) => {
       options.log.error('an actor of this peer failed permanently', { path, why: error.message });
       if (!isFenced(error)) crashRecord.failed(`${path}: ${error.message}`);

@@ -160,7 +160,9 @@ function exportsZoneSeries(
 ): boolean {
   const able = mesh
     .members()
-    .filter(({ status, facts }) => status === 'alive' && facts.keepsSeries === true)
+    .filter(
+      ({ status, facts }) => status === 'alive' && facts.keepsSeries === true && !facts.isLight,
+    )
     .map(({ peer }) => peer);
   return mesh.self === (able.find((peer) => peer === leader) ?? able[0]);
 }

@@ -94,7 +94,7 @@ function checked(existing: Credentials, request: MembershipRequest): Credentials
   if (request.isWitness && existing.isWitness !== true) {
     throw new SkeinError(
       'conflict',
-      `this data directory belongs to ${existing.name}, a full peer, which cannot become a witness; leave out --witness, or join again with another directory, --data DIR`,
+      `this data directory belongs to ${existing.name}, a peer that runs pods, which cannot become a witness; leave out --witness, or join again with another directory, --data DIR`,
     );
   }
   return existing;

@@ -71,7 +71,8 @@ function peers({ mesh, store }: ResourceDependencies, ports: ResourcePorts): Ext
     const roleOf = (id: string): string => {
       if (id === leader) return 'leader';
       if (voters.includes(id)) return 'voter';
-      return learners.includes(id) ? 'learner' : 'none';
+      if (learners.includes(id)) return 'learner';
+      return peer.facts.isLight === true && peer.endedAtMs === undefined ? 'light' : 'none';
     };
     return peerObject(peer, roleOf(peer.peer), witnesses.includes(peer.peer));
   };
@@ -146,6 +147,7 @@ function peerStatuses(deps: ResourceDependencies, ports: ResourcePorts): ExtraRe
     plural: 'peerstatuses',
     singular: 'peerstatus',
     kind: 'PeerStatus',
+    isOfPeer: true,
     description:
       'The Raft status and the Service listeners of the peer that receives the request. The only ' +
       'name is `self`.',
@@ -190,6 +192,7 @@ function leaves(ports: ResourcePorts): ExtraResource {
     plural: 'leaves',
     singular: 'leave',
     kind: 'Leave',
+    isOfPeer: true,
     description:
       'Drains the peer that receives the request and ends its membership. The response arrives when ' +
       'it has left.',

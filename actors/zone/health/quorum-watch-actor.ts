@@ -97,7 +97,7 @@ function checkQuorum(state: WatchState, ctx: Context<WatchMessage>): void {
   // while.
   state.sinceMs ??= nowMs;
   if (state.alert === undefined) {
-    const here = mesh.members().filter(({ status }) => status === 'alive');
+    const here = mesh.members().filter(({ status, facts }) => status === 'alive' && !facts.isLight);
     const reached = here.map(({ peer }) => peer);
     const others = here.filter(({ peer }) => peer !== mesh.self);
     if (others.some(({ facts }) => facts[NOTIFIED_FACT] === true)) return;

@@ -305,7 +305,10 @@ describe('a peer on this machine', () => {
     const zone = await refused({ zone: 'elsewhere', dataDirectory: join(root, 'bob') }, 'bob');
     assert.match(zone.message, /zone default, not elsewhere/);
     const witness = await refused({ isWitness: true, dataDirectory: join(root, 'bob') }, 'bob');
-    assert.match(witness.message, /bob, a full peer, which cannot become a witness; .*--data DIR/);
+    assert.match(
+      witness.message,
+      /bob, a peer that runs pods, which cannot become a witness; .*--data DIR/,
+    );
     const again = await start('bob');
     assert.equal(again.peerId, bob.peerId);
     assert.equal(again.zone, 'default');

@@ -57,7 +57,12 @@ export const createPolicyEvaluator = (
       node === own && pods !== undefined ? podHere(pods, from) : podAt(view, node, from);
     const connection = {
       from: client === undefined ? partyAt(view, from) : partyOfPod(view, client),
-      to: 'podUid' in to ? pod && partyOfPod(view, pod) : partyAt(view, to.address),
+      to:
+        'podUid' in to
+          ? pod
+            ? partyOfPod(view, pod)
+            : endpointOf(view, to.podUid)
+          : partyAt(view, to.address),
       port: to.port,
       protocol: to.protocol,
     };
@@ -66,6 +71,18 @@ export const createPolicyEvaluator = (
     return refusalIn(view, connection as Connection) === undefined;
   },
 });
+
+/**
+ * A light peer knows a pod of another node only if the policies of its own pods select it. Any other pod is just an
+ * address here, and the pod's own node applies its ingress rules.
+ */
+function endpointOf(view: PolicyView, pod: string): ConnectionEnd | undefined {
+  const addresses = view
+    .listLeadingTo('EndpointSlice', { pod })
+    .flatMap(({ endpoints }) => endpoints.filter(({ targetRef }) => targetRef?.uid === pod))
+    .flatMap((endpoint) => plainAddress(endpoint.addresses[0] ?? '') ?? []);
+  return addresses.length === 0 ? undefined : { addresses };
+}
 
 /** A host process that connects to a cluster IP has that IP as its source address, too. */
 export function isOfMachine(view: PolicyView, from: string, node: string): boolean {

@@ -111,7 +111,7 @@ export function countMembers(view: ObjectView, set: AddressSet, limit: number): 
   return count;
 }
 
-function podsChosen(
+export function podsChosen(
   view: ObjectView,
   { namespace, namespaces, pods }: PodSelection,
 ): readonly Stored<'Pod'>[] {

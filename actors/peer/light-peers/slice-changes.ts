@@ -1,0 +1,143 @@
+// Follows the store for all light peers of one full peer, and tells each which of its keys and needs may have changed.
+
+import { endOfKeys } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { sameValue } from '../../kinds/rules/field-rules.ts';
+import { CLUSTER_POLICY } from '../../node/routing/policies/policies-in-view.ts';
+import { imageSettingsKey } from '../../objects/images/image-settings.ts';
+import { watchRouteInputs } from '../../objects/ingress/route-watch.ts';
+import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
+import { servicesOfChange, slicesOfService } from '../../objects/routing/service-slices.ts';
+import { objectKey, storeKey } from '../../objects/store/object-keys.ts';
+import { divisorOf } from './endpoint-subsets.ts';
+import type { SliceRules } from './slice-content.ts';
+import { isHandWritten, zoneNeeds } from './slice-needs.ts';
+import type { ZoneNeeds } from './slice-needs.ts';
+
+export interface SliceListener {
+  readonly node: string;
+  readonly keyChanged: (key: string) => void;
+  /** A pod of the node has changed, or a network policy or a namespace. */
+  readonly needsChanged: (cause: 'pod' | 'policy' | 'namespace') => void;
+  /** Changes were missed, or the store has closed. */
+  readonly ended: () => void;
+}
+
+export interface SliceChanges {
+  /** The rules at the store's present revision. Reports the keys that they have changed, so call it first. */
+  readonly rules: () => Omit<SliceRules, 'own'>;
+  /** The store is followed only while there is a listener. Returns a function that removes it. */
+  readonly listen: (listener: SliceListener) => () => void;
+}
+
+const ADMISSION_KINDS = [
+  'ValidatingAdmissionPolicy',
+  'MutatingAdmissionPolicy',
+  'CustomResourceDefinition',
+] as const;
+
+export function createSliceChanges(
+  store: Pick<Store, 'view' | 'watch'>,
+  view: ObjectView,
+): SliceChanges {
+  const source = { records: store.view, view };
+  const listeners = new Set<SliceListener>();
+  /** The divisors that were used for a slice, and the Services whose divisor may have changed since. */
+  const divisors = new Map<string, number>();
+  const changedServices = new Set<string>();
+  let zone: ZoneNeeds | undefined;
+  let isZoneStale = true;
+  let stops: readonly (() => void)[] = [];
+
+  const keyChanged = (key: string): void => {
+    if (key === imageSettingsKey || zone?.keys.has(key) === true) isZoneStale = true;
+    for (const listener of listeners) listener.keyChanged(key);
+  };
+  const objectChanged = (change: ObjectChange): void => {
+    const { kind, object, previous } = change;
+    if (kind === 'Service' || kind === 'EndpointSlice') {
+      for (const service of servicesOfChange(change)) changedServices.add(service);
+      const slices =
+        kind === 'Service' ? [] : ([object, previous] as (Stored<'EndpointSlice'> | undefined)[]);
+      isZoneStale ||= slices.some((slice) => slice !== undefined && isHandWritten(slice));
+    } else if (kind === 'Pod') {
+      const nodes = [object, previous].map(
+        (pod) => (pod as Stored<'Pod'> | undefined)?.spec?.nodeName,
+      );
+      for (const listener of listeners)
+        if (nodes.includes(listener.node)) listener.needsChanged('pod');
+    } else if (
+      kind !== 'Namespace' ||
+      !sameValue(object?.metadata?.labels, previous?.metadata?.labels)
+    ) {
+      for (const listener of listeners)
+        listener.needsChanged(kind === 'Namespace' ? 'namespace' : 'policy');
+    }
+  };
+  const follow = (): readonly (() => void)[] => [
+    store.watch('', endOfKeys, store.view.revision(), {
+      events: (_revision, events) => events.forEach(({ kv }) => keyChanged(kv.key)),
+      ended: () => Array.from(listeners).forEach((listener) => listener.ended()),
+    }),
+    view.watch(
+      ['Pod', 'Service', 'EndpointSlice', 'Namespace', 'NetworkPolicy', CLUSTER_POLICY],
+      objectChanged,
+    ),
+    view.watch(ADMISSION_KINDS, () => (isZoneStale = true)),
+    watchRouteInputs(
+      store,
+      view,
+      () => (isZoneStale = true),
+      () => undefined,
+    ),
+  ];
+
+  const refreshZone = (): ZoneNeeds => {
+    const [before, next] = [zone, zoneNeeds(source)];
+    for (const service of [...(before?.backends ?? []), ...next.backends]) {
+      if (before?.backends.has(service) !== next.backends.has(service))
+        changedServices.add(service);
+    }
+    isZoneStale = false;
+    // Listeners compare by identity.
+    return (zone = before !== undefined && textOf(before) === textOf(next) ? before : next);
+  };
+  const refreshDivisor = (service: string, { backends }: ZoneNeeds): void => {
+    const [namespace = '', name = ''] = service.split('/');
+    const [before, slices] = [divisors.get(service), slicesOfService(view, namespace, name)];
+    const next = divisorOf(view, service, backends);
+    if (slices.length === 0) divisors.delete(service);
+    else divisors.set(service, next);
+    if (next !== before)
+      for (const slice of slices) keyChanged(storeKey(objectKey('EndpointSlice', slice)));
+  };
+
+  return {
+    rules: () => {
+      const current = isZoneStale ? refreshZone() : zone!;
+      for (const service of changedServices)
+        if (divisors.has(service)) refreshDivisor(service, current);
+      changedServices.clear();
+      const divisor = (service: string): number => {
+        if (!divisors.has(service))
+          divisors.set(service, divisorOf(view, service, current.backends));
+        return divisors.get(service)!;
+      };
+      return { ...source, zone: current, divisorOf: divisor };
+    },
+    listen: (listener) => {
+      if (listeners.size === 0) stops = follow();
+      listeners.add(listener);
+      return () => {
+        if (!listeners.delete(listener) || listeners.size > 0) return;
+        for (const stop of stops) stop();
+        divisors.clear();
+        [zone, isZoneStale] = [undefined, true];
+      };
+    },
+  };
+}
+
+const textOf = (needs: ZoneNeeds): string =>
+  JSON.stringify(Object.values(needs).map((one: Iterable<unknown>) => [...one]));

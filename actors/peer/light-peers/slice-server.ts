@@ -1,0 +1,226 @@
+// Serves light peers: sends each the updates of its slice, and carries out its requests.
+
+import type { Duplex } from 'node:stream';
+import { epochOf } from '../../../consensus/index.ts';
+import type { SlicePosition, Store, StoreStatus } from '../../../consensus/index.ts';
+import { openMessageStream } from '../../../mesh/index.ts';
+import type { Mesh, MessageStream } from '../../../mesh/index.ts';
+import { asSkeinError, failed, ok, SkeinError, unreachable, wait } from '../../../runtime/index.ts';
+import type { Clock, Logger, Result, Timer } from '../../../runtime/index.ts';
+import type { ApiHandler } from '../../api/api-server.ts';
+import { bodyOf } from '../../api/request/api-request.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { createSliceChanges } from './slice-changes.ts';
+import type { SliceChanges } from './slice-changes.ts';
+import { createSliceFeed } from './slice-feed.ts';
+import { fromLightPeer, HEARTBEAT_INTERVAL_MS, SLICE_PROTOCOL } from './slice-protocol.ts';
+import type { FromFullPeer, FromLightPeer, LightRequest, Reply } from './slice-protocol.ts';
+
+/** Twice the average, so that the light peers of a lost full peer find a place. */
+const LIGHT_PEERS_LIMIT = 160;
+/** Changes that do not concern a light peer's own pods are collected for this long. */
+const BATCH_INTERVAL_MS = 100;
+const HELLO_TIMEOUT_MS = 5_000;
+
+export interface SliceServerOptions {
+  /** The replica's own store, in which Secrets are encrypted. */
+  readonly store: Store;
+  readonly view: ObjectView;
+  readonly api: Pick<ApiHandler, 'handle'>;
+  readonly mesh: Pick<Mesh, 'handleStream' | 'onMember'>;
+  readonly version: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+interface Server extends SliceServerOptions {
+  readonly changes: SliceChanges;
+}
+
+/** Returns a function that closes all streams. */
+export function serveLightPeers(options: SliceServerOptions): () => void {
+  const { store, view, mesh, log } = options;
+  const server: Server = { ...options, changes: createSliceChanges(store, view) };
+  const streams = new Map<string, Duplex>();
+  const stops = [
+    mesh.handleStream(SLICE_PROTOCOL, (from, _header, stream) => {
+      const messages = openMessageStream(stream);
+      streams.get(from)?.destroy();
+      if (!streams.has(from) && streams.size >= LIGHT_PEERS_LIMIT) return void stream.destroy();
+      streams.set(from, stream);
+      serve(server, stream, messages)
+        .catch((error: unknown) =>
+          log.debug("a light peer's stream ended", { from, why: String(error) }),
+        )
+        .finally(() => {
+          stream.destroy();
+          if (streams.get(from) === stream) streams.delete(from);
+        });
+    }),
+    mesh.onMember(({ member: { peer, status } }) => {
+      if (status === 'dead' || status === 'left') streams.get(peer)?.destroy();
+    }),
+  ];
+  return () => {
+    for (const stop of stops) stop();
+    for (const stream of streams.values()) stream.destroy();
+  };
+}
+
+const positionOf = ({ store: { view }, version }: Server): SlicePosition => ({
+  epoch: epochOf(view),
+  revision: view.revision(),
+  version,
+});
+
+async function serve(server: Server, stream: Duplex, messages: MessageStream): Promise<void> {
+  const timer = server.clock.setTimer(HELLO_TIMEOUT_MS, () => stream.destroy());
+  let sender: Sender | undefined;
+  try {
+    for await (const message of messages.hear(fromLightPeer)) {
+      timer.cancel();
+      if (message.type === 'hello') sender ??= startSending(server, message, stream, messages);
+      else
+        void perform(server, message.request).then((result) => sender?.reply(message.id, result));
+    }
+  } finally {
+    timer.cancel();
+    sender?.stop();
+  }
+}
+
+interface Sender {
+  readonly reply: (id: number, result: Result<unknown>) => void;
+  readonly stop: () => void;
+}
+
+/** Throws `unavailable` if this peer knows less than the light peer, whose view must never go back in time. */
+function startSending(
+  server: Server,
+  { node, position: known, keys }: Extract<FromLightPeer, { type: 'hello' }>,
+  stream: Duplex,
+  messages: MessageStream,
+): Sender {
+  const { store, view, changes, clock } = server;
+  const { epoch, revision, version } = positionOf(server);
+  const isBehind =
+    known !== undefined &&
+    (epoch === known.epoch ? revision < known.revision : epoch < known.epoch);
+  if (isBehind || store.status().voters.length === 0)
+    throw new SkeinError('unavailable', 'this peer is behind');
+  const canResume = keys !== undefined && known?.epoch === epoch && known.version === version;
+  const replies: Reply[] = [];
+  let timer: Timer | undefined;
+  let dueAtMs = Infinity;
+  let sentAtMs = -Infinity;
+  let sentStatus: StoreStatus | undefined;
+  let isSending = false;
+
+  const schedule = (delayMs: number): void => {
+    const atMs = clock.monotonicMs() + delayMs;
+    if (atMs >= dueAtMs || stream.destroyed) return;
+    dueAtMs = atMs;
+    timer?.cancel();
+    if (!isSending)
+      timer = clock.setTimer(delayMs, () => void send().catch(() => stream.destroy()));
+  };
+  const feed = createSliceFeed({
+    store,
+    changes,
+    node,
+    held: canResume ? { revision: known.revision, keys } : undefined,
+    due: (isUrgent) => schedule(isUrgent ? 0 : BATCH_INTERVAL_MS),
+    ended: () => stream.destroy(),
+  });
+
+  const send = async (): Promise<void> => {
+    isSending = true;
+    for (let isUnfinished = false; !stream.destroyed; isUnfinished = true) {
+      // After a snapshot was installed, the view takes some turns to catch up with the store.
+      const isLevel = view.revision() === store.view.revision();
+      const { rows, isDone } = isLevel ? feed.step() : { rows: [], isDone: false };
+      if (isDone) {
+        dueAtMs = Infinity;
+        await finish(rows, isUnfinished);
+        break;
+      }
+      await messages.say({ rows } satisfies FromFullPeer);
+      await wait(clock, isLevel ? 0 : BATCH_INTERVAL_MS);
+    }
+    const nextAtMs = Math.min(dueAtMs, sentAtMs + HEARTBEAT_INTERVAL_MS);
+    [isSending, dueAtMs] = [false, Infinity];
+    schedule(Math.max(0, nextAtMs - clock.monotonicMs()));
+  };
+
+  const finish = async (rows: FromFullPeer['rows'], isUnfinished: boolean): Promise<void> => {
+    const [before, now] = [sentStatus, store.status()];
+    const { term, leader, appliedIndex, staleMs, voters, learners, witnesses } = now;
+    const isRosterNew = voters !== before?.voters || learners !== before.learners;
+    const isNews =
+      isUnfinished || isRosterNew || leader !== before.leader || rows.length + replies.length > 0;
+    if (!isNews && clock.monotonicMs() - sentAtMs < HEARTBEAT_INTERVAL_MS - BATCH_INTERVAL_MS)
+      return;
+    [sentStatus, sentAtMs] = [now, clock.monotonicMs()];
+    await messages.say({
+      rows,
+      end: { position: positionOf(server), isComplete: before === undefined && feed.isComplete },
+      status: {
+        term,
+        leader,
+        appliedIndex,
+        staleMs,
+        ...(isRosterNew && {
+          roster: { voters: [...voters], learners: [...learners], witnesses: [...witnesses] },
+        }),
+      },
+      replies: replies.splice(0),
+    } satisfies FromFullPeer);
+  };
+
+  const stopStatus = store.onStatus(() => schedule(0));
+  schedule(0);
+  return {
+    reply: (id, result) => {
+      replies.push(result.ok ? { id, value: result.value } : { id, error: fieldsOf(result.error) });
+      schedule(0);
+    },
+    stop: () => {
+      timer?.cancel();
+      stopStatus();
+      feed.close();
+    },
+  };
+}
+
+const fieldsOf = ({ code, message, details }: SkeinError): Reply['error'] => ({
+  code,
+  message,
+  details,
+});
+
+async function perform({ store, api }: Server, request: LightRequest): Promise<Result<unknown>> {
+  try {
+    switch (request.type) {
+      case 'transact':
+        return await store.transact(request.transaction, request);
+      case 'barrier':
+        return await store.barrier(request.deadlineMs);
+      case 'grant-lease':
+        return await store.grantLease(request.ttlMs);
+      case 'keep-lease':
+        return await store.keepLease(request.lease, request.deadlineMs);
+      case 'revoke-lease':
+        return await store.revokeLease(request.lease);
+      case 'api': {
+        const { method, path, headers, body, user: certificateUser } = request;
+        const query = new URLSearchParams(request.query);
+        const response = await api.handle({ method, path, query, headers, body, certificateUser });
+        return ok({ status: response.status, body: JSON.stringify(bodyOf(response) ?? null) });
+      }
+      default:
+        return unreachable(request);
+    }
+  } catch (error) {
+    return failed(asSkeinError(error));
+  }
+}

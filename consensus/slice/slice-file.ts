@@ -1,0 +1,153 @@
+// Stores a light peer's slice, so that the peer can restart and serve traffic without a full peer.
+//
+//   frame: length (32 bits), CRC-32C (32 bits), one part of an update in MessagePack
+//
+// Updates are appended, and the file is rewritten once it is much larger than the slice. It is only a cache: what
+// cannot be read or written is fetched from a full peer again.
+
+import { asSkeinError, pack, unpack } from '../../runtime/index.ts';
+import type { Logger } from '../../runtime/index.ts';
+import { crc32c } from '../log/crc32c.ts';
+import type { Disk, DiskFile } from '../log/disk.ts';
+import { discardLog } from '../log/set-aside.ts';
+import { LIGHT_MARKER, SLICE_FILE } from './light-marker.ts';
+import { charactersOf, PART_CHARACTERS, slicePart, sliceRowOf } from './slice-update.ts';
+import type { SlicePart, SliceRow } from './slice-update.ts';
+import type { Slice } from './slice.ts';
+
+const HEADER_BYTES = 8;
+const FRAME_LIMIT_BYTES = 8 * 1024 * 1024;
+/** The file may be this much larger than twice the slice. */
+const SLACK_BYTES = 1024 * 1024;
+
+export interface SliceFile {
+  /** Stores an update that was just applied to the slice. Does not wait for the disk. */
+  readonly append: (parts: readonly SlicePart[]) => void;
+  readonly stats: () => { readonly bytes: number; readonly syncs: number };
+  /** Waits for the disk, and releases the directory. */
+  readonly close: () => Promise<void>;
+}
+
+/** Locks the directory, deletes the Raft log in it, and loads the stored slice. Errors: conflict, if it is locked. */
+export async function openSliceFile(
+  disk: Disk,
+  directory: string,
+  slice: Slice,
+  log: Logger,
+): Promise<SliceFile> {
+  const release = await disk.lock(directory);
+  await discardLog(disk, directory, 'this peer became a light peer', [LIGHT_MARKER, SLICE_FILE]);
+  const path = `${directory}/${SLICE_FILE}`;
+  if ((await disk.list(directory)).includes(SLICE_FILE)) await load(disk, path, slice);
+  const stats = { bytes: 0, syncs: 0 };
+  let file: DiskFile | undefined;
+  /** The parts to append; undefined if the whole file must be written, as after a start, when it may end in a torn frame. */
+  let queue: SlicePart[] | undefined;
+  let queuedBytes = 0;
+  let isDue = false;
+  let hasFailed = false;
+  let writing: Promise<void> | undefined;
+
+  const write = async (parts: Iterable<SlicePart>): Promise<void> => {
+    for (const part of parts) {
+      const frame = frameOf(part);
+      await file!.write(stats.bytes, frame);
+      stats.bytes += frame.length;
+    }
+    await file!.sync();
+    stats.syncs += 1;
+  };
+  const rewrite = async (parts: Iterable<SlicePart>): Promise<void> => {
+    const [old, aside] = [file, `${path}.tmp`];
+    file = undefined;
+    await old?.close();
+    if ((await disk.list(directory)).includes(`${SLICE_FILE}.tmp`)) await disk.remove(aside);
+    file = await disk.open(aside, 'write');
+    stats.bytes = 0;
+    await write(parts);
+    await disk.rename(aside, path);
+    await disk.syncDirectory(directory);
+  };
+  const drain = async (): Promise<void> => {
+    while (isDue) {
+      const parts = queue;
+      [queue, queuedBytes, isDue] = [[], 0, false];
+      try {
+        await (parts === undefined ? rewrite(partsOf(slice)) : write(parts));
+        hasFailed = false;
+      } catch (error) {
+        if (!hasFailed)
+          log.warn("cannot store this peer's slice", { why: asSkeinError(error).message });
+        [queue, hasFailed] = [undefined, true];
+        // An outdated slice could bring back pods that this peer has already reported as gone.
+        await disk.remove(path).catch(() => undefined);
+      }
+    }
+    writing = undefined;
+  };
+
+  return {
+    append: (parts) => {
+      for (const { rows } of parts) for (const row of rows) queuedBytes += charactersOf(row);
+      const isLong = stats.bytes + queuedBytes > 2 * slice.bytes() + SLACK_BYTES;
+      if (isLong || parts.at(-1)?.end?.isComplete === true) queue = undefined;
+      queue?.push(...parts);
+      isDue = true;
+      writing ??= drain();
+    },
+    stats: () => stats,
+    close: async () => {
+      await writing;
+      await file?.close();
+      await release();
+    },
+  };
+}
+
+function frameOf({ rows, end }: SlicePart): Uint8Array {
+  const data = pack(end === undefined ? { rows } : { rows, end });
+  const header = Buffer.alloc(HEADER_BYTES);
+  header.writeUInt32LE(data.length, 0);
+  header.writeUInt32LE(crc32c(data, 0, data.length), 4);
+  return Buffer.concat([header, data]);
+}
+
+/** The slice at the time of the call, as one complete update. */
+function partsOf(slice: Slice): Iterable<SlicePart> {
+  const [entries, position] = [slice.entries(), slice.position()!];
+  return (function* (): Generator<SlicePart> {
+    let [rows, characters]: [SliceRow[], number] = [[], 0];
+    for (const entry of entries) {
+      rows.push(sliceRowOf(entry));
+      characters += charactersOf(rows.at(-1)!);
+      if (characters < PART_CHARACTERS) continue;
+      yield { rows };
+      [rows, characters] = [[], 0];
+    }
+    yield { rows, end: { position, isComplete: true } };
+  })();
+}
+
+/** Applies the updates up to the first frame that is torn or damaged. */
+async function load(disk: Disk, path: string, slice: Slice): Promise<void> {
+  const file = await disk.open(path, 'read');
+  try {
+    let rows: SliceRow[] = [];
+    for (let at = 0; ;) {
+      const header = Buffer.from(await file.read(at, HEADER_BYTES));
+      const length = header.length < HEADER_BYTES ? 0 : header.readUInt32LE(0);
+      if (length === 0 || length > FRAME_LIMIT_BYTES) return;
+      const data = await file.read(at + HEADER_BYTES, length);
+      if (crc32c(data, 0, data.length) !== header.readUInt32LE(4)) return;
+      const { data: part } = slicePart.safeParse(unpack(data));
+      if (part === undefined) return;
+      at += HEADER_BYTES + length;
+      rows.push(...part.rows);
+      if (part.end === undefined) continue;
+      slice.apply(rows, part.end);
+      rows = [];
+    }
+  } finally {
+    await file.close();
+  }
+}
