@@ -38,6 +38,8 @@ export interface SimulatedWorld {
   readonly nowMs: () => number;
   readonly schedule: (delayMs: number, fire: () => void) => Timer;
   readonly dispatcher: SimulatedDispatcher;
+  /** Runs a turn or an event of a peer, and returns how long that keeps the peer busy. */
+  readonly work: (act: () => void) => number;
 }
 
 export function createSimulatedPeer(
@@ -49,10 +51,22 @@ export function createSimulatedPeer(
   let status: 'running' | 'frozen' | 'crashed' = 'running';
   const held = createFifo<() => void>();
 
-  /** All code of the peer runs inside this function, which enforces crashes and freezes. */
+  let isBusy = false;
+  /** Work that is too short to be worth an event is charged together with later work. */
+  let owedMs = 0;
+
+  /** All code of the peer runs inside this function, which enforces crashes, freezes and the time that work takes. */
   const enter = (act: () => void): void => {
-    if (status === 'running') act();
-    else if (status === 'frozen') held.push(act);
+    if (status === 'crashed') return;
+    if (status === 'frozen' || isBusy) return held.push(act);
+    owedMs += world.work(act);
+    if (owedMs < 1) return;
+    isBusy = true;
+    world.schedule(owedMs, () => {
+      isBusy = false;
+      while (status === 'running' && !isBusy && held.length() > 0) enter(held.shift()!);
+    });
+    owedMs = 0;
   };
   const schedule = (delayMs: number, fire: () => void): Timer => {
     let isCancelled = false;

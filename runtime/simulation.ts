@@ -12,7 +12,7 @@ import { createSimulatedDispatcher } from './simulated-dispatcher.ts';
 import { createEventQueue } from './simulated-events.ts';
 import type { EventQueue } from './simulated-events.ts';
 import { createSimulatedPeer } from './simulated-peer.ts';
-import type { SimulatedPeer } from './simulated-peer.ts';
+import type { SimulatedPeer, SimulatedWorld } from './simulated-peer.ts';
 import { createTraceDigest } from './trace-digest.ts';
 
 /**
@@ -59,7 +59,13 @@ export interface Simulation {
   readonly steps: () => number;
 }
 
-export function createSimulation(seed: string | number): Simulation {
+const freeWork: SimulatedWorld['work'] = (act) => {
+  act();
+  return 0;
+};
+
+/** By default work takes no virtual time. */
+export function createSimulation(seed: string | number, work = freeWork): Simulation {
   const random = createSeededRandom(seed);
   const digest = createTraceDigest();
   const events = createEventQueue();
@@ -78,7 +84,7 @@ export function createSimulation(seed: string | number): Simulation {
     const event = events.add(roundUp(nowMs + Math.max(0, delayMs)), fire);
     return { cancel: () => events.cancel(event) };
   };
-  const world = { nowMs: () => nowMs, schedule, dispatcher };
+  const world = { nowMs: () => nowMs, schedule, dispatcher, work };
 
   /** Advances to the next instant and runs its events; false if that instant is after `endMs`. */
   const advance = (endMs: number): boolean => {

@@ -75,14 +75,14 @@ export async function leaveZone(
     const sentence = 'this peer has not synced with its zone yet: try again once it is Ready';
     return failed(new SkeinError('unavailable', sentence));
   }
-  if (voters.length + learners.length <= 1) {
-    return failed(
-      new SkeinError('forbidden', 'this is the last peer of its zone: stop it instead of leaving'),
-    );
+  const others = [...voters, ...learners].filter((peer) => peer !== mesh.self);
+  if (others.length === 0) {
+    const sentence = mesh.members().some(({ status, facts }) => status !== 'left' && facts.isLight)
+      ? 'this is the only full peer of its zone: join a peer with enough memory, or raise the count in FullPeerSettings'
+      : 'this is the last peer of its zone: stop it instead of leaving';
+    return failed(new SkeinError('forbidden', sentence));
   }
-  const full = [...voters, ...learners].filter(
-    (peer) => peer !== mesh.self && !witnesses.includes(peer),
-  );
+  const full = others.filter((peer) => !witnesses.includes(peer));
   if (full.length === 0) {
     const sentence =
       'the other peers of this zone are witnesses, which run no pods: join another peer first, or stop this one instead of leaving';

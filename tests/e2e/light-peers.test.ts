@@ -77,9 +77,9 @@ describe('a light peer', function () {
   after(() => zone?.end());
 
   it('gives up its Raft log, and still answers the API', async () => {
-    assert.ok(
-      !readdirSync(join(zone.directoryOf(LIGHT), 'log')).some((name) => /\d{6}/.test(name)),
-    );
+    const files = readdirSync(join(zone.directoryOf(LIGHT), 'log'));
+    const others = files.filter((name) => !/^(lock\.|slice)/.test(name));
+    assert.deepEqual(others.sort(), ['light', 'set-aside']);
     assert.match(await skein(['get', 'peers']), /peer-2 +alive +light/);
   });
 

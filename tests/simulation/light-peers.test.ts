@@ -130,6 +130,18 @@ describe('light peers in a simulated zone', () => {
     });
   }
 
+  it('leave the leader alone', async () => {
+    const { cluster, pass } = await withLightPeers(8);
+    for (const member of cluster.up()) {
+      member.life.host.schedule(0, member.life.peer.zoneLog.handLeadershipOver);
+      await pass(3_000);
+      const { leader } = member.life.peer.store.status();
+      assert.ok(
+        cluster.lightPeers().every(({ life }) => (life.peer.fullPeer!.peer() ?? leader) !== leader),
+      );
+    }
+  });
+
   it('restart without any full peer from their stored slice, and stop no pod for that', async () => {
     const zone = await withLightPeers(4);
     const { cluster } = zone;

@@ -16,6 +16,8 @@ const SILENCE_TIMEOUT_MS = 5_000;
 /** The pause before the next full peer is tried. It doubles while none answers. */
 const RETRY_MS = 50;
 const RETRY_LIMIT_MS = 1_000;
+/** How often a light peer that knows no live full peer checks for one. */
+const WAITING_INTERVAL_MS = 200;
 const TOPOLOGY_ZONE = 'topology.kubernetes.io/zone';
 
 /** An open stream whose first update has arrived. */
@@ -27,7 +29,7 @@ export interface FullPeerConnection {
 export interface FullPeerLinkOptions {
   readonly mesh: Pick<Mesh, 'self' | 'member' | 'members' | 'onMember' | 'openStream'>;
   readonly node: string;
-  readonly slice: Slice;
+  readonly slice: Pick<Slice, 'entries' | 'position'>;
   readonly clock: Clock;
   readonly log: Logger;
   /** Called with the parts of each update, of which the last one is `last`. */
@@ -36,16 +38,34 @@ export interface FullPeerLinkOptions {
   readonly connected: (connection: FullPeerConnection | undefined) => void;
 }
 
-/** The live full peers in the order in which to try them: the own topology zone first, then by rendezvous hashing. */
-export function fullPeersFor(self: Member, members: readonly Member[]): readonly string[] {
+/** The attempt to follow one full peer. */
+interface Attempt {
+  readonly peer: string;
+  /** Whether to move on if that peer turns out to be the leader. */
+  readonly avoidsLeader: boolean;
+  /** Aborted with the reason for the end. */
+  readonly ending: AbortController;
+  /** The last leader that the peer has named. */
+  leader: string | undefined;
+}
+
+/**
+ * The live full peers in the order in which to try them: the leader last, so that its work does not grow with the zone;
+ * otherwise the own topology zone first, and then by rendezvous hashing.
+ */
+function fullPeersFor(
+  self: Member,
+  members: readonly Member[],
+  leader: string | undefined,
+): readonly string[] {
   const { zone, labels } = self.facts;
-  const rankOf = ({ peer, facts }: Member): string =>
-    `${Number(facts.labels?.[TOPOLOGY_ZONE] !== labels?.[TOPOLOGY_ZONE])}${hash64(`${peer}${self.peer}`)}`;
+  const rankOf = ({ peer, facts }: Member): string => {
+    const isFar = facts.labels?.[TOPOLOGY_ZONE] !== labels?.[TOPOLOGY_ZONE];
+    return `${Number(peer === leader)}${Number(isFar)}${hash64(`${peer}${self.peer}`)}`;
+  };
   return members
-    .filter(
-      ({ status, facts }) =>
-        status === 'alive' && facts.isLight === false && facts.zone === zone && !facts.isWitness,
-    )
+    .filter(({ status, facts }) => status === 'alive' && facts.zone === zone)
+    .filter(({ facts }) => facts.isLight === false && facts.isWitness !== true)
     .map((member) => [rankOf(member), member.peer] as const)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([, peer]) => peer);
@@ -55,83 +75,77 @@ export function fullPeersFor(self: Member, members: readonly Member[]): readonly
 export function followFullPeers(options: FullPeerLinkOptions): () => void {
   const { mesh, clock, log } = options;
   const stopping = new AbortController();
+  let attempt: Attempt | undefined;
   const follow = async (): Promise<void> => {
     const tried = new Set<string>();
+    let leader: string | undefined;
     for (let pauseMs = RETRY_MS; !stopping.signal.aborted; await wait(clock, pauseMs)) {
-      const peers = fullPeersFor(mesh.member(mesh.self)!, mesh.members());
+      const peers = fullPeersFor(mesh.member(mesh.self)!, mesh.members(), leader);
       if (peers.every((peer) => tried.has(peer))) {
         tried.clear();
-        if (peers.length > 0) pauseMs = Math.min(2 * pauseMs, RETRY_LIMIT_MS);
+        pauseMs = Math.min(2 * pauseMs, peers.length > 0 ? RETRY_LIMIT_MS : WAITING_INTERVAL_MS);
       }
       const peer = peers.find((one) => !tried.has(one));
       if (peer === undefined) continue;
-      const { why, hadLeader } = await followOne(options, peer, stopping.signal);
-      if (hadLeader) {
+      const avoidsLeader = peer !== leader && peers.length > 1;
+      attempt = { peer, avoidsLeader, ending: new AbortController(), leader: undefined };
+      await followOne(options, attempt);
+      if (attempt.leader !== undefined) {
+        [leader, pauseMs] = [attempt.leader, RETRY_MS];
         tried.clear();
-        pauseMs = RETRY_MS;
-        if (!stopping.signal.aborted)
-          log.info('lost the full peer', { peer: mesh.member(peer)?.facts.name, why });
+        const why = String(attempt.ending.signal.reason);
+        log.info('no longer following a full peer', { peer: mesh.member(peer)?.facts.name, why });
       }
       tried.add(peer);
     }
   };
   void follow();
-  return () => stopping.abort();
+  return () => {
+    stopping.abort();
+    attempt?.ending.abort('this peer stops');
+  };
 }
 
-/** Resolves when the stream has ended. */
-async function followOne(
-  options: FullPeerLinkOptions,
-  peer: string,
-  signal: AbortSignal,
-): Promise<{ readonly why: string; readonly hadLeader: boolean }> {
+/** Resolves when the attempt has ended. */
+async function followOne(options: FullPeerLinkOptions, attempt: Attempt): Promise<void> {
   const { mesh, clock, connected } = options;
+  const { peer, ending } = attempt;
+  const ended = new Promise((resolve) => ending.signal.addEventListener('abort', resolve));
   let stream: Duplex | undefined;
-  let [isOver, hadLeader] = [false, false];
   let timer: Timer | undefined;
-  let end = (_why: string): void => undefined;
-  const ended = new Promise<string>((resolve) => (end = resolve));
   const allow = (timeoutMs: number): void => {
     timer?.cancel();
-    if (!isOver)
-      timer = clock.setTimer(timeoutMs, () => end('it did not respond, or has no leader'));
+    timer = clock.setTimer(timeoutMs, () => ending.abort('it did not respond, or has no leader'));
   };
-  const stop = (): void => end('this peer stops');
-  signal.addEventListener('abort', stop);
   const stopWatch = mesh.onMember(({ member }) => {
-    if (member.peer === peer && member.status !== 'alive') end(`it is ${member.status}`);
+    if (member.peer === peer && member.status !== 'alive') ending.abort(`it is ${member.status}`);
   });
   allow(OPEN_TIMEOUT_MS);
   void mesh.openStream(peer, SLICE_PROTOCOL, {}).then(async (opened) => {
-    if (!opened.ok) return end(opened.error.message);
+    if (!opened.ok) return ending.abort(opened.error.message);
     stream = opened.value;
     const messages = openMessageStream(stream);
-    if (isOver) return void stream.destroy();
+    if (ending.signal.aborted) return void stream.destroy();
     allow(SILENCE_TIMEOUT_MS);
-    const heard = ({ status }: FromFullPeer): boolean => {
-      hadLeader ||= status?.leader !== undefined;
-      if (status === undefined || status.leader !== undefined) allow(SILENCE_TIMEOUT_MS);
-      return !isOver;
-    };
-    end(await receive(options, peer, messages, heard).then(() => 'it closed the stream', String));
+    ending.abort(
+      await receive(options, attempt, messages, () => allow(SILENCE_TIMEOUT_MS)).catch(String),
+    );
   });
-  const why = await ended;
-  isOver = true;
+  await ended;
   timer?.cancel();
   stopWatch();
-  signal.removeEventListener('abort', stop);
   stream?.destroy();
   connected(undefined);
-  return { why, hadLeader };
 }
 
-/** `heard` returns false once the stream was given up. */
+/** Calls `onProgress` for each sign that the full peer works. Resolves with the reason for the end. */
 async function receive(
   { node, slice, updated, connected }: FullPeerLinkOptions,
-  peer: string,
+  attempt: Attempt,
   messages: MessageStream,
-  heard: (message: FromFullPeer) => boolean,
-): Promise<void> {
+  onProgress: () => void,
+): Promise<string> {
+  const { peer, avoidsLeader, ending } = attempt;
   // A failed send also ends the receiving side.
   const send = (message: FromLightPeer): void => void messages.say(message).catch(() => undefined);
   const keys = [...slice.entries()].filter(({ isCommon }) => !isCommon).map(({ kv }) => kv.key);
@@ -144,11 +158,17 @@ async function receive(
   let parts: SlicePart[] = [];
   let isFirst = true;
   for await (const message of messages.hear(fromFullPeer)) {
-    if (!heard(message)) return;
+    if (ending.signal.aborted) break;
+    const { status, end } = message;
+    if (status === undefined || status.leader !== undefined) onProgress();
+    attempt.leader = status?.leader ?? attempt.leader;
     parts.push(message);
-    if (message.end === undefined) continue;
-    if (isFirst) connected({ peer, send });
+    if (end === undefined) continue;
+    const movesOn = avoidsLeader && attempt.leader === peer;
+    if (isFirst && !movesOn) connected({ peer, send });
     updated(parts, message);
+    if (movesOn) return 'it is the leader';
     [parts, isFirst] = [[], false];
   }
+  return 'it closed the stream';
 }

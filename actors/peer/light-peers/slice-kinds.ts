@@ -77,7 +77,7 @@ const HOLDINGS: Readonly<Record<KindName, Holding>> = {
   ResourceSlice: 'needed',
   DeviceTaintRule: 'needed',
   ResourceClaimTemplate: 'needed',
-  Lease: 'needed',
+  Lease: 'naming',
   CertificateSigningRequest: 'needed',
   AlertReceiver: 'needed',
   StorageVersionMigration: 'needed',
