@@ -98,17 +98,29 @@ const librariesApart = {
   },
 };
 
-/** Imports zod as a namespace, which can be tree-shaken. The object `z` would pull in all of zod with sixty locales. */
-const zodByName = {
-  name: 'zod-by-name',
+/** @param {(text: string) => string} rewrite @returns a plugin that rewrites each of Skein's compiled modules */
+const rewriting = (rewrite) => ({
+  name: 'rewriting',
   setup: ({ onLoad }) => {
     onLoad({ filter: /\.js$/ }, ({ path }) => {
       if (!path.startsWith(join(root, 'dist'))) return undefined;
-      const text = readFileSync(path, 'utf8');
-      return { contents: text.replace("import { z } from 'zod'", "import * as z from 'zod'") };
+      return { contents: rewrite(readFileSync(path, 'utf8')) };
     });
   },
-};
+});
+
+/** Imports zod as a namespace, which can be tree-shaken. The object `z` would pull in all of zod with sixty locales. */
+const zodByName = (text) => text.replace("import { z } from 'zod'", "import * as z from 'zod'");
+
+/**
+ * In Node 20, `{ ...a, b }` gives every result a hidden class of its own if `a` has no `b`. That takes microseconds,
+ * keeps the class in memory, and defeats the inline caches of all code that reads the object. A literal that begins
+ * with `...null` means the same and shares its class. esbuild replaces the placeholder only in code, so one that is
+ * left in the output was put into a string.
+ */
+const EMPTY_SPREAD = 'SKEIN_EMPTY_SPREAD';
+const shareHiddenClasses = (text) =>
+  text.replace(/\{(?=\s*(?:\/\/.*\s*)*\.\.\.[\w([])/g, `{...${EMPTY_SPREAD},`);
 
 /**
  * Builds the scripts that cli/start/scripts.ts runs. V8 keeps their text in memory, so whitespace is minified;
@@ -123,7 +135,7 @@ async function buildScripts(options) {
       js: "(function (module, require, scriptUrl) { 'use strict'; var { exports } = module;",
     },
     footer: { js: '})' },
-    define: { 'import.meta.url': 'scriptUrl' },
+    define: { 'import.meta.url': 'scriptUrl', [EMPTY_SPREAD]: 'null' },
     supported: { 'dynamic-import': false },
     minifyWhitespace: true,
     lineLimit: 500,
@@ -135,6 +147,9 @@ async function buildScripts(options) {
   // with two bytes per character.
   const escaped = (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`;
   for (const { path, text } of outputFiles) {
+    if (text.replaceAll('\\\n', '').includes(`...${EMPTY_SPREAD}`)) {
+      throw new Error(`${path}: a string looks like an object spread; write it in two parts`);
+    }
     writeFileSync(path, text.replace(/[\u0080-\uffff]/g, escaped));
   }
   return metafile.inputs;
@@ -163,7 +178,7 @@ const ofProgram = await buildScripts({
   },
   outdir: undefined,
   outfile: join(outdir, 'skein.script'),
-  plugins: [librariesApart, zodByName],
+  plugins: [librariesApart, rewriting((text) => shareHiddenClasses(zodByName(text)))],
 });
 const ofLibraries = await buildScripts({
   entryPoints: Object.entries(LIBRARIES).map(([name, out]) => ({ in: name, out })),
@@ -197,7 +212,7 @@ const onlyWhatIsUsed = {
 // Helper programs that outlive a peer are bundled separately, and share no file with the peer's program.
 const small = {
   ...shape,
-  plugins: [onlyWhatIsUsed, zodByName],
+  plugins: [onlyWhatIsUsed, rewriting(zodByName)],
   // The single executable starts each program with `require`, which refuses a module with a top-level await.
   supported: { 'top-level-await': false },
 };
