@@ -26,12 +26,20 @@ function hasBody(message: Incoming): boolean {
   return headers['content-length'] !== undefined || headers['transfer-encoding'] !== undefined;
 }
 
+/** Whether the whole body has arrived and is within the limit, as is usual for a small one. */
+const isBuffered = (message: Incoming): boolean =>
+  !('stream' in message) &&
+  message.complete &&
+  !message.destroyed &&
+  message.readableLength <= BODY_LIMIT_BYTES;
+
 /**
  * Reads the whole body. Throws 413 as soon as it exceeds the limit, 408 when it takes too long, and 400 when the
  * client disconnects.
  */
 function readBody(message: Incoming, clock: Clock): Promise<Uint8Array> {
   if (!hasBody(message)) return Promise.resolve(NOTHING);
+  if (isBuffered(message)) return Promise.resolve((message.read() as Buffer | null) ?? NOTHING);
   return new Promise((resolve, reject) => {
     const reading = { isGivenUp: false };
     const timer = clock.setTimer(BODY_TIMEOUT_MS, () => {

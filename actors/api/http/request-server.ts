@@ -15,6 +15,7 @@ import type { ServerMessage } from './server-message.ts';
 import { createStreamUpgrade } from './stream-upgrade.ts';
 import type { StreamUpgrade } from './stream-upgrade.ts';
 import { createWatchOutbox } from './watch-outbox.ts';
+import { createWriteBatches } from './write-batches.ts';
 
 export interface RequestServerOptions {
   readonly gateway: ApiHandler;
@@ -38,6 +39,7 @@ export function createRequestServer(options: RequestServerOptions): RequestServe
   const proxy = createHttpProxy(clock);
   const budget = createSendBudget(options.memoryBytes);
   const sending = { clock, budget, outbox: createWatchOutbox(clock, budget) };
+  const nextBatch = createWriteBatches(clock);
 
   const serve = async (message: ServerMessage): Promise<void> => {
     const { request, response } = message;
@@ -55,6 +57,7 @@ export function createRequestServer(options: RequestServerOptions): RequestServe
     };
     // A write is answered even if it revokes its own credential.
     const asked = { ...readRequest(request), ...(request.method === 'GET' && { connection }) };
+    if (request.method !== 'GET') await nextBatch();
     const handled =
       (asked.kubeletOf === undefined ? pages?.(asked) : undefined) ?? (await gateway.handle(asked));
     const isPassedOn = handled.type === 'proxy';
