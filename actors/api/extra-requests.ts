@@ -46,10 +46,9 @@ function table(body: unknown, columns: readonly ExtraColumn[]): unknown {
 }
 
 const isAt = (extra: ExtraResource, { group, version, plural }: ResourceRoute): boolean => {
+  if (extra.plural !== plural) return false;
   const groupVersion = extraGroupVersion(extra);
-  return (
-    extra.plural === plural && groupVersion.group === group && groupVersion.version === version
-  );
+  return groupVersion.group === group && groupVersion.version === version;
 };
 
 /** Whether the route names a resource outside the kind table, and not a kind of the same group. */

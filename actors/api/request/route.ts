@@ -46,7 +46,7 @@ const NAMESPACE_SUBRESOURCES: ReadonlySet<string> = new Set(['status', 'finalize
 function decode(segment: string): string {
   let name: string;
   try {
-    name = decodeURIComponent(segment);
+    name = segment.includes('%') ? decodeURIComponent(segment) : segment;
   } catch {
     throw badRequest(`the path segment ${JSON.stringify(segment)} is not valid percent-encoding`);
   }

@@ -1,5 +1,6 @@
 // Finds the fields of an object that have no effect in Skein, so that its user can be warned. Pure.
 
+import { memoized } from '../../values/bounded-cache.ts';
 import { kindDefinition } from '../kind-table.ts';
 import { isCustom } from '../kinds.ts';
 import type { KindId, KindName, KubernetesObject } from '../kinds.ts';
@@ -59,21 +60,27 @@ function leadsToIdle(definition: string): boolean {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function* idleIn(definition: string, value: Fields, path: string): Generator<string> {
+/** The fields of a definition that are ineffective, or can contain an ineffective field. */
+const suspectFields = memoized((definition) => {
   const { nobody = {} } = EFFECTS[definition] ?? {};
-  for (const [name, { type, shape }] of schemaFields(definition) ?? []) {
-    const held = value[name];
-    if (held === undefined || OWN_FIELDS.has(name)) continue;
-    const at = path === '' ? name : `${path}.${name}`;
+  return [...(schemaFields(definition) ?? [])].flatMap(([name, { type, shape }]) => {
     const idle = Object.hasOwn(nobody, name) ? nobody[name] : undefined;
+    const isSuspect = !OWN_FIELDS.has(name) && (idle !== undefined || leadsToIdle(type));
+    return isSuspect ? [{ name, type, shape, idle }] : [];
+  });
+});
+
+function* idleIn(definition: string, value: Fields, path: string): Generator<string> {
+  for (const { name, type, shape, idle } of suspectFields(definition)) {
+    const held = value[name];
+    if (held === undefined) continue;
+    const at = path === '' ? name : `${path}.${name}`;
     if (idle !== undefined) {
       if (isIdle(idle, held)) yield `${at} has no effect in this cluster: ${idle.instead}`;
-    } else if (leadsToIdle(type)) {
-      if (shape === 'one') yield* idleIn(type, held as Fields, at);
-      else {
-        for (const [key, item] of Object.entries(held as Fields)) {
-          yield* idleIn(type, item as Fields, `${at}[${key}]`);
-        }
+    } else if (shape === 'one') yield* idleIn(type, held as Fields, at);
+    else {
+      for (const [key, item] of Object.entries(held as Fields)) {
+        yield* idleIn(type, item as Fields, `${at}[${key}]`);
       }
     }
   }

@@ -28,7 +28,7 @@ const LAST_TIME_MS = Date.UTC(9999, 11, 31);
 
 /** RFC 3339 in whole seconds, as used in metadata.creationTimestamp. */
 export const timestamp = (wallMs: number): string =>
-  new Date(Math.min(wallMs, LAST_TIME_MS)).toISOString().replace(/\.\d{3}Z$/, 'Z');
+  new Date(Math.min(wallMs, LAST_TIME_MS)).toISOString().slice(0, -'.000Z'.length) + 'Z';
 
 /** Milliseconds since the epoch; undefined when the time is missing or invalid. */
 export function parseTimestamp(text: string | undefined): number | undefined {

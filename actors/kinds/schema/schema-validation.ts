@@ -148,6 +148,7 @@ function copyOne(
   path: string,
   complete: boolean,
 ): unknown {
+  if (type === 'string' && typeof value === 'string') return value;
   if (schemaFields(type) !== undefined) return copyObject(walk, type, value, path, complete);
   if (type === 'any') return cloneJson(value);
   if (type === 'schema-or-boolean') {
@@ -204,9 +205,11 @@ function canonicalTime(text: string, digits: number): string {
   return `${seconds}.${fraction.slice(0, digits).padEnd(digits, '0')}Z`;
 }
 
+const YEAR_1_MS = Date.parse('0001-01-01T00:00:00Z');
+const YEAR_10_000_MS = Date.UTC(10_000, 0);
+
 /** Whether the year has four digits in every time zone. */
-const isInYears = (ms: number): boolean =>
-  ms >= Date.parse('0001-01-01T00:00:00Z') && ms < Date.UTC(10_000, 0);
+const isInYears = (ms: number): boolean => ms >= YEAR_1_MS && ms < YEAR_10_000_MS;
 
 const isInt32 = (value: unknown): boolean =>
   Number.isInteger(value) && (value as number) >> 0 === value;

@@ -1,6 +1,6 @@
 // JSON with sorted keys, so that equal values have equal text.
 
-import { setOwnField } from '../../../runtime/index.ts';
+import { ownField, setOwnField } from '../../../runtime/index.ts';
 
 /** Two values have the same text exactly when they are equal; undefined members are ignored. */
 export function canonicalJson(value: unknown): string {
@@ -24,8 +24,8 @@ export function sameJson(a: unknown, b: unknown): boolean {
   }
   const [one, other] = [a as Record<string, unknown>, b as Record<string, unknown>];
   return (
-    Object.keys(one).every((key) => sameJson(one[key], other[key])) &&
-    Object.keys(other).every((key) => other[key] === undefined || one[key] !== undefined)
+    Object.keys(one).every((key) => sameJson(one[key], ownField(other, key))) &&
+    Object.keys(other).every((key) => other[key] === undefined || Object.hasOwn(one, key))
   );
 }
 

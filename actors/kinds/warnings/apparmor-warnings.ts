@@ -13,7 +13,8 @@ const isSame = (one: AppArmorProfile | undefined, other: AppArmorProfile | undef
  * An annotation causes no warning if the container sets the field too, or if the annotation matches the pod's field.
  */
 export function appArmorWarnings({ metadata, spec }: PodTemplateSpec, path: string): Warnings {
-  const annotations = metadata?.annotations ?? {};
+  const annotations = metadata?.annotations;
+  if (annotations === undefined) return [];
   const own = spec?.securityContext?.appArmorProfile;
   return containersOf(spec!, '').flatMap(({ container }) => {
     const name = `${APPARMOR_ANNOTATION}${container.name}`;

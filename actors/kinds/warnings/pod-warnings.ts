@@ -69,6 +69,7 @@ const repeated = (
 ): Warnings => names.flatMap((name, i) => (firstIndex(names, name) < i ? [describe(name, i)] : []));
 
 function seccompWarnings({ metadata }: PodTemplateSpec, spec: PodSpec, path: string): Warnings {
+  if (metadata?.annotations === undefined) return [];
   const without = containersOf(spec, '').filter(
     ({ container }) => container.securityContext?.seccompProfile === undefined,
   );
@@ -81,7 +82,7 @@ function seccompWarnings({ metadata }: PodTemplateSpec, spec: PodSpec, path: str
     ),
   ];
   const messages = Object.fromEntries(names.map((name) => [name, SECCOMP]));
-  return annotationWarnings(metadata?.annotations, path, messages);
+  return annotationWarnings(metadata.annotations, path, messages);
 }
 
 /** `prefix` is empty for a pod, and `spec.template.` for a template. */

@@ -2,6 +2,7 @@
 
 import { isObject, ownField } from '../../../../runtime/index.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
+import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { draftFieldSet, fieldElement, isEmpty } from './field-set.ts';
 import type { FieldSet, FieldSetDraft } from './field-set.ts';
 import { isListForm, isObjectForm, itemsByElement, LEAF_TYPE, typeFor } from './field-type.ts';
@@ -76,11 +77,15 @@ function compareFields(
   next: Readonly<Record<string, unknown>>,
   type: FieldType,
 ): void {
-  for (const name of new Set([...Object.keys(old), ...Object.keys(next)])) {
+  const compareField = (name: string, was: unknown, is: unknown): void => {
+    if (was === is) return;
     walk.path.push(fieldElement(name));
-    const [was, is] = [ownField(old, name), ownField(next, name)];
     compareAt(walk, was, is, type.field(name) ?? LEAF_TYPE);
     walk.path.pop();
+  };
+  for (const name of Object.keys(old)) compareField(name, old[name], ownField(next, name));
+  for (const name of Object.keys(next)) {
+    if (!Object.hasOwn(old, name)) compareField(name, undefined, next[name]);
   }
 }
 
@@ -90,6 +95,8 @@ function compareItems(
   next: readonly unknown[],
   type: FieldType,
 ): void {
+  // Most lists are unchanged, and building the path elements of their items costs more than comparing them.
+  if (sameJson(old, next)) return;
   const [before, after] = [itemsByElement(type, old), itemsByElement(type, next)];
   for (const element of new Set([...before.keys(), ...after.keys()])) {
     const [was = [], is = []] = [before.get(element), after.get(element)];

@@ -138,7 +138,7 @@ export function pathsOf(set: FieldSet, limit = Infinity): string[][] {
   const visit = (at: FieldSet, path: string[]): void => {
     if (paths.length >= limit) return;
     if (at.member) paths.push(path);
-    for (const [element, child] of sortedChildren(at)) visit(child, [...path, element]);
+    for (const element of sortedElements(at)) visit(at.children.get(element)!, [...path, element]);
   };
   visit(set, []);
   return paths;
@@ -147,17 +147,20 @@ export function pathsOf(set: FieldSet, limit = Infinity): string[][] {
 /** Fields are sorted before keys, values and indexes. */
 const RANK = 'fkvi';
 
-const sortedChildren = ({ children }: FieldSet): (readonly [string, FieldSet])[] =>
-  [...children].sort(([left], [right]) => {
-    if (left[0] !== right[0]) return RANK.indexOf(left[0]!) - RANK.indexOf(right[0]!);
-    return left < right ? -1 : 1;
-  });
+function inOrder(left: string, right: string): number {
+  if (left[0] !== right[0]) return RANK.indexOf(left[0]!) - RANK.indexOf(right[0]!);
+  return left < right ? -1 : 1;
+}
+
+const sortedElements = ({ children }: FieldSet): string[] => [...children.keys()].sort(inOrder);
 
 export function toFieldsV1(set: FieldSet): FieldsV1 {
   const fields: Record<string, FieldsV1> = {};
   if (set.children.size === 0) return fields;
   if (set.member) fields['.'] = {};
-  for (const [element, child] of sortedChildren(set)) fields[element] = toFieldsV1(child);
+  for (const element of sortedElements(set)) {
+    fields[element] = toFieldsV1(set.children.get(element)!);
+  }
   return fields;
 }
 
@@ -217,7 +220,8 @@ function parsed(text: string): unknown {
   }
 }
 
-export const fieldElement = (name: string): string => `f:${name}`;
+/** Cached, since a new string must be hashed before it can be a key. */
+export const fieldElement = memoized((name: string): string => `f:${name}`);
 
 export const valueElement = (value: unknown): string => `v:${JSON.stringify(value)}`;
 

@@ -26,4 +26,11 @@ describe('two values of JSON', () => {
       { numRuns: 2_000 },
     );
   });
+
+  it('differ if only one has a key that every object inherits', () => {
+    for (const text of ['{"constructor":"a"}', '{"__proto__":{}}']) {
+      assert.equal(sameJson({}, JSON.parse(text)), false);
+      assert.equal(sameJson(JSON.parse(text), {}), false);
+    }
+  });
 });
