@@ -1,9 +1,10 @@
 // Benchmarks the Kubernetes API of one Skein peer against a current kube-apiserver with one etcd, with the same
 // requests in turn.
 //
-//   node dist/tests/bench/api.bench.js [--rounds 5] [--definitions]
+//   node dist/tests/bench/api.bench.js [--rounds 5] [--only create,patch] [--definitions | --beside PROGRAM]
 //
 // --definitions leaves Kubernetes out, and compares a peer that holds many custom kinds with one that holds none.
+// --beside leaves Kubernetes out, and compares with another build, such as `dist/program/skein.js` of a release.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { loadavg, tmpdir } from 'node:os';
@@ -35,6 +36,8 @@ const { values: options } = parseArgs({
   options: {
     rounds: { type: 'string', default: '5' },
     definitions: { type: 'boolean', default: false },
+    beside: { type: 'string' },
+    only: { type: 'string' },
   },
 });
 const rounds = Number(options.rounds);
@@ -103,6 +106,7 @@ async function run(pair: Pair, more: object): Promise<void> {
   // Memory is measured first, because the faster server holds more pods later.
   const result: Record<string, unknown> = { memory: report('memory', memoryOf(pair)) };
   for (const [name, measure] of Object.entries(measures)) {
+    if (options.only?.split(',').includes(name) === false) continue;
     const found = new Map<ApiServer, (number | Rate)[]>(servers.map((server) => [server, []]));
     // The first round only warms up.
     for (let round = 0; round <= rounds; round++) {
@@ -138,7 +142,13 @@ async function withAndWithoutKinds(start: Start): Promise<void> {
   await run(pair, { definitions, customObjects });
 }
 
-if (!options.definitions) await prepareApiserver();
+async function besideBuild(start: Start, program: string): Promise<void> {
+  const skein = await start(startSkein);
+  const beside = await start((directory) => startSkein(directory, program));
+  await run({ skein, beside }, { beside: program });
+}
+
+if (!options.definitions && options.beside === undefined) await prepareApiserver();
 if (isInOwnNetwork()) {
   const directory = await mkdtemp(join(tmpdir(), 'skein-api-bench-'));
   const servers: ApiServer[] = [];
@@ -147,7 +157,8 @@ if (isInOwnNetwork()) {
     return servers.at(-1)!;
   };
   try {
-    await (options.definitions ? withAndWithoutKinds : besideKubernetes)(start);
+    if (options.beside !== undefined) await besideBuild(start, options.beside);
+    else await (options.definitions ? withAndWithoutKinds : besideKubernetes)(start);
   } finally {
     await Promise.all(servers.map((server) => server.stop()));
     await rm(directory, { recursive: true });

@@ -74,13 +74,13 @@ export async function startKubernetes(directory: string): Promise<ApiServer> {
   return client({ name: 'Kubernetes', pids, stop }, access);
 }
 
-export async function startSkein(directory: string): Promise<ApiServer> {
+export async function startSkein(directory: string, program = PROGRAM): Promise<ApiServer> {
   const own = join(directory, 'skein');
   mkdirSync(own, { recursive: true });
   const [mesh, api] = await somePorts(2);
   const peer = startChild({
     name: 'peer-1',
-    program: PROGRAM,
+    program,
     args: [
       'up',
       '--name=peer-1',
