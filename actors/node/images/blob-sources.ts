@@ -16,6 +16,8 @@ export interface BlobSourceInputs {
   readonly self: string;
   /** All live peers that have a container engine, this one included. */
   readonly peers: readonly string[];
+  /** A light peer fetches for no other peer, because it cannot check that the other's pods use the image. */
+  readonly isLight?: (peer: string) => boolean;
   /** The peers known to have the image, best first. */
   readonly holders: readonly string[];
   readonly isRegistryAway: boolean;
@@ -56,7 +58,7 @@ export function blobOrder(inputs: BlobSourceInputs): readonly BlobStep[] {
         .map((peer) => ({ type: 'peer', peer, mayFetch: false }) as const),
     ];
   }
-  const first = turns.slice(0, FETCHERS_LIMIT);
+  const first = turns.filter((peer) => inputs.isLight?.(peer) !== true).slice(0, FETCHERS_LIMIT);
   const own = first.indexOf(self);
   // Peers ranked after this peer are not asked: they would only fetch from the registry, which this peer can do itself.
   const fetchers = own === -1 ? first : first.slice(0, own);

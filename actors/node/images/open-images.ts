@@ -153,6 +153,7 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
     content: engine.content!,
     arrivals: createBlobDownloads(deps.files, clock),
     peers,
+    isLight: (peer) => mesh.member(peer)?.facts.isLight === true,
     holders,
     locate,
     isUsedBy: (peer, registry, repository) => {

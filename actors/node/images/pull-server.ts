@@ -68,6 +68,7 @@ export interface PullServerOptions {
   readonly mesh: Pick<Mesh, 'self' | 'openStream' | 'handleStream'>;
   /** All live peers that may have images, including this peer. */
   readonly peers: () => readonly string[];
+  readonly isLight: (peer: string) => boolean;
   /** The peers that report having this image. */
   readonly holders: (digest: string) => readonly string[];
   readonly locate: LocateRegistry;
@@ -113,7 +114,7 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
     const { giver, isRegistryAway } = pull;
     const others = pull.holders.filter((peer) => peer !== giver);
     const holders = giver === undefined ? others : [giver, ...others];
-    const around = { self: mesh.self, peers: options.peers(), holders };
+    const around = { self: mesh.self, peers: options.peers(), isLight: options.isLight, holders };
     const order = blobOrder({ ...around, isRegistryAway, digest: asked.digest });
     const sources = order.map((step) => sourceOf(pull, asked, step));
     return arrivals.follow(asked.digest, sources, asked.offset);

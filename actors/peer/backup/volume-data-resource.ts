@@ -29,6 +29,8 @@ import type { Objects } from '../../objects/objects.ts';
 import { withIdleTimeout } from './idle-timeout-stream.ts';
 import { readVolume, UNREAD_TIMEOUT_MS } from './volume-reading.ts';
 import { fillThrough } from './volume-snapshots.ts';
+import { podAtFullPeer } from '../light-peers/api-forwarding.ts';
+import type { FullPeerAccess } from '../light-peers/light-log.ts';
 import type { NodeParts } from '../peer-parts.ts';
 import { apiVersion, refuse } from '../resources/extra-replies.ts';
 
@@ -65,6 +67,7 @@ interface VolumeDataDependencies {
   readonly mesh: Pick<Mesh, 'self' | 'memberNamed'>;
   /** Undefined at a witness. */
   readonly work: Pick<NodeParts, 'volumes' | 'driver' | 'geoVolumes'> | undefined;
+  readonly fullPeer?: FullPeerAccess | undefined;
   readonly clock: Clock;
 }
 
@@ -123,7 +126,7 @@ async function treeAt(
 }
 
 export function volumeData(deps: VolumeDataDependencies): ExtraResource {
-  const { objects, mesh, work, clock } = deps;
+  const { objects, mesh, work, fullPeer, clock } = deps;
   const fillings = new Map<string, VolumeFilling>();
   let snapshotsRead = 0;
 
@@ -166,7 +169,9 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
         ++snapshotsRead,
       );
     }
-    const pod = objects.view.get('Pod', namespace, name);
+    const pod =
+      objects.view.get('Pod', namespace, name) ??
+      (fullPeer && (await podAtFullPeer(fullPeer, namespace, name)));
     const node = pod?.spec?.nodeName ?? '';
     const member = mesh.memberNamed(node);
     if (pod === undefined || member === undefined) {
@@ -205,6 +210,7 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
     spec,
     verbs: ['create'],
     isUnlisted: true,
+    isOfPeer: true,
     handler: create,
   };
 }

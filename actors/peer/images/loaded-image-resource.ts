@@ -180,6 +180,7 @@ export function loadedImagesResource(
       '`spec.replicate`, it replicates an image and returns the machines that store it. See ' +
       '`skein images load`.',
     verbs: ['list', 'create', 'delete'],
+    isOfPeer: true,
     handler: (request) => {
       if (request.verb === 'create') return load(request);
       if (request.verb === 'delete') return unload(request);

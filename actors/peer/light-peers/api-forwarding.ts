@@ -18,6 +18,7 @@ import type { ApiOptions } from '../../api/options.ts';
 import { json, refusal } from '../../api/request/api-request.ts';
 import type { ApiRequest, JsonResponse, ProxyTarget } from '../../api/request/api-request.ts';
 import { statusOfError } from '../../api/status.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 import type { CertificateFacts } from '../../objects/users/credentials.ts';
 import type { FullPeerAccess } from './light-log.ts';
 import { noFullPeer } from './light-requests.ts';
@@ -27,6 +28,7 @@ const API_PROTOCOL = 'light-api';
 const REQUEST_TIMEOUT_MS = 10_000;
 /** How long a request waits for the light peer to find a full peer. */
 const CONNECT_TIMEOUT_MS = 2_000;
+const API_SERVER = { name: 'system:apiserver', groups: ['system:masters'] };
 const OWN_PATHS = /^\/(healthz|livez|readyz|metrics|version)(\/|$)/;
 
 const callerSchema = z.object({
@@ -82,6 +84,23 @@ async function askInProcess(
   return json(JSON.parse(answer.value.body), answer.value.status);
 }
 
+/** Reads a pod of another machine. Undefined if it does not exist, or if no full peer answers. */
+export async function podAtFullPeer(
+  fullPeer: FullPeerAccess,
+  namespace: string,
+  name: string,
+): Promise<Stored<'Pod'> | undefined> {
+  const { status, body } = await askInProcess(fullPeer, {
+    method: 'GET',
+    path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`,
+    query: new URLSearchParams(),
+    headers: {},
+    body: new Uint8Array(),
+    certificateUser: API_SERVER,
+  });
+  return status === 200 && name !== '' ? (body as Stored<'Pod'>) : undefined;
+}
+
 /** Has a full peer review a ServiceAccount's token, since a light peer knows only the accounts of its own pods. */
 export const reviewAtFullPeer =
   (fullPeer: FullPeerAccess): TokenReview =>
@@ -97,7 +116,7 @@ export const reviewAtFullPeer =
       query: new URLSearchParams(),
       headers: { 'content-type': 'application/json' },
       body: Buffer.from(JSON.stringify(review)),
-      certificateUser: { name: 'system:apiserver', groups: ['system:masters'] },
+      certificateUser: API_SERVER,
     });
     const { status } = body as {
       status?: { user?: { username?: string } & Omit<ReviewedUser, 'name'>; audiences?: string[] };

@@ -41,29 +41,30 @@ interface Server extends SliceServerOptions {
 export function serveLightPeers(options: SliceServerOptions): () => void {
   const { store, view, mesh, log } = options;
   const server: Server = { ...options, changes: createSliceChanges(store, view) };
-  const streams = new Map<string, Duplex>();
+  /** The open streams, with the peer of each. */
+  const streams = new Map<Duplex, string>();
   const stops = [
     mesh.handleStream(SLICE_PROTOCOL, (from, _header, stream) => {
       const messages = openMessageStream(stream);
-      streams.get(from)?.destroy();
-      if (!streams.has(from) && streams.size >= LIGHT_PEERS_LIMIT) return void stream.destroy();
-      streams.set(from, stream);
+      if (streams.size >= LIGHT_PEERS_LIMIT) return void stream.destroy();
+      streams.set(stream, from);
       serve(server, stream, messages)
         .catch((error: unknown) =>
           log.debug("a light peer's stream ended", { from, why: String(error) }),
         )
         .finally(() => {
           stream.destroy();
-          if (streams.get(from) === stream) streams.delete(from);
+          streams.delete(stream);
         });
     }),
     mesh.onMember(({ member: { peer, status } }) => {
-      if (status === 'dead' || status === 'left') streams.get(peer)?.destroy();
+      if (status !== 'dead' && status !== 'left') return;
+      for (const [stream, from] of streams) if (from === peer) stream.destroy();
     }),
   ];
   return () => {
     for (const stop of stops) stop();
-    for (const stream of streams.values()) stream.destroy();
+    for (const stream of streams.keys()) stream.destroy();
   };
 }
 

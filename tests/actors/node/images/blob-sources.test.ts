@@ -21,6 +21,14 @@ describe('the source of a blob', () => {
     assert.equal(named.length, peers.length - 1);
   });
 
+  it('is fetched from the registry by a full peer', () => {
+    const isLight = (peer: string): boolean => peer !== 'peer-4';
+    assert.deepEqual(blobOrder(wish({ isLight })), [
+      { type: 'peer', peer: 'peer-4', mayFetch: true },
+      { type: 'registry' },
+    ]);
+  });
+
   it('is another peer for another blob', () => {
     const digests = peers.map((_, index) => `sha256:${index}`);
     const firsts = digests.map((digest) => JSON.stringify(blobOrder(wish({ digest }))[0]));

@@ -69,6 +69,7 @@ describe('an image for ten machines', () => {
         registries: createHttpsRegistries(),
         mesh,
         peers: () => PEERS,
+        isLight: () => false,
         holders: () => [],
         locate: async (image) => ({ ...image, mirrors: [url] }),
         isUsedBy: () => true,

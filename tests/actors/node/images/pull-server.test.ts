@@ -48,6 +48,7 @@ describe('a machine that pulls what many others have', () => {
         handleStream: () => () => undefined,
       },
       peers: () => PEERS,
+      isLight: () => false,
       holders: () => PEERS,
       locate: async (image) => ({ ...image, mirrors: [] }),
       isUsedBy: () => true,
