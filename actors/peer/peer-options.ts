@@ -20,6 +20,8 @@ export interface PeerOptions {
   readonly isWitness?: boolean;
   /** If false, the peer takes only the duties that the API itself needs. */
   readonly hasControllers?: boolean;
+  /** Whether Nodes that no peer has registered are left as they are. By default they count as lost. */
+  readonly sparesForeignNodes?: boolean;
   /** Set if the last run did not end cleanly: how many runs in a row are known to have crashed. */
   readonly crashesBefore?: number | undefined;
   /** Set after a crash loop: the peer serves the log and the API, and only renews the leases of its pods. */

@@ -69,6 +69,8 @@ export interface HostOptions {
   readonly isWitness?: boolean;
   /** False: this peer runs no scheduler and no controllers, so that tests find objects as they left them. */
   readonly hasControllers?: boolean;
+  /** True: Nodes that no peer has registered do not count as lost, so that benchmarks can preload Nodes. */
+  readonly sparesForeignNodes?: boolean;
   /** The disk space for the logs of deleted pods. Default: 5 %, from 256 MiB to 10 GiB. 0: none are kept. */
   readonly logBudgetBytes?: number;
   /** How long the logs of deleted pods are retained. Default: as long as there is space. */

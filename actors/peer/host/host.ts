@@ -144,6 +144,7 @@ function peerOptions(prepared: Prepared, { admission, twin, end }: Member): Peer
     isFounder: credentials.founding !== undefined,
     isWitness: credentials.isWitness === true,
     hasControllers: options.hasControllers !== false,
+    sparesForeignNodes: options.sparesForeignNodes ?? options.hasControllers === false,
     crashesBefore: crashRecord.crashesBefore,
     safeMode: crashRecord.safeMode,
     introductions: credentials.introductions,

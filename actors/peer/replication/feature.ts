@@ -43,7 +43,7 @@ export const replicationFeature: Feature = {
   recordRules: () => [evictionPolicyRule],
   start: ({ options, ports, parts: { system, mesh, store, objects } }) => {
     if (!hasNodeLifecycleCrashed(options)) {
-      const sparesForeignNodes = options.hasControllers === false;
+      const { sparesForeignNodes = options.hasControllers === false } = options;
       const lifecycle = { store, objects, mesh, sparesForeignNodes };
       system.spawn('node-lifecycle', nodeLifecycleActor, lifecycle, supervision);
       const { probeKernel } = ports.mesh;
