@@ -32,6 +32,7 @@ export function createActorSystem(options: ActorSystemOptions): ActorSystem {
     resolver: undefined,
     nextIncarnation: 1 + random.integer(2 ** 32),
     processed: 0,
+    messagesLeft: 0,
     refused: 0,
   };
   const guardian = createGuardian(options.onFailure);

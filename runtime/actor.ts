@@ -75,6 +75,11 @@ export interface Context<M> {
   readonly log: Logger;
   /** Records which object a part of this turn is processing, so that a crash can be attributed to the object. */
   readonly processing: Processing;
+  /**
+   * Call this in a handler that does a step of long work. Other actors and IO then run before this actor's next
+   * message.
+   */
+  readonly endTurn: () => void;
   /** Names are unique among living siblings; default supervision is stop. */
   readonly spawn: <C, S, A>(
     name: string,

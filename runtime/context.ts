@@ -24,6 +24,10 @@ export function createContext(cell: Cell): Context<unknown> {
     random: kernel.random,
     log: kernel.log.child({ actor: cell.path }),
     processing: kernel.processing ?? untraced,
+    endTurn: () => {
+      kernel.messagesLeft = 0;
+      kernel.dispatcher.wasLong?.();
+    },
     spawn: (name, actor, args, supervision) => {
       if (!isActive(cell)) throw notActive(cell, `spawn "${name}"`);
       return kernel.spawn(cell, name, actor as unknown as AnyActor, args, supervision).ref;

@@ -5,4 +5,6 @@ export interface Dispatcher {
   /** The most messages that an actor handles in one turn before another actor gets its turn. */
   readonly messagesPerTurn: number;
   readonly schedule: (turn: () => void) => void;
+  /** Reports that the running turn may have taken milliseconds. */
+  readonly wasLong?: () => void;
 }

@@ -17,6 +17,7 @@ export function createImmediateDispatcher(): Dispatcher {
   // An actor requests one turn at a time, so the queue is never longer than the number of actors.
   const turns = createFifo<() => void>();
   let isArmed = false;
+  let turnsUntilClockRead = 0;
 
   const arm = (): void => {
     isArmed = true;
@@ -28,7 +29,7 @@ export function createImmediateDispatcher(): Dispatcher {
     // A turn that throws is a bug of the runtime: the error surfaces as uncaught, and the remaining turns still run.
     try {
       do {
-        for (let i = 0; i < TURNS_PER_CLOCK_READ; i++) {
+        for (turnsUntilClockRead = TURNS_PER_CLOCK_READ; turnsUntilClockRead-- > 0; ) {
           const turn = turns.shift();
           if (turn === undefined) return;
           turn();
@@ -42,6 +43,7 @@ export function createImmediateDispatcher(): Dispatcher {
 
   return {
     messagesPerTurn,
+    wasLong: () => void (turnsUntilClockRead = 0),
     schedule: (turn) => {
       turns.push(turn);
       if (!isArmed) arm();

@@ -93,5 +93,7 @@ export interface Kernel extends ActorSystemOptions {
   /** Starts at a random number, so that refs from an earlier run of this peer match no actor. */
   nextIncarnation: number;
   processed: number;
+  /** How many more messages the running turn may handle. */
+  messagesLeft: number;
   refused: number;
 }

@@ -13,9 +13,9 @@ export function runTurn(cell: Cell): void {
   const { mailbox, kernel } = cell;
   const { signals } = mailbox;
   try {
-    for (let left = kernel.dispatcher.messagesPerTurn; ; left--) {
+    for (kernel.messagesLeft = kernel.dispatcher.messagesPerTurn; ; ) {
       while (signals.length() > 0) handleSystem(cell, signals.shift()!);
-      if (left === 0 || cell.status !== 'running' || mailbox.length() === 0) break;
+      if (kernel.messagesLeft-- <= 0 || cell.status !== 'running' || mailbox.length() === 0) break;
       handleEntry(cell, mailbox.take());
     }
   } finally {

@@ -12,6 +12,7 @@ import type {
   RoutingTarget,
   SelectingKind,
 } from './store/selection-index.ts';
+import type { PodMark } from './store/object-marks.ts';
 
 export interface ObjectChange<K extends KindId = KindId> {
   readonly kind: K;
@@ -47,9 +48,25 @@ export interface ObjectView {
   readonly list: <K extends KindId>(kind: K, namespace?: string) => readonly Stored<K>[];
   /**
    * Like `list`, but returns the stored JSON unparsed. The result is a snapshot, so a long list can be served in small
-   * steps.
+   * steps. `limit` returns only the first objects.
    */
-  readonly texts: (kind: KindId, namespace?: string) => readonly KeyValue[];
+  readonly texts: (kind: KindId, namespace?: string, limit?: number) => readonly KeyValue[];
+  /** The number of objects of a kind in all namespaces. */
+  readonly count: (kind: KindId) => number;
+  /**
+   * The keys of a kind in order, without parsing. This is a *walk*: it finds one item at a time, so it can be spread
+   * over several turns. It meets every item that exists from its start to its end.
+   */
+  readonly keys: (kind: KindId, namespace?: string) => Iterable<ObjectKey>;
+  /** A walk over the pods with a mark, in key order. */
+  readonly podsMarked: (mark: PodMark, namespace?: string) => Iterable<Stored<'Pod'>>;
+  readonly countMarked: (mark: PodMark) => number;
+  /** A walk over the names of the nodes that pods are bound to, whether or not the Nodes exist. */
+  readonly nodesWithPods: () => Iterable<string>;
+  /** A walk over the objects that are being deleted, or name an owner's uid that no object has. May repeat a key. */
+  readonly endingOrOrphaned: () => Iterable<ObjectKey>;
+  /** How many objects this view has returned so far. Work that proceeds in steps measures its steps by this count. */
+  readonly objectsRead: () => number;
   /** Parses one entry returned by `texts`. */
   readonly parsed: <K extends KindId>(text: KeyValue) => Stored<K>;
   /** Objects of `kind` whose controller has this uid. */
@@ -79,8 +96,10 @@ export interface ObjectView {
     kind: K,
     target: RoutingTarget,
   ) => readonly Stored<K>[];
-  /** The pods that have succeeded or failed, in key order. */
-  readonly endedPods: () => readonly Stored<'Pod'>[];
+  /** The Events about the object with this uid, in key order. */
+  readonly eventsAbout: (uid: string) => readonly Stored<'Event'>[];
+  /** The size of all Events, as the store counts it. */
+  readonly eventBytes: () => number;
   /** The Events that were last written longest ago, oldest first, without those that are being deleted. */
   readonly oldestEvents: (limit: number) => readonly Stored<'Event'>[];
   /** Like `list`, but parses and returns only objects whose JSON contains one of these strings. */

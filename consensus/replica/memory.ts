@@ -12,6 +12,7 @@ import type { RemoteMessage } from './protocol.ts';
 import type { Holdings, MemoryShares, Replica } from './replica.ts';
 import { leadingPeer } from './routes.ts';
 import { DISK_REPORT_INTERVAL_MS } from './timing.ts';
+import { eventsFullReason } from '../store/capacity.ts';
 
 /** The memory that a peer has for the zone's log and state. */
 export interface ZoneMemory {
@@ -95,7 +96,8 @@ export function refusalForMemory(
     (one, other) => (other.bytes < one.bytes ? other : one),
     own,
   );
-  if (machine.growthRefusal(transaction, least.bytes) === undefined) return undefined;
+  const refusal = machine.growthRefusal(transaction, least.bytes);
+  if (refusal === undefined || refusal.details['reason'] === eventsFullReason) return refusal;
   const [held, may] = [machine.liveBytes(), least.bytes].map((n) => Math.round(n / mebibyte));
   return new SkeinError(
     'overloaded',

@@ -55,6 +55,8 @@ export interface Keyspace {
   readonly image: () => KeyspaceImage;
   /** The bytes of the newest versions, as counted in `weights.ts`. */
   readonly liveBytes: () => number;
+  /** The part of `liveBytes` that belongs to Events. */
+  readonly eventBytes: () => number;
   /** The history that is kept. */
   readonly history: () => KeptHistory;
 }
@@ -135,6 +137,7 @@ export function createKeyspace(start: Revision): Keyspace {
       return { compacted, revision, changes: [...changes], base: () => aliveAt(clone, at) };
     },
     liveBytes: weights.liveBytes,
+    eventBytes: weights.eventBytes,
     history: () => ({
       compacted,
       newest: revision,

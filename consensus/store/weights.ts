@@ -9,9 +9,14 @@ const VERSION_BYTES = 256;
 export const weightOf = ({ key, value }: Pick<KeyValue, 'key' | 'value'>): number =>
   key.length + value.length + VERSION_BYTES;
 
+/** The keys of Kubernetes' Events, which have a limit of their own (`capacity.ts`). */
+export const isEventKey = (key: string): boolean => key.startsWith('/registry/events/');
+
 export interface Weights {
   /** The newest versions of existing keys. */
   readonly liveBytes: () => number;
+  /** The part of `liveBytes` that belongs to Events. */
+  readonly eventBytes: () => number;
   /** The versions that are kept only for history. */
   readonly historyBytes: () => number;
   /** The part of `historyBytes` that is freed when the oldest `changes` changes are removed. */
@@ -24,21 +29,27 @@ export interface Weights {
 
 export function createWeights(): Weights {
   let liveBytes = 0;
+  let eventBytes = 0;
   let historyBytes = 0;
   // The bytes that each kept change has replaced, oldest first. A version belongs to the history because a change
   // replaced it.
   let replaced: number[] = [];
   const oldestBytes = (changes: number) => replaced.slice(0, changes).reduce((a, b) => a + b, 0);
+  const grow = (key: string, bytes: number): void => {
+    liveBytes += bytes;
+    if (isEventKey(key)) eventBytes += bytes;
+  };
   return {
     liveBytes: () => liveBytes,
+    eventBytes: () => eventBytes,
     historyBytes: () => historyBytes,
     oldestBytes,
-    held: (kv) => void (liveBytes += weightOf(kv)),
+    held: (kv) => grow(kv.key, weightOf(kv)),
     wrote: (events) => {
       let bytes = 0;
       for (const { type, kv, previous } of events) {
         const before = previous === undefined ? 0 : weightOf(previous);
-        liveBytes += (type === 'put' ? weightOf(kv) : 0) - before;
+        grow(kv.key, (type === 'put' ? weightOf(kv) : 0) - before);
         bytes += VERSION_BYTES + before;
       }
       replaced.push(bytes);

@@ -45,7 +45,14 @@ async function pageOfView(exchange: Exchange, selection: Selection, limit: numbe
   const { objects, clock } = exchange.gateway;
   const { view } = objects;
   const revision = view.revision();
-  const all = view.texts(exchange.definition.id, exchange.route.namespace);
+  const { id } = exchange.definition;
+  const { namespace } = exchange.route;
+  if (selection.selectsAll && namespace === '') {
+    const texts = view.texts(id, namespace, limit);
+    const remaining = view.count(id) - texts.length;
+    return { texts, revision, ...(remaining > 0 && { last: lastKey(texts), remaining }) };
+  }
+  const all = view.texts(id, namespace);
   if (selection.selectsAll) {
     if (all.length <= limit) return { texts: all, revision };
     const texts = all.slice(0, limit);

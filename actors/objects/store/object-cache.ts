@@ -7,7 +7,7 @@ import type { KindId, Stored } from '../../kinds/kinds.ts';
 export const PARSED_OBJECTS_LIMIT = 40_000;
 /** The approximate size of a parsed object. */
 const PARSED_BYTES = 5 * 1024;
-/** The fraction of the peer's memory budget for its zone that parsed objects may use. */
+/** The fraction of the peer's memory budget for its zone that one cache may use. */
 const PARSED_FRACTION = 1 / 8;
 /**
  * Objects whose JSON is longer than this are parsed on each read instead of cached, because a few of them would take

@@ -1,12 +1,14 @@
-// The index of all stored objects, by kind, uid, owner and node. It holds texts and keys, not parsed objects.
+// The index of all stored objects, by kind, uid, owner, node and mark. It holds texts and keys, not parsed objects.
 
 import sortedBtree from 'sorted-btree';
-import { prefixEnd } from '../../../consensus/index.ts';
+import { prefixEnd, weightOf } from '../../../consensus/index.ts';
 import type { KeyValue } from '../../../consensus/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
-import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import { lastWrittenMs } from '../event-recording.ts';
 import type { KindId, ObjectTypes, Stored } from '../../kinds/kinds.ts';
+import { marksOf } from './object-marks.ts';
+import type { Mark } from './object-marks.ts';
+import { createTermIndex } from './term-index.ts';
 
 /** The index entry of one stored object. */
 export interface IndexEntry {
@@ -19,23 +21,35 @@ export interface IndexEntry {
   readonly otherOwnerUids: readonly string[];
   /** The node that a pod is bound to; '' for none. */
   readonly node: string;
-  /** Whether this is a pod that has succeeded or failed. */
-  readonly hasEnded: boolean;
+  readonly marks: readonly Mark[];
+  /** The uid of the object that an Event is about; '' for other kinds. */
+  readonly regardingUid: string;
   /** When an Event was last written. Undefined for other kinds, and for an Event that is being deleted already. */
   readonly eventMs: number | undefined;
 }
 
+/** The objects of a kind, or those with a mark. Kinds have a capital or a dot, so the names cannot collide. */
+type Group = KindId | Mark;
+
 export interface ObjectIndex {
   readonly get: (key: string) => IndexEntry | undefined;
-  /** Entries of a kind whose keys start with `prefix`, sorted by key. */
-  readonly ofKind: (kind: KindId, prefix: string) => readonly IndexEntry[];
+  /** The first `limit` entries of a kind whose keys start with `prefix`, sorted by key. */
+  readonly ofKind: (kind: KindId, prefix: string, limit?: number) => readonly IndexEntry[];
+  /** The entries of a group whose keys start with `prefix`, in key order. The index may change between two steps. */
+  readonly walk: (group: Group, prefix: string) => Iterable<IndexEntry>;
+  readonly count: (group: Group) => number;
   readonly byUid: (uid: string) => IndexEntry | undefined;
   /** Objects with this uid among their owners, sorted by key. */
   readonly byOwner: (uid: string) => readonly IndexEntry[];
   /** The pods on a node, sorted by key. */
   readonly byNode: (node: string) => readonly IndexEntry[];
-  /** The pods that have succeeded or failed, in key order. */
-  readonly ended: () => readonly IndexEntry[];
+  /** The nodes that pods are bound to, and the uids that objects name as owners, unsorted. */
+  readonly nodes: () => Iterable<string>;
+  readonly owners: () => Iterable<string>;
+  /** The Events about an object, sorted by key. */
+  readonly byRegarding: (uid: string) => readonly IndexEntry[];
+  /** The size of all Events, as the store counts it. */
+  readonly eventBytes: () => number;
   /** The entries with the lowest `eventMs`, in that order. */
   readonly oldestEvents: (limit: number) => readonly IndexEntry[];
   readonly put: (entry: IndexEntry) => void;
@@ -60,7 +74,8 @@ export function indexEntry(kv: KeyValue, kind: KindId, object: Stored<KindId>): 
     ownerUid,
     otherOwnerUids: others.length === 0 ? NOBODY : others.map(({ uid }) => uid),
     node: kind === 'Pod' ? (spec?.nodeName ?? '') : '',
-    hasEnded: kind === 'Pod' && isPodTerminal(object as Stored<'Pod'>),
+    marks: marksOf(kind, object),
+    regardingUid: kind === 'Event' ? ((object as Stored<'Event'>).involvedObject?.uid ?? '') : '',
     eventMs: isLiveEvent ? lastWrittenMs(object as Stored<'Event'>) : undefined,
   };
 }
@@ -77,55 +92,66 @@ export function createObjectIndex(): ObjectIndex {
   const uids = new Map<string, IndexEntry>();
   const owners = new Map<string, Set<string>>();
   const nodes = new Map<string, Set<string>>();
-  const ended = new Set<string>();
+  const regarding = createTermIndex();
+  let eventBytes = 0;
   const events = new sortedBtree.default<IndexEntry, undefined>(undefined, compareEvents);
-  /** Each kind is sorted by itself, because most lists are of kinds with few objects. */
-  const kinds = new Map<KindId, SortedSlots>();
+  /** Each group is sorted by itself, because most lists are of groups with few objects. */
+  const groups = new Map<Group, SortedSlots>();
 
-  const ofThisKind = (kind: KindId): SortedSlots => {
-    let sorted = kinds.get(kind);
-    if (sorted === undefined) {
-      kinds.set(
-        kind,
-        (sorted = new sortedBtree.default<string, IndexSlot>(undefined, compareKeys)),
-      );
-    }
+  const slotsOf = (group: Group): SortedSlots => {
+    const sorted =
+      groups.get(group) ?? new sortedBtree.default<string, IndexSlot>(undefined, compareKeys);
+    groups.set(group, sorted);
     return sorted;
   };
 
-  const inKeyOrder = (keys: ReadonlySet<string> | undefined): readonly IndexEntry[] =>
-    keys === undefined ? [] : [...keys].sort().map((key) => slots.get(key)!.entry);
+  const inKeyOrder = (keys: Iterable<string> = []): readonly IndexEntry[] =>
+    [...keys].sort().map((key) => slots.get(key)!.entry);
 
   const unlinkAll = (entry: IndexEntry): void => {
     const { key } = entry.kv;
     if (uids.get(entry.uid) === entry) uids.delete(entry.uid);
     for (const uid of [entry.ownerUid, ...entry.otherOwnerUids]) unlink(owners, uid, key);
     unlink(nodes, entry.node, key);
-    ended.delete(key);
+    for (const mark of entry.marks) slotsOf(mark).delete(key);
+    if (entry.regardingUid !== '') regarding.delete(key);
+    if (entry.kind === 'Event') eventBytes -= weightOf(entry.kv);
     if (entry.eventMs !== undefined) events.delete(entry);
   };
 
   return {
     get: (key) => slots.get(key)?.entry,
-    ofKind: (kind, prefix) => {
+    ofKind: (kind, prefix, limit = Infinity) => {
       const found: IndexEntry[] = [];
-      kinds.get(kind)?.forRange(prefix, prefixEnd(prefix), false, (_key, { entry }) => {
-        found.push(entry);
-      });
+      groups.get(kind)?.forRange(prefix, prefixEnd(prefix), false, (_key, { entry }) =>
+        found.push(entry) < limit ? undefined : { break: true },
+      );
       return found;
     },
+    *walk(group, prefix) {
+      const sorted = slotsOf(group);
+      // Each step searches from the previous key, because the tree's own iterators do not survive changes.
+      let next = sorted.getPairOrNextHigher(prefix);
+      for (; next?.[0].startsWith(prefix) === true; next = sorted.nextHigherPair(next[0])) {
+        yield next[1].entry;
+      }
+    },
+    count: (group) => groups.get(group)?.size ?? 0,
     byUid: (uid) => uids.get(uid),
     byOwner: (uid) => inKeyOrder(owners.get(uid)),
     byNode: (node) => inKeyOrder(nodes.get(node)),
-    ended: () => inKeyOrder(ended),
+    nodes: () => nodes.keys(),
+    owners: () => owners.keys(),
+    byRegarding: (uid) => inKeyOrder(regarding.keysOf(uid)),
+    eventBytes: () => eventBytes,
     oldestEvents: (limit) => events.toArray(limit).map(([entry]) => entry),
     put: (entry) => {
       const { key } = entry.kv;
-      const slot = slots.get(key);
+      let slot = slots.get(key);
       if (slot === undefined) {
-        const found = { entry };
-        slots.set(key, found);
-        ofThisKind(entry.kind).set(key, found);
+        slot = { entry };
+        slots.set(key, slot);
+        slotsOf(entry.kind).set(key, slot);
       } else {
         unlinkAll(slot.entry);
         slot.entry = entry;
@@ -133,7 +159,9 @@ export function createObjectIndex(): ObjectIndex {
       if (entry.uid !== '') uids.set(entry.uid, entry);
       for (const uid of [entry.ownerUid, ...entry.otherOwnerUids]) link(owners, uid, key);
       link(nodes, entry.node, key);
-      if (entry.hasEnded) ended.add(key);
+      for (const mark of entry.marks) slotsOf(mark).set(key, slot);
+      if (entry.regardingUid !== '') regarding.put(key, [entry.regardingUid]);
+      if (entry.kind === 'Event') eventBytes += weightOf(entry.kv);
       if (entry.eventMs !== undefined) events.set(entry, undefined);
     },
     delete: (key) => {
@@ -141,7 +169,7 @@ export function createObjectIndex(): ObjectIndex {
       if (entry === undefined) return;
       slots.delete(key);
       unlinkAll(entry);
-      ofThisKind(entry.kind).delete(key);
+      slotsOf(entry.kind).delete(key);
     },
     keys: () => slots.keys(),
   };

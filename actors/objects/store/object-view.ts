@@ -43,7 +43,7 @@ export function createObjectView(store: Store, parsedMost = PARSED_OBJECTS_LIMIT
 
   const wakeWaiting = (): void => {
     const woken = waiting.filter((waiter) => closed || waiter.revision <= revision);
-    waiting = waiting.filter((waiter) => !woken.includes(waiter));
+    waiting = waiting.filter((waiter) => !closed && waiter.revision > revision);
     for (const waiter of woken) waiter.resolve();
   };
 

@@ -14,12 +14,13 @@ import type { LabelledKind, RoutingKind, RoutingTarget, SelectingKind } from './
 import { matchesLabels } from '../../kinds/values/label-selectors.ts';
 import type { Labels, Selector } from '../../kinds/values/label-selectors.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
+import type { ObjectCache } from './object-cache.ts';
 
 export interface ParsedObjects {
   readonly reads: Omit<ObjectView, 'revision' | 'watch'>;
   /** Updates a key; `exists` is false when it was deleted. Undefined for keys without objects. */
   readonly absorb: (kv: KeyValue, exists: boolean) => ObjectChange | undefined;
-  /** Like `absorb`, but returns no change, so that no parsed object is cached. */
+  /** Like `absorb`, but returns no change, so that most objects need not stay parsed. */
   readonly absorbQuietly: (kv: KeyValue, exists: boolean) => void;
   /** The last stored value of a key. */
   readonly known: (key: string) => KeyValue | undefined;
@@ -28,18 +29,29 @@ export interface ParsedObjects {
 
 const DEFINITIONS = 'CustomResourceDefinition';
 
-/** `parsedMost` is the size of the cache for parsed objects. */
+/**
+ * Nodes and Services are often listed as a whole. They are parsed in advance and have their own cache, so that reading
+ * many pods does not push them out.
+ */
+const OFTEN_LISTED = [storePrefix('Node'), storePrefix('Service')];
+const isOftenListed = (key: string): boolean => OFTEN_LISTED.some((one) => key.startsWith(one));
+
+const keyOf = ({ kv }: IndexEntry): ObjectKey => parseStoreKey(kv.key)!;
+
+/** `parsedMost` is the size of each cache for parsed objects. */
 export function createParsedObjects(parsedMost: number): ParsedObjects {
   const index = createObjectIndex();
   const selections = createSelectionIndex();
-  const cache = createObjectCache(parsedMost);
+  const [listedCache, otherCache] = [createObjectCache(parsedMost), createObjectCache(parsedMost)];
+  const cacheOf = (key: string): ObjectCache => (isOftenListed(key) ? listedCache : otherCache);
+  let objectsRead = 0;
   const kinds = createKindsInView(() =>
     index.ofKind(DEFINITIONS, storePrefix(DEFINITIONS)).map(({ kv }) => kv),
   );
   const keep = ({ key, value, modRevision }: KeyValue, object: Stored<KindId>): void => {
     // A Secret that could not be decrypted is not cached, because its encryption key may arrive at any time.
-    if (value.length > LARGE_LENGTH || isClosed(object)) cache.delete(key);
-    else cache.set(key, modRevision, object, value);
+    if (value.length > LARGE_LENGTH || isClosed(object)) cacheOf(key).delete(key);
+    else cacheOf(key).set(key, modRevision, object, value);
   };
 
   /**
@@ -48,7 +60,8 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
    */
   let lastLarge: { readonly kv: KeyValue; readonly object: Stored<KindId> } | undefined;
   const parsed = <K extends KindId>(kv: KeyValue): Stored<K> => {
-    const held = cache.get(kv.key, kv.modRevision);
+    objectsRead += 1;
+    const held = cacheOf(kv.key).get(kv.key, kv.modRevision);
     if (held !== undefined) return held as Stored<K>;
     if (lastLarge?.kv === kv) return lastLarge.object as Stored<K>;
     const object = decodeObject(kv);
@@ -97,7 +110,7 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
     const previous = old === undefined ? undefined : objectOf(old);
     if (!exists) {
       remove(kv.key);
-      cache.delete(kv.key);
+      cacheOf(kv.key).delete(kv.key);
       return previous && { kind: key.kind, key, object: undefined, previous };
     }
     const object = decodeObject(kv);
@@ -107,10 +120,11 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
   };
 
   const absorbQuietly = (kv: KeyValue, exists: boolean): void => {
+    if (isOftenListed(kv.key)) return void absorb(kv, exists);
     const key = parseStoreKey(kv.key);
     if (key === undefined) return;
     if (key.kind === DEFINITIONS) kinds.changed();
-    cache.delete(kv.key);
+    cacheOf(kv.key).delete(kv.key);
     if (exists) enter(kv, key, parseObject(kv));
     else remove(kv.key);
   };
@@ -131,8 +145,24 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
         const entries = index.ofKind(kind, storePrefix(kind, namespace));
         return entries.map((entry) => objectOf<K>(entry));
       },
-      texts: (kind, namespace) =>
-        index.ofKind(kind, storePrefix(kind, namespace)).map(({ kv }) => kv),
+      texts: (kind, namespace, limit) =>
+        index.ofKind(kind, storePrefix(kind, namespace), limit).map(({ kv }) => kv),
+      count: index.count,
+      *keys(kind, namespace) {
+        for (const entry of index.walk(kind, storePrefix(kind, namespace))) yield keyOf(entry);
+      },
+      *podsMarked(mark, namespace) {
+        for (const entry of index.walk(mark, storePrefix('Pod', namespace))) yield objectOf<'Pod'>(entry);
+      },
+      countMarked: index.count,
+      nodesWithPods: index.nodes,
+      *endingOrOrphaned() {
+        for (const entry of index.walk('ending', '')) yield keyOf(entry);
+        for (const uid of index.owners()) {
+          if (index.byUid(uid) === undefined) yield* index.byOwner(uid).map(keyOf);
+        }
+      },
+      objectsRead: () => objectsRead,
       parsed,
       listOwnedBy: <K extends KindId>(kind: K, ownerUid: string) => {
         const owned = index
@@ -151,7 +181,8 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
         ),
       listLeadingTo: <K extends RoutingKind>(kind: K, target: RoutingTarget) =>
         objectsAt<K>(selections.leadingTo(kind, target)),
-      endedPods: () => index.ended().map((entry) => objectOf<'Pod'>(entry)),
+      eventsAbout: (uid) => index.byRegarding(uid).map((entry) => objectOf<'Event'>(entry)),
+      eventBytes: index.eventBytes,
       oldestEvents: (limit) => index.oldestEvents(limit).map((entry) => objectOf<'Event'>(entry)),
       listContaining: <K extends KindId>(kind: K, strings: readonly string[], namespace?: string) =>
         index

@@ -1,6 +1,6 @@
 // The replication feature: the workload controllers, and the node lifecycle that replaces the pods of lost nodes.
 
-import { hasLevelFeature } from '../../../consensus/index.ts';
+import { hasLevelFeature, maxStoreBytes, sharesOf } from '../../../consensus/index.ts';
 import { createUsageCollection } from '../../node/metrics/telemetry/usage-collection.ts';
 import { evictionPolicyRule } from '../../objects/replication/eviction-policy.ts';
 import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
@@ -36,6 +36,7 @@ export const replicationFeature: Feature = {
         () => hasLevelFeature(store.view, 'kubernetes-slices'),
         { series, ask, federation },
         options.hasControllers === false,
+        Math.min(maxStoreBytes, sharesOf(ports.zoneLog.memory).stateBytes),
       ),
       storageMigrationDuty(objects, convert),
     ];

@@ -19,11 +19,14 @@ import { repeatableRandom } from './repeatable-random.ts';
 import { failurePlan, recoveryWrites } from './sync-failure.ts';
 import type { WorkQueue } from './work-queue.ts';
 import { createWorkQueue } from './work-queue.ts';
+import { hasKeys } from './controller.ts';
 
 /** The maximum number of concurrent writes, each for a different key. */
 const IN_FLIGHT_LIMIT = 32;
 /** The maximum number of keys reconciled in one turn, so that other actors get to run. */
 const KEYS_PER_TURN = 16;
+/** A turn takes no further key after it has read this many objects. */
+const OBJECTS_PER_TURN = 100;
 /** The maximum number of concurrent writes that wait for webhooks. They do not block other writes. */
 const WAITING_LIMIT = 256;
 
@@ -52,12 +55,17 @@ interface ControllerState {
   readonly waiting: Set<string>;
   /** For each key that has work left, how many of its plans were too large. */
   readonly tooLarge: Map<string, number>;
+  /** The rest of `allKeys`, while some are not queued yet. */
+  listing: Iterator<string> | undefined;
   readonly wake: () => void;
   readonly awake: () => void;
   readonly unsubscribe: () => void;
 }
 
 type ControllerContext = Context<ControllerMessage>;
+
+const listKeys = ({ controller, objects }: ControllerArguments): Iterator<string> =>
+  controller.allKeys(objects.view)[Symbol.iterator]();
 
 function start(args: ControllerArguments, ctx: ControllerContext): ControllerState {
   const { controller, objects } = args;
@@ -69,15 +77,14 @@ function start(args: ControllerArguments, ctx: ControllerContext): ControllerSta
     if (!isAwake) ctx.self.tell({ type: 'work' });
     isAwake = true;
   };
-  const concerned = (keys: readonly string[]): void => {
+  const concerned = (keys: Iterable<string>): void => {
     for (const key of keys) queue.add(key);
-    wake();
+    if (queue.waiting() > 0) wake();
   };
   const stopObjects = objects.view.watch(controller.kinds, (change) =>
     concerned(controller.keysOf(change, objects.view)),
   );
   const stopRecords = controller.watchRecords?.(objects.view, concerned);
-  for (const key of controller.allKeys(objects.view)) queue.add(key);
   wake();
   const unsubscribe = (): void => {
     stopObjects();
@@ -88,6 +95,7 @@ function start(args: ControllerArguments, ctx: ControllerContext): ControllerSta
     queue,
     waiting: new Set(),
     tooLarge: new Map(),
+    listing: listKeys(args),
     wake,
     unsubscribe,
     awake: () => (isAwake = false),
@@ -198,11 +206,25 @@ function reportFailure(
   }
 }
 
+/** Queues the next of all keys. Few are queued at a time, so that changes do not wait behind them. */
+function queueListed(state: ControllerState): void {
+  const { queue, listing } = state;
+  for (let left = KEYS_PER_TURN - queue.waiting(); listing !== undefined && left > 0; left--) {
+    const next = listing.next();
+    if (next.done === true) return void (state.listing = undefined);
+    queue.add(next.value);
+  }
+}
+
 function work(state: ControllerState, ctx: ControllerContext): void {
   const { queue, args } = state;
   const { controller, objects } = args;
   state.awake();
+  ctx.endTurn();
+  const readLimit = objects.view.objectsRead() + OBJECTS_PER_TURN;
+  queueListed(state);
   for (let handled = 0; handled < KEYS_PER_TURN; handled++) {
+    if (handled > 0 && objects.view.objectsRead() >= readLimit) break;
     const waiting = state.waiting.size;
     if (queue.working() - waiting >= IN_FLIGHT_LIMIT || waiting >= WAITING_LIMIT) return;
     const key = queue.take();
@@ -222,10 +244,9 @@ function work(state: ControllerState, ctx: ControllerContext): void {
     if (isEmpty(plan)) settle(state, key, plan.requeueAfterMs, ctx);
     else write(state, key, plan, decide, ctx);
   }
-  if (queue.waiting() === 0 && queue.takeOverflow()) {
-    for (const key of controller.allKeys(objects.view)) queue.add(key);
-  }
-  if (queue.waiting() > 0) state.wake();
+  const isDrained = queue.waiting() === 0 && state.listing === undefined;
+  if (isDrained && queue.takeOverflow()) state.listing = listKeys(args);
+  if (queue.waiting() > 0 || state.listing !== undefined) state.wake();
 }
 
 function written(
@@ -282,13 +303,13 @@ export const controllerActor: Actor<ControllerMessage, ControllerState, Controll
 };
 
 /**
- * Decides whether the controller's duty is needed. Scans all objects once; after that, the first object of an awaited
+ * Decides whether the controller's duty is needed. Looks for a key once; after that, the first object of an awaited
  * kind makes the duty needed.
  */
-function needOf({ allKeys }: Controller, awaited: readonly KindId[], { view }: Objects): DutyNeed {
+function needOf(controller: Controller, awaited: readonly KindId[], { view }: Objects): DutyNeed {
   let isNeeded: boolean | undefined;
   return {
-    exists: () => (isNeeded ??= allKeys(view).length > 0),
+    exists: () => (isNeeded ??= hasKeys(controller, view)),
     watch: (changed) =>
       view.watch(awaited, ({ object }) => {
         if (isNeeded === true || object === undefined) return;

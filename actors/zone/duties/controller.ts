@@ -61,10 +61,13 @@ export interface Controller {
    */
   readonly watchRecords?: (
     view: ObjectView,
-    concerned: (keys: readonly string[]) => void,
+    concerned: (keys: Iterable<string>) => void,
   ) => () => void;
-  /** All keys, which are reconciled at the start and after the queue was full. */
-  readonly allKeys: (view: ObjectView) => readonly string[];
+  /**
+   * All keys, which are reconciled at the start and after the queue was full. They are taken a few per turn, so a
+   * controller with many keys returns a walk over an index, such as `workKeys`. A key may be repeated.
+   */
+  readonly allKeys: (view: ObjectView) => Iterable<string>;
   /** Pure: the same view, key and moment give the same plan. Without anything to do, it has no writes. */
   readonly reconcile: (view: ObjectView, key: string, moment: Moment) => Plan;
 }
@@ -72,6 +75,18 @@ export interface Controller {
 /** The key for one object: NAMESPACE/NAME. */
 export const workKey = (namespace: string | undefined, name: string | undefined): string =>
   `${namespace ?? ''}/${name ?? ''}`;
+
+/** A walk over the work keys of all objects of these kinds, which parses none of them. */
+export function* workKeys(view: ObjectView, ...kinds: readonly KindId[]): Generator<string> {
+  for (const kind of kinds) {
+    for (const { namespace, name } of view.keys(kind)) yield workKey(namespace, name);
+  }
+}
+
+export function hasKeys({ allKeys }: Controller, view: ObjectView): boolean {
+  const [first] = allKeys(view);
+  return first !== undefined;
+}
 
 /** Reverses `workKey`. */
 export function parseWorkKey(key: string): { readonly namespace: string; readonly name: string } {

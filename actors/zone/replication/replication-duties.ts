@@ -43,6 +43,7 @@ import {
 } from './replica-set/replica-set-controller.ts';
 import { runningOnce } from './run-once.ts';
 import { statefulSetController } from './stateful-set/stateful-set-controller.ts';
+import { maxStoreBytes } from '../../../consensus/index.ts';
 
 /**
  * The definitions of all duties, for which every peer competes. `apiAuthority` is a PEM certificate. For `isNameKnown`
@@ -56,6 +57,7 @@ export function replicationDuties(
   isNameKnown: IsNameKnown = () => true,
   metrics: MetricSources = {},
   isBareApi = false,
+  stateLimitBytes = maxStoreBytes,
 ): readonly DutyDefinition[] {
   const controllers = [
     deploymentController(store),
@@ -79,7 +81,7 @@ export function replicationDuties(
     ownerCollector,
     namespaceCollector,
     definitionController,
-    eventCollector,
+    eventCollector(stateLimitBytes),
     signingRequestCollector,
     finishedPodCollector(store.view),
     roleController,

@@ -66,6 +66,8 @@ export interface NodeView {
 
 export interface ClusterView extends JobView {
   readonly nodes: readonly NodeView[];
+  /** The index of each node in `nodes`, by name. Computed when needed if absent. */
+  readonly positions?: ReadonlyMap<string, number>;
   /** Counts the pods that run already. */
   readonly podCounts: PodCounts;
   readonly labelsOfNamespace: (name: string) => Labels;
@@ -83,6 +85,9 @@ export interface ClusterView extends JobView {
   /** Milliseconds since the Unix epoch. */
   readonly nowMs: number;
 }
+
+export const positionsOf = (nodes: readonly NodeView[]): ReadonlyMap<string, number> =>
+  new Map(nodes.map(({ traits }, at) => [traits.name, at]));
 
 function driversOf({ metadata }: Node): ReadonlySet<string> {
   const text = metadata?.annotations?.[DRIVERS_KEY] ?? metadata?.labels?.[DRIVERS_KEY];

@@ -24,7 +24,7 @@ export interface OpenNodeState extends NodeState {
   readonly take: (allocation: PodAllocation) => void;
 }
 
-/** A class, because each batch makes one for every node of the zone, and few of them get a pod. */
+/** A class, because a batch may make one for every node of the zone, and few of them get a pod. */
 class BatchNodeState implements OpenNodeState {
   readonly node: NodeView;
   readonly at: number;

@@ -22,6 +22,7 @@ import type { OpenNodeState, NodeState } from './node-state.ts';
 import { openNodeState } from './node-state.ts';
 import { createVolumeChoices } from './volume-choice.ts';
 import type { VolumeChoices } from './volume-choice.ts';
+import { positionsOf } from './cluster-view.ts';
 
 /** The live pods of one group, with the placements of this batch. */
 export interface Neighbours {
@@ -62,7 +63,9 @@ export interface Alike {
 export interface Batch {
   readonly view: ClusterView;
   readonly zone: ZoneTraits;
+  /** The states of all nodes. They are created on first use, and most batches need only a few: see `nodeStateAt`. */
   readonly nodeStates: readonly OpenNodeState[];
+  readonly nodeStateAt: (position: number) => OpenNodeState;
   readonly neighboursOf: (group: string) => Neighbours;
   readonly volumes: VolumeChoices;
   readonly devices: DeviceChoices;
@@ -83,6 +86,10 @@ export interface Batch {
   /** The running pods that were chosen for preemption. */
   readonly victims: Set<Stored<'Pod'>>;
   placed: number;
+  /** The number of pods to decide. */
+  readonly size: number;
+  /** How many times a node was examined for a pod, which is the cost of this batch so far. */
+  examined: number;
 }
 
 const count = (map: Map<string, number>, key: string, more: number): void => {
@@ -113,27 +120,36 @@ export function openBatch(
   random: Random,
   isGang = false,
 ): Batch {
-  const nodeStates = view.nodes.map(openNodeState);
-  const nodeStateOf = new Map(
-    nodeStates.map((nodeState) => [nodeState.node.traits.name, nodeState]),
-  );
+  const { nodes, positions = positionsOf(nodes) } = view;
+  const opened = new Map<number, OpenNodeState>();
+  const nodeStateAt = (at: number): OpenNodeState => {
+    if (!opened.has(at)) opened.set(at, openNodeState(nodes[at]!, at));
+    return opened.get(at)!;
+  };
+  const nodeStateOf = (node: string): OpenNodeState | undefined =>
+    positions.has(node) ? nodeStateAt(positions.get(node)!) : undefined;
+  let all: readonly OpenNodeState[] | undefined;
+  const nodeStates = (): readonly OpenNodeState[] => (all ??= nodes.map((_, at) => nodeStateAt(at)));
   const groups = new Map<string, Neighbours>();
   const neighboursOf = (group: string): Neighbours => {
     const known = groups.get(group);
     if (known !== undefined) return known;
     const running = view.podCounts.count(ownedBy(group));
-    const fresh = neighboursIn(running, (node) => nodeStateOf.get(node)?.node.traits.domain);
+    const fresh = neighboursIn(running, (node) => nodeStateOf(node)?.node.traits.domain);
     groups.set(group, fresh);
     return fresh;
   };
   const offersOtherDrivers = view.nodes.some(({ traits }) => traits.offersOtherDriver);
-  const isReady = (node: string): boolean => nodeStateOf.get(node)?.node.traits.isReady === true;
+  const isReady = (node: string): boolean => nodeStateOf(node)?.node.traits.isReady === true;
   const volumes = createVolumeChoices(view.storage, isReady);
-  const affinity = batchAffinity(view.podCounts, view.labelsOfNamespace, nodeStates, pods);
+  const affinity = batchAffinity(view.podCounts, view.labelsOfNamespace, { nodeStates, nodeStateOf }, pods);
   return {
     view,
     zone: { offersOtherDrivers },
-    nodeStates,
+    get nodeStates() {
+      return nodeStates();
+    },
+    nodeStateAt,
     neighboursOf,
     volumes,
     devices: createDeviceChoices(view.devices),
@@ -141,7 +157,7 @@ export function openBatch(
     random,
     known: new Map(),
     ranked: new Map(),
-    nodeStateOf: (node) => nodeStateOf.get(node),
+    nodeStateOf,
     isGang,
     taken: new Set(),
     reserved: new Map(),
@@ -151,18 +167,24 @@ export function openBatch(
     ),
     victims: new Set(),
     placed: 0,
+    size: pods.length,
+    examined: 0,
   };
 }
 
 /** Refusals that do not depend on free resources. */
-export const refusedPermanently = (
-  { zone, volumes, devices }: Batch,
+export function refusedPermanently(
+  batch: Batch,
   pending: PendingPod,
   { node }: OpenNodeState,
-): string | undefined =>
-  refusedByTraits(pending.demand, node.traits, zone) ??
-  volumes.refuses(pending, node) ??
-  devices.refuses(pending, node);
+): string | undefined {
+  batch.examined += 1;
+  return (
+    refusedByTraits(pending.demand, node.traits, batch.zone) ??
+    batch.volumes.refuses(pending, node) ??
+    batch.devices.refuses(pending, node)
+  );
+}
 
 /** Records the reservation. Returns whether it is new. */
 export function note(batch: Batch, { pod, demand }: PendingPod, nodeState: OpenNodeState): boolean {

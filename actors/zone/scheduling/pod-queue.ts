@@ -30,6 +30,8 @@ interface Resting extends Waiting {
 export interface PodQueue {
   /** Adds a new or changed pod: it is tried next, and earlier failures are forgotten. */
   readonly add: (key: string, pod: Pod) => void;
+  /** Returns a pod that was taken but not tried. */
+  readonly putBack: (key: string, pod: Pod) => void;
   readonly remove: (key: string) => void;
   /** Takes up to `limit` pods of at least this priority: highest priority first, then oldest. */
   readonly take: (limit: number, priority?: number) => readonly string[];
@@ -105,6 +107,7 @@ export function createPodQueue(): PodQueue {
       forget(key);
       eager.add(waiting(key, pod));
     },
+    putBack: (key, pod) => eager.add(waiting(key, pod)),
     remove: forget,
     take: (limit, priority = -Infinity) => {
       const taken: string[] = [];

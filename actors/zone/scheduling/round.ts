@@ -16,6 +16,8 @@ import type { Decision } from './schedule.ts';
 
 /** About how many pods one transaction binds. */
 const PARCEL_LIMIT = 60;
+/** How many times a round examines a node before it leaves its other pods to the next round. Jobs are decided together. */
+const EXAMINED_LIMIT = 10_000;
 
 export interface RoundInput {
   readonly objects: ObjectView;
@@ -34,61 +36,65 @@ export interface Round {
   readonly decisions: readonly Decision[];
   readonly parcels: readonly Parcel[];
   readonly failures: readonly PodFailure[];
+  /** The pods that the round had no time for. */
+  readonly undecided: readonly Stored<'Pod'>[];
 }
 
 type Pods = readonly Stored<'Pod'>[];
 
-const NOTHING: Round = { decisions: [], parcels: [], failures: [] };
+const NOTHING: Round = { decisions: [], parcels: [], failures: [], undecided: [] };
 
-function decide(input: RoundInput, pods: Pods, gang: Turn['gang']): Round {
+function decide(input: RoundInput, pods: Pods, { gang, isOfJobs }: Turn): Round {
   if (pods.length === 0) return NOTHING;
   const view = input.cluster();
   const { nowMs } = view;
   const isTogether = gang !== undefined && !hasBegun(view, gang);
   if (isTogether && missingPods(view, gang) > 0) return NOTHING;
   const pending = pods.map((pod) => pendingPod(pod, runtimeHandlerOf(pod, input.objects)));
-  const decisions = (isTogether ? scheduleTogether : schedule)(view, pending, input.random);
+  const decisions = isTogether ? scheduleTogether(view, pending, input.random) : schedule(view, pending, input.random, isOfJobs ? Infinity : EXAMINED_LIMIT);
   const limit = input.isCareful ? 1 : PARCEL_LIMIT;
   const parcels = [
     ...(isTogether ? bindingsTogether : bindings)(view, decisions, limit, nowMs),
     ...refusals(decisions, PARCEL_LIMIT, nowMs),
     ...preemptions(view, decisions, nowMs),
   ];
-  return { decisions, parcels, failures: [] };
+  const decided = new Set(decisions.map((decision) => decision.pending.pod.metadata?.uid));
+  const undecided = pods.filter(({ metadata }) => !decided.has(metadata?.uid));
+  return { decisions, parcels, failures: [], undecided };
 }
 
 /** The pods that make a decision throw, found by bisection. A gang fails as a whole. */
-function failuresAmong(input: RoundInput, pods: Pods, gang: Turn['gang']): readonly PodFailure[] {
+function failuresAmong(input: RoundInput, pods: Pods, turn: Turn): readonly PodFailure[] {
   try {
-    decide(input, pods, gang);
+    decide(input, pods, turn);
     return [];
   } catch (thrown) {
     const error = thrown instanceof Error ? thrown : new Error(String(thrown));
     const half = pods.length >> 1;
-    const halves = half === 0 || gang !== undefined ? [] : [pods.slice(0, half), pods.slice(half)];
-    const found = halves.flatMap((some) => failuresAmong(input, some, gang));
+    const halves = half === 0 || turn.gang !== undefined ? [] : [pods.slice(0, half), pods.slice(half)];
+    const found = halves.flatMap((some) => failuresAmong(input, some, turn));
     return found.length > 0 ? found : pods.map((pod) => ({ pod, error }));
   }
 }
 
-export function planRound(input: RoundInput, { keys, gang }: Turn): Round {
-  const pods = keys.flatMap((key) => {
+export function planRound(input: RoundInput, turn: Turn): Round {
+  const pods = turn.keys.flatMap((key) => {
     const { namespace, name } = parseWorkKey(key);
     const pod = input.objects.get('Pod', namespace, name);
     return pod !== undefined && isPending(pod) ? [pod] : [];
   });
   try {
-    return decide(input, pods, gang);
+    return decide(input, pods, turn);
   } catch {
-    const failures = failuresAmong(input, pods, gang);
+    const failures = failuresAmong(input, pods, turn);
     const failed = new Set(failures.map(({ pod }) => pod));
-    const { decisions, parcels } = decide(
+    const round = decide(
       input,
       pods.filter((pod) => !failed.has(pod)),
-      gang,
+      turn,
     );
     const { nowMs } = input.cluster();
     const errors = failures.flatMap(({ pod, error }) => schedulerError(pod, error.message, nowMs));
-    return { decisions, parcels: [...parcels, ...errors], failures };
+    return { ...round, parcels: [...round.parcels, ...errors], failures };
   }
 }

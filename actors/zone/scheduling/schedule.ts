@@ -15,7 +15,7 @@ import type { DeviceChoice } from './devices/device-choice.ts';
 import { refusedByResources } from './filters.ts';
 import type { Alike, Batch } from './open-batch.ts';
 import { note, openBatch, refusedPermanently, reserve } from './open-batch.ts';
-import { choiceFor } from './topology-domains.ts';
+import { choiceFor, maySample } from './topology-domains.ts';
 import type { AffinityRules } from './affinity/affinity-and-topology-spread.ts';
 import type { Nomination } from './preemption.ts';
 import { rankOf } from './priority.ts';
@@ -46,10 +46,15 @@ export type Decision =
       readonly isGang?: boolean;
     };
 
-function bestNode(batch: Batch, alike: Alike, pending: PendingPod): OpenNodeState | undefined {
+/** The best node of a sample, or else of all nodes. */
+const bestNode = (batch: Batch, alike: Alike, pending: PendingPod): OpenNodeState | undefined =>
+  (maySample(batch, pending, alike.rules) ? bestAmong(batch, alike, pending, true) : undefined) ??
+  bestAmong(batch, alike, pending, false);
+
+function bestAmong(batch: Batch, alike: Alike, pending: PendingPod, isSample: boolean): OpenNodeState | undefined {
   const { inDomain } = batch.neighboursOf(pending.group);
   const { rules } = alike;
-  const choice = choiceFor(batch, pending, rules);
+  const choice = choiceFor(batch, pending, rules, isSample);
   const domains =
     rules === undefined
       ? choice.domains
@@ -185,13 +190,15 @@ export function verdictsOn(view: ClusterView, pending: PendingPod): readonly Fil
 
 /**
  * Decides for each pod, in the given order; earlier pods are placed first. Never places more on a node than it has
- * free, with the placements of this batch.
+ * free, with the placements of this batch. Once it has examined nodes `examinedLimit` times, it leaves the remaining
+ * pods undecided.
  */
 export const schedule = (
   view: ClusterView,
   pods: readonly PendingPod[],
   random: Random,
-): readonly Decision[] => decideAll(openBatch(view, pods, random), pods);
+  examinedLimit = Infinity,
+): readonly Decision[] => decideAll(openBatch(view, pods, random), pods, examinedLimit);
 
 /** Places all of these pods, or none. No pod is preempted unless all of them fit afterwards. */
 export function scheduleTogether(
@@ -218,11 +225,12 @@ export function scheduleTogether(
   }));
 }
 
-function decideAll(batch: Batch, pods: readonly PendingPod[]): readonly Decision[] {
+function decideAll(batch: Batch, pods: readonly PendingPod[], examinedLimit = Infinity): readonly Decision[] {
   const asked = new Set(pods.map(({ pod }) => pod.metadata?.uid));
   const nominated = batch.view.nominated.toSorted((a, b) => rankOf(b.pod) - rankOf(a.pod));
   const honoured = new Map<string | undefined, Decision>();
-  return pods.map((pending) => {
+  return pods.flatMap((pending) => {
+    if (batch.examined >= examinedLimit) return honoured.get(pending.pod.metadata?.uid) ?? [];
     const rank = rankOf(pending.pod);
     while (nominated[0] !== undefined && rankOf(nominated[0].pod) >= rank) {
       const next = nominated.shift()!;

@@ -4,63 +4,40 @@
 //   idle ---------------> decide -> writing ----------------------> idle
 //                            (nothing is assumed that is not committed)
 
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { Store, WatchEvent } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import { unreachable } from '../../../runtime/index.ts';
-import { parseWorkKey, workKey } from '../duties/controller.ts';
+import { workKey } from '../duties/controller.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import { bootstrapController } from '../duties/bootstrap-controller.ts';
 import { runtimeClassBootstrap } from './runtime-class-bootstrap.ts';
 import type { DutyDefinition, Fence } from '../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../duties/duty.ts';
 import { noteWrites } from '../duties/event-notes.ts';
-import { allocationKey, ALLOCATIONS_PREFIX } from '../../objects/scheduling/allocation.ts';
-import type { ObjectChange, Objects, ObjectView } from '../../objects/objects.ts';
-import type { Stored } from '../../kinds/kinds.ts';
+import type { Objects } from '../../objects/objects.ts';
 import { jobOf } from '../../kinds/batch/batch-options.ts';
-import { isPodActive } from '../../kinds/pod/pod-status.ts';
-import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
-import { sameTraits } from './cluster-view.ts';
 import type { Parcel } from './binding.ts';
-import { createJobQueue } from './batch/job-queue.ts';
 import type { Order, Turn } from './batch/job-queue.ts';
-import { createHoldings, zoneAmounts } from './batch/dominant-share.ts';
-import type { Holdings } from './batch/dominant-share.ts';
+import { zoneAmounts } from './batch/dominant-share.ts';
 import { inTurn } from './batch/job-order.ts';
-import { createClusterReader } from './cluster-reader.ts';
-import type { ClusterReader } from './cluster-reader.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { createPodCounts } from './affinity/pod-counts.ts';
-import { isPending, pendingPod } from './demand.ts';
 import type { PendingPod } from './demand.ts';
-import { createPodQueue } from './pod-queue.ts';
+import { followZone } from './followed-zone.ts';
+import type { FollowedSources, FollowedZone } from './followed-zone.ts';
 import { planRound } from './round.ts';
 import type { Decision } from './schedule.ts';
-import { addPod, jobChanged } from './queues.ts';
-import type { SchedulerQueues } from './queues.ts';
+import { addPod } from './queues.ts';
 
 /** The most pods that are decided from one view. */
 export const BATCH_LIMIT = 512;
+/** The same for pods that belong to no Job, which need not be decided together. Deciding them takes one turn. */
+const OTHERS_LIMIT = 128;
 /** How many pods of a batch a crash report names. */
 const NAMED_LIMIT = 3;
 const NAME = 'scheduler';
 
-/** Pending pods may be waiting for a change to an object of these storage kinds. Such changes are rare. */
-const STORAGE_KINDS = [
-  'PersistentVolumeClaim',
-  'PersistentVolume',
-  'StorageClass',
-  'CSINode',
-  'CSIStorageCapacity',
-] as const;
-const DEVICE_KINDS = ['DeviceClass', 'DeviceTaintRule', 'ResourceClaim', 'ResourceSlice'] as const;
-
-export interface SchedulerArguments {
-  readonly objects: Objects;
-  readonly store: Pick<Store, 'view' | 'watch'>;
-  readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
+export interface SchedulerArguments extends FollowedSources {
   readonly fence: Fence;
 }
 
@@ -73,146 +50,28 @@ export type SchedulerMessage =
       readonly outcome: Result<unknown>;
     };
 
-interface SchedulerState {
+interface SchedulerState extends FollowedZone {
   readonly args: SchedulerArguments;
-  readonly lines: SchedulerQueues;
-  readonly holdings: Holdings;
-  readonly reader: ClusterReader;
   readonly wake: () => void;
   readonly awake: () => void;
   /** How many transactions are not answered yet. */
   readonly writing: number;
   /** After a conflict, the next batch uses one transaction for each node. */
   readonly isCareful: boolean;
-  readonly unsubscribe: () => void;
 }
 
 type SchedulerContext = Context<SchedulerMessage>;
 
-/** Whether the pod waits for other pods to leave its nominated node. */
-const isNominated = (pod: Stored<'Pod'>): boolean =>
-  (pod.spec?.nodeName ?? '') === '' &&
-  isPodActive(pod) &&
-  (pod.status?.nominatedNodeName ?? '') !== '';
-
-function noteNominated(nominated: Set<string>, { key, object }: ObjectChange<'Pod'>): void {
-  const at = workKey(key.namespace, key.name);
-  if (object !== undefined && isNominated(object)) nominated.add(at);
-  else nominated.delete(at);
-}
-
-function pendingPodAt(view: ObjectView, key: string): readonly PendingPod[] {
-  const { namespace, name } = parseWorkKey(key);
-  const pod = view.get('Pod', namespace, name);
-  return pod === undefined ? [] : [pendingPod(pod, runtimeHandlerOf(pod, view))];
-}
-
-function podChanged(
-  { objects, store }: SchedulerArguments,
-  lines: SchedulerQueues,
-  change: ObjectChange<'Pod'>,
-): 'stir' | 'quiet' {
-  const { object, previous } = change;
-  const key = workKey(change.key.namespace, change.key.name);
-  if (object !== undefined && isPending(object)) {
-    // A changed condition is no reason to try again; a new spec is.
-    const isRelevant =
-      previous === undefined ||
-      !isPending(previous) ||
-      JSON.stringify(previous.spec) !== JSON.stringify(object.spec);
-    if (isRelevant) addPod(lines, objects.view, object);
-    return 'quiet';
-  }
-  lines.others.remove(key);
-  lines.jobs.remove(key);
-  const node = previous?.spec?.nodeName ?? '';
-  if (previous === undefined || node === '') return 'quiet';
-  const isHolding = object?.spec?.nodeName !== undefined && isPodActive(object);
-  if (isPodActive(previous)) return isHolding ? 'quiet' : 'stir';
-  // A pod that had ended has usually released its resources before. If not, its deletion changed the node's record.
-  const record = store.view.get(allocationKey(node));
-  const isReleased = record === undefined || record.modRevision >= objects.view.revision();
-  return object === undefined && isReleased ? 'stir' : 'quiet';
-}
-
-const hasShrunk = ({ type, kv, previous }: WatchEvent): boolean =>
-  type === 'delete' || kv.value.length < (previous?.value.length ?? 0);
-
 function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState {
-  const { view } = args.objects;
-  const lines: SchedulerQueues = { jobs: createJobQueue(), others: createPodQueue() };
-  const { jobs, others } = lines;
-  const podCounts = createPodCounts(view);
-  const holdings = createHoldings(view.list('Pod'));
-  /** The keys of waiting pods that have a nominated node. */
-  const nominated = new Set<string>();
-  const reader = createClusterReader({
-    objects: view,
-    records: args.store.view,
-    mesh: args.mesh,
-    podCounts,
-    nominated: () => [...nominated].flatMap((key) => pendingPodAt(view, key)),
-  });
   let isAwake = false;
   const wake = (): void => {
     if (!isAwake) ctx.self.tell({ type: 'work' });
     isAwake = true;
   };
-  const stopObjects = view.watch(
-    ['Node', 'Pod', 'Namespace', 'Job', ...STORAGE_KINDS, ...DEVICE_KINDS],
-    (change) => {
-      const affectsCounts = podCounts.follow(change);
-      reader.follow(change);
-      if (change.kind === 'Pod') {
-        noteNominated(nominated, change as ObjectChange<'Pod'>);
-        holdings.follow(change as ObjectChange<'Pod'>);
-      }
-      const effect = effectOf(args, lines, change);
-      const isRelevant = effect === 'stir' || affectsCounts;
-      if (effect === 'stir') others.stir();
-      else if (affectsCounts) others.stir('company');
-      if (isRelevant) jobs.stir();
-      const isEager = others.eager() + jobs.eager() > 0;
-      if (isEager || (isRelevant && others.resting() + jobs.size() > 0)) wake();
-    },
-  );
-  // A node releases the resources of some pods only after they are gone, and no object changes then.
-  const records = [ALLOCATIONS_PREFIX, prefixEnd(ALLOCATIONS_PREFIX)] as const;
-  const stopRecords = args.store.watch(...records, args.store.view.revision(), {
-    events: (_revision, events) => {
-      if (others.resting() + jobs.size() === 0 || !events.some(hasShrunk)) return;
-      others.stir();
-      jobs.stir();
-      wake();
-    },
-    // If this watch ends, waiting pods are still retried after their maximum wait.
-    ended: () => undefined,
-  });
-  const unsubscribe = (): void => [stopObjects, stopRecords].forEach((stop) => stop());
-  for (const pod of view.list('Pod')) {
-    if (isNominated(pod)) nominated.add(workKey(pod.metadata?.namespace, pod.metadata?.name));
-    if (isPending(pod)) addPod(lines, view, pod);
-  }
+  const followed = followZone(args, wake);
   wake();
   const awake = (): void => void (isAwake = false);
-  return { args, lines, holdings, reader, wake, awake, writing: 0, isCareful: false, unsubscribe };
-}
-
-function effectOf(
-  args: SchedulerArguments,
-  lines: SchedulerQueues,
-  change: ObjectChange,
-): 'stir' | 'quiet' {
-  if (change.kind === 'Pod') return podChanged(args, lines, change as ObjectChange<'Pod'>);
-  if (change.kind === 'Node') return nodeChanged(change as ObjectChange<'Node'>);
-  if (change.kind === 'Job') return jobChanged(lines, change as ObjectChange<'Job'>);
-  if (change.kind === 'Namespace') return 'quiet';
-  return 'stir';
-}
-
-function nodeChanged({ object, previous }: ObjectChange<'Node'>): 'stir' | 'quiet' {
-  if (object === undefined) return 'quiet';
-  return previous !== undefined && sameTraits(object, previous) ? 'quiet' : 'stir';
+  return { ...followed, args, wake, awake, writing: 0, isCareful: false };
 }
 
 function send(state: SchedulerState, parcel: Parcel, ctx: SchedulerContext): void {
@@ -239,7 +98,7 @@ function takeNext(
 ): Turn {
   const order: Order = (jobs, limit) => inTurn(jobs, holdings.of, zoneAmounts(view()), limit);
   const priority = lines.jobs.next(restMs, order);
-  const keys = lines.others.take(BATCH_LIMIT, priority);
+  const keys = lines.others.take(OTHERS_LIMIT, priority);
   return keys.length > 0 || priority === undefined
     ? { keys, isOfJobs: false }
     : lines.jobs.take(BATCH_LIMIT);
@@ -248,6 +107,11 @@ function takeNext(
 function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
   state.awake();
   if (state.writing > 0) return state;
+  ctx.endTurn();
+  if (!state.load()) {
+    state.wake();
+    return state;
+  }
   const { lines, args } = state;
   // Waiting times use the monotonic clock; written timestamps use the wall clock.
   const restMs = ctx.clock.monotonicMs();
@@ -264,7 +128,7 @@ function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
   const { isCareful } = state;
   const input = { objects: args.objects.view, cluster: view, random: ctx.random, isCareful };
   const what = turn.keys.slice(0, NAMED_LIMIT).join(', ');
-  const { decisions, parcels, failures } = ctx.processing(what, () => planRound(input, turn));
+  const { decisions, parcels, failures, undecided } = ctx.processing(what, () => planRound(input, turn));
   const refused = decisions.filter(({ type }) => type === 'unplaced').map(({ pending }) => pending);
   for (const { pod, error } of failures) {
     const { message: why, stack } = error;
@@ -284,6 +148,7 @@ function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
       [...refused, ...failures].map(keyOf),
     );
   }
+  for (const pod of undecided) lines.others.putBack(keyOf({ pod }), pod);
   const sent = new Set(parcels.flatMap((parcel) => parcel.pods));
   for (const { type, pending } of decisions) {
     if (type === 'placed' && !sent.has(pending)) addPod(lines, args.objects.view, pending.pod);

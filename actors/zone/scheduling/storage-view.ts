@@ -15,7 +15,7 @@ export interface StorageView {
   readonly storageClass: (name: string) => Stored<'StorageClass'> | undefined;
   /** The space that a node has left for new volumes; undefined when it provides none. */
   readonly leftBytes: (node: Stored<'Node'>) => number | undefined;
-  /** The pods of the namespace that are bound to a node. */
+  /** The pods of the namespace that have claims and are bound to a node. */
   readonly boundPods: (namespace: string) => readonly Stored<'Pod'>[];
   readonly podsOn: (node: string) => readonly Stored<'Pod'>[];
   readonly hasNode: (name: string) => boolean;
@@ -30,7 +30,7 @@ export interface StorageView {
 
 /** The storage view is a snapshot, so create a new one for each view of the zone. */
 export function storageView(
-  objects: Pick<ObjectView, 'get' | 'list' | 'podsOnNode'>,
+  objects: Pick<ObjectView, 'get' | 'list' | 'podsMarked' | 'podsOnNode'>,
   records?: Pick<StoreView, 'get' | 'range'>,
 ): StorageView {
   const refusals = new Map<string | undefined, string | undefined>();
@@ -52,7 +52,7 @@ export function storageView(
       return capacityBytes - (promised.get(node.metadata?.name ?? '') ?? 0);
     },
     boundPods: (namespace) =>
-      objects.list('Pod', namespace).filter(({ spec }) => (spec?.nodeName ?? '') !== ''),
+      [...objects.podsMarked('volume-claims', namespace)].filter(({ spec }) => (spec?.nodeName ?? '') !== ''),
     podsOn: (node) => objects.podsOnNode(node),
     hasNode: (name) => objects.get('Node', '', name) !== undefined,
     csiNode: (node) => objects.get('CSINode', '', node),

@@ -24,6 +24,19 @@ type Cost = (nodeState: OpenNodeState) => number;
  */
 const WIDESPREAD = 0.25;
 
+/** A sample ends once it has this many nodes that can run the pod, or two for each pod of the batch if that is more. */
+const SAMPLE_NODES = 250;
+/** A sample visits nodes at this distance, because neighbours by name often share a failure domain. A prime. */
+const SAMPLE_STRIDE = 1_000_003;
+
+const sampleSize = ({ size }: Batch): number => Math.max(SAMPLE_NODES, 2 * size);
+
+/** Whether a sample of the nodes is ranked first: in a large zone, for a pod that has no rules or preferences. */
+export const maySample = (batch: Batch, { demand }: PendingPod, rules: AffinityRules | undefined): boolean =>
+  rules === undefined &&
+  demand.preferred.length === 0 &&
+  batch.view.nodes.length > sampleSize(batch);
+
 const nothing: Cost = () => 0;
 
 function crowding(batch: Batch, group: string): Cost {
@@ -35,20 +48,24 @@ function rankDomains(
   batch: Batch,
   pending: PendingPod,
   rules: AffinityRules | undefined,
-  costOf: Cost,
+  { costOf, isSample }: { readonly costOf: Cost; readonly isSample: boolean },
 ): readonly RankedDomain[] {
   const { demand } = pending;
-  const fixed: number[] = [];
+  const fixed = new Map<OpenNodeState, number>();
   const scoreNode = (nodeState: OpenNodeState): number | undefined => {
     if (refusedByResources(demand, nodeState) !== undefined) return undefined;
-    return fixed[nodeState.at]! + resourcePoints(demand, nodeState) - costOf(nodeState);
+    return fixed.get(nodeState)! + resourcePoints(demand, nodeState) - costOf(nodeState);
   };
   const byDomain = new Map<string, Ranked[]>();
-  for (const nodeState of batch.nodeStates) {
+  const { length } = batch.view.nodes;
+  const [first, stride] = isSample ? [batch.random.integer(length), SAMPLE_STRIDE] : [0, 1];
+  let wanted = isSample ? sampleSize(batch) : length;
+  for (let step = 0; step < length && wanted > 0; step++) {
+    const nodeState = batch.nodeStateAt((first + step * stride) % length);
     const { traits } = nodeState.node;
     if (refusedPermanently(batch, pending, nodeState) !== undefined) continue;
     // Adds less than a point at random, so that equal nodes are not always used in the same order.
-    fixed[nodeState.at] = traitPoints(demand, nodeState.node) + batch.random.float() / 1_000;
+    fixed.set(nodeState, traitPoints(demand, nodeState.node) + batch.random.float() / 1_000);
     const points = scoreNode(nodeState);
     if (points === undefined) continue;
     const name =
@@ -56,6 +73,8 @@ function rankDomains(
     const entries = byDomain.get(name) ?? [];
     entries.push({ nodeState, points, version: nodeState.version });
     byDomain.set(name, entries);
+    // A node that would rather not have the pod does not count, so that it is used only if few others can be.
+    if (!traits.taints.some(({ effect }) => effect === 'PreferNoSchedule')) wanted -= 1;
   }
   return [...byDomain.values()].map((entries) => ({
     domain: entries[0]!.nodeState.node.traits.domain,
@@ -74,14 +93,15 @@ export function choiceFor(
   batch: Batch,
   pending: PendingPod,
   rules: AffinityRules | undefined,
+  isSample: boolean,
 ): Choice {
   const { likeness, group } = pending;
-  const isWidespread = batch.neighboursOf(group).nodes() > batch.nodeStates.length * WIDESPREAD;
-  const key = `${isWidespread ? group : ''} ${likeness} ${rules?.dividedBy ?? ''}`;
+  const isWidespread = batch.neighboursOf(group).nodes() > batch.view.nodes.length * WIDESPREAD;
+  const key = `${isSample} ${isWidespread ? group : ''} ${likeness} ${rules?.dividedBy ?? ''}`;
   const neighbours = crowding(batch, group);
   const domains =
     batch.ranked.get(key) ??
-    rankDomains(batch, pending, rules, isWidespread ? neighbours : nothing);
+    rankDomains(batch, pending, rules, { costOf: isWidespread ? neighbours : nothing, isSample });
   batch.ranked.set(key, domains);
   const own = isWidespread ? nothing : neighbours;
   const costOf: Cost =

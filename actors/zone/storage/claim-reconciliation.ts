@@ -101,8 +101,7 @@ function withZoneCondition(
 function endClaim(view: ObjectView, claim: Claim): Plan {
   const { namespace = '', name = '' } = claim.metadata ?? {};
   if (!finalizersOf(claim).includes(CLAIM_PROTECTION)) return NO_PLAN;
-  const isUsed = view
-    .list('Pod', namespace)
+  const isUsed = [...view.podsMarked('volume-claims', namespace)]
     .some((pod) => (pod.spec?.nodeName ?? '') !== '' && claimNamesOf(pod).includes(name));
   if (isUsed) return NO_PLAN;
   return { writes: [withoutFinalizer('PersistentVolumeClaim', claim, CLAIM_PROTECTION)] };

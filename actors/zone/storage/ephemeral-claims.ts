@@ -55,10 +55,10 @@ export const ephemeralClaims: Controller = {
     object !== undefined && hasTemplates(object as Stored<'Pod'>)
       ? [workKey(key.namespace, key.name)]
       : [],
-  allKeys: (view) =>
-    view
-      .list('Pod')
-      .filter(hasTemplates)
-      .map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+  *allKeys(view) {
+    for (const { metadata } of view.podsMarked('volume-claims')) {
+      yield workKey(metadata?.namespace, metadata?.name);
+    }
+  },
   reconcile: reconcilePod,
 };

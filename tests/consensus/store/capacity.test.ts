@@ -6,6 +6,7 @@ import { createStateMachine } from '../../../consensus/store/state-machine.ts';
 import { refusal } from '../log/log-fixture.ts';
 import { copyOf, createDriver, put, remove } from './commands.ts';
 import type { Driver } from './commands.ts';
+import { levelKey } from '../../../consensus/store/format-levels.ts';
 
 const mebibyte = 1 << 20;
 const limitBytes = 8 * mebibyte;
@@ -74,5 +75,35 @@ describe('a store that is full', () => {
     const { machine, transact } = createDriver();
     transact(put(`/registry/pods/default/${'n'.repeat(40)}`, 'x'.repeat(2_048)));
     assert.ok(machine.liveBytes() * 200_000 < maxStoreBytes);
+  });
+});
+
+describe('the limit for Events', () => {
+  const event = (at: number) => put(`/registry/events/default/e${at}`, 'x'.repeat(100_000));
+
+  /** Eight Events, where a little more than eight fit. */
+  function withEvents(level: number): Driver {
+    const driver = createDriver(createStateMachine({ limitBytes }));
+    driver.transact(put(levelKey, String(level)));
+    for (let at = 0; at < 8; at++) driver.transact(event(at));
+    return driver;
+  }
+
+  it('refuses Events beyond a tenth of the limit, until some were deleted', () => {
+    const { transact } = withEvents(3);
+    assert.throws(() => transact(event(8)), refusal('too-large', 'Events take'));
+    transact(remove('/registry/events/default/e0'));
+    transact(event(8));
+  });
+
+  it('leaves the whole limit to other keys, also if they are written together with an Event', () => {
+    const { transact } = withEvents(3);
+    for (let at = 0; at < 7; at++) transact(put(`k${at}`, large));
+    transact(put('k7', large.slice(4_000)), event(8));
+    assert.throws(() => transact(put('new', 'x'.repeat(4_000))), refusal('too-large'));
+  });
+
+  it('does not exist while peers of an earlier level may apply the same entries', () => {
+    withEvents(2).transact(event(8));
   });
 });

@@ -12,6 +12,7 @@ import { whileFederated } from '../while-federated.ts';
 import { assignmentController } from './assignment-controller.ts';
 import { followingCronJobController } from './following-cron-jobs.ts';
 import { createBallots } from './schedule-votes.ts';
+import { hasKeys } from '../../duties/controller.ts';
 
 export interface JobDependencies extends Pick<OfferDependencies, 'clock' | 'offerHere'> {
   readonly store: Store;
@@ -30,7 +31,7 @@ export function jobDuties(deps: JobDependencies): readonly DutyDefinition[] {
   ].map((controller) => {
     let isNeeded = false;
     const need: DutyNeed = {
-      exists: () => (isNeeded ||= controller.allKeys(objects.view).length > 0),
+      exists: () => (isNeeded ||= hasKeys(controller, objects.view)),
       watch: (changed) => {
         const stops = [
           federated.watch(changed),

@@ -101,8 +101,8 @@ export function eventsAbout(
 ): readonly Stored<'Event'>[] {
   const { uid = '', namespace = 'default' } = metadata ?? {};
   return view
-    .listContaining('Event', [uid], namespace)
-    .filter(({ involvedObject }) => involvedObject?.uid === uid)
+    .eventsAbout(uid)
+    .filter((event) => event.metadata?.namespace === namespace)
     .sort((a, b) => eventMs(b) - eventMs(a));
 }
 

@@ -5,7 +5,7 @@
 
 import type { CronJob, CronJobStatus, Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
-import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
 import { parseCronSchedule } from '../../../kinds/batch/cron-schedule.ts';
 import { createCronTimes } from '../../../kinds/batch/cron-times.ts';
 import type { CronTimes } from '../../../kinds/batch/cron-times.ts';
@@ -235,7 +235,6 @@ export const cronJobController: Controller = {
   awaits: ['CronJob'],
   kinds: ['CronJob', 'Job'],
   keysOf,
-  allKeys: (view) =>
-    view.list('CronJob').map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+  allKeys: (view) => workKeys(view, 'CronJob'),
   reconcile: reconcileCronJob,
 };

@@ -4,7 +4,7 @@ import type { Deployment, ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
-import { keysSelecting, NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { keysSelecting, NO_PLAN, parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
@@ -329,7 +329,6 @@ export const deploymentController = (store: Pick<Store, 'view' | 'watch'>): Cont
   kinds: ['Deployment', 'ReplicaSet', 'Pod'],
   keysOf,
   watchRecords: (view, concerned) => watchDistribution(store, view, concerned),
-  allKeys: (view) =>
-    view.list('Deployment').map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+  allKeys: (view) => workKeys(view, 'Deployment'),
   reconcile: (view, key, moment) => reconcileDeployment(view, store.view, key, moment),
 });

@@ -166,11 +166,12 @@ export const podClaimController: Controller = {
         return [];
     } else if (previous !== undefined) return [];
     // Pods may wait for a template, and pods that bypassed the scheduler may wait for a claim's devices.
-    return view
-      .list('Pod', key.namespace)
+    return [...view.podsMarked('device-claims', key.namespace)]
       .filter(({ spec }) => podClaims(spec).length > 0)
       .map(keyOf);
   },
-  allKeys: (view) => view.list('Pod').filter(hasClaims).map(keyOf),
+  *allKeys(view) {
+    for (const pod of view.podsMarked('device-claims')) yield keyOf(pod);
+  },
   reconcile: reconcilePodClaims,
 };

@@ -3,7 +3,7 @@
 import type { Endpoints, Service } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
 import { selectorOfLabels } from '../../../kinds/values/label-selectors.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -81,9 +81,11 @@ export const coreEndpointsController: Controller = {
     const service = (object ?? previous)?.metadata?.labels?.[SERVICE_LABEL];
     return service === undefined ? [] : [workKey(key.namespace, service)];
   },
-  allKeys: (view) =>
-    [...view.list('Service'), ...view.list('Endpoints')].map(({ metadata }) =>
-      workKey(metadata?.namespace, metadata?.name),
-    ),
+  *allKeys(view) {
+    yield* workKeys(view, 'Service');
+    for (const { namespace, name } of view.keys('Endpoints')) {
+      if (view.get('Service', namespace, name) === undefined) yield workKey(namespace, name);
+    }
+  },
   reconcile: reconcileCoreEndpoints,
 };

@@ -81,9 +81,15 @@ export const mirroringController: Controller = {
     if (kind !== 'EndpointSlice') return [workKey(key.namespace, key.name)];
     return [object ?? previous ?? {}].filter(isOwn).map(keyOf);
   },
-  allKeys: (view) => [
-    ...view.list('Endpoints').map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
-    ...view.list('EndpointSlice').filter(isOwn).map(keyOf),
-  ],
+  *allKeys(view) {
+    // Only the Endpoints of a Service without a selector are mirrored.
+    for (const { metadata, spec } of view.list('Service')) {
+      if (selectorOfLabels(spec?.selector) === undefined) yield workKey(metadata?.namespace, metadata?.name);
+    }
+    const own = selectorOfLabels({ [MANAGED_BY_LABEL]: MANAGER });
+    for (const { name } of view.keys('Namespace')) {
+      yield* view.listSelected('EndpointSlice', name, own).map(keyOf);
+    }
+  },
   reconcile: reconcileMirror,
 };

@@ -18,7 +18,8 @@ const createdMs = (pod: Pod): number => Date.parse(pod.metadata?.creationTimesta
 
 /** Deletes the oldest finished pod beyond `limit`. */
 export function reconcileFinished(view: ObjectView, records: StoreView, limit: number): Plan {
-  const finished = view.endedPods().filter((pod) => !isHeldByFinalizer(pod));
+  if (view.countMarked('ended') <= limit) return NO_PLAN;
+  const finished = [...view.podsMarked('ended')].filter((pod) => !isHeldByFinalizer(pod));
   const excess = finished.length - limit;
   if (excess <= 0) return NO_PLAN;
   const [oldest] = finished.sort((a, b) => createdMs(a) - createdMs(b));
@@ -31,7 +32,6 @@ export function reconcileFinished(view: ObjectView, records: StoreView, limit: n
   };
 }
 
-/** When links may be changed to the new settings; undefined while no change is planned. */
 export const finishedPodCollector = (records: StoreView, limit = FINISHED_LIMIT): Controller => ({
   name: 'finished-pod-collector',
   writes: { Pod: ['delete'] },

@@ -125,9 +125,6 @@ const keyOf = (kind: KindId, { metadata }: KubernetesObject): string =>
 const isConcerned = (object: KubernetesObject): boolean =>
   isEnding(object) || (object.metadata?.ownerReferences ?? []).length > 0;
 
-/** An object whose text has neither field is not concerned, so it need not be parsed. That spares most Events. */
-const CONCERNED_FIELDS = ['deletionTimestamp', 'ownerReferences'];
-
 function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   const { kind, key, object, previous } = change;
   const own = `${kind}/${key.namespace}/${key.name}`;
@@ -151,13 +148,10 @@ export const ownerCollector: Controller = {
   writes: { all: ['update-metadata', 'delete'] },
   kinds: 'all',
   keysOf,
-  allKeys: (view) =>
-    view
-      .kinds()
-      .ids.flatMap((kind) =>
-        (view.listContaining(kind, CONCERNED_FIELDS) as readonly KubernetesObject[])
-          .filter(isConcerned)
-          .map((object) => keyOf(kind, object)),
-      ),
+  *allKeys(view) {
+    for (const { kind, namespace, name } of view.endingOrOrphaned()) {
+      yield `${kind}/${namespace}/${name}`;
+    }
+  },
   reconcile: reconcileOwnership,
 };

@@ -6,7 +6,7 @@
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { keysSelecting, NO_PLAN } from '../../duties/controller.ts';
+import { keysSelecting, NO_PLAN, workKeys } from '../../duties/controller.ts';
 import { burstOf, burstSize } from '../../duties/plan-size.ts';
 import { isEnding, withFinalizer, withoutFinalizer } from '../../../objects/finalizers.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
@@ -174,9 +174,9 @@ export const jobController: Controller = {
     const left = view.listOwnedBy('Pod', change.previous?.metadata?.uid ?? '');
     return left.filter(isTracked).map((pod) => keyOf('Pod', pod));
   },
-  allKeys: (view) => [
-    ...view.list('Job').map((job) => keyOf('Job', job)),
-    ...view.list('Pod').flatMap((pod) => (isTracked(pod) ? [keyOf('Pod', pod)] : [])),
-  ],
+  *allKeys(view) {
+    for (const key of workKeys(view, 'Job')) yield `Job/${key}`;
+    for (const pod of view.podsMarked('finalizers')) if (isTracked(pod)) yield keyOf('Pod', pod);
+  },
   reconcile: reconcileJob,
 };

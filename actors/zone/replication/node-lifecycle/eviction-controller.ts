@@ -226,9 +226,6 @@ function keysOf({ kind, key, object, previous }: ObjectChange): readonly string[
   return isRelevant ? [node] : [];
 }
 
-const nodeNames = (view: ObjectView): readonly string[] =>
-  view.list('Node').map(({ metadata }) => metadata?.name ?? '');
-
 /** `store` has the allocation records, the leases and the policy. */
 export const evictionController = (store: Pick<Store, 'view' | 'watch'>): Controller => ({
   name: 'eviction',
@@ -237,13 +234,10 @@ export const evictionController = (store: Pick<Store, 'view' | 'watch'>): Contro
   kinds: ['Node', 'Pod'],
   keysOf,
   watchRecords: (view, concerned) => {
-    const all = (): void => concerned(nodeNames(view));
+    const all = (): void => concerned(view.nodesWithPods());
     const watcher = { events: all, skipped: all };
     return watchAlways(store, evictionPolicyKey, `${evictionPolicyKey}\0`, watcher);
   },
-  allKeys: (view) => {
-    const bound = view.list('Pod').map(({ spec }) => spec?.nodeName ?? '');
-    return [...new Set([...nodeNames(view), ...bound])].filter((name) => name !== '');
-  },
+  allKeys: (view) => view.nodesWithPods(),
   reconcile: (view, key, moment) => reconcileEviction(view, store.view, key, moment),
 });

@@ -1,7 +1,7 @@
 // The ResourceQuota controller: recounts what a namespace uses. Creations are counted when they are written.
 
 import type { Controller, Plan } from '../../duties/controller.ts';
-import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
@@ -61,7 +61,6 @@ export const quotaController = (counts: QuotaCounts): Controller => ({
   writes: { ResourceQuota: ['update-status'] },
   kinds: 'all',
   keysOf,
-  allKeys: (view) =>
-    view.list('ResourceQuota').map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+  allKeys: (view) => workKeys(view, 'ResourceQuota'),
   reconcile: (view, key) => reconcileQuota(view, key, counts),
 });

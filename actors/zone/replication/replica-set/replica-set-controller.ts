@@ -4,7 +4,7 @@ import type { ReplicaSet, ReplicaSetStatus } from 'kubernetes-types/apps/v1.d.ts
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
-import { keysSelecting, NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { keysSelecting, NO_PLAN, parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
 import { burstSize, takeBurst } from '../../duties/plan-size.ts';
 import {
   controllerOf,
@@ -210,8 +210,7 @@ const controllerFor = (name: string, kind: SetKind): Controller => ({
       .filter(({ status }) => hasCreationFailure(status))
       .map(({ metadata }) => workKey(namespace, metadata?.name));
   },
-  allKeys: (view) =>
-    view.list(kind).map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+  allKeys: (view) => workKeys(view, kind),
   reconcile: (view, key, moment) => reconcileReplicas(view, kind, key, moment),
 });
 

@@ -3,7 +3,7 @@
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
-import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
 import { burstOf, burstSize, PLAN_LIMIT, takeBurst } from '../../duties/plan-size.ts';
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
@@ -267,7 +267,6 @@ export const statefulSetController: Controller = {
   },
   kinds: ['StatefulSet', 'Pod', 'PersistentVolumeClaim'],
   keysOf,
-  allKeys: (view) =>
-    view.list('StatefulSet').map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+  allKeys: (view) => workKeys(view, 'StatefulSet'),
   reconcile: reconcileStatefulSet,
 };

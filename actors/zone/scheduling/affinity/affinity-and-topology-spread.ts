@@ -75,23 +75,29 @@ interface Batch {
   readonly settled: (readonly [PendingPod, NodeState])[];
 }
 
+interface BatchNodes extends Pick<Batch, 'nodeStateOf'> {
+  /** Called only for pods that have rules. */
+  readonly nodeStates: () => readonly NodeState[];
+}
+
 export function batchAffinity(
   podCounts: PodCounts,
   labelsOf: (namespace: string) => Labels,
-  nodeStates: readonly NodeState[],
+  { nodeStates, nodeStateOf }: BatchNodes,
   pods: readonly PendingPod[],
 ): BatchAffinity {
-  const byName = new Map(nodeStates.map((nodeState) => [nodeState.node.traits.name, nodeState]));
   const domains = new Map<string, TopologyDomains>();
   const domainsBy = (key: string): TopologyDomains => {
-    const found = domains.get(key) ?? topologyDomainsOf(nodeStates, key);
+    const found = domains.get(key) ?? topologyDomainsOf(nodeStates(), key);
     domains.set(key, found);
     return found;
   };
   const batch: Batch = {
     podCounts,
-    nodeStates,
-    nodeStateOf: (node) => byName.get(node),
+    get nodeStates() {
+      return nodeStates();
+    },
+    nodeStateOf,
     labelsOf,
     domainsBy,
     open: [],

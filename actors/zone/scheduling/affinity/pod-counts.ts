@@ -4,7 +4,7 @@
 // found by its labels and its owner. The terms of running pods are found by the labels of the pod that they match.
 
 import type { KindName, Stored } from '../../../kinds/kinds.ts';
-import { controllerOf } from '../../../kinds/meta/meta.ts';
+import { controllerOf, qualifiedName } from '../../../kinds/meta/meta.ts';
 import { isPodActive, isPodHolding, isSuperseded } from '../../../kinds/pod/pod-status.ts';
 import { matchesLabels } from '../../../kinds/values/label-selectors.ts';
 import type { Labels, Selector } from '../../../kinds/values/label-selectors.ts';
@@ -39,7 +39,7 @@ export interface HeldTerm {
   readonly counts: Counts;
 }
 
-export type PodCountsView = Pick<ObjectView, 'get' | 'list' | 'listOwnedBy' | 'listSelected'>;
+export type PodCountsView = Pick<ObjectView, 'count' | 'countMarked' | 'get' | 'list' | 'listOwnedBy' | 'listSelected' | 'podsMarked'>;
 
 export interface PodCounts {
   readonly count: (query: PodQuery) => Counts;
@@ -168,29 +168,48 @@ const isAlike = (before: Pod, now: Pod): boolean =>
   firmnessOf(before) === firmnessOf(now) &&
   JSON.stringify(before.metadata?.labels) === JSON.stringify(now.metadata?.labels);
 
-/** Follows the view from now on, through `follow`. */
-export function createPodCounts(view: PodCountsView): PodCounts {
+/** A walk over the pods that may have terms or a preemption rank other than 0. May repeat a pod. */
+export function* trackedPods(view: PodCountsView): Generator<Pod> {
+  for (const mark of ['pod-affinity', 'priority', 'job'] as const) yield* view.podsMarked(mark);
+}
+
+/**
+ * Follows the view from now on, through `follow`. Tracked pods that are not in `pods` must be passed to `follow` as new
+ * pods before the first query.
+ */
+export function createPodCounts(
+  view: PodCountsView,
+  pods: Iterable<Pod> = trackedPods(view),
+): PodCounts {
   const results = createFinder<QueryResult>();
   const held = createFinder<Held>();
+  /** The keys of the running pods that have terms or a rank other than 0, and their number by rank. */
+  const tracked = new Set<string>();
   const firmness = new Map<number, number>();
   const labelsOf: NamespaceLabels = (name) =>
     view.get('Namespace', '', name)?.metadata?.labels ?? {};
 
-  /** Adds the priority and the terms of a pod to the counts, or subtracts them. */
+  /** Adds the priority and the terms of a pod to the counts, or subtracts them; each at most once. */
   const hold = (pod: Pod, change: 1 | -1): void => {
     if (!isPresent(pod)) return;
     const firm = firmnessOf(pod);
+    const { existing } = affinityTermsOf(pod);
+    if (firm === 0 && existing.length === 0) return;
+    const key = qualifiedName(pod);
+    if (tracked.has(key) === (change === 1)) return;
+    if (change === 1) tracked.add(key);
+    else tracked.delete(key);
     const count = (firmness.get(firm) ?? 0) + change;
     if (count === 0) firmness.delete(firm);
     else firmness.set(firm, count);
-    for (const term of affinityTermsOf(pod).existing) {
+    for (const term of existing) {
       const known = held.get(term.text) ?? { term, counts: new Map<string, number>() };
       if (known.counts.size === 0) held.put(term.text, marksOf(term.pods.selector), known);
       add(known.counts, nodeOf(pod), change);
       if (known.counts.size === 0) held.delete(term.text);
     }
   };
-  for (const pod of view.list('Pod')) hold(pod, 1);
+  for (const pod of pods) hold(pod, 1);
 
   /**
    * Adds the pod to the results of the queries that it matches, or subtracts it. Returns whether pending pods may be
@@ -244,7 +263,10 @@ export function createPodCounts(view: PodCountsView): PodCounts {
       held
         .withAny(marksIn(pod.metadata?.labels))
         .filter(({ term }) => isInPodSet(term.pods, pod, labelsOf)),
-    lowestFirmness: () => Math.min(...firmness.keys()),
+    lowestFirmness: () => {
+      const untracked = view.count('Pod') - view.countMarked('unplaced') - tracked.size;
+      return Math.min(untracked > 0 ? 0 : Infinity, ...firmness.keys());
+    },
     follow: (change) =>
       change.kind === 'Pod'
         ? podChanged(change as ObjectChange<'Pod'>)

@@ -10,6 +10,7 @@ import { createPodCounts } from '../affinity/pod-counts.ts';
 import { pendingPod } from '../demand.ts';
 import type { PendingPod } from '../demand.ts';
 import { isMovable } from './movable.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 export interface CandidateDependencies {
   readonly store: Pick<Store, 'view'>;
@@ -20,6 +21,7 @@ export interface CandidateDependencies {
 export function movablePods(
   { store, objects, mesh }: CandidateDependencies,
   nowMs: number,
+  among: readonly Stored<'Pod'>[] = objects.view.list('Pod'),
 ): { readonly view: ClusterView; readonly pods: readonly PendingPod[] } {
   const { view } = objects;
   const reader = createClusterReader({
@@ -29,8 +31,7 @@ export function movablePods(
     podCounts: createPodCounts(view),
     nominated: () => [],
   });
-  const pods = view
-    .list('Pod')
+  const pods = among
     .filter((pod) => isMovable(view, pod, nowMs))
     .map((pod) => pendingPod(pod, runtimeHandlerOf(pod, view)));
   return { view: reader.read(nowMs), pods };

@@ -40,6 +40,8 @@ const CHECK_INTERVAL_MS = 10_000;
 const REPLACEMENT_TIMEOUT_MS = 600_000;
 /** The number of evaluations of a pod on a node per turn, which take some tens of milliseconds. */
 const EVALUATIONS_LIMIT = 10_000;
+/** The most pods that one check considers. With more, it takes a random run of them. */
+const PODS_LIMIT = 1_000;
 
 export interface RebalanceDependencies {
   readonly store: Store;
@@ -90,14 +92,17 @@ function checkForMove(state: RebalanceState, ctx: RebalanceContext): RebalanceSt
   const next = isNew ? { ...state, revision, sinceMs: monotonicMs, isAtRest: false } : state;
   const nowMs = ctx.clock.wallMs();
   if (isMoving(state, nowMs)) return next;
-  const { view, pods } = movablePods(state, nowMs);
+  const all = objects.view.texts('Pod');
+  const first = all.length > PODS_LIMIT ? ctx.random.integer(all.length - PODS_LIMIT + 1) : 0;
+  const among = all.slice(first, first + PODS_LIMIT).map((text) => objects.view.parsed<'Pod'>(text));
+  const { view, pods } = movablePods(state, nowMs, among);
   const limits = { moves: 1, judgements: EVALUATIONS_LIMIT };
   const { moves, isWhole } = planMoves(view, shuffled(ctx.random, pods), limits);
   const [move] = moves;
   if (move === undefined) {
     // No event reports that pods and nodes which were too young have become old enough.
     const isOld = monotonicMs - next.sinceMs > SETTLED_SECONDS * 1_000;
-    return { ...next, isAtRest: isWhole && isOld };
+    return { ...next, isAtRest: isWhole && isOld && among.length === all.length };
   }
   const budget = checkBudget(objects.view, move.pod);
   const owner = ownerOf(objects.view, move.pod);

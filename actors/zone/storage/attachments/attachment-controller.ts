@@ -43,8 +43,7 @@ function usersOf(view: ObjectView, volume: StorageVolume): readonly Stored<'Pod'
   const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
   const claim = view.get('PersistentVolumeClaim', namespace, name);
   if (claim === undefined || !isBoundTo(volume, claim)) return [];
-  return view
-    .list('Pod', namespace)
+  return [...view.podsMarked('volume-claims', namespace)]
     .filter(
       (pod) =>
         (pod.spec?.nodeName ?? '') !== '' &&

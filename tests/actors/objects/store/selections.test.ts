@@ -114,7 +114,7 @@ describe('the view of the objects, asked for a selection', () => {
             }
           }
           assert.deepEqual(
-            view.endedPods(),
+            [...view.podsMarked('ended')],
             view.list('Pod').filter(({ status }) => status?.phase !== 'Running'),
           );
           const slices = view.list('EndpointSlice');

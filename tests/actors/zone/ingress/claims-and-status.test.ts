@@ -45,7 +45,7 @@ function startZone(level: number) {
       ingressNotes(routes),
     ].map((controller) => {
       const queue = new Set(controller.allKeys(view));
-      const add = (keys: readonly string[]): void => keys.forEach((key) => queue.add(key));
+      const add = (keys: Iterable<string>): void => [...keys].forEach((key) => queue.add(key));
       const stops = [
         view.watch(controller.kinds, (change) => add(controller.keysOf(change, view))),
         controller.watchRecords!(view, add),

@@ -29,10 +29,11 @@ async function objectsWith(events: readonly Event[]): Promise<Objects> {
 }
 
 /** Returns the time until the collector wants to run again. */
-async function collect({ view, write }: Objects): Promise<number | undefined> {
-  const [key] = eventCollector.allKeys(view);
+async function collect({ view, write }: Objects, stateLimitBytes = Infinity): Promise<number | undefined> {
+  const collector = eventCollector(stateLimitBytes);
+  const [key] = collector.allKeys(view);
   for (;;) {
-    const plan = eventCollector.reconcile(view, key!, {
+    const plan = collector.reconcile(view, key!, {
       nowMs: NOW_MS,
       random: createSeededRandom(1),
     });
@@ -52,13 +53,24 @@ describe('the Event collector', () => {
       return view.list(kind, namespace);
     };
     const guarded = { ...view, list };
-    assert.deepEqual(ownerCollector.allKeys(guarded), []);
+    assert.deepEqual([...ownerCollector.allKeys(guarded)], []);
     assert.deepEqual(sandboxFailures(guarded), []);
     assert.equal(await collect({ view: guarded, write }), EVENT_RETENTION_MS);
     assert.deepEqual(
       view.list('Event').map(({ metadata }) => metadata?.name),
       ['new'],
     );
+  });
+
+  it("deletes the oldest Events early when they near a tenth of the state's limit", async () => {
+    const fresh = Array.from({ length: 1_000 }, (_, at) => eventOf(`e-${at}`, NOW_MS - at * 1_000));
+    const objects = await objectsWith(fresh);
+    const eventsLimitBytes = objects.view.eventBytes() / 2;
+    await collect(objects, 10 * eventsLimitBytes);
+    assert.ok(objects.view.eventBytes() < eventsLimitBytes);
+    const kept = objects.view.list('Event').map(({ metadata }) => Number(metadata?.name?.slice(2)));
+    assert.ok(kept.length > 300);
+    assert.equal(Math.max(...kept), kept.length - 1);
   });
 
   it('keeps an Event that was repeated, and is not blocked by one that waits for a finalizer', async () => {

@@ -34,6 +34,7 @@ async function zone() {
     ];
     const result = await store.transact({ compare: [], success });
     equal(result.ok, true);
+    reader.followRecord(node);
   };
   for (const name of ['a', 'b']) {
     await objects.write([{ type: 'create', kind: 'Node', object: testNode(name) }]);

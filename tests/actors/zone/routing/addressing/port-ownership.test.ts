@@ -87,7 +87,7 @@ async function createWorld(level = 3) {
     ingressStatusController(createPortWatch(store, view), createRouteWatch(store, view)),
   ].map((controller) => {
     const queue = new Set(controller.allKeys(view));
-    const add = (keys: readonly string[]): void => keys.forEach((key) => queue.add(key));
+    const add = (keys: Iterable<string>): void => [...keys].forEach((key) => queue.add(key));
     view.watch(controller.kinds, (change) => add(controller.keysOf(change, view)));
     controller.watchRecords!(view, add);
     return { controller, queue };
