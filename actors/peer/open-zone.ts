@@ -21,7 +21,7 @@ import { createWebhookMeter } from '../node/metrics/telemetry/peer/webhook-meter
 import type { Objects } from '../objects/objects.ts';
 import type { CallService } from '../objects/routing/services/service-client.ts';
 import { parsedObjectsWithin } from '../objects/store/object-cache.ts';
-import { createObjects } from '../objects/store/object-store.ts';
+import { loadObjects } from '../objects/store/object-store.ts';
 import { createSealingStore, openedTransaction } from '../objects/store/sealing/sealing-store.ts';
 import type { SecretKeyring } from '../zone/pki/secret-key-distribution.ts';
 import { admitWrites } from './admitted-writes.ts';
@@ -69,7 +69,7 @@ export async function openZone(
   const store =
     secretKeys === undefined ? zoneLog.store : createSealingStore(zoneLog.store, secretKeys);
   known.secretKeys = secretKeys;
-  const plain = createObjects(store, parsedObjectsWithin(ports.zoneLog.memory?.bytes ?? Infinity));
+  const plain = await loadObjects(store, ports.clock, parsedObjectsWithin(ports.zoneLog.memory?.bytes ?? Infinity));
   const authorization = createAuthorization(plain.view);
   const extensions = createExtensionMemory(clock);
   const webhooks = createWebhookMeter();

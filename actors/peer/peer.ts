@@ -14,9 +14,6 @@ import type { ObjectView } from '../objects/objects.ts';
 import { createServiceClient } from '../objects/routing/services/service-client.ts';
 import type { CallService } from '../objects/routing/services/service-client.ts';
 import type { LeafSource } from '../promql/leaf.ts';
-import { dutyActor } from '../zone/duties/duty-actor.ts';
-import type { DutyDefinition } from '../zone/duties/duty.ts';
-import { gatedByFormatLevel } from '../zone/duties/format-level-gate.ts';
 import { createPeerApi } from './api-server.ts';
 import type { OpenedPeer, RunningPeer, StartedFeature } from './feature.ts';
 import { openLogSearch } from './logs/feature.ts';
@@ -28,10 +25,10 @@ import type { OpenedNode } from './open-node.ts';
 import { handOver, openZone, stillOpening } from './open-zone.ts';
 import type { LateParts } from './open-zone.ts';
 import { ownDuties } from './own-duties.ts';
+import { spawnDuties } from './spawn-duties.ts';
 import type { PeerOptions } from './peer-options.ts';
-import type { OpenedParts, PeerParts } from './peer-parts.ts';
+import type { PeerParts } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
-import { supervision } from './supervision.ts';
 import { waitForAdmission } from './witness.ts';
 import { createPeerWriteGuard } from './write-guard.ts';
 
@@ -153,17 +150,6 @@ async function compose(
     await zone.close();
   };
   return { ...parts, gateway, streams, resources, registered, stop };
-}
-
-/** Starts one actor for each duty, which runs the duty while this peer holds its lock. */
-function spawnDuties(
-  { system, mesh, store }: OpenedParts,
-  duties: readonly DutyDefinition[],
-): void {
-  for (const duty of duties) {
-    const definition = gatedByFormatLevel(duty, store);
-    system.spawn(`duty-${definition.name}`, dutyActor, { definition, store, mesh }, supervision);
-  }
 }
 
 async function surveyOf(features: readonly StartedFeature[]): Promise<Partial<MachineSurvey>> {

@@ -6,7 +6,7 @@ import type { Random } from '../../../runtime/index.ts';
 
 /** What the steps of admission can read. */
 export interface PodAdmissionContext {
-  readonly view: Pick<ObjectView, 'get' | 'list'>;
+  readonly view: Pick<ObjectView, 'get' | 'keys' | 'list'>;
   readonly random: Random;
 }
 

@@ -17,19 +17,13 @@ const FILE_MODE = 0o644;
  * Only a container engine can put a token where clients look for it. Plain processes of the machine would all share
  * that path, so a zone without any engine makes no tokens for pods.
  */
-function hasContainers(admitting: PodAdmissionContext): boolean {
-  const known = answers.get(admitting);
-  if (known !== undefined) return known;
-  const nodes = admitting.view.list('Node');
-  const answer = nodes.some(({ metadata }) =>
-    (metadata?.annotations?.['skein.dev/drivers'] ?? '').split(',').includes('cri'),
-  );
-  answers.set(admitting, answer);
-  return answer;
+function hasContainers({ view }: PodAdmissionContext): boolean {
+  for (const { name } of view.keys('Node')) {
+    const drivers = view.get('Node', '', name)?.metadata?.annotations?.['skein.dev/drivers'] ?? '';
+    if (drivers.split(',').includes('cri')) return true;
+  }
+  return false;
 }
-
-/** Caches the result of `hasContainers`, so that nodes are scanned once however many pods are admitted together. */
-const answers = new WeakMap<PodAdmissionContext, boolean>();
 
 const tokenVolume = (name: string): Volume => ({
   name,

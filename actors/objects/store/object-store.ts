@@ -22,9 +22,11 @@ import { formatBehalf } from './write-origin.ts';
 import type { Behalf } from './write-origin.ts';
 import { encodeObject } from './object-codec.ts';
 import { formatObjectKey, objectKey, storeKey } from './object-keys.ts';
-import { createObjectView } from './object-view.ts';
+import { createObjectView, loadObjectView } from './object-view.ts';
 import type { Objects, ObjectWrite } from '../objects.ts';
 import type { ObjectKey } from '../../kinds/kinds.ts';
+import type { FollowingView } from './object-view.ts';
+import type { Clock } from '../../../runtime/index.ts';
 
 interface PreparedWrite {
   readonly key: ObjectKey;
@@ -45,9 +47,14 @@ export interface ObjectStore extends Objects {
  * resourceVersion, one object twice, too many), and those of `Store.transact`. `parsedMost` is the size of the cache
  * in object-cache.ts.
  */
-export function createObjects(store: Store, parsedMost?: number): ObjectStore {
-  const view = createObjectView(store, parsedMost);
+export const createObjects = (store: Store, parsedMost?: number): ObjectStore =>
+  objectsOf(store, createObjectView(store, parsedMost));
 
+/** Like `createObjects`, but loads the view in steps. */
+export const loadObjects = async (store: Store, clock: Clock, parsedMost?: number): Promise<ObjectStore> =>
+  objectsOf(store, await loadObjectView(store, clock, parsedMost));
+
+function objectsOf(store: Store, view: FollowingView): ObjectStore {
   const write: Objects['write'] = async (writes, also, behalf) => {
     const prepared: PreparedWrite[] = [];
     for (const one of writes) {

@@ -1,10 +1,12 @@
 // The typed view of this peer's replica; it follows the store synchronously.
 
 import type { KeyValue, Store, WatchEvent } from '../../../consensus/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
 import { PARSED_OBJECTS_LIMIT } from './object-cache.ts';
 import { createObjectListeners } from './object-listeners.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
 import { createParsedObjects } from './parsed-objects.ts';
+import type { ParsedObjects } from './parsed-objects.ts';
 
 /** A view, with the functions that its writer needs. */
 export interface FollowingView extends ObjectView {
@@ -17,6 +19,8 @@ export interface FollowingView extends ObjectView {
 /** All keys are watched, because the view's revision must advance with every store revision. */
 const FIRST_KEY = '\u0000';
 const LAST_KEY = '\uffff';
+/** How many keys `loadObjectView` indexes in one turn. */
+const LOADED_PER_STEP = 500;
 
 /*
  *             reset from the store's newest revision
@@ -24,11 +28,10 @@ const LAST_KEY = '\uffff';
  *                          ^                              |
  *                          +---------- compacted ---------+   differences go to the listeners
  */
-export function createObjectView(store: Store, parsedMost = PARSED_OBJECTS_LIMIT): FollowingView {
-  const objects = createParsedObjects(parsedMost);
+function followStore(store: Store, objects: ParsedObjects, loadedAt?: number): FollowingView {
   const listeners = createObjectListeners();
   let waiting: { readonly revision: number; readonly resolve: () => void }[] = [];
-  let revision = 0;
+  let revision = loadedAt ?? 0;
   let closed = false;
   let stopWatch: () => void = () => undefined;
 
@@ -76,16 +79,19 @@ export function createObjectView(store: Store, parsedMost = PARSED_OBJECTS_LIMIT
     return changes;
   };
 
-  const start = (): void => {
-    const changes = reset();
-    stopWatch = store.watch(FIRST_KEY, LAST_KEY, revision, {
+  const start = (changes: readonly ObjectChange[]): void => {
+    let hasEnded = false;
+    const stop = store.watch(FIRST_KEY, LAST_KEY, revision, {
       events: follow,
       ended: (reason) => {
+        hasEnded = true;
         if (closed) return;
-        if (reason === 'compacted') start();
+        if (reason === 'compacted') start(reset());
         else close();
       },
     });
+    // A watch from a compacted revision ends at once, and has been replaced by now.
+    if (!hasEnded) stopWatch = stop;
     announce(changes);
   };
 
@@ -95,7 +101,7 @@ export function createObjectView(store: Store, parsedMost = PARSED_OBJECTS_LIMIT
     wakeWaiting();
   };
 
-  start();
+  start(loadedAt === undefined ? reset() : []);
 
   return {
     ...objects.reads,
@@ -107,4 +113,27 @@ export function createObjectView(store: Store, parsedMost = PARSED_OBJECTS_LIMIT
     },
     close,
   };
+}
+
+/** Indexes the whole store at once. */
+export const createObjectView = (store: Store, parsedMost = PARSED_OBJECTS_LIMIT): FollowingView =>
+  followStore(store, createParsedObjects(parsedMost));
+
+/** Indexes the store in steps, so that the peer keeps responding while it loads a large zone. */
+export async function loadObjectView(
+  store: Store,
+  clock: Clock,
+  parsedMost = PARSED_OBJECTS_LIMIT,
+): Promise<FollowingView> {
+  const objects = createParsedObjects(parsedMost);
+  const beganAt = store.view.revision();
+  for (let from = FIRST_KEY; ; ) {
+    const { kvs, more } = store.view.range(from, LAST_KEY, { limit: LOADED_PER_STEP });
+    for (const kv of kvs) objects.absorbQuietly(kv, true);
+    if (!more) break;
+    from = `${kvs.at(-1)!.key}\0`;
+    await new Promise<void>((resolve) => clock.setTimer(0, resolve));
+  }
+  // The steps saw different revisions. Replaying the changes since the first step makes the view consistent.
+  return followStore(store, objects, beganAt);
 }

@@ -81,9 +81,12 @@ function start(args: ControllerArguments, ctx: ControllerContext): ControllerSta
     for (const key of keys) queue.add(key);
     if (queue.waiting() > 0) wake();
   };
-  const stopObjects = objects.view.watch(controller.kinds, (change) =>
-    concerned(controller.keysOf(change, objects.view)),
-  );
+  const stopObjects = objects.view.watch(controller.kinds, (change) => {
+    concerned(controller.keysOf(change, objects.view));
+    if (controller.concernsAll?.(change) !== true) return;
+    queue.addAll();
+    wake();
+  });
   const stopRecords = controller.watchRecords?.(objects.view, concerned);
   wake();
   const unsubscribe = (): void => {
@@ -324,6 +327,7 @@ export function controllerDuty(controller: Controller, objects: Objects): DutyDe
   return {
     name: controller.name,
     writes: controller.writes,
+    isMovable: true,
     ...(controller.awaits && { need: needOf(controller, controller.awaits, objects) }),
     spawn: (spawn, fence) =>
       spawn(

@@ -55,6 +55,8 @@ export interface Controller {
   readonly kinds: WatchedKinds;
   /** The keys to reconcile after a change. */
   readonly keysOf: (change: ObjectChange, view: ObjectView) => readonly string[];
+  /** Whether a change concerns all keys. They are then listed in steps, unlike those of `keysOf`. */
+  readonly concernsAll?: (change: ObjectChange) => boolean;
   /**
    * For controllers that also depend on store records other than objects: reports the affected keys from now on.
    * Returns a function that stops the watch.

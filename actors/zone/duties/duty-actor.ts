@@ -19,7 +19,7 @@ import type { DutyDefinition, Fence } from './duty.ts';
 import { dutyKey, fenceCompare, parseHolder } from './duty.ts';
 import { DUTY_LEASE_MS, INITIAL_TERM, nextLeaseTerm } from './lease-term.ts';
 import type { LeaseTerm } from './lease-term.ts';
-import { rendezvousOrder } from './placement.ts';
+import { dutyCandidates, leaderLastOrder } from './placement.ts';
 
 /**
  * The interval and the timeout of renewals, as a fraction of the lease's term. So there are three attempts within a
@@ -44,6 +44,8 @@ export interface DutyArguments {
 export type DutyMessage =
   /** Gives up the duty permanently, because the peer leaves or closes. */
   | { readonly type: 'resign' }
+  /** Releases the duty if it is held, so that a better placed peer takes it. */
+  | { readonly type: 'hand-over' }
   | { readonly type: 'look' }
   | { readonly type: 'stand-in' }
   | {
@@ -85,21 +87,6 @@ interface DutyState {
 type DutyContext = Context<DutyMessage>;
 
 const CHECK: DutyMessage = { type: 'look' };
-
-/**
- * The live peers of this zone that are not witnesses. This peer always counts, even before its own state has been
- * gossiped.
- */
-function candidates(mesh: DutyArguments['mesh']): readonly string[] {
-  const members = mesh.members();
-  const zone = members.find(({ peer }) => peer === mesh.self)?.facts.zone;
-  return members
-    .filter(({ peer, status, facts }) => {
-      const isHere = status === 'alive' && facts.zone === zone && facts.isWitness !== true;
-      return peer === mesh.self || isHere;
-    })
-    .map(({ peer }) => peer);
-}
 
 function idle(state: DutyState): DutyState {
   const { args, unsubscribe, standingIn, term } = state;
@@ -192,9 +179,12 @@ function finishMove(state: DutyState, lockLease: number, ctx: DutyContext): Duty
 
 /** Called when the lock is or may be free. Takes the lock now, or later if no peer with a better rank takes it. */
 function checkFreeLock(state: DutyState, ctx: DutyContext): DutyState {
-  const { definition, mesh } = state.args;
+  const { definition, mesh, store } = state.args;
   if (definition.need?.exists() === false) return state;
-  const rank = rendezvousOrder(definition.name, candidates(mesh)).indexOf(mesh.self);
+  // Peers of release 0.2.0 rank the leader like any other, and all peers must agree on the order.
+  const isSpread = definition.isMovable === true && hasLevelFeature(store.view, 'duty-spreading');
+  const leader = isSpread ? store.status().leader : undefined;
+  const rank = leaderLastOrder(definition.name, dutyCandidates(state.args), leader).indexOf(mesh.self);
   if (rank === 0) return acquire(state, ctx);
   if (state.standingIn) return state;
   ctx.after('stand-in', rank * TAKEOVER_DELAY_MS, { type: 'stand-in' });
@@ -320,7 +310,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
       ended: wake,
     });
     const stopMembers = args.mesh.onMember((event) => {
-      // A lock that is held stays with its holder, whichever peers join or leave.
+      // A lock that is held moves only when its holder hands it over (`balancer-actor.ts`).
       if (event.type === 'status' && view.get(key) === undefined) wake();
     });
     const stopNeed = args.definition.need?.watch(wake);
@@ -364,6 +354,8 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
       case 'revoked':
         // Without a Raft leader the revocation fails at once, so wait before trying again.
         return message.isDone ? checkLock(state, ctx) : retry(state, ctx);
+      case 'hand-over':
+        return state.phase === 'holding' ? giveUp(state, 'another peer is better placed', ctx) : state;
       case 'resign':
         ctx.cancel('look');
         ctx.cancel('stand-in');

@@ -71,6 +71,8 @@ export interface DutyDefinition {
   readonly need?: DutyNeed;
   /** No peer takes the duty before the zone's format level has this feature. Default: `new-duties`. */
   readonly levelFeature?: LevelFeature;
+  /** The work keeps no state that matters, so the duty may be moved to spread the load. */
+  readonly isMovable?: true;
   /** A witness may take the duty, because a zone may have only witnesses. */
   readonly isForWitnesses?: true;
   /**

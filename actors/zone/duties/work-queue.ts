@@ -15,6 +15,8 @@ const LAST_BACKOFF_MS = 30_000;
 
 export interface WorkQueue {
   readonly add: (key: string) => void;
+  /** Records that all keys must be listed again, as after an overflow. */
+  readonly addAll: () => void;
   /** Takes the key that has waited longest, in order to reconcile it. */
   readonly take: () => string | undefined;
   /** Call this when `key` has been reconciled. The key is queued again if it was added in the meantime. */
@@ -42,6 +44,7 @@ export function createWorkQueue(limit = WAITING_LIMIT): WorkQueue {
   };
   return {
     add,
+    addAll: () => void (overflowed = true),
     take: () => {
       const [key] = waiting;
       if (key === undefined) return undefined;

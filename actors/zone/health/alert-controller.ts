@@ -33,7 +33,7 @@ import { remedyText } from './symptoms/remedies.ts';
 import { NEVER, subjectOf as subjectOfObject } from './symptoms/symptom.ts';
 import type { Symptom } from './symptoms/symptom.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
-import { SUBJECT_KINDS, subjectsIn, subjectsOfChange, WATCHED_KINDS } from './symptoms/symptoms.ts';
+import { SUBJECT_KINDS, subjectsByObject, subjectsOfChange, WATCHED_KINDS } from './symptoms/symptoms.ts';
 
 export const ALERT_DUTY = 'alerts';
 /** An alert resolves after the object has been healthy for this long, so that a flapping symptom is one alert. */
@@ -90,13 +90,14 @@ export function alertController(
   /** By key: when a symptom without a start time was first seen. */
   const seenMs = new Map<string, number>();
 
-  const allKeys = (view: ObjectView): readonly string[] => {
-    const firing = [...firingIn(records).values()].filter(({ kind }) => isChecked(kind));
-    if (!hasReceivers(view)) return firing.map(keyOf);
-    const namespaces = view.list('Namespace').map(({ metadata }) => metadata?.name ?? '');
-    const subjects = ['', ...namespaces].flatMap((namespace) => subjectsIn(view, namespace));
-    return [...new Set([...firing, ...subjects].map(keyOf))];
-  };
+  function* allKeys(view: ObjectView): Generator<string> {
+    yield* [...firingIn(records).values()].filter(({ kind }) => isChecked(kind)).map(keyOf);
+    if (!hasReceivers(view)) return;
+    // Every object yields a key, so that a long run of healthy pods is read in steps too.
+    for (const subjects of subjectsByObject(view)) {
+      yield* subjects.length === 0 ? [ROUTE_TABLE] : subjects.map(keyOf);
+    }
+  }
 
   const reconcile = (view: ObjectView, key: string, { nowMs }: Moment): Plan => {
     if (key === ROUTE_TABLE) {
@@ -167,12 +168,10 @@ export function alertController(
     writes: {},
     awaits: ['AlertReceiver'],
     kinds: [...WATCHED_KINDS, 'AlertReceiver'],
-    keysOf: (change, view) => {
-      if (change.kind !== 'AlertReceiver')
-        return hasReceivers(view) ? subjectsOfChange(change, view).map(keyOf) : [];
-      const isSame = change.object !== undefined && change.previous !== undefined;
-      return isSame ? [] : allKeys(view);
-    },
+    keysOf: (change, view) =>
+      change.kind !== 'AlertReceiver' && hasReceivers(view) ? subjectsOfChange(change, view).map(keyOf) : [],
+    concernsAll: ({ kind, object, previous }) =>
+      kind === 'AlertReceiver' && (object === undefined || previous === undefined),
     watchRecords: (view, concerned) => {
       const stops = [
         sources.routes.watch({

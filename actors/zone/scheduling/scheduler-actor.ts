@@ -235,6 +235,7 @@ export function schedulingDuties(
   return [
     {
       name: NAME,
+      isMovable: true,
       writes: {
         Pod: ['bind', 'update-status', 'delete'],
         // To write the volume or node that is chosen for a claim's first pod.

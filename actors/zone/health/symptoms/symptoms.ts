@@ -107,6 +107,17 @@ export const subjectsIn = (view: ObjectView, namespace: string): readonly Subjec
         ...view.list('Ingress', namespace).flatMap(certificatesOf),
       ];
 
+/** A walk over all objects that can be subjects or report to one, with the subjects of each. */
+export function* subjectsByObject(view: ObjectView): Generator<readonly Subject[]> {
+  for (const kind of SUBJECT_KINDS.filter((one) => one !== 'Secret')) {
+    for (const key of view.keys(storedKind(kind))) {
+      const object = view.get(key.kind, key.namespace, key.name)!;
+      const certificates = kind === 'Ingress' ? certificatesOf(object as Stored<'Ingress'>) : [];
+      yield [...reporterOf(kind, object, view), ...certificates];
+    }
+  }
+}
+
 const allOf = (kind: string, view: ObjectView, namespace?: string): readonly Subject[] =>
   view.list(storedKind(kind), namespace).map((object) => subjectOf(kind, object));
 

@@ -21,6 +21,8 @@ export const UNKNOWN_GRACE_MS = 10_000;
  */
 export const STALE_LIMIT_MS = 1_500;
 const RETRY_MS = 250;
+/** The most Nodes that are being written at once. The others follow as these writes finish. */
+const WRITING_LIMIT = 64;
 const SOURCE = 'node-lifecycle';
 
 export interface NodeLifecycleArguments {
@@ -43,6 +45,9 @@ interface NodeLifecycleState {
   readonly writing: ReadonlyMap<string, NodeVerdict>;
   /** How many lost nodes keep their pods for now. */
   readonly held: number;
+  /** Requests a check. A check reads all Nodes, so many requests in a row cause only one. */
+  readonly wake: () => void;
+  readonly awake: () => void;
   readonly unsubscribe: () => void;
 }
 
@@ -153,7 +158,7 @@ function evaluateAll(
   const { verdicts, held, retryAfterMs } = evaluateNodes(cases, ctx.clock.wallMs());
   if (retryAfterMs !== undefined) ctx.after('turn', retryAfterMs, { type: 'look' });
   const writing = new Map(state.writing);
-  for (const { node, verdict } of verdicts) {
+  for (const { node, verdict } of verdicts.slice(0, WRITING_LIMIT - writing.size)) {
     const name = node.metadata?.name ?? '';
     write(state, node, verdict, mesh.memberNamed(name)?.peer, ctx);
     writing.set(name, verdict);
@@ -179,7 +184,11 @@ export const nodeLifecycleActor: Actor<
   NodeLifecycleArguments
 > = {
   start: (args, ctx) => {
-    const wake = (): void => ctx.self.tell({ type: 'look' });
+    let isAwake = false;
+    const wake = (): void => {
+      if (!isAwake) ctx.self.tell({ type: 'look' });
+      isAwake = true;
+    };
     const stops = [
       args.store.onStatus(wake),
       args.mesh.onMember((event) => {
@@ -196,19 +205,26 @@ export const nodeLifecycleActor: Actor<
       leadsSinceMs: undefined,
       writing: new Map(),
       held: 0,
+      wake,
+      awake: () => void (isAwake = false),
       unsubscribe: () => stops.forEach((stop) => stop()),
     };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
       case 'look':
+        state.awake();
+        ctx.endTurn();
         return checkNodes(state, ctx);
       case 'written': {
         const { outcome } = message;
         const writing = new Map(state.writing);
         writing.delete(message.node);
         const next = { ...state, writing };
-        if (outcome.ok) return checkNodes(next, ctx);
+        if (outcome.ok) {
+          state.wake();
+          return next;
+        }
         const { code, message: error } = outcome.error;
         ctx.log.warn('failed to write the health of a node', {
           node: message.node,

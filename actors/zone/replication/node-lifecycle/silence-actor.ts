@@ -26,6 +26,9 @@ const IDLE_INTERVAL_MS = 10_000;
 /** A kernel that has responded counts as unreachable after this many probes in a row have failed. */
 const FAILED_PROBES_LIMIT = 3;
 
+/** How many unreachable nodes have their pods read in one turn. */
+const NODES_PER_STEP = 8;
+
 /** Resolves with whether the kernel of the member's machine responds. Never rejects. */
 export type ProbeKernel = (member: Member) => Promise<boolean>;
 
@@ -38,6 +41,7 @@ export interface SilenceArguments {
 
 export type SilenceMessage =
   | { readonly type: 'check' }
+  | { readonly type: 'step' }
   | { readonly type: 'probed'; readonly node: UnreachableNode; readonly responds: boolean }
   | { readonly type: 'written'; readonly node: UnreachableNode };
 
@@ -55,6 +59,9 @@ interface UnreachableNode {
 interface SilenceState {
   readonly args: SilenceArguments;
   nodes: ReadonlyMap<string, UnreachableNode>;
+  /** The rest of the running check, and whether another was requested meanwhile. */
+  steps: Iterator<void> | undefined;
+  isRequested: boolean;
   /** When the pods of a node were last released for deletion. */
   releasedAtMs: number;
   readonly unsubscribe: () => void;
@@ -78,12 +85,16 @@ export const silenceActor: Actor<SilenceMessage, SilenceState, SilenceArguments>
     ];
     wake();
     const unsubscribe = (): void => stops.forEach((stop) => stop());
-    return { args, nodes: new Map(), releasedAtMs: -Infinity, unsubscribe };
+    return { args, nodes: new Map(), steps: undefined, isRequested: false, releasedAtMs: -Infinity, unsubscribe };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
       case 'check':
-        check(state, ctx);
+        state.isRequested = true;
+        if (state.steps === undefined) step(state, ctx);
+        return state;
+      case 'step':
+        step(state, ctx);
         return state;
       case 'probed':
         recordProbe(message.node, message.responds, ctx);
@@ -107,7 +118,20 @@ function recordProbe(node: UnreachableNode, responds: boolean, ctx: SilenceConte
   if (node.kernelResponds !== before) ctx.self.tell({ type: 'check' });
 }
 
-function check(state: SilenceState, ctx: SilenceContext): void {
+/** Continues the running check, or begins one. */
+function step(state: SilenceState, ctx: SilenceContext): void {
+  ctx.endTurn();
+  if (state.steps === undefined) {
+    if (!state.isRequested) return;
+    state.isRequested = false;
+    state.steps = check(state, ctx);
+  }
+  if (state.steps.next().done === true) state.steps = undefined;
+  if (state.steps !== undefined || state.isRequested) ctx.self.tell({ type: 'step' });
+}
+
+/** Checks all unreachable nodes, and yields after every few. */
+function* check(state: SilenceState, ctx: SilenceContext): Generator<void> {
   const { store, objects, mesh } = state.args;
   const { role, staleMs } = store.status();
   const known = state.nodes;
@@ -116,14 +140,19 @@ function check(state: SilenceState, ctx: SilenceContext): void {
   if (role !== 'leader') return;
   if (staleMs > STALE_LIMIT_MS) return ctx.after('check', PROBE_INTERVAL_MS, { type: 'check' });
   let isWaiting = false;
-  for (const node of objects.view.list('Node')) {
-    const name = node.metadata?.name ?? '';
+  for (const { metadata: { name = '' } = {} } of objects.view.list('Node')) {
     const member = mesh.memberNamed(name);
-    if (member?.status === 'alive' || (member === undefined && !isLost(node))) continue;
+    if (member?.status === 'alive') continue;
+    // An earlier step may have been a while ago.
+    const node = objects.view.get('Node', '', name);
+    if (node === undefined || (member === undefined && !isLost(node))) continue;
     const unreachable = known.get(name) ?? newUnreachableNode(node);
     nodes.set(name, unreachable);
     if (!hasLevelFeature(store.view, 'eviction-policy')) continue;
     if (checkNode(state, node, unreachable, member, ctx)) isWaiting = true;
+    if (nodes.size % NODES_PER_STEP !== 0) continue;
+    yield;
+    if (store.status().role !== 'leader') return;
   }
   if (nodes.size === 0) return;
   ctx.after('check', isWaiting ? PROBE_INTERVAL_MS : IDLE_INTERVAL_MS, { type: 'check' });

@@ -60,10 +60,7 @@ export const serviceAddressController: Controller = {
   allKeys: (view) => [
     ...new Set([
       ...view.list('Service').flatMap(addressesOf),
-      ...view
-        .list('IPAddress')
-        .filter(isOurs)
-        .map(({ metadata }) => metadata?.name ?? ''),
+      ...[...view.keys('IPAddress')].map(({ name }) => name),
     ]),
   ],
   reconcile,

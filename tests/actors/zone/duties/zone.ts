@@ -143,6 +143,8 @@ export function createZone(
       revokeLease: async (id) => reach(async () => memory.revokeLease(id)),
       status: () => ({
         ...memory.status(),
+        ...(leader !== undefined && { leader }),
+        voters: names,
         role: leader === name ? 'leader' : 'follower',
         staleMs: isCut ? 60_000 : 0,
       }),
