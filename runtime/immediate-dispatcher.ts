@@ -29,7 +29,7 @@ export function createImmediateDispatcher(): Dispatcher {
     // A turn that throws is a bug of the runtime: the error surfaces as uncaught, and the remaining turns still run.
     try {
       do {
-        for (turnsUntilClockRead = TURNS_PER_CLOCK_READ; turnsUntilClockRead-- > 0; ) {
+        for (turnsUntilClockRead = TURNS_PER_CLOCK_READ; turnsUntilClockRead-- > 0;) {
           const turn = turns.shift();
           if (turn === undefined) return;
           turn();

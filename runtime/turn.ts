@@ -13,7 +13,7 @@ export function runTurn(cell: Cell): void {
   const { mailbox, kernel } = cell;
   const { signals } = mailbox;
   try {
-    for (kernel.messagesLeft = kernel.dispatcher.messagesPerTurn; ; ) {
+    for (kernel.messagesLeft = kernel.dispatcher.messagesPerTurn; ;) {
       while (signals.length() > 0) handleSystem(cell, signals.shift()!);
       if (kernel.messagesLeft-- <= 0 || cell.status !== 'running' || mailbox.length() === 0) break;
       handleEntry(cell, mailbox.take());

@@ -69,7 +69,11 @@ export async function openZone(
   const store =
     secretKeys === undefined ? zoneLog.store : createSealingStore(zoneLog.store, secretKeys);
   known.secretKeys = secretKeys;
-  const plain = await loadObjects(store, ports.clock, parsedObjectsWithin(ports.zoneLog.memory?.bytes ?? Infinity));
+  const plain = await loadObjects(
+    store,
+    ports.clock,
+    parsedObjectsWithin(ports.zoneLog.memory?.bytes ?? Infinity),
+  );
   const authorization = createAuthorization(plain.view);
   const extensions = createExtensionMemory(clock);
   const webhooks = createWebhookMeter();

@@ -66,8 +66,10 @@ export const LEVELS = [
         'Volumes of the class geo-replicated exist, and replicate to a standby zone that can take over.',
       'global-dns': 'Zones publish public endpoints, and serve delegated domains as name servers.',
       'jobs-anywhere': 'The home zone may assign Jobs to other zones.',
-      'events-limit': "Events have a tenth of the state's limit, and take no space from other objects.",
-      'duty-spreading': 'Controllers and the scheduler move away from the leader, and to new peers.',
+      'events-limit':
+        "Events have a tenth of the state's limit, and take no space from other objects.",
+      'duty-spreading':
+        'Controllers and the scheduler move away from the leader, and to new peers.',
       'virtual-ips': 'A headless Service may have a virtual IP for all ports.',
       users: 'The zone has invited users and OIDC providers, and revokes tokens and certificates.',
     },

@@ -76,7 +76,10 @@ export function createPortWatch(
       claims = new Map();
       counts.clear();
       updateAll('Service', view.list('Service'));
-      updateAll('Pod', node === undefined ? [...view.podsMarked('host-ports')] : view.podsOnNode(node));
+      updateAll(
+        'Pod',
+        node === undefined ? [...view.podsMarked('host-ports')] : view.podsOnNode(node),
+      );
       updateAll('Ingress', view.list('Ingress'));
       updateGateways();
     }

@@ -123,9 +123,11 @@ export function createObjectIndex(): ObjectIndex {
     get: (key) => slots.get(key)?.entry,
     ofKind: (kind, prefix, limit = Infinity) => {
       const found: IndexEntry[] = [];
-      groups.get(kind)?.forRange(prefix, prefixEnd(prefix), false, (_key, { entry }) =>
-        found.push(entry) < limit ? undefined : { break: true },
-      );
+      groups
+        .get(kind)
+        ?.forRange(prefix, prefixEnd(prefix), false, (_key, { entry }) =>
+          found.push(entry) < limit ? undefined : { break: true },
+        );
       return found;
     },
     *walk(group, prefix) {

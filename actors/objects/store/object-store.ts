@@ -51,8 +51,11 @@ export const createObjects = (store: Store, parsedMost?: number): ObjectStore =>
   objectsOf(store, createObjectView(store, parsedMost));
 
 /** Like `createObjects`, but loads the view in steps. */
-export const loadObjects = async (store: Store, clock: Clock, parsedMost?: number): Promise<ObjectStore> =>
-  objectsOf(store, await loadObjectView(store, clock, parsedMost));
+export const loadObjects = async (
+  store: Store,
+  clock: Clock,
+  parsedMost?: number,
+): Promise<ObjectStore> => objectsOf(store, await loadObjectView(store, clock, parsedMost));
 
 function objectsOf(store: Store, view: FollowingView): ObjectStore {
   const write: Objects['write'] = async (writes, also, behalf) => {

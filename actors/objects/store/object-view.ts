@@ -127,7 +127,7 @@ export async function loadObjectView(
 ): Promise<FollowingView> {
   const objects = createParsedObjects(parsedMost);
   const beganAt = store.view.revision();
-  for (let from = FIRST_KEY; ; ) {
+  for (let from = FIRST_KEY; ;) {
     const { kvs, more } = store.view.range(from, LAST_KEY, { limit: LOADED_PER_STEP });
     for (const kv of kvs) objects.absorbQuietly(kv, true);
     if (!more) break;

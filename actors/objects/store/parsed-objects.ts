@@ -152,7 +152,8 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
         for (const entry of index.walk(kind, storePrefix(kind, namespace))) yield keyOf(entry);
       },
       *podsMarked(mark, namespace) {
-        for (const entry of index.walk(mark, storePrefix('Pod', namespace))) yield objectOf<'Pod'>(entry);
+        for (const entry of index.walk(mark, storePrefix('Pod', namespace)))
+          yield objectOf<'Pod'>(entry);
       },
       countMarked: index.count,
       nodesWithPods: index.nodes,

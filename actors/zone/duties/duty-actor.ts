@@ -184,7 +184,9 @@ function checkFreeLock(state: DutyState, ctx: DutyContext): DutyState {
   // Peers of release 0.2.0 rank the leader like any other, and all peers must agree on the order.
   const isSpread = definition.isMovable === true && hasLevelFeature(store.view, 'duty-spreading');
   const leader = isSpread ? store.status().leader : undefined;
-  const rank = leaderLastOrder(definition.name, dutyCandidates(state.args), leader).indexOf(mesh.self);
+  const rank = leaderLastOrder(definition.name, dutyCandidates(state.args), leader).indexOf(
+    mesh.self,
+  );
   if (rank === 0) return acquire(state, ctx);
   if (state.standingIn) return state;
   ctx.after('stand-in', rank * TAKEOVER_DELAY_MS, { type: 'stand-in' });
@@ -355,7 +357,9 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
         // Without a Raft leader the revocation fails at once, so wait before trying again.
         return message.isDone ? checkLock(state, ctx) : retry(state, ctx);
       case 'hand-over':
-        return state.phase === 'holding' ? giveUp(state, 'another peer is better placed', ctx) : state;
+        return state.phase === 'holding'
+          ? giveUp(state, 'another peer is better placed', ctx)
+          : state;
       case 'resign':
         ctx.cancel('look');
         ctx.cancel('stand-in');

@@ -33,7 +33,12 @@ import { remedyText } from './symptoms/remedies.ts';
 import { NEVER, subjectOf as subjectOfObject } from './symptoms/symptom.ts';
 import type { Symptom } from './symptoms/symptom.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
-import { SUBJECT_KINDS, subjectsByObject, subjectsOfChange, WATCHED_KINDS } from './symptoms/symptoms.ts';
+import {
+  SUBJECT_KINDS,
+  subjectsByObject,
+  subjectsOfChange,
+  WATCHED_KINDS,
+} from './symptoms/symptoms.ts';
 
 export const ALERT_DUTY = 'alerts';
 /** An alert resolves after the object has been healthy for this long, so that a flapping symptom is one alert. */
@@ -169,7 +174,9 @@ export function alertController(
     awaits: ['AlertReceiver'],
     kinds: [...WATCHED_KINDS, 'AlertReceiver'],
     keysOf: (change, view) =>
-      change.kind !== 'AlertReceiver' && hasReceivers(view) ? subjectsOfChange(change, view).map(keyOf) : [],
+      change.kind !== 'AlertReceiver' && hasReceivers(view)
+        ? subjectsOfChange(change, view).map(keyOf)
+        : [],
     concernsAll: ({ kind, object, previous }) =>
       kind === 'AlertReceiver' && (object === undefined || previous === undefined),
     watchRecords: (view, concerned) => {

@@ -129,7 +129,8 @@ export function openBatch(
   const nodeStateOf = (node: string): OpenNodeState | undefined =>
     positions.has(node) ? nodeStateAt(positions.get(node)!) : undefined;
   let all: readonly OpenNodeState[] | undefined;
-  const nodeStates = (): readonly OpenNodeState[] => (all ??= nodes.map((_, at) => nodeStateAt(at)));
+  const nodeStates = (): readonly OpenNodeState[] =>
+    (all ??= nodes.map((_, at) => nodeStateAt(at)));
   const groups = new Map<string, Neighbours>();
   const neighboursOf = (group: string): Neighbours => {
     const known = groups.get(group);
@@ -142,7 +143,12 @@ export function openBatch(
   const offersOtherDrivers = view.nodes.some(({ traits }) => traits.offersOtherDriver);
   const isReady = (node: string): boolean => nodeStateOf(node)?.node.traits.isReady === true;
   const volumes = createVolumeChoices(view.storage, isReady);
-  const affinity = batchAffinity(view.podCounts, view.labelsOfNamespace, { nodeStates, nodeStateOf }, pods);
+  const affinity = batchAffinity(
+    view.podCounts,
+    view.labelsOfNamespace,
+    { nodeStates, nodeStateOf },
+    pods,
+  );
   return {
     view,
     zone: { offersOtherDrivers },

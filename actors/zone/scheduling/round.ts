@@ -51,7 +51,9 @@ function decide(input: RoundInput, pods: Pods, { gang, isOfJobs }: Turn): Round 
   const isTogether = gang !== undefined && !hasBegun(view, gang);
   if (isTogether && missingPods(view, gang) > 0) return NOTHING;
   const pending = pods.map((pod) => pendingPod(pod, runtimeHandlerOf(pod, input.objects)));
-  const decisions = isTogether ? scheduleTogether(view, pending, input.random) : schedule(view, pending, input.random, isOfJobs ? Infinity : EXAMINED_LIMIT);
+  const decisions = isTogether
+    ? scheduleTogether(view, pending, input.random)
+    : schedule(view, pending, input.random, isOfJobs ? Infinity : EXAMINED_LIMIT);
   const limit = input.isCareful ? 1 : PARCEL_LIMIT;
   const parcels = [
     ...(isTogether ? bindingsTogether : bindings)(view, decisions, limit, nowMs),
@@ -71,7 +73,8 @@ function failuresAmong(input: RoundInput, pods: Pods, turn: Turn): readonly PodF
   } catch (thrown) {
     const error = thrown instanceof Error ? thrown : new Error(String(thrown));
     const half = pods.length >> 1;
-    const halves = half === 0 || turn.gang !== undefined ? [] : [pods.slice(0, half), pods.slice(half)];
+    const halves =
+      half === 0 || turn.gang !== undefined ? [] : [pods.slice(0, half), pods.slice(half)];
     const found = halves.flatMap((some) => failuresAmong(input, some, turn));
     return found.length > 0 ? found : pods.map((pod) => ({ pod, error }));
   }

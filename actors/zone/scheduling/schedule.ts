@@ -51,7 +51,12 @@ const bestNode = (batch: Batch, alike: Alike, pending: PendingPod): OpenNodeStat
   (maySample(batch, pending, alike.rules) ? bestAmong(batch, alike, pending, true) : undefined) ??
   bestAmong(batch, alike, pending, false);
 
-function bestAmong(batch: Batch, alike: Alike, pending: PendingPod, isSample: boolean): OpenNodeState | undefined {
+function bestAmong(
+  batch: Batch,
+  alike: Alike,
+  pending: PendingPod,
+  isSample: boolean,
+): OpenNodeState | undefined {
   const { inDomain } = batch.neighboursOf(pending.group);
   const { rules } = alike;
   const choice = choiceFor(batch, pending, rules, isSample);
@@ -225,7 +230,11 @@ export function scheduleTogether(
   }));
 }
 
-function decideAll(batch: Batch, pods: readonly PendingPod[], examinedLimit = Infinity): readonly Decision[] {
+function decideAll(
+  batch: Batch,
+  pods: readonly PendingPod[],
+  examinedLimit = Infinity,
+): readonly Decision[] {
   const asked = new Set(pods.map(({ pod }) => pod.metadata?.uid));
   const nominated = batch.view.nominated.toSorted((a, b) => rankOf(b.pod) - rankOf(a.pod));
   const honoured = new Map<string | undefined, Decision>();

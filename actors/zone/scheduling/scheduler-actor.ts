@@ -128,7 +128,9 @@ function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
   const { isCareful } = state;
   const input = { objects: args.objects.view, cluster: view, random: ctx.random, isCareful };
   const what = turn.keys.slice(0, NAMED_LIMIT).join(', ');
-  const { decisions, parcels, failures, undecided } = ctx.processing(what, () => planRound(input, turn));
+  const { decisions, parcels, failures, undecided } = ctx.processing(what, () =>
+    planRound(input, turn),
+  );
   const refused = decisions.filter(({ type }) => type === 'unplaced').map(({ pending }) => pending);
   for (const { pod, error } of failures) {
     const { message: why, stack } = error;

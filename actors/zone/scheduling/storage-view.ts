@@ -52,7 +52,9 @@ export function storageView(
       return capacityBytes - (promised.get(node.metadata?.name ?? '') ?? 0);
     },
     boundPods: (namespace) =>
-      [...objects.podsMarked('volume-claims', namespace)].filter(({ spec }) => (spec?.nodeName ?? '') !== ''),
+      [...objects.podsMarked('volume-claims', namespace)].filter(
+        ({ spec }) => (spec?.nodeName ?? '') !== '',
+      ),
     podsOn: (node) => objects.podsOnNode(node),
     hasNode: (name) => objects.get('Node', '', name) !== undefined,
     csiNode: (node) => objects.get('CSINode', '', node),

@@ -32,7 +32,11 @@ const SAMPLE_STRIDE = 1_000_003;
 const sampleSize = ({ size }: Batch): number => Math.max(SAMPLE_NODES, 2 * size);
 
 /** Whether a sample of the nodes is ranked first: in a large zone, for a pod that has no rules or preferences. */
-export const maySample = (batch: Batch, { demand }: PendingPod, rules: AffinityRules | undefined): boolean =>
+export const maySample = (
+  batch: Batch,
+  { demand }: PendingPod,
+  rules: AffinityRules | undefined,
+): boolean =>
   rules === undefined &&
   demand.preferred.length === 0 &&
   batch.view.nodes.length > sampleSize(batch);

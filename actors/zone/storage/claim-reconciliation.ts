@@ -101,8 +101,9 @@ function withZoneCondition(
 function endClaim(view: ObjectView, claim: Claim): Plan {
   const { namespace = '', name = '' } = claim.metadata ?? {};
   if (!finalizersOf(claim).includes(CLAIM_PROTECTION)) return NO_PLAN;
-  const isUsed = [...view.podsMarked('volume-claims', namespace)]
-    .some((pod) => (pod.spec?.nodeName ?? '') !== '' && claimNamesOf(pod).includes(name));
+  const isUsed = [...view.podsMarked('volume-claims', namespace)].some(
+    (pod) => (pod.spec?.nodeName ?? '') !== '' && claimNamesOf(pod).includes(name),
+  );
   if (isUsed) return NO_PLAN;
   return { writes: [withoutFinalizer('PersistentVolumeClaim', claim, CLAIM_PROTECTION)] };
 }

@@ -54,7 +54,8 @@ async function workWith(pods: number): Promise<Work> {
       const result = turn();
       // These list the Nodes, which stay parsed.
       const listsNodes = /api-endpoints|dns-service|geo-replicated/.test(path);
-      if (path.includes('duty-') && !listsNodes) longestTurn = Math.max(longestTurn, read() - before);
+      if (path.includes('duty-') && !listsNodes)
+        longestTurn = Math.max(longestTurn, read() - before);
       return result;
     },
   });

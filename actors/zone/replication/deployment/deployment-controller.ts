@@ -4,7 +4,13 @@ import type { Deployment, ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
-import { keysSelecting, NO_PLAN, parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
+import {
+  keysSelecting,
+  NO_PLAN,
+  parseWorkKey,
+  workKey,
+  workKeys,
+} from '../../duties/controller.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';

@@ -81,11 +81,6 @@ export const coreEndpointsController: Controller = {
     const service = (object ?? previous)?.metadata?.labels?.[SERVICE_LABEL];
     return service === undefined ? [] : [workKey(key.namespace, service)];
   },
-  *allKeys(view) {
-    yield* workKeys(view, 'Service');
-    for (const { namespace, name } of view.keys('Endpoints')) {
-      if (view.get('Service', namespace, name) === undefined) yield workKey(namespace, name);
-    }
-  },
+  allKeys: (view) => workKeys(view, 'Service', 'Endpoints'),
   reconcile: reconcileCoreEndpoints,
 };

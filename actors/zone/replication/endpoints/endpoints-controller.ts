@@ -5,7 +5,13 @@ import type { Endpoint, EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts
 import type { OwnerReference } from 'kubernetes-types/meta/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { keysSelecting, NO_PLAN, parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
+import {
+  keysSelecting,
+  NO_PLAN,
+  parseWorkKey,
+  workKey,
+  workKeys,
+} from '../../duties/controller.ts';
 import { burstOf } from '../../duties/plan-size.ts';
 import { selectorOfLabels } from '../../../kinds/values/label-selectors.ts';
 import { generatedName, randomNameSuffix, timestamp } from '../../../kinds/meta/meta.ts';

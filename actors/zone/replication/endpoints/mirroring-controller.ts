@@ -2,7 +2,7 @@
 
 import type { Endpoints, EndpointSubset } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { parseWorkKey, workKey } from '../../duties/controller.ts';
+import { parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
 import { burstOf } from '../../duties/plan-size.ts';
 import { selectorOfLabels } from '../../../kinds/values/label-selectors.ts';
 import { isIpv4, withoutLeadingZeros } from '../../../values/ip-addresses.ts';
@@ -52,13 +52,11 @@ function backendsOf({ addresses, notReadyAddresses, ports }: EndpointSubset): re
 export function reconcileMirror(view: ObjectView, key: string, moment: Moment): Plan {
   const { namespace, name } = parseWorkKey(key);
   const service = view.get('Service', namespace, name);
-  const endpoints = view.get('Endpoints', namespace, name);
+  const hasSelector = selectorOfLabels(service?.spec?.selector) !== undefined;
+  const endpoints = hasSelector ? undefined : view.get('Endpoints', namespace, name);
   const slices = slicesOfService(view, namespace, name).filter(isOwn);
   const isManual =
-    service !== undefined &&
-    selectorOfLabels(service.spec?.selector) === undefined &&
-    endpoints !== undefined &&
-    !isManagedByController(endpoints);
+    service !== undefined && endpoints !== undefined && !isManagedByController(endpoints);
   if (!isManual || !isMirrored(endpoints)) return burstOf(removals(slices));
   const owner = {
     reference: controllerReference('Endpoints', endpoints),
@@ -82,10 +80,7 @@ export const mirroringController: Controller = {
     return [object ?? previous ?? {}].filter(isOwn).map(keyOf);
   },
   *allKeys(view) {
-    // Only the Endpoints of a Service without a selector are mirrored.
-    for (const { metadata, spec } of view.list('Service')) {
-      if (selectorOfLabels(spec?.selector) === undefined) yield workKey(metadata?.namespace, metadata?.name);
-    }
+    yield* workKeys(view, 'Service');
     const own = selectorOfLabels({ [MANAGED_BY_LABEL]: MANAGER });
     for (const { name } of view.keys('Namespace')) {
       yield* view.listSelected('EndpointSlice', name, own).map(keyOf);

@@ -32,7 +32,8 @@ const dueMsOf = (event: Event): number =>
 function reconcileEvents(view: ObjectView, limitBytes: number, { nowMs }: Moment): Plan {
   const [oldest] = view.oldestEvents(1);
   if (oldest === undefined) return NO_PLAN;
-  if (view.eventBytes() > limitBytes * KEPT_PART) return deletionsOf(view.oldestEvents(BURST_LIMIT));
+  if (view.eventBytes() > limitBytes * KEPT_PART)
+    return deletionsOf(view.oldestEvents(BURST_LIMIT));
   const waitMs = dueMsOf(oldest) - nowMs;
   // A client may have set a time in the far future.
   if (waitMs > 0) return { writes: [], requeueAfterMs: Math.min(waitMs, EVENT_RETENTION_MS) };

@@ -85,7 +85,14 @@ export const silenceActor: Actor<SilenceMessage, SilenceState, SilenceArguments>
     ];
     wake();
     const unsubscribe = (): void => stops.forEach((stop) => stop());
-    return { args, nodes: new Map(), steps: undefined, isRequested: false, releasedAtMs: -Infinity, unsubscribe };
+    return {
+      args,
+      nodes: new Map(),
+      steps: undefined,
+      isRequested: false,
+      releasedAtMs: -Infinity,
+      unsubscribe,
+    };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {

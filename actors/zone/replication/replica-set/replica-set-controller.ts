@@ -4,7 +4,13 @@ import type { ReplicaSet, ReplicaSetStatus } from 'kubernetes-types/apps/v1.d.ts
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
-import { keysSelecting, NO_PLAN, parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
+import {
+  keysSelecting,
+  NO_PLAN,
+  parseWorkKey,
+  workKey,
+  workKeys,
+} from '../../duties/controller.ts';
 import { burstSize, takeBurst } from '../../duties/plan-size.ts';
 import {
   controllerOf,

@@ -39,7 +39,10 @@ export interface HeldTerm {
   readonly counts: Counts;
 }
 
-export type PodCountsView = Pick<ObjectView, 'count' | 'countMarked' | 'get' | 'list' | 'listOwnedBy' | 'listSelected' | 'podsMarked'>;
+export type PodCountsView = Pick<
+  ObjectView,
+  'count' | 'countMarked' | 'get' | 'list' | 'listOwnedBy' | 'listSelected' | 'podsMarked'
+>;
 
 export interface PodCounts {
   readonly count: (query: PodQuery) => Counts;

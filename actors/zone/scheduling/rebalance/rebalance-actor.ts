@@ -94,7 +94,9 @@ function checkForMove(state: RebalanceState, ctx: RebalanceContext): RebalanceSt
   if (isMoving(state, nowMs)) return next;
   const all = objects.view.texts('Pod');
   const first = all.length > PODS_LIMIT ? ctx.random.integer(all.length - PODS_LIMIT + 1) : 0;
-  const among = all.slice(first, first + PODS_LIMIT).map((text) => objects.view.parsed<'Pod'>(text));
+  const among = all
+    .slice(first, first + PODS_LIMIT)
+    .map((text) => objects.view.parsed<'Pod'>(text));
   const { view, pods } = movablePods(state, nowMs, among);
   const limits = { moves: 1, judgements: EVALUATIONS_LIMIT };
   const { moves, isWhole } = planMoves(view, shuffled(ctx.random, pods), limits);

@@ -43,13 +43,10 @@ function usersOf(view: ObjectView, volume: StorageVolume): readonly Stored<'Pod'
   const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
   const claim = view.get('PersistentVolumeClaim', namespace, name);
   if (claim === undefined || !isBoundTo(volume, claim)) return [];
-  return [...view.podsMarked('volume-claims', namespace)]
-    .filter(
-      (pod) =>
-        (pod.spec?.nodeName ?? '') !== '' &&
-        !isPodTerminal(pod) &&
-        claimNamesOf(pod).includes(name),
-    );
+  return [...view.podsMarked('volume-claims', namespace)].filter(
+    (pod) =>
+      (pod.spec?.nodeName ?? '') !== '' && !isPodTerminal(pod) && claimNamesOf(pod).includes(name),
+  );
 }
 
 const hasDriver = (view: ObjectView, { spec }: StorageVolume, node: string): boolean =>

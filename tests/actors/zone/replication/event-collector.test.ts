@@ -29,7 +29,10 @@ async function objectsWith(events: readonly Event[]): Promise<Objects> {
 }
 
 /** Returns the time until the collector wants to run again. */
-async function collect({ view, write }: Objects, stateLimitBytes = Infinity): Promise<number | undefined> {
+async function collect(
+  { view, write }: Objects,
+  stateLimitBytes = Infinity,
+): Promise<number | undefined> {
   const collector = eventCollector(stateLimitBytes);
   const [key] = collector.allKeys(view);
   for (;;) {

@@ -70,3 +70,41 @@ function countsOf(names: readonly string[]): readonly number[] {
   for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
   return [...counts.values()];
 }
+
+describe('a zone with so many nodes that a sample is ranked', () => {
+  const MANY = 1_500;
+  let scored = 0;
+  const many = Array.from({ length: MANY }, (_, at) => ({
+    ...nodeView(`n${at}`, { labels: { [ZONE]: `z${Math.floor(at / 500)}` }, cpu: '1' }),
+    load: () => void (scored += 1),
+  }));
+  const place = (wanted: ReturnType<typeof pods>, among = many, limit?: number) =>
+    nodesOf(schedule(clusterView(among), wanted, createSeededRandom(1), limit));
+
+  it('scores as many nodes as in a zone with a fifth of them', () => {
+    const scoredAmong = (count: number): number => {
+      scored = 0;
+      place(pods(3, {}), many.slice(0, count));
+      return scored;
+    };
+    equal(scoredAmong(MANY), scoredAmong(MANY / 5));
+  });
+
+  it('spreads pods over failure domains whose nodes are neighbours by name', () => {
+    const racks = place(pods(3, {})).map((node) => Math.floor(Number(node.slice(1)) / 500));
+    equal(new Set(racks).size, 3);
+  });
+
+  it('finds the only node that can run a pod', () => {
+    const single = nodeView('only', { labels: { disk: 'ssd' } });
+    const wanted = pods(1, { nodeSelector: { disk: 'ssd' } });
+    deepEqual(place(wanted, [...many, { ...single, load: () => undefined }]), ['only']);
+  });
+
+  it('leaves pods undecided once a batch has examined enough nodes', () => {
+    const wanted = Array.from({ length: 20 }, (_, at) =>
+      pods(1, {}, { cpu: `${at + 1}m` }, `o${at}`),
+    );
+    equal(place(wanted.flat(), many, 1_000).length, 4);
+  });
+});
