@@ -94,15 +94,17 @@ describe('several schedulers of a simulated cluster', function () {
       const { cluster, create, until, pass } = stage;
       const { view } = cluster.up()[0]!.life.peer.objects;
       const lines: string[] = [];
-      for (const member of cluster.up().slice(0, 2)) {
-        startExample(cluster, member, (line) => lines.push(line));
-      }
       const path = '/api/v1/namespaces/default/pods';
       const bodies = Array.from({ length: 5 }, (_, at) => [
         pod(`packed-${at}`, 'packer'),
         pod(`usual-${at}`),
       ]).flat();
-      for (const body of bodies)
+      // Both examples find this pod at once, so one of them is late.
+      await create(path, bodies[0]!);
+      for (const member of cluster.up().slice(0, 2)) {
+        startExample(cluster, member, (line) => lines.push(line));
+      }
+      for (const body of bodies.slice(1))
         void call(cluster, cluster.up()[2]!, { method: 'POST', path, body });
       const bound = (): readonly Stored<'Pod'>[] =>
         view.list('Pod').filter(({ spec }) => (spec?.nodeName ?? '') !== '');

@@ -24,6 +24,8 @@ import { serviceAddressController } from '../../../actors/zone/routing/addressin
 import type { Store } from '../../../consensus/index.ts';
 import { createSeededRandom, randomUuid } from '../../../runtime/index.ts';
 import { createMemoryStore } from '../../actors/objects/memory-store.ts';
+import { nodeRangeKey } from '../../../actors/objects/routing/node-ranges.ts';
+import { FIRST_NETWORK, networkKey } from '../../../actors/objects/routing/zone-network.ts';
 
 export interface ZoneSize {
   readonly nodes: number;
@@ -57,6 +59,7 @@ export const appAt = (index: number): { readonly namespace: string; readonly nam
   name: `app-${index}`,
 });
 
+const POD_RANGE = '10.128.0.0/9';
 const twoBytes = (index: number): string => `${index >> 8}.${index & 255}`;
 const podPrefix = (node: number): string => `10.${twoBytes((128 << 8) + node)}`;
 /** Loopback addresses, because a peer probes the machines of its Nodes. */
@@ -245,7 +248,9 @@ export function* largeZone(size: ZoneSize, nowMs: number): Generator<StoredRecor
   }
   for (const [node, allocation] of allocations.entries()) {
     yield { key: allocationKey(nodeName(node)), value: JSON.stringify(allocation) };
+    yield { key: nodeRangeKey(`${podPrefix(node)}.0/24`), value: nodeName(node) };
   }
+  yield { key: networkKey, value: JSON.stringify({ ...FIRST_NETWORK, pods: [POD_RANGE] }) };
 }
 
 /** Writes a large zone into a store. Rejects if the store refuses a write. */
