@@ -16,6 +16,7 @@ import { explainZoneConnection } from '../routing/zone-connection-explanation.ts
 import { explainDeployment } from './deployment-explanation.ts';
 import type { ExplanationDependencies } from './deployment-explanation.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
+import { jobOf } from '../../kinds/batch/batch-options.ts';
 
 /** Undefined when there is no such object. */
 type Explained =
@@ -117,7 +118,10 @@ function explainJobNamed(
   const jobs = { group: 'batch', resource: 'jobs', subresource: '', name: '', verb: 'list' };
   const query = {
     view: clusterSnapshot(deps),
-    pods: view.list('Pod'),
+    pods: [
+      ...view.podsMarked('job'),
+      ...[...view.podsMarked('unplaced')].filter((pod) => jobOf(pod) === undefined),
+    ],
     pendingPod: pendingIn(view),
     maySee: (other: string) => may({ ...jobs, namespace: other }),
   };
@@ -144,9 +148,9 @@ function eventsAbout(
   namespace: string,
   uids: readonly string[],
 ): readonly ExplainedEvent[] {
-  const events = view
-    .list('Event', namespace)
-    .filter(({ involvedObject }) => uids.includes(involvedObject?.uid ?? ''))
+  const events = uids
+    .flatMap((uid) => view.eventsAbout(uid))
+    .filter(({ metadata }) => metadata?.namespace === namespace)
     .sort((a, b) => (lastTime(a) < lastTime(b) ? -1 : 1));
   const explained = new Map<string, ExplainedEvent>();
   for (const event of events) {

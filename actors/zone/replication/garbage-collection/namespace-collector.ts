@@ -5,7 +5,7 @@
 import type { Namespace, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
-import { burstOf } from '../../duties/plan-size.ts';
+import { burstOf, BURST_LIMIT } from '../../duties/plan-size.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { KindId, Stored } from '../../../kinds/kinds.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
@@ -36,18 +36,35 @@ const contentOf = (view: ObjectView, kind: KindId, namespace: string): readonly 
 export function reconcileNamespace(view: ObjectView, name: string, moment: Moment): Plan {
   const namespace = view.get('Namespace', '', name);
   if (namespace?.metadata?.deletionTimestamp === undefined) return NO_PLAN;
-  const content = contentKinds(view).flatMap((kind) => contentOf(view, kind, name));
-  if (content.length === 0) return removeFinalizer(namespace);
   // The volumes and settings of pods must stay until the pods have ended.
-  const pods = content.filter(({ kind }) => kind === 'Pod');
-  const due = (pods.length > 0 ? pods : content)
-    .filter(({ object }) => !isEnding(object) || (object.metadata?.finalizers ?? []).length === 0)
-    .filter(({ kind, object }) => kind !== 'Pod' || !isEnding(object))
-    .map(({ kind, object }) => deletion(kind, object, moment.nowMs));
-  const { writes } = burstOf(due);
-  return writes.length > 0
-    ? { writes, requeueAfterMs: 0 }
+  const hasPods = view.texts('Pod', name, 1).length > 0;
+  const { writes } = burstOf(
+    nextDeletions(view, hasPods ? ['Pod'] : contentKinds(view), name, moment.nowMs),
+  );
+  if (writes.length > 0) return { writes, requeueAfterMs: 0 };
+  const content = contentKinds(view).flatMap((kind) => contentOf(view, kind, name));
+  return content.length === 0
+    ? removeFinalizer(namespace)
     : reportRemaining(namespace, content, moment.nowMs);
+}
+
+/** The deletions for one plan. The objects after them are not read. */
+function nextDeletions(
+  view: ObjectView,
+  kinds: readonly KindId[],
+  namespace: string,
+  nowMs: number,
+): readonly ObjectWrite[] {
+  const writes: ObjectWrite[] = [];
+  for (const kind of kinds) {
+    for (const { name } of view.keys(kind, namespace)) {
+      const object = view.get(kind, namespace, name)!;
+      const isAwaited = kind === 'Pod' || (object.metadata?.finalizers ?? []).length > 0;
+      if (isEnding(object) && isAwaited) continue;
+      if (writes.push(deletion(kind, object, nowMs)) === BURST_LIMIT) return writes;
+    }
+  }
+  return writes;
 }
 
 const deletion = (kind: KindId, object: Stored<KindId>, nowMs: number): ObjectWrite =>

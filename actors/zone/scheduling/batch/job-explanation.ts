@@ -29,7 +29,7 @@ const SUMMARY_NAMES_LIMIT = 3;
 
 export interface JobExplanationRequest {
   readonly view: ClusterView;
-  /** All pods of the zone. */
+  /** The pods of all Jobs, and all other pods that wait. */
   readonly pods: readonly Pod[];
   readonly pendingPod: (pod: Pod) => PendingPod;
   /** Whether the person who asks may see the Jobs of this namespace. */
