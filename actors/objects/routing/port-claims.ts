@@ -66,7 +66,10 @@ export function isBalancedHere(service: Stored<'Service'>, records: StoreView): 
 }
 
 export function serviceClaims(service: Stored<'Service'>, records: StoreView): PortClaim[] {
-  const { ports = [], externalIPs = [], externalTrafficPolicy } = service.spec ?? {};
+  const { type, ports = [], externalIPs = [], externalTrafficPolicy } = service.spec ?? {};
+  // Most Services claim nothing, and a port table reads all of them.
+  if (type === 'ClusterIP' && externalIPs.length === 0 && !service.status?.loadBalancer?.ingress)
+    return [];
   const source = sourceOf('Service', service);
   const claimant = serviceClaimant(source.namespace, source.name);
   const listed = (service.status?.loadBalancer?.ingress ?? []).flatMap((entry) =>

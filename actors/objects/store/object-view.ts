@@ -20,7 +20,7 @@ export interface FollowingView extends ObjectView {
 const FIRST_KEY = '\u0000';
 const LAST_KEY = '\uffff';
 /** How many keys `loadObjectView` indexes in one turn. */
-const LOADED_PER_STEP = 500;
+const LOADED_PER_STEP = 200;
 
 /*
  *             reset from the store's newest revision

@@ -57,11 +57,11 @@ export const serviceAddressController: Controller = {
     const [next, old] = [object, previous].map((one) => addressesOf(one as Service | undefined));
     return next!.join() === old!.join() ? [] : [...new Set([...next!, ...old!])];
   },
-  allKeys: (view) => [
-    ...new Set([
-      ...view.list('Service').flatMap(addressesOf),
-      ...[...view.keys('IPAddress')].map(({ name }) => name),
-    ]),
-  ],
+  *allKeys(view) {
+    for (const { name } of view.keys('IPAddress')) yield name;
+    for (const { namespace, name } of view.keys('Service')) {
+      yield* addressesOf(view.get('Service', namespace, name));
+    }
+  },
   reconcile,
 };

@@ -20,7 +20,7 @@ import { zoneSeries } from './zone-series.ts';
 
 export interface OwnExportsDependencies {
   readonly node: string;
-  readonly view: Pick<ObjectView, 'get' | 'list' | 'podsOnNode'>;
+  readonly view: Pick<ObjectView, 'get' | 'parsed' | 'podsOnNode' | 'texts'>;
   readonly readMachine: () => Promise<MachineState>;
   readonly readContainers: () => Promise<readonly MeasuredContainer[]>;
   readonly readPodNetworks?: (() => Promise<readonly MeasuredPodNetwork[]>) | undefined;

@@ -111,11 +111,11 @@ const claims = told('PersistentVolumeClaim', 'persistentvolumeclaim', [
 ]);
 
 function seriesOf<K extends KindName>(
-  view: Pick<ObjectView, 'list'>,
+  view: Pick<ObjectView, 'parsed' | 'texts'>,
   { kind, label, series }: ExportedKind<K>,
 ): readonly MetricFamily[] {
   const prefix = label === 'job_name' ? 'job' : label;
-  const objects = view.list(kind).slice(0, OBJECTS_LIMIT);
+  const objects = view.texts(kind, '', OBJECTS_LIMIT).map(view.parsed<K>);
   const labelsOf = ({ metadata }: { readonly metadata?: Stored<'Pod'>['metadata'] }): Labels => ({
     namespace: metadata?.namespace ?? '',
     [label]: metadata?.name ?? '',
@@ -134,7 +134,7 @@ function seriesOf<K extends KindName>(
   }));
 }
 
-export const zoneSeries = (view: Pick<ObjectView, 'list'>): readonly MetricFamily[] =>
+export const zoneSeries = (view: Pick<ObjectView, 'parsed' | 'texts'>): readonly MetricFamily[] =>
   [
     ...seriesOf(view, deployments),
     ...seriesOf(view, statefulSets),

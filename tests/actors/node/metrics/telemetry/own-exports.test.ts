@@ -58,7 +58,8 @@ describe('what a peer measures itself', () => {
       node: 'one',
       view: {
         get: () => undefined,
-        list: (kind: string) => (kind === 'Deployment' ? [DEPLOYMENT] : []),
+        texts: (kind: string) => (kind === 'Deployment' ? [DEPLOYMENT] : []),
+        parsed: (text: unknown) => text,
         podsOnNode: () => [POD],
       } as unknown as OwnExportsDependencies['view'],
       readMachine: async () =>
