@@ -33,6 +33,10 @@ import { judgeWatcher, startWatcher } from './watching.ts';
 import type { ApiWatcher } from './watching.ts';
 import { labelOf, startWorkload } from './workload.ts';
 import type { Workload } from './workload.ts';
+import { DUTY_PREFIX } from '../../actors/zone/duties/duty.ts';
+
+/** How long a healed zone may hand duties over: a minute of stability, and then one duty every two seconds. */
+const SPREADING_MS = 240_000;
 
 /** Times are virtual, ms. */
 const bootMs = 30_000;
@@ -252,7 +256,13 @@ async function settle(
       events.forEach(({ type, kv }) => written.add(`${type} ${kv.key}`)),
     ended: () => undefined,
   });
-  await simulation.run({ untilMs: simulation.nowMs() + quietMs });
+  // Duties may still be spreading over the healed zone. The zone is idle once that has ended.
+  const spreadByMs = simulation.nowMs() + SPREADING_MS;
+  const isHandover = (write: string): boolean => write.includes(` ${DUTY_PREFIX}`);
+  do {
+    written.clear();
+    await simulation.run({ untilMs: simulation.nowMs() + quietMs });
+  } while ([...written].some(isHandover) && simulation.nowMs() < spreadByMs);
   stop();
   // A lease that no single writer needs any more expires up to minutes later.
   const isExpiry = (write: string): boolean =>
