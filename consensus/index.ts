@@ -13,6 +13,8 @@ export { epochKey, epochOf, formatEpoch, foundingEpoch } from './replica/epoch.t
 export { isFenced } from './replica/fence.ts';
 export { sharesOf } from './replica/memory.ts';
 export type { ZoneMemory } from './replica/memory.ts';
+export { eventsLimitOf, maxStoreBytes } from './store/capacity.ts';
+export { weightOf } from './store/weights.ts';
 export { openZoneLog } from './replica/open-zone-log.ts';
 export type { ZoneLog } from './replica/open-zone-log.ts';
 export type { Proposal, ProposalGuard } from './replica/replica.ts';
