@@ -5,6 +5,7 @@ import type { AuditOptions } from '../../api/audit/sinks/open-audit.ts';
 import type { CredentialProviderPaths } from '../../node/images/credential-plugins.ts';
 import type { RangeRequest } from '../../objects/routing/range-choice.ts';
 import type { Lifetimes } from '../../zone/pki/certificate-issuer.ts';
+import type { PeerParts } from '../peer-parts.ts';
 
 export interface ListenAddress {
   readonly host: string;
@@ -133,6 +134,8 @@ export interface HostedPeer {
   readonly tiedTo: readonly string[];
   /** The path of a kubeconfig with an administrator's certificate. */
   readonly kubeconfig: string;
+  /** For programs that work beside the peer in its process, such as benchmarks. */
+  readonly parts: Pick<PeerParts, 'mesh' | 'objects' | 'store'>;
   /**
    * Resolves when this peer must exit: without an error if it left the cluster, and with an error if it was removed or
    * a component failed permanently. The peer must be restarted at once if `isFenced` holds for the error, or if the

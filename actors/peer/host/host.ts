@@ -189,6 +189,7 @@ function hosted(
     nodeAddress: peer.work?.addresses.nodeAddress,
     tiedTo: otherZones(peer.store.view),
     kubeconfig: paths.kubeconfig,
+    parts: peer,
     ended: end.ended,
     stop: () => (stopping ??= stop(end.mustEndPods())),
     stopPods: () => (stopping ??= stop(true)),

@@ -1,21 +1,19 @@
 // Measures one real peer that holds a large zone and all of its duties: event-loop pauses, CPU time and memory.
 
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
-import { closeSync, existsSync, openSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { somePorts } from '../../some-ports.ts';
 import { serverOf } from '../api/api-server.ts';
 import type { ApiServer } from '../api/api-server.ts';
+import { createZone, startMeasuredPeer, untilIdle } from './forked-peer.ts';
+import type { MeasuredPeer } from './forked-peer.ts';
 import { deploymentOf } from './large-zone.ts';
 import type { ZoneSize } from './large-zone.ts';
-import type { PeerReport, PeerTask } from './measured-peer.ts';
 
 export interface LargeStateOptions {
   readonly size: ZoneSize;
-  /** Gets the peer's data and `peer.log`. If it has data already, the zone is not preloaded again. */
+  /** Gets the peer's data and `measured.log`. If it has data already, the zone is not preloaded again. */
   readonly directory: string;
   /** Whether the peer sees all preloaded Nodes fail at once. By default they stay ready. */
   readonly losesNodes?: boolean;
@@ -52,62 +50,22 @@ export const BOUND_PODS = APPS * PODS_PER_APP;
 /** Together more than the 96 MiB of Raft log after which a snapshot is due. */
 const [LARGE_WRITES, LARGE_WRITE_BYTES] = [1_100, 100_000];
 const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';
-/** The peer is idle once it has used less than this share of a core for this many seconds in a row. */
-const [IDLE_SHARE, IDLE_SECONDS] = [0.15, 3];
 const POLL_INTERVAL_MS = 1_000;
-const SETTLING_LIMIT_MS = 180_000;
-
-type Report = () => Promise<PeerReport>;
-
-function forkPeer(task: PeerTask, directory: string, flags: readonly string[] = []): ChildProcess {
-  const log = openSync(`${directory}/peer.log`, 'w');
-  const child = fork(new URL('./measured-peer.js', import.meta.url), [JSON.stringify(task)], {
-    execArgv: ['--max-old-space-size=4096', ...flags],
-    stdio: ['ignore', log, log, 'ipc'],
-  });
-  closeSync(log);
-  return child;
-}
-
-const nextReport = (child: ChildProcess): Promise<PeerReport> =>
-  new Promise((resolve, reject) => {
-    const ended = (): void => reject(new Error('the peer ended: see peer.log'));
-    child.once('exit', ended).once('message', (report: PeerReport) => {
-      child.off('exit', ended);
-      resolve(report);
-    });
-  });
-
-async function stop(child: ChildProcess): Promise<void> {
-  if (!child.connected) return;
-  child.disconnect();
-  await once(child, 'exit');
-}
-
-async function createZone(task: PeerTask, { directory, size }: LargeStateOptions): Promise<void> {
-  const founder = forkPeer(task, directory);
-  await nextReport(founder);
-  await stop(founder);
-  const [code] = await once(forkPeer({ ...task, preloads: size }, directory), 'exit');
-  if (code !== 0) throw new Error('the zone could not be preloaded: see peer.log');
-}
+const BINDING_LIMIT_MS = 180_000;
 
 /** Runs `work`, and then waits until the peer is idle. */
-async function measure(report: Report, work: () => Promise<void>): Promise<PhaseFigures> {
+async function measure(
+  report: MeasuredPeer['report'],
+  work: () => Promise<void>,
+): Promise<PhaseFigures> {
   const beganMs = performance.now();
   await work();
-  const reports = [await report()];
-  let wallMs = performance.now() - beganMs;
-  for (let idle = 0; idle < IDLE_SECONDS && wallMs < SETTLING_LIMIT_MS;) {
-    await delay(POLL_INTERVAL_MS);
-    reports.push(await report());
-    idle = reports.at(-1)!.cpuMs < IDLE_SHARE * POLL_INTERVAL_MS ? idle + 1 : 0;
-    if (idle === 0) wallMs = performance.now() - beganMs;
-  }
+  const workMs = performance.now() - beganMs;
+  const { reports, busyMs } = await untilIdle(report);
   return {
     longestPauseMs: Math.max(...reports.map(({ longestPauseMs }) => longestPauseMs)),
     cpuMs: reports.reduce((sum, { cpuMs }) => sum + cpuMs, 0),
-    wallMs: Math.round(wallMs),
+    wallMs: Math.round(workMs + busyMs),
   };
 }
 
@@ -128,12 +86,12 @@ async function bindPods(api: ApiServer, namespace: string): Promise<void> {
   }
   const path = `/api/v1/namespaces/${namespace}/pods?fieldSelector=spec.nodeName!=`;
   const beganMs = performance.now();
-  while (performance.now() - beganMs < SETTLING_LIMIT_MS) {
+  while (performance.now() - beganMs < BINDING_LIMIT_MS) {
     const { items } = (await json(await api.open('GET', path))) as { items: unknown[] };
     if (items.length === BOUND_PODS) return;
     await delay(POLL_INTERVAL_MS);
   }
-  throw new Error('the new pods were not bound: see peer.log');
+  throw new Error('the new pods were not bound: see measured.log');
 }
 
 async function writeMuch(api: ApiServer, name: string): Promise<void> {
@@ -146,17 +104,17 @@ async function writeMuch(api: ApiServer, name: string): Promise<void> {
 }
 
 export async function measureLargeState(options: LargeStateOptions): Promise<LargeStateFigures> {
-  const { directory, losesNodes = false, nodeFlags } = options;
+  const { directory, size, losesNodes = false, nodeFlags } = options;
   const [meshPort, apiPort] = (await somePorts(2)) as [number, number];
-  const task = { dataDirectory: `${directory}/data`, meshPort, apiPort, losesNodes };
-  if (!existsSync(task.dataDirectory)) await createZone(task, options);
+  const task = { name: 'measured', directory, meshPort, apiPort, losesNodes };
+  if (!existsSync(`${directory}/measured`)) await createZone(task, size);
   const beganMs = performance.now();
-  const child = forkPeer(task, directory, nodeFlags);
-  const report: Report = () => (child.send('report'), nextReport(child));
+  const peer = await startMeasuredPeer(task, nodeFlags);
+  const { report } = peer;
   try {
-    const { longestPauseMs, cpuMs } = await nextReport(child);
+    const { longestPauseMs, cpuMs } = peer.loading;
     const loading = { longestPauseMs, cpuMs, wallMs: Math.round(performance.now() - beganMs) };
-    const api = serverOf(`${task.dataDirectory}/kubeconfig`, apiPort, [child.pid!]);
+    const api = serverOf(`${directory}/measured/kubeconfig`, apiPort, [peer.pid]);
     const namespace = `bench-${Date.now()}`;
     const phases = {
       startingDuties: await measure(report, () => Promise.resolve()),
@@ -169,6 +127,6 @@ export async function measureLargeState(options: LargeStateOptions): Promise<Lar
     const pauses = Object.values(phases).map((phase) => phase.longestPauseMs);
     return { loading, ...phases, longestPauseMs: Math.max(...pauses), peakResidentMb };
   } finally {
-    await stop(child);
+    await peer.stop();
   }
 }

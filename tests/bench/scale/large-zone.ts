@@ -3,7 +3,7 @@
 // The real controllers derive ReplicaSets, statuses, slices and Endpoints, so a peer that loads them has nothing to write.
 
 import type { Deployment } from 'kubernetes-types/apps/v1.d.ts';
-import type { Node, Pod, Service } from 'kubernetes-types/core/v1.d.ts';
+import type { Node, Pod, PodStatus, Service } from 'kubernetes-types/core/v1.d.ts';
 import type { KindId, KubernetesObject, Stored } from '../../../actors/kinds/kinds.ts';
 import { timestamp } from '../../../actors/kinds/meta/meta.ts';
 import { controllerReference } from '../../../actors/kinds/meta/owner-reference.ts';
@@ -34,7 +34,11 @@ export interface ZoneSize {
   readonly services: number;
   /** At most one for each pod. */
   readonly events: number;
+  /** How many of the Nodes have `STAND_IN_LABEL`. */
+  readonly standIns?: number;
 }
+
+export const STAND_IN_LABEL = { bench: 'stand-in' };
 
 /** The proportions of Kubernetes' scalability target: 150,000 pods, 5,000 Nodes and 10,000 Services. */
 export const zoneWithPods = (pods: number): ZoneSize => ({
@@ -65,7 +69,7 @@ const podPrefix = (node: number): string => `10.${twoBytes((128 << 8) + node)}`;
 /** Loopback addresses, because a peer probes the machines of its Nodes. */
 const nodeAddress = (node: number): string => `127.1.${twoBytes(node + 1)}`;
 
-function nodeOf(index: number, at: string): Node {
+function nodeOf(index: number, { standIns = 0 }: ZoneSize, at: string): Node {
   const name = nodeName(index);
   const amounts = { cpu: '16', memory: '64Gi', pods: '110', 'ephemeral-storage': '200Gi' };
   const podCIDR = `${podPrefix(index)}.0/24`;
@@ -73,6 +77,7 @@ function nodeOf(index: number, at: string): Node {
     'kubernetes.io/hostname': name,
     'kubernetes.io/os': 'linux',
     'topology.kubernetes.io/zone': `rack-${index % 3}`,
+    ...(index < standIns && STAND_IN_LABEL),
   };
   return {
     metadata: { name, labels, annotations: { 'skein.dev/drivers': 'cri' } },
@@ -137,11 +142,14 @@ function serviceOf(index: number): Service {
   };
 }
 
-/** The pod with this index in the zone. Pods are dealt to the nodes in turn. */
-function podOf(set: Stored<'ReplicaSet'>, index: number, nodes: number, at: string): Pod {
-  const { metadata, spec } = set.spec!.template!;
-  const node = index % nodes;
-  const podIP = `${podPrefix(node)}.${2 + Math.floor(index / nodes)}`;
+/** The status of a pod that runs on this node. `host` is the last byte of its address. */
+export function runningStatus(
+  { metadata, spec }: Pod,
+  node: number,
+  host: number,
+  at: string,
+): PodStatus {
+  const podIP = `${podPrefix(node)}.${host}`;
   const conditions = ['Initialized', 'Ready', 'ContainersReady', 'PodScheduled'].map((type) => ({
     type,
     status: 'True',
@@ -151,13 +159,21 @@ function podOf(set: Stored<'ReplicaSet'>, index: number, nodes: number, at: stri
     name,
     image,
     imageID: `sha256:${'0'.repeat(64)}`,
-    containerID: `containerd://${String(index).padStart(64, '0')}`,
+    containerID: `containerd://${metadata!.name!.padStart(64, '0')}`,
     ready: true,
     started: true,
     restartCount: 0,
     state: { running: { startedAt: at } },
   }));
-  return {
+  const addresses = { hostIP: nodeAddress(node), podIP, podIPs: [{ ip: podIP }] };
+  return { phase: 'Running', conditions, containerStatuses, ...addresses, startTime: at };
+}
+
+/** The pod with this index in the zone. Pods are dealt to the nodes in turn. */
+function podOf(set: Stored<'ReplicaSet'>, index: number, nodes: number, at: string): Pod {
+  const { metadata, spec } = set.spec!.template!;
+  const node = index % nodes;
+  const pod = {
     metadata: {
       namespace: set.metadata!.namespace!,
       name: `${set.metadata!.name}-${index}`,
@@ -165,16 +181,8 @@ function podOf(set: Stored<'ReplicaSet'>, index: number, nodes: number, at: stri
       ownerReferences: [controllerReference('ReplicaSet', set)],
     },
     spec: { ...spec!, nodeName: nodeName(node) },
-    status: {
-      phase: 'Running',
-      conditions,
-      containerStatuses,
-      hostIP: nodeAddress(node),
-      podIP,
-      podIPs: [{ ip: podIP }],
-      startTime: at,
-    },
   };
+  return { ...pod, status: runningStatus(pod, node, 2 + Math.floor(index / nodes), at) };
 }
 
 /** A view of the Nodes and of the one application that is being built. */
@@ -213,7 +221,7 @@ export function* largeZone(size: ZoneSize, nowMs: number): Generator<StoredRecor
   const deployments = deploymentController(createMemoryStore());
   const endpoints = endpointsController(() => true);
   const allocations = Array.from({ length: size.nodes }, (): Record<string, PodAllocation> => ({}));
-  for (let node = 0; node < size.nodes; node++) put('Node', nodeOf(node, at));
+  for (let node = 0; node < size.nodes; node++) put('Node', nodeOf(node, size, at));
   yield* take(true);
   for (let app = 0, index = 0; app < size.services; app++) {
     const { namespace, name } = appAt(app);

@@ -1,16 +1,33 @@
-// The program that `large-state.ts` forks: a whole peer that reports its longest event-loop pause on request.
+// The program that `forked-peer.ts` forks: a whole peer that reports its longest event-loop pause on request.
 //
 // A pause is the main thread's CPU time between two timers, so other work on the machine does not count.
 
 import { readFileSync } from 'node:fs';
 import { hostPeer } from '../../../actors/peer/host/host.ts';
-import { createStreamLogger, createSystemClock } from '../../../runtime/index.ts';
+import type { HostedPeer, HostOptions } from '../../../actors/peer/host/host-options.ts';
+import { peerKey } from '../../../actors/zone/pki/records.ts';
+import type { PeerRecord } from '../../../actors/zone/pki/records.ts';
+import type { Store } from '../../../consensus/index.ts';
+import { loadIdentity } from '../../../mesh/index.ts';
+import type { Identity } from '../../../mesh/index.ts';
+import {
+  createStreamLogger,
+  createSystemClock,
+  SkeinError,
+  unwrap,
+} from '../../../runtime/index.ts';
 import { openLoneZone, untilItLeads } from '../../consensus/lone-zone.ts';
-import { preload } from './large-zone.ts';
+import { nodeName, preload } from './large-zone.ts';
 import type { ZoneSize } from './large-zone.ts';
+import { startStandIn } from './stand-in.ts';
 
 export interface PeerTask {
-  readonly dataDirectory: string;
+  readonly name: string;
+  /** The peer keeps its data in `directory`/`name`. */
+  readonly directory: string;
+  readonly join?: HostOptions['join'];
+  /** How many stand-ins use this peer's connections. */
+  readonly standIns?: number;
   readonly meshPort: number;
   readonly apiPort: number;
   /** If set, the program writes this zone into the Raft log of the stopped peer, and ends. */
@@ -34,7 +51,9 @@ const LOGGED_PAUSE_MS = 60;
 const LEADING_TIMEOUT_MS = 120_000;
 
 const task = JSON.parse(process.argv[2]!) as PeerTask;
-const log = createStreamLogger({ stream: process.stderr, clock: createSystemClock() });
+const dataDirectory = `${task.directory}/${task.name}`;
+const clock = createSystemClock();
+const log = createStreamLogger({ stream: process.stderr, clock });
 
 const threadCpuMs = (): number =>
   Number(readFileSync('/proc/thread-self/schedstat', 'utf8').split(' ')[0]) / 1e6;
@@ -61,11 +80,11 @@ function watchPauses(): () => PeerReport {
   };
 }
 
-if (task.preloads === undefined) {
-  const report = watchPauses();
-  const peer = await hostPeer({
-    name: 'measured',
-    dataDirectory: task.dataDirectory,
+/** A peer that is to be a light peer starts twice. */
+const host = (): Promise<HostedPeer> =>
+  hostPeer({
+    name: task.name,
+    dataDirectory,
     meshListen: { host: '127.0.0.1', port: task.meshPort },
     apiListen: { host: '127.0.0.1', port: task.apiPort },
     kubeletPort: 'none',
@@ -73,15 +92,47 @@ if (task.preloads === undefined) {
     labels: {},
     taints: [{ key: 'bench', value: 'measured', effect: 'NoSchedule' }],
     sparesForeignNodes: !task.losesNodes,
+    ...(task.join && { join: task.join }),
     log,
+  }).catch((error: unknown) => {
+    if (error instanceof SkeinError && error.details['reason'] === 'restart') return host();
+    throw error;
   });
+
+const identityOf = (standIn: number): Promise<Identity> =>
+  loadIdentity(`${task.directory}/${nodeName(standIn)}.json`);
+
+/** The write guard accepts a Node's writes only from the member with its name. */
+async function admitStandIns(store: Pick<Store, 'transact'>, count: number): Promise<void> {
+  for (let index = 0; index < count; index++) {
+    const { peer } = await identityOf(index);
+    const record: PeerRecord = {
+      peer,
+      name: nodeName(index),
+      zone: 'default',
+      addresses: [],
+      sealingKey: '',
+      admittedAtMs: clock.wallMs(),
+      rights: 'node',
+    };
+    const put = { type: 'put', key: peerKey(peer), value: JSON.stringify(record) } as const;
+    unwrap(await store.transact({ compare: [], success: [put] }));
+  }
+}
+
+if (task.preloads === undefined) {
+  const report = watchPauses();
+  const peer = await host();
+  for (let index = 0; index < (task.standIns ?? 0); index++)
+    await startStandIn({ ...peer.parts, index, identity: await identityOf(index), clock, log });
   process.on('message', () => process.send!(report()));
   process.on('disconnect', () => void peer.stop().finally(() => process.exit(0)));
   process.send!(report());
 } else {
-  const zone = await openLoneZone(`${task.dataDirectory}/log`);
+  const zone = await openLoneZone(`${dataDirectory}/log`);
   await untilItLeads(zone, LEADING_TIMEOUT_MS);
-  await preload(zone.store, task.preloads, Date.now());
+  await preload(zone.store, task.preloads, clock.wallMs());
+  await admitStandIns(zone.store, task.preloads.standIns ?? 0);
   await zone.close();
   process.exit(0);
 }

@@ -1,0 +1,86 @@
+// A large zone under churn: three real voters, another full peer and a light peer, with stand-ins for more light peers.
+//
+//   npm run bench:scale -- [--pods 150000] [--services N] [--stand-ins 240] [--rates 20,100] [--seconds 30]
+//                          [--rounds 1] [--directory DIR]
+//
+// The zone is preloaded with a Node for 30 pods, a Service for 15 and an Event for 3. Only the Nodes of stand-ins get
+// new pods. The three full peers that do not lead serve 80 stand-ins each, as all full peers of a large zone do.
+// Each round prints memory, file descriptors and disk space, so many rounds make a soak test. DIR keeps the peers' logs.
+
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readdirSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { temporaryDirectory } from '../e2e/cluster.ts';
+import { cpuSeconds, residentMb } from './mesh/idle.ts';
+import { untilIdle } from './scale/forked-peer.ts';
+import { zoneWithPods } from './scale/large-zone.ts';
+import { churnPods } from './scale/pod-churn.ts';
+import { startScaleZone } from './scale/scale-zone.ts';
+import type { ScaleZone } from './scale/scale-zone.ts';
+
+const { values: options } = parseArgs({
+  options: {
+    pods: { type: 'string', default: '150000' },
+    services: { type: 'string' },
+    'stand-ins': { type: 'string', default: '240' },
+    rates: { type: 'string', default: '20,100' },
+    seconds: { type: 'string', default: '30' },
+    rounds: { type: 'string', default: '1' },
+    directory: { type: 'string' },
+  },
+});
+
+const temporary = temporaryDirectory();
+const directory = options.directory ?? temporary.path;
+const forMs = 1_000 * Number(options.seconds);
+
+/** Prints and returns the figures of `work`, with what each process used meanwhile. */
+async function measure(
+  zone: ScaleZone,
+  phase: string,
+  work: () => Promise<object>,
+): Promise<object> {
+  const peers = [...zone.full, zone.light, zone.standIns];
+  const pauses = () =>
+    Promise.all(zone.full.map(async ({ report }) => (await report()).longestPauseMs));
+  await pauses();
+  const [beganMs, before] = [performance.now(), peers.map(({ pid }) => cpuSeconds(pid))];
+  const figures = await work();
+  const seconds = (performance.now() - beganMs) / 1_000;
+  const longestPausesMs = await pauses();
+  const used = peers.map(({ name, pid }, index) => ({
+    name,
+    cpuPercent: Number(((100 * (cpuSeconds(pid) - before[index]!)) / seconds).toFixed(1)),
+    residentMb: Math.round(residentMb(pid)),
+    fileDescriptors: readdirSync(`/proc/${pid}/fd`).length,
+    diskMb: parseInt(String(execFileSync('du', ['-sm', `${directory}/${name}`])), 10),
+    longestPauseMs: longestPausesMs[index],
+  }));
+  console.log(phase, figures);
+  console.table(used);
+  return { phase, ...figures, used };
+}
+
+const stops: (() => Promise<unknown>)[] = [];
+try {
+  mkdirSync(directory, { recursive: true });
+  const usual = zoneWithPods(Number(options.pods));
+  const standIns = Number(options['stand-ins']);
+  const services = Number(options.services ?? usual.services);
+  const size = { ...usual, nodes: Math.max(usual.nodes, standIns), services, standIns };
+  const zone = await startScaleZone(directory, size, stops);
+  await Promise.all(zone.full.map(({ report }) => untilIdle(report)));
+  const phases = [await measure(zone, 'idle', () => delay(forMs, {}))];
+  for (let round = 0; round < Number(options.rounds); round++) {
+    for (const rate of options.rates.split(',').map(Number)) {
+      phases.push(
+        await measure(zone, `${rate} pods a second`, () => churnPods(zone.api, rate, forMs)),
+      );
+    }
+  }
+  console.log(JSON.stringify({ ...size, phases }));
+} finally {
+  for (const stop of stops.toReversed()) await stop();
+  temporary.remove();
+}

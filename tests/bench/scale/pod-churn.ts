@@ -1,0 +1,136 @@
+// Creates and deletes applications at a steady rate, and measures what Kubernetes' latency objectives are about.
+
+import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { ApiServer } from '../api/api-server.ts';
+import { quantile } from '../consensus/contender.ts';
+import { deploymentOf, STAND_IN_LABEL } from './large-zone.ts';
+
+/** As in the preloaded zone, each application is a Deployment with a Service. */
+const PODS_PER_APP = 15;
+/** An application is deleted this long after all its pods have started. */
+const LIFETIME_MS = 10_000;
+/** How long the last pods may take to start. */
+const DRAIN_TIMEOUT_MS = 60_000;
+const READ_INTERVAL_MS = 500;
+
+export interface ChurnFigures {
+  readonly podsCreated: number;
+  readonly podsStarted: number;
+  readonly startsPerSecond: number;
+  /** The 99th percentiles. A start lasts from the request for the Deployment until a watch reports the pod as running. */
+  readonly startMs: number;
+  readonly writeMs: number;
+  readonly getMs: number;
+  /** Of the 1,500 pods of a preloaded namespace. */
+  readonly listMs: number;
+  readonly failedRequests: number;
+}
+
+const p99 = (samples: readonly number[]): number =>
+  Math.round(
+    quantile(
+      samples.toSorted((a, b) => a - b),
+      0.99,
+    ),
+  );
+
+function deploymentOnStandIns(namespace: string, name: string): object {
+  const deployment = deploymentOf(namespace, name, PODS_PER_APP);
+  deployment.spec!.template.spec!.nodeSelector = STAND_IN_LABEL;
+  return deployment;
+}
+
+/** Calls `onRunning` once for each pod, with its application. Returns a function that ends the watch. */
+async function watchStarts(
+  api: ApiServer,
+  namespace: string,
+  onRunning: (app: string) => void,
+): Promise<() => void> {
+  const watch = await api.open('GET', `/api/v1/namespaces/${namespace}/pods?watch=1`);
+  const running = new Set<string>();
+  createInterface({ input: watch })
+    .on('error', () => undefined)
+    .on('line', (line) => {
+      const { type, object } = JSON.parse(line) as { type: string; object: Pod };
+      const { uid = '', labels = {} } = object.metadata ?? {};
+      if (type === 'DELETED') running.delete(uid);
+      else if (object.status?.phase === 'Running' && !running.has(uid)) {
+        running.add(uid);
+        onRunning(labels['app']!);
+      }
+    });
+  return () => void watch.destroy();
+}
+
+export async function churnPods(
+  api: ApiServer,
+  podsPerSecond: number,
+  forMs: number,
+): Promise<ChurnFigures> {
+  const namespace = `churn-${Date.now()}`;
+  const deployments = `/apis/apps/v1/namespaces/${namespace}/deployments`;
+  const services = `/api/v1/namespaces/${namespace}/services`;
+  const samples = {
+    start: [] as number[],
+    write: [] as number[],
+    get: [] as number[],
+    list: [] as number[],
+  };
+  const apps = new Map<string, { readonly createdMs: number; pending: number }>();
+  const deletions: Promise<unknown>[] = [];
+  let [failedRequests, lastStartMs, podsCreated] = [0, 0, 0];
+
+  const timed = async (into: number[], ...asked: Parameters<ApiServer['ask']>): Promise<void> => {
+    const sentMs = performance.now();
+    await api.ask(...asked).catch(() => failedRequests++);
+    into.push(performance.now() - sentMs);
+  };
+  const remove = async (name: string): Promise<void> => {
+    await delay(LIFETIME_MS);
+    for (const path of [deployments, services])
+      await timed(samples.write, 'DELETE', `${path}/${name}`);
+  };
+  await api.ask('POST', '/api/v1/namespaces', { metadata: { name: namespace } });
+  const stopWatch = await watchStarts(api, namespace, (name) => {
+    const app = apps.get(name);
+    if (app === undefined) return;
+    lastStartMs = performance.now();
+    samples.start.push(lastStartMs - app.createdMs);
+    if (--app.pending === 0 && apps.delete(name)) deletions.push(remove(name));
+  });
+
+  const beganMs = performance.now();
+  const isOver = (): boolean => performance.now() - beganMs > forMs;
+  const reading = (async () => {
+    for (; !isOver(); await delay(READ_INTERVAL_MS)) {
+      await timed(samples.get, 'GET', '/api/v1/namespaces/team-0/services/app-0');
+      await timed(samples.list, 'GET', '/api/v1/namespaces/team-0/pods');
+    }
+  })();
+  while (!isOver()) {
+    const name = `app-${podsCreated / PODS_PER_APP}`;
+    const spec = { selector: { app: name }, ports: [{ port: 80, targetPort: 8080 }] };
+    apps.set(name, { createdMs: performance.now(), pending: PODS_PER_APP });
+    void timed(samples.write, 'POST', deployments, deploymentOnStandIns(namespace, name));
+    void timed(samples.write, 'POST', services, { metadata: { name }, spec });
+    podsCreated += PODS_PER_APP;
+    await delay(beganMs + (1_000 * podsCreated) / podsPerSecond - performance.now());
+  }
+  await reading;
+  while (apps.size > 0 && performance.now() - beganMs < forMs + DRAIN_TIMEOUT_MS) await delay(100);
+  stopWatch();
+  await Promise.all(deletions);
+  const podsStarted = samples.start.length;
+  return {
+    podsCreated,
+    podsStarted,
+    startsPerSecond: Math.round((1_000 * podsStarted) / Math.max(forMs, lastStartMs - beganMs)),
+    startMs: p99(samples.start),
+    writeMs: p99(samples.write),
+    getMs: p99(samples.get),
+    listMs: p99(samples.list),
+    failedRequests,
+  };
+}

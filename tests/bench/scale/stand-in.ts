@@ -1,0 +1,119 @@
+// Stands in for a light peer: follows a full peer by the real protocol, and reports its pods as running at once.
+//
+// It signs with an identity of its own, but borrows the connections of a real peer, and so takes no part in gossip.
+// It keeps no slice: it resumes at the present revision, and drops all rows but those of its pods.
+
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { timestamp } from '../../../actors/kinds/meta/meta.ts';
+import { recordEvent } from '../../../actors/objects/event-recording.ts';
+import { encodeObject } from '../../../actors/objects/store/object-codec.ts';
+import { objectKey, storeKey, storePrefix } from '../../../actors/objects/store/object-keys.ts';
+import { followFullPeers } from '../../../actors/peer/light-peers/full-peer-link.ts';
+import { createLightRequests } from '../../../actors/peer/light-peers/light-requests.ts';
+import { signWrite } from '../../../actors/peer/light-peers/signed-writes.ts';
+import type { PeerParts } from '../../../actors/peer/peer-parts.ts';
+import { version } from '../../../actors/peer/version.ts';
+import { epochOf } from '../../../consensus/index.ts';
+import type { Operation, SlicePosition, SliceRow, Transaction } from '../../../consensus/index.ts';
+import { createPeerSigner } from '../../../mesh/index.ts';
+import type { Identity } from '../../../mesh/index.ts';
+import type { Clock, Logger } from '../../../runtime/index.ts';
+import { nodeName, runningStatus } from './large-zone.ts';
+
+const WRITE_TIMEOUT_MS = 3_500;
+/** What a node reports for each container that it starts. */
+const REASONS = ['Pulled', 'Created', 'Started'];
+
+export interface StandInOptions extends Pick<PeerParts, 'mesh' | 'objects' | 'store'> {
+  /** Of its Node in the preloaded zone. */
+  readonly index: number;
+  readonly identity: Identity;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+function eventsOf({ objects, index, clock }: StandInOptions, pod: Pod): Transaction {
+  const source = { component: 'kubelet', host: nodeName(index), nowMs: clock.wallMs() };
+  const success = REASONS.map((reason): Operation => {
+    const note = { type: 'Normal', reason, message: reason, uid: crypto.randomUUID() } as const;
+    const { object } = recordEvent(objects.view, {
+      kind: 'Pod',
+      regarding: pod,
+      ...note,
+      ...source,
+    })!;
+    return {
+      type: 'put',
+      key: storeKey(objectKey('Event', object)),
+      value: encodeObject('Event', object),
+    };
+  });
+  return { compare: success.map(({ key }) => ({ target: 'mod', key, is: '=', to: 0 })), success };
+}
+
+/** Resolves when a full peer has sent the first update. */
+export function startStandIn(options: StandInOptions): Promise<void> {
+  const { mesh, store, index, identity, clock, log } = options;
+  const node = nodeName(index);
+  const signer = createPeerSigner(identity);
+  const requests = createLightRequests(clock);
+  let position: SlicePosition = {
+    epoch: epochOf(store.view),
+    revision: store.view.revision(),
+    version,
+  };
+  let started = 0;
+
+  const write = async (transaction: Transaction): Promise<void> => {
+    const onBehalfOf = signWrite(signer, identity.peer, transaction, undefined);
+    for (;;) {
+      const done = await requests.ask(WRITE_TIMEOUT_MS, (deadlineMs) => ({
+        type: 'transact',
+        transaction,
+        onBehalfOf,
+        deadlineMs,
+      }));
+      if (done.ok) return;
+      log.warn("a stand-in's write failed", { node, why: done.error.message });
+      if (done.error.code === 'forbidden') return;
+      await new Promise<void>((resolve) => clock.setTimer(WRITE_TIMEOUT_MS, resolve));
+    }
+  };
+
+  const follow = (row: SliceRow): void => {
+    if (row.length === 1 || !row[0].startsWith(storePrefix('Pod'))) return;
+    const [key, , value, , modRevision] = row;
+    const pod = JSON.parse(value) as Pod;
+    if (pod.spec?.nodeName !== node) return;
+    const compare = [{ target: 'mod', key, is: '=', to: modRevision } as const];
+    if (pod.metadata?.deletionTimestamp !== undefined)
+      return void write({ compare, success: [{ type: 'delete', key }] });
+    if (pod.status?.phase === 'Running') return;
+    const status = runningStatus(pod, index, 100 + (started++ % 150), timestamp(clock.wallMs()));
+    const running = {
+      type: 'put',
+      key,
+      value: encodeObject('Pod', { ...pod, status } as Pod),
+    } as const;
+    void write({ compare, success: [running] }).then(() => write(eventsOf(options, pod)));
+  };
+
+  return new Promise((resolve) => {
+    // Full peers are ranked by a hash of the own id.
+    const self = { ...mesh.member(mesh.self)!, peer: identity.peer };
+    followFullPeers({
+      mesh: { ...mesh, member: (peer) => (peer === mesh.self ? self : mesh.member(peer)) },
+      node,
+      slice: { entries: () => [], position: () => position },
+      clock,
+      log,
+      connected: requests.connected,
+      updated: (parts, { end, replies = [] }) => {
+        position = end!.position;
+        for (const { rows } of parts) rows.forEach(follow);
+        replies.forEach(requests.replied);
+        resolve();
+      },
+    });
+  });
+}
