@@ -10,7 +10,7 @@
 import type { Family, RulesetChange, RuleSection } from '../nftables/ruleset.ts';
 
 /** Queries are spread over this many slots; with fewer machines, each machine has several. */
-const SLOTS = 8;
+export const SLOTS = 8;
 
 /**
  * NAT applies only to the first packet of a flow, and a query from a recently used port belongs to the old flow. So

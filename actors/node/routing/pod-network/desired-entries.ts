@@ -1,4 +1,4 @@
-// The desired kernel state for the pod network: links, routes and nftables elements for this machine and the others.
+// The desired kernel state for the pod network: links, routes and nftables elements for this machine or another.
 // Pure.
 
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
@@ -9,8 +9,6 @@ import type { MachineLinks } from './overlay-links.ts';
 import type { LinkEntries } from './network-links.ts';
 import { areOnLan } from './remote-machines.ts';
 import type { KnownMachine } from './remote-machines.ts';
-import { elementsOf } from './pod-elements.ts';
-import type { PodNetworkElements } from './pod-elements.ts';
 import { podRoutes } from './route-plan.ts';
 import { wireGuardPeers } from './wireguard-peers.ts';
 
@@ -18,41 +16,55 @@ export interface NetworkPlanInputs {
   readonly machine: MachineLinks;
   readonly network: ZoneNetwork;
   readonly known: Pick<KnownPaths, 'to' | 'wireGuardHost'>;
-  readonly losses: Pick<LostMachines, 'gone'>;
+  readonly losses: Pick<LostMachines, 'isGone'>;
 }
 
-/** `left` are entries retained from the peer's previous run. */
-export function desiredStateOf(
+export interface DesiredState {
+  readonly entries: LinkEntries;
+  /** The nftables set elements, as `FAMILY SET KEY`. */
+  readonly elements: readonly string[];
+}
+
+export const NO_STATE: DesiredState = { entries: new Map(), elements: [] };
+
+const elementsIn = (set: string, keys: readonly string[]): readonly string[] =>
+  keys.map((key) => `${key.includes(':') ? 'ip6' : 'ip'} ${set} ${key}`);
+
+export function ownStateOf({
+  machine,
+  network,
+}: Pick<NetworkPlanInputs, 'machine' | 'network'>): DesiredState {
+  const { own, zone, lanAddress } = machine;
+  const { lan } = portsOf(network.podPort);
+  return {
+    entries: machineEntries(machine),
+    elements: [
+      ...elementsIn('own-pods', own),
+      ...elementsIn('all-pods', zone),
+      // The port is closed to unknown senders in both IP families, even while there is no other machine.
+      ...(lanAddress === undefined ? [] : [`ip lan-port ${lan}`, `ip6 lan-port ${lan}`]),
+    ],
+  };
+}
+
+export function remoteStateOf(
   { machine, network, known, losses }: NetworkPlanInputs,
-  machines: readonly KnownMachine[],
-  left: LinkEntries,
+  { node, peer, ranges, key, address = '' }: KnownMachine,
   nowMs: number,
-): { readonly entries: LinkEntries; readonly elements: PodNetworkElements } {
-  const { own, zone, lanAddress, wireKey } = machine;
-  const ports = portsOf(network.podPort);
-  const others = machines.map(({ node, peer, ranges, address = '' }) => ({
-    node,
-    ranges,
-    path: known.to(peer),
-    ...(lanAddress !== undefined && areOnLan(lanAddress, address) && { lanAddress: address }),
-  }));
-  const wired = machines.flatMap(({ peer, key, ranges }) =>
-    wireKey === undefined || key === undefined
-      ? []
-      : [{ key, ranges, host: known.wireGuardHost(peer) }],
-  );
-  const entries = new Map([
-    ...left,
-    ...machineEntries(machine),
-    ...wireGuardPeers(wired, ports.wire),
-    ...podRoutes(own, others, linksOf(machine)),
-  ]);
-  const elements = elementsOf({
-    own,
-    zone,
-    gone: losses.gone(nowMs).flatMap(({ ranges }) => ranges),
-    members: others.flatMap(({ lanAddress: member }) => member ?? []),
-    lanPort: lanAddress === undefined ? undefined : ports.lan,
-  });
-  return { entries, elements };
+): DesiredState {
+  const { own, lanAddress, wireKey } = machine;
+  const isOnLan = lanAddress !== undefined && areOnLan(lanAddress, address);
+  const other = { node, ranges, path: known.to(peer), ...(isOnLan && { lanAddress: address }) };
+  const isWired = wireKey !== undefined && key !== undefined;
+  const wired = isWired ? [{ key, ranges, host: known.wireGuardHost(peer) }] : [];
+  return {
+    entries: new Map([
+      ...wireGuardPeers(wired, portsOf(network.podPort).wire),
+      ...podRoutes(own, [other], linksOf(machine)),
+    ]),
+    elements: [
+      ...elementsIn('gone', losses.isGone(peer, nowMs) ? ranges : []),
+      ...elementsIn('members', isOnLan ? [address] : []),
+    ],
+  };
 }

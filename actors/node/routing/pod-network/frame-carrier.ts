@@ -33,8 +33,9 @@ export interface FrameCounters {
 }
 
 export interface FrameCarrier {
-  /** Replaces the list of machines whose frames are tunnelled over the mesh. */
-  readonly lead: (neighbours: readonly Neighbour[]) => void;
+  /** Adds or updates a machine whose frames may be tunnelled over the mesh. */
+  readonly add: (neighbour: Neighbour) => void;
+  readonly remove: (peer: PeerId) => void;
   readonly counters: Readonly<FrameCounters>;
   readonly close: () => void;
 }
@@ -56,7 +57,7 @@ export async function openFrameCarrier(options: CarrierOptions): Promise<Result<
   const { mesh, open, clock } = options;
   const counters: FrameCounters = { carried: 0, lost: 0 };
   const byAddress = new Map<string, PeerId>();
-  const rangesOf = new Map<PeerId, readonly string[]>();
+  const neighbours = new Map<PeerId, Neighbour>();
   const streams = new Map<PeerId, FrameStream>();
   const incoming = new Map<PeerId, Duplex>();
 
@@ -120,7 +121,7 @@ export async function openFrameCarrier(options: CarrierOptions): Promise<Result<
     });
     const cut = createFrameSplitter((frame) => {
       // Anti-spoofing: a machine may only send from its own pod ranges.
-      if (isFromRange(frame, rangesOf.get(from) ?? [])) socket.deliver(frame);
+      if (isFromRange(frame, neighbours.get(from)?.ranges ?? [])) socket.deliver(frame);
       else counters.lost++;
     });
     stream.on('data', (bytes: Buffer) => {
@@ -129,24 +130,26 @@ export async function openFrameCarrier(options: CarrierOptions): Promise<Result<
     stream.on('end', () => stream.end());
   });
 
+  const releaseAddress = (peer: PeerId): void => {
+    const address = neighbours.get(peer)?.linkAddress.replaceAll(':', '') ?? '';
+    if (byAddress.get(address) === peer) byAddress.delete(address);
+  };
+
   return ok({
     counters,
-    lead: (neighbours) => {
-      byAddress.clear();
-      rangesOf.clear();
-      const peers = new Set<PeerId>();
-      for (const { peer, linkAddress, ranges } of neighbours) {
-        byAddress.set(linkAddress.replaceAll(':', ''), peer);
-        rangesOf.set(peer, ranges);
-        peers.add(peer);
-        if (streams.has(peer)) continue;
-        streams.set(peer, { stream: undefined, first: [], state: 'closed', notBeforeMs: 0 });
-      }
-      for (const [peer, { stream }] of streams) {
-        if (peers.has(peer)) continue;
-        streams.delete(peer);
-        stream?.destroy();
-      }
+    add: (neighbour) => {
+      const { peer, linkAddress } = neighbour;
+      releaseAddress(peer);
+      byAddress.set(linkAddress.replaceAll(':', ''), peer);
+      neighbours.set(peer, neighbour);
+      if (streams.has(peer)) return;
+      streams.set(peer, { stream: undefined, first: [], state: 'closed', notBeforeMs: 0 });
+    },
+    remove: (peer) => {
+      releaseAddress(peer);
+      neighbours.delete(peer);
+      streams.get(peer)?.stream?.destroy();
+      streams.delete(peer);
     },
     close: () => {
       stopHandling();

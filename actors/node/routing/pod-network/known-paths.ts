@@ -32,11 +32,9 @@ export interface OwnAbilities {
 }
 
 export interface KnownPaths {
-  /**
-   * Replaces the list of known machines. If a machine's advertised details have changed, a path to it is searched
-   * again.
-   */
-  readonly take: (machines: readonly KnownMachine[], nowMs: number) => void;
+  /** Adds or updates a machine. If its advertised details have changed, a path to it is searched again. */
+  readonly take: (machine: KnownMachine, nowMs: number) => void;
+  readonly forget: (peer: PeerId) => void;
   readonly to: (peer: PeerId) => PodPath;
   /** The initial WireGuard endpoint of a machine. */
   readonly wireGuardHost: (peer: PeerId) => string | undefined;
@@ -51,12 +49,11 @@ export interface KnownPaths {
 }
 
 interface Known {
-  readonly machine: KnownMachine;
+  machine: KnownMachine;
   readonly said: string;
   readonly candidates: readonly Candidate[];
   path: PodPath;
   wireGuardHost: string | undefined;
-  isBusy: boolean;
   searches: number;
   atMs: number;
 }
@@ -70,60 +67,66 @@ export function createKnownPaths(
   earlier: ReadonlyMap<string, PodPath> = new Map(),
 ): KnownPaths {
   const known = new Map<PeerId, Known>();
+  /** The live machines that are reached over the mesh, and to which no search is running. */
+  const waiting = new Map<PeerId, Known>();
+  const searching = new Set<PeerId>();
 
-  const isDue = ({ machine, candidates, path, isBusy }: Known): boolean =>
-    machine.isAlive && !isBusy && candidates.length > 0 && path.link === 'skein-mesh';
-
-  const busy = (): number => [...known.values()].filter(({ isBusy }) => isBusy).length;
+  const classify = (one: Known): void => {
+    const { machine, candidates, path } = one;
+    const needsPath = machine.isAlive && candidates.length > 0 && path.link === 'skein-mesh';
+    if (needsPath && !searching.has(machine.peer)) waiting.set(machine.peer, one);
+    else waiting.delete(machine.peer);
+  };
 
   return {
-    take: (machines, nowMs) => {
-      const before = new Map(known);
-      known.clear();
-      for (const machine of machines) {
-        const { peer, key, address, hosts, ranges } = machine;
-        const fingerprint = JSON.stringify([key, address, hosts, ranges]);
-        const old = before.get(peer);
-        if (old?.said === fingerprint) {
-          // A machine that comes back may now be reachable by another path.
-          const isBack = machine.isAlive && !old.machine.isAlive;
-          known.set(peer, { ...old, machine, ...(isBack && { atMs: nowMs }) });
-          continue;
-        }
-        const candidates = candidatesFor(machine, own);
-        const isNew = old === undefined && !machine.isAlive;
-        const previous = isNew ? earlier.get(ranges[0] ?? '') : undefined;
-        // The kernel already has the working WireGuard endpoint.
-        const wireGuardHost =
-          previous === undefined
-            ? candidates.find(({ link }) => link === 'skein-wire')?.host
-            : undefined;
-        const fresh = { path: previous ?? MESH_PATH, isBusy: false, searches: 0, atMs: nowMs };
-        known.set(peer, {
-          machine,
-          said: fingerprint,
-          candidates,
-          wireGuardHost,
-          ...fresh,
-        });
+    take: (machine, nowMs) => {
+      const { peer, key, address, hosts, ranges } = machine;
+      const said = JSON.stringify([key, address, hosts, ranges]);
+      const old = known.get(peer);
+      if (old?.said === said) {
+        // A machine that comes back may now be reachable by another path.
+        if (machine.isAlive && !old.machine.isAlive) old.atMs = nowMs;
+        old.machine = machine;
+        return classify(old);
       }
+      const candidates = candidatesFor(machine, own);
+      const isNew = old === undefined && !machine.isAlive;
+      const previous = isNew ? earlier.get(ranges[0] ?? '') : undefined;
+      // The kernel already has the working WireGuard endpoint.
+      const wireGuardHost =
+        previous === undefined
+          ? candidates.find(({ link }) => link === 'skein-wire')?.host
+          : undefined;
+      const path = previous ?? MESH_PATH;
+      const fresh = { machine, said, candidates, wireGuardHost, path, searches: 0, atMs: nowMs };
+      known.set(peer, fresh);
+      searching.delete(peer);
+      classify(fresh);
+    },
+    forget: (peer) => {
+      for (const peers of [known, waiting, searching]) peers.delete(peer);
     },
     to: (peer) => known.get(peer)?.path ?? MESH_PATH,
     wireGuardHost: (peer) => known.get(peer)?.wireGuardHost,
     searches: (nowMs) => {
-      const due = [...known.values()].filter((one) => isDue(one) && one.atMs <= nowMs);
-      return due.slice(0, Math.max(0, SEARCHES_LIMIT - busy())).map((one) => {
+      const started = [];
+      for (const [peer, one] of waiting) {
+        if (searching.size >= SEARCHES_LIMIT) break;
+        if (one.atMs > nowMs) continue;
         const candidate = one.candidates[one.searches % one.candidates.length]!;
-        one.isBusy = true;
         if (candidate.link === 'skein-wire') one.wireGuardHost = candidate.host;
-        return { machine: one.machine, candidate };
-      });
+        waiting.delete(peer);
+        searching.add(peer);
+        started.push({ machine: one.machine, candidate });
+      }
+      return started;
     },
     found: (peer, path, nowMs) => {
       const one = known.get(peer);
       if (one === undefined) return;
-      one.isBusy = false;
+      searching.delete(peer);
       one.path = path ?? MESH_PATH;
+      classify(one);
       if (path !== undefined) {
         one.searches = 0;
         return;
@@ -136,9 +139,10 @@ export function createKnownPaths(
     },
     dueInMs: (nowMs) => {
       // The end of a search is reported, and the next one starts then.
-      if (busy() >= SEARCHES_LIMIT) return undefined;
-      const due = [...known.values()].filter(isDue).map(({ atMs }) => Math.max(0, atMs - nowMs));
-      return due.length === 0 ? undefined : Math.min(...due);
+      if (searching.size >= SEARCHES_LIMIT || waiting.size === 0) return undefined;
+      let firstMs = Infinity;
+      for (const { atMs } of waiting.values()) firstMs = Math.min(firstMs, atMs);
+      return Math.max(0, firstMs - nowMs);
     },
   };
 }

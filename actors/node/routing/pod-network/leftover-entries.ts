@@ -67,14 +67,13 @@ export const leftoverPaths = (
  */
 export const entriesOfUnknownMachines = (
   entries: LinkEntries,
-  ranges: readonly string[],
+  ranges: ReadonlySet<string>,
 ): LinkEntries =>
   new Map(
     [...entries].filter(
-      ([name, { put }]) =>
-        put === '' &&
-        ranges.length > 0 &&
-        (/^(wire|place|neighbour) /.test(name) || ranges.includes(name.replace('route ', ''))),
+      ([name]) =>
+        ranges.size > 0 &&
+        (/^(wire|place|neighbour) /.test(name) || ranges.has(name.replace('route ', ''))),
     ),
   );
 

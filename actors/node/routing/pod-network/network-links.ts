@@ -25,14 +25,3 @@ export interface NetworkLinks {
   /** Leaves the kernel's state in place. */
   readonly close: () => void;
 }
-
-/** The commands that turn one state into another: additions first, then removals in reverse order. */
-export function linkCommands(old: LinkEntries, next: LinkEntries): readonly string[] {
-  const added = [...next].filter(([name, { put }]) => old.get(name)?.put !== put);
-  const removed = [...old].filter(([name]) => !next.has(name)).toReversed();
-  return [...added.map(([, { put }]) => put), ...removed.map(([, { drop }]) => drop)];
-}
-
-/** The same entries, marked as not applied, so that all of them are written again. */
-export const markUnapplied = (entries: LinkEntries): LinkEntries =>
-  new Map([...entries].map(([name, { drop }]) => [name, { put: '', drop }]));

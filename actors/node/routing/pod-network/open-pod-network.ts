@@ -14,7 +14,6 @@ import type { OpenFrameSocket } from './frame-socket.ts';
 import { linksOf, machineEntries, portsOf } from './overlay-links.ts';
 import type { MachineLinks } from './overlay-links.ts';
 import type { NetworkGate } from './network-gate.ts';
-import { linkCommands } from './network-links.ts';
 import type { LinkEntries, NetworkLinks } from './network-links.ts';
 import { areOnLan, createRangeTest } from './remote-machines.ts';
 import { tunnelAddress } from './route-plan.ts';
@@ -100,7 +99,7 @@ export async function openPodNetwork(
   const left = await links.ask(LIST_ENTRIES);
   if (!left.ok) return left;
   const wanted = machineEntries(machine);
-  const made = await links.run(linkCommands(new Map(), wanted));
+  const made = await links.run([...wanted.values()].map(({ put }) => put));
   if (!made.ok) return made;
   const carrier = await openFrameCarrier({ mesh, open: openFrames, clock });
   if (!carrier.ok) return carrier;

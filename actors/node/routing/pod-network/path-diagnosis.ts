@@ -1,7 +1,8 @@
-// Diagnoses pod network paths for `skein doctor`: sends an MTU-sized probe to each live machine.
+// Diagnoses pod network paths for `skein doctor`: sends an MTU-sized probe to live machines.
 
 import type { KnownPaths } from './known-paths.ts';
 import type { MachineLinks } from './overlay-links.ts';
+import { successorsOf } from './probe-rounds.ts';
 import type { KnownMachine } from './remote-machines.ts';
 import { tunnelAddress } from './route-plan.ts';
 import type { PathReport } from './pod-paths.ts';
@@ -10,6 +11,8 @@ import { isPathOpen } from './path-mtu-discovery.ts';
 
 /** How long a packet may take; there are two attempts. */
 const PROBE_TIMEOUT_MS = 400;
+/** The most paths that one peer probes. Each peer of a larger zone probes others, so every machine is probed. */
+const PROBED_LIMIT = 64;
 
 /** The tunnel addresses of this machine and another, in this machine's main family. */
 export function endsOf(
@@ -26,13 +29,16 @@ export async function diagnosePaths(
   working:
     | { readonly known: KnownPaths; readonly probes: PathProbes; readonly machine: MachineLinks }
     | undefined,
+  own: string,
   machines: readonly KnownMachine[],
 ): Promise<readonly PathReport[]> {
   if (working === undefined) return [];
   const { known, probes, machine } = working;
-  const living = machines.filter(({ isAlive }) => isAlive);
+  const living = new Map(machines.filter(({ isAlive }) => isAlive).map((one) => [one.node, one]));
+  const probed = successorsOf(own, [...living.keys()]).slice(0, PROBED_LIMIT);
   return Promise.all(
-    living.map(async ({ node, peer, ranges, key }) => {
+    probed.sort().map(async (node) => {
+      const { peer, ranges, key } = living.get(node)!;
       const { link, mtu } = known.to(peer);
       const isOpen = await isPathOpen(probes, endsOf(machine, ranges).to, mtu, PROBE_TIMEOUT_MS);
       const hasWire = machine.wireKey !== undefined && key !== undefined;

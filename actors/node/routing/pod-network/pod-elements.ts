@@ -1,49 +1,39 @@
-// The nftables set elements for the pod network: ranges and machines. Pure.
+// Records which nftables set elements of the pod network were written for which machine. Pure.
 
 import type { Family, RulesetChange } from '../nftables/ruleset.ts';
 
-export interface PodNetworkFacts {
-  readonly own: readonly string[];
-  readonly zone: readonly string[];
-  /** The pod ranges of dead machines. */
-  readonly gone: readonly string[];
-  /** Machines that send unencrypted frames. */
-  readonly members: readonly string[];
-  /** The port for unencrypted VXLAN; undefined if the LAN is not trusted. */
-  readonly lanPort: number | undefined;
+export interface ElementChange {
+  readonly family: Family;
+  readonly change: RulesetChange;
 }
 
-/** The set elements of each IP family, as `SET KEY`. */
-export type PodNetworkElements = Readonly<Record<Family, ReadonlySet<string>>>;
+export interface WrittenElements {
+  /** Replaces the elements of an owner, given as `FAMILY SET KEY`. An element stays while any owner has it. */
+  readonly assign: (owner: string, elements: readonly string[]) => readonly ElementChange[];
+  readonly owners: () => readonly string[];
+}
 
-export const NO_ELEMENTS: PodNetworkElements = { ip: new Set(), ip6: new Set() };
-
-export function elementsOf(facts: PodNetworkFacts): PodNetworkElements {
-  const named = (isOfFamily: (address: string) => boolean): ReadonlySet<string> =>
-    new Set([
-      ...facts.own.filter(isOfFamily).map((range) => `own-pods ${range}`),
-      ...facts.zone.filter(isOfFamily).map((range) => `all-pods ${range}`),
-      ...facts.gone.filter(isOfFamily).map((range) => `gone ${range}`),
-      ...facts.members.filter(isOfFamily).map((address) => `members ${address}`),
-      // The port is closed to unknown senders in both IP families, even while there is no other machine.
-      ...(facts.lanPort === undefined ? [] : [`lan-port ${facts.lanPort}`]),
-    ]);
+export function createWrittenElements(): WrittenElements {
+  const elementsOf = new Map<string, readonly string[]>();
+  const counts = new Map<string, number>();
+  const count = (text: string, step: 1 | -1): readonly ElementChange[] => {
+    const owners = (counts.get(text) ?? 0) + step;
+    if (owners === 0) counts.delete(text);
+    else counts.set(text, owners);
+    if (owners > (step === 1 ? 1 : 0)) return [];
+    const [family, set, key] = text.split(' ') as [Family, string, string];
+    return [{ family, change: { type: step === 1 ? 'element' : 'no-element', in: set, key } }];
+  };
   return {
-    ip: named((address) => !address.includes(':')),
-    ip6: named((address) => address.includes(':')),
+    assign: (owner, next) => {
+      const old = elementsOf.get(owner) ?? [];
+      if (next.length === 0) elementsOf.delete(owner);
+      else elementsOf.set(owner, next);
+      return [
+        ...old.filter((text) => !next.includes(text)).flatMap((text) => count(text, -1)),
+        ...next.filter((text) => !old.includes(text)).flatMap((text) => count(text, 1)),
+      ];
+    },
+    owners: () => [...elementsOf.keys()],
   };
-}
-
-export function elementChanges(
-  old: ReadonlySet<string>,
-  next: ReadonlySet<string>,
-): readonly RulesetChange[] {
-  const change = (type: 'element' | 'no-element') => (text: string) => {
-    const [set = '', key = ''] = text.split(' ');
-    return { type, in: set, key };
-  };
-  return [
-    ...[...old].filter((text) => !next.has(text)).map(change('no-element')),
-    ...[...next].filter((text) => !old.has(text)).map(change('element')),
-  ];
 }

@@ -7,14 +7,15 @@
 
 import type { Actor, Result } from '../../../../runtime/index.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
+import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import { peerOfNode } from '../../../objects/node-member.ts';
 import { readKernelState } from './kernel-drift.ts';
 import { createKnownPaths } from './known-paths.ts';
+import { createWrittenEntries } from './written-entries.ts';
 import { createLostMachines } from './lost-machines.ts';
-import { markUnapplied } from './network-links.ts';
 import {
   adaptPodNetwork,
   openPodNetwork,
@@ -22,8 +23,9 @@ import {
   checkNetworkOwnership,
 } from './open-pod-network.ts';
 import type { OpenPodNetwork } from './open-pod-network.ts';
-import { otherMachines, podRangesOf } from './remote-machines.ts';
-import type { KnownMachine } from './remote-machines.ts';
+import { createProbeRounds } from './probe-rounds.ts';
+import { createRemoteMachines, podRangesOf } from './remote-machines.ts';
+import type { RemoteMachines } from './remote-machines.ts';
 import { reportProblem } from './pod-network-state.ts';
 import type {
   Ctx,
@@ -32,87 +34,92 @@ import type {
   PodNetworkState,
   Working,
 } from './pod-network-state.ts';
-import { markDrift, RETRY_MS, write, handleWritten } from './pod-network-writing.ts';
-import { linkAddress, routeArguments } from './route-plan.ts';
+import { markAllStale, markDrift, RETRY_MS, write, handleWritten } from './pod-network-writing.ts';
 import { hasSameLinks, nextStep, SETTINGS_PROPAGATION_MS } from './settings-change.ts';
-import { endsOf, diagnosePaths } from './path-diagnosis.ts';
-import { isPathOpen, discoverPathMtu } from './path-mtu-discovery.ts';
+import { diagnosePaths } from './path-diagnosis.ts';
+import { probePaths, startSearches } from './path-probing.ts';
 
-/** How long to wait for the kernel of a machine whose peer is dead to answer a probe. */
-const LIVENESS_PROBE_TIMEOUT_MS = 500;
-/** The minimum time between two checks for due work. */
-const MIN_CHECK_INTERVAL_MS = 20;
-/** How often direct paths (all but the mesh) are probed. */
-const PATH_TEST_INTERVAL_MS = 30_000;
 /** How often links, routes and sysctls are compared with the kernel's. */
 const RECONCILE_INTERVAL_MS = 30_000;
 
 export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetworkOptions> = {
   start: (options, ctx) => {
     ctx.self.tell({ type: 'ask' });
-    ctx.after('test', PATH_TEST_INTERVAL_MS, { type: 'test' });
     ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
+    const machines = createRemoteMachines(options.view, options.mesh);
+    const stale = new Set<string>();
+    const inbox = { isNotified: false };
+    const changed = (nodes: readonly string[]): void => {
+      for (const node of nodes) stale.add(node);
+      if (!inbox.isNotified) ctx.self.tell({ type: 'changed' });
+      inbox.isNotified = true;
+    };
     return {
       ...options,
       notifyKnown: options.rules?.expect('the pod network') ?? (() => undefined),
-      stops: follow(options, () => ctx.self.tell({ type: 'changed' })),
+      stops: follow(options, machines, changed),
       isOurs: undefined,
       working: undefined,
       isOpening: false,
-      machines: [],
+      machines,
+      rounds: createProbeRounds(options.node),
+      stale,
+      inbox,
+      unpublished: new Set(),
+      isSweepDue: false,
+      isWriting: false,
+      isRewriteDue: false,
       problem: undefined,
       awaited: undefined,
     };
   },
   receive: (state, message, ctx) => {
-    const { working } = state;
+    const { working, stale, memory } = state;
     switch (message.type) {
       case 'ask':
         ctx.run(
           () => checkNetworkOwnership(state),
           (outcome) => ({ type: 'asked', outcome }),
         );
-        break;
+        return state;
       case 'asked':
         handleOwnership(state, message.outcome, ctx);
         break;
       case 'changed':
-        refresh(state, ctx);
+        state.inbox.isNotified = false;
         break;
       case 'opened':
-        handleOpened(state, message.outcome, ctx);
+        if (!handleOpened(state, message.outcome, ctx)) return state;
         break;
       case 'written':
         handleWritten(state, message.outcome, ctx);
         break;
+      case 'rewrite':
+        state.isRewriteDue = false;
+        memory.entries.disown();
+        markAllStale(state);
+        break;
       case 'test':
-        ctx.after('test', PATH_TEST_INTERVAL_MS, { type: 'test' });
-        if (working !== undefined) test(state, working, ctx);
-        refresh(state, ctx);
+        probePaths(state, ctx);
         break;
       case 'reconcile':
         ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
-        if (working !== undefined && !state.isOpening) {
-          const { entries } = state.memory;
-          ctx.run(
-            () => state.links.ask(readKernelState(working.machine.own)),
-            (outcome) => ({ type: 'read', entries, outcome }),
-          );
-        }
+        if (working !== undefined && !state.isOpening) readKernel(state, working, ctx);
+        state.isSweepDue = true;
         break;
       case 'read':
-        if (message.outcome.ok && markDrift(state, message.entries, message.outcome.value, ctx))
-          refresh(state, ctx);
+        if (message.outcome.ok) markDrift(state, message.entries, message.outcome.value, ctx);
         break;
       case 'looked':
-        working?.losses.answered(message.peer, message.isUp, ctx.clock.monotonicMs());
-        refresh(state, ctx);
+        working?.losses.answered(message.machine.peer, message.isUp, ctx.clock.monotonicMs());
+        stale.add(message.machine.node);
         break;
       case 'found':
-        message.known.found(message.peer, message.path, ctx.clock.monotonicMs());
-        refresh(state, ctx);
+        message.known.found(message.machine.peer, message.path, ctx.clock.monotonicMs());
+        stale.add(message.machine.node);
         break;
     }
+    refresh(state, ctx);
     return state;
   },
   stopped: ({ stops, working }) => {
@@ -121,24 +128,40 @@ export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetwo
   },
 };
 
-/** Calls `changed` for every event that may change the path to a machine. */
+/** The facts of a member that its machine's entries depend on. */
+const RELEVANT_FACTS = new Set(['name', 'podNetwork', 'nodeAddress']);
+
+/** Calls `changed` for every event that may change the paths to some nodes, or the settings. */
 function follow(
   { view, mesh, store }: PodNetworkOptions,
-  changed: () => void,
+  machines: RemoteMachines,
+  changed: (nodes: readonly string[]) => void,
 ): readonly (() => void)[] {
-  const fingerprintOf = (node: KubernetesObject | undefined): string =>
-    JSON.stringify([(node as Stored<'Node'> | undefined)?.spec?.podCIDRs, peerOfNode(node)]);
-  const settings = { events: changed, skipped: changed };
+  const fingerprintOf = (object: KubernetesObject | undefined): string => {
+    const node = object as Stored<'Node'> | undefined;
+    const isReady = isConditionTrue(node?.status?.conditions, 'Ready');
+    return JSON.stringify([node?.spec?.podCIDRs, peerOfNode(node), isReady]);
+  };
+  const settings = { events: () => changed([]), skipped: () => changed([]) };
   return [
     watchAlways(store, networkKey, `${networkKey}\0`, settings),
-    view.watch(['Node'], ({ object, previous }) => {
-      if (fingerprintOf(object) !== fingerprintOf(previous)) changed();
+    view.watch(['Node'], ({ key, object, previous }) => {
+      if (fingerprintOf(object) !== fingerprintOf(previous)) changed([key.name]);
     }),
     mesh.onMember((event) => {
-      const isRelevant = (key: string): boolean => key === 'podNetwork' || key === 'nodeAddress';
-      if (event.type === 'status' || event.keys.some(isRelevant)) changed();
+      const isRelevant =
+        event.type === 'status' || event.keys.some((key) => RELEVANT_FACTS.has(key));
+      if (isRelevant) changed(machines.nodesOf(event.member));
     }),
   ];
+}
+
+function readKernel({ memory, links }: PodNetworkState, working: Working, ctx: Ctx): void {
+  const entries = memory.entries.all();
+  ctx.run(
+    () => links.ask(readKernelState(working.machine.own)),
+    (outcome) => ({ type: 'read', entries, outcome }),
+  );
 }
 
 function handleOwnership(state: PodNetworkState, outcome: Result<boolean>, ctx: Ctx): void {
@@ -149,8 +172,7 @@ function handleOwnership(state: PodNetworkState, outcome: Result<boolean>, ctx: 
     return;
   }
   state.isOurs = outcome.value;
-  if (state.isOurs) refresh(state, ctx);
-  else {
+  if (!state.isOurs) {
     state.podPaths.markForeign();
     state.gate.open();
     state.notifyKnown();
@@ -158,55 +180,22 @@ function handleOwnership(state: PodNetworkState, outcome: Result<boolean>, ctx: 
 }
 
 function refresh(state: PodNetworkState, ctx: Ctx): void {
-  const { view, store, mesh, node, isOpening } = state;
-  if (state.isOurs !== true) return;
+  const { view, store, node, stale, working } = state;
+  if (state.isOurs !== true) return stale.clear();
+  if (state.isOpening || state.isWriting) return;
   const network = networkOf(store.view);
   const own = podRangesOf(view.get('Node', '', node), network.pods);
-  if (own.length === 0 || isOpening) return;
-  const nowMs = ctx.clock.monotonicMs();
-  state.machines = otherMachines(view, mesh, network.pods, state.machines);
-  const working = applySettings(state, own, network, ctx);
-  if (working === undefined) return;
-  const { known, losses } = working;
-  known.take(state.machines, nowMs);
-  losses.take(state.machines, (peer) => known.to(peer).link !== 'skein-mesh', nowMs);
-  const searches = known.searches(nowMs);
-  write(state, working, ctx);
-  for (const { machine, candidate } of searches) {
-    const { peer, ranges, key } = machine;
-    const { range, ...ends } = endsOf(working.machine, ranges);
-    const routeArgs = routeArguments(
-      range,
-      linkAddress(ranges[0]!),
-      candidate.link,
-      candidate.host,
-    );
-    const searched = {
-      ...candidate,
-      ...ends,
-      words: routeArgs,
-      key,
-      podPort: working.machine.podPort,
-    };
-    ctx.run(
-      (signal) => discoverPathMtu(state.links, working.probes, searched, signal),
-      (outcome) => {
-        const mtu = outcome.ok ? outcome.value : undefined;
-        const path = mtu === undefined ? undefined : { link: candidate.link, mtu };
-        return { type: 'found', known, peer, path };
-      },
-    );
+  if (own.length === 0) return;
+  if (working !== undefined) {
+    for (const lost of working.losses.overdue(ctx.clock.monotonicMs())) stale.add(lost.node);
+    write(state, working, ctx);
+    if (state.isWriting) return;
+    if (stale.size > 0) return ctx.after('more', 0, { type: 'changed' });
   }
-  for (const { peer, ranges } of losses.questions(nowMs)) {
-    ctx.run(
-      () => working.probes.isUp(endsOf(working.machine, ranges).to, LIVENESS_PROBE_TIMEOUT_MS),
-      (outcome) => ({ type: 'looked', peer, isUp: outcome.ok && outcome.value }),
-    );
-  }
-  const due = [known.dueInMs(nowMs), losses.dueInMs(nowMs)].filter((each) => each !== undefined);
-  if (due.length > 0) {
-    ctx.after('due', Math.max(MIN_CHECK_INTERVAL_MS, Math.min(...due)), { type: 'changed' });
-  }
+  // Settings wait for lost machines, so they are applied when all machines are up to date.
+  const next = applySettings(state, own, network, ctx);
+  if (next !== undefined && stale.size === 0) startSearches(state, next, ctx);
+  if (next !== undefined && stale.size > 0) ctx.after('more', 0, { type: 'changed' });
 }
 
 /** Applies the settings. Undefined while links are being created. */
@@ -219,7 +208,8 @@ function applySettings(
   const { working } = state;
   const nowMs = ctx.clock.monotonicMs();
   const present = working && { ...working, own: working.machine.own };
-  const awaited = working && awaitedBy(working, state.machines, nowMs);
+  const hasNewLinks = working !== undefined && !hasSameLinks(working.network, network);
+  const awaited = hasNewLinks ? awaitedBy(working, state.machines, nowMs) : undefined;
   const next = { own, network, isAwaited: awaited !== undefined };
   const step = present === undefined ? 'anew' : nextStep(present, next, nowMs);
   if (working === undefined || step === 'anew') {
@@ -250,6 +240,7 @@ function applySettings(
   if (step === 'part') {
     const known = createKnownPaths({ lanAddress: undefined, hasWire: false });
     state.working = { ...working, known, partsAtMs: nowMs + SETTINGS_PROPAGATION_MS };
+    markAllStale(state);
     ctx.after('part', SETTINGS_PROPAGATION_MS, { type: 'changed' });
   }
   return state.working;
@@ -261,14 +252,15 @@ function applySettings(
  */
 const awaitedBy = (
   { known, losses }: Working,
-  machines: readonly KnownMachine[],
+  machines: RemoteMachines,
   nowMs: number,
-): string | undefined => {
-  const gone = new Set(losses.gone(nowMs).map(({ peer }) => peer));
-  return machines.find(
-    ({ peer, isAlive }) => !isAlive && !gone.has(peer) && known.to(peer).link !== 'skein-mesh',
-  )?.node;
-};
+): string | undefined =>
+  machines
+    .all()
+    .find(
+      ({ peer, isAlive }) =>
+        !isAlive && !losses.isGone(peer, nowMs) && known.to(peer).link !== 'skein-mesh',
+    )?.node;
 
 function open(
   state: PodNetworkState,
@@ -284,7 +276,7 @@ function open(
       old?.close();
       if (old !== undefined) {
         await removePodNetwork(links);
-        memory.entries = new Map();
+        memory.entries = createWrittenEntries();
       }
       const made = await openPodNetwork(state, own, network, ctx.clock);
       // The actor has stopped meanwhile, so its sockets must be released.
@@ -295,14 +287,15 @@ function open(
   );
 }
 
-function handleOpened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, ctx: Ctx): void {
+/** Returns whether the pod network is open. */
+function handleOpened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, ctx: Ctx): boolean {
   const { gate, mesh, wireGuardKeys, memory, working: old } = state;
   state.isOpening = false;
   if (!outcome.ok) {
     if (old === undefined) gate.explain(outcome.error.message);
     reportProblem(state, outcome.error.message, ctx);
     ctx.after('retry', RETRY_MS, { type: 'changed' });
-    return;
+    return false;
   }
   const { machine, entries, network, earlier, probes } = outcome.value;
   if (old !== undefined && old.probes !== probes) old.probes.close();
@@ -313,26 +306,13 @@ function handleOpened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, c
     : createKnownPaths({ lanAddress, hasWire: wireKey !== undefined }, earlier);
   const losses = old?.losses ?? createLostMachines();
   state.working = { ...outcome.value, known, losses, partsAtMs: undefined };
-  memory.entries = new Map([...markUnapplied(memory.entries), ...entries]);
+  // Another pod range changes only this machine's entries, and which nodes have a valid range.
+  if (!hasOldLinks) memory.entries.disown(entries);
+  markAllStale(state);
   state.problem = undefined;
   mesh.setFacts({ podNetwork: wireKey === undefined ? {} : { key: wireGuardKeys.public } });
-  state.podPaths.examineBy(() => diagnosePaths(state.working, state.machines));
+  state.podPaths.examineBy(() => diagnosePaths(state.working, state.node, state.machines.all()));
   gate.open();
-  refresh(state, ctx);
-}
-
-/** Probes the direct paths. Those that fail fall back to the mesh. */
-function test(state: PodNetworkState, working: Working, ctx: Ctx): void {
-  const { known, probes, machine } = working;
-  for (const { peer, ranges, isAlive } of state.machines) {
-    const path = known.to(peer);
-    if (!isAlive || path.link === 'skein-mesh') continue;
-    ctx.run(
-      () => isPathOpen(probes, endsOf(machine, ranges).to, path.mtu),
-      (outcome) => {
-        const isOpen = outcome.ok && outcome.value;
-        return { type: 'found', known, peer, path: isOpen ? path : undefined };
-      },
-    );
-  }
+  ctx.after('test', 0, { type: 'test' });
+  return true;
 }

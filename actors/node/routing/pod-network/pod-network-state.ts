@@ -10,11 +10,14 @@ import type { LostMachines } from './lost-machines.ts';
 import type { NetworkGate } from './network-gate.ts';
 import type { LinkEntries } from './network-links.ts';
 import type { OpeningOptions, OpenPodNetwork } from './open-pod-network.ts';
-import type { KnownMachine } from './remote-machines.ts';
-import { NO_ELEMENTS } from './pod-elements.ts';
-import type { PodNetworkElements } from './pod-elements.ts';
+import type { KnownMachine, RemoteMachines } from './remote-machines.ts';
+import { createWrittenElements } from './pod-elements.ts';
+import type { WrittenElements } from './pod-elements.ts';
+import type { ProbeRounds } from './probe-rounds.ts';
 import type { PodPath } from './route-plan.ts';
 import type { PodPathTable } from './pod-paths.ts';
+import { createWrittenEntries } from './written-entries.ts';
+import type { WrittenEntries } from './written-entries.ts';
 
 export interface PodNetworkOptions extends OpeningOptions {
   /** The name of this peer's Node. */
@@ -34,13 +37,16 @@ export interface PodNetworkOptions extends OpeningOptions {
 
 /** What was written to the kernel. It outlives a restart of the actor, as links and rules do. */
 export interface PodNetworkMemory {
-  entries: LinkEntries;
-  elements: PodNetworkElements;
+  entries: WrittenEntries;
+  readonly elements: WrittenElements;
+  /** The nodes whose paths are published. */
+  readonly published: Set<string>;
 }
 
 export const createPodNetworkMemory = (): PodNetworkMemory => ({
-  entries: new Map(),
-  elements: NO_ELEMENTS,
+  entries: createWrittenEntries(),
+  elements: createWrittenElements(),
+  published: new Set(),
 });
 
 export type PodNetworkMessage =
@@ -48,6 +54,8 @@ export type PodNetworkMessage =
   | { readonly type: 'asked'; readonly outcome: Result<boolean> }
   | { readonly type: 'ask' }
   | { readonly type: 'changed' }
+  /** Writes everything again, after a failed write. */
+  | { readonly type: 'rewrite' }
   | { readonly type: 'opened'; readonly outcome: Result<OpenPodNetwork> }
   | { readonly type: 'written'; readonly outcome: Result<void> }
   | { readonly type: 'test' }
@@ -55,12 +63,12 @@ export type PodNetworkMessage =
   /** The kernel's state, read when `entries` had been written. */
   | { readonly type: 'read'; readonly entries: LinkEntries; readonly outcome: Result<string> }
   /** Whether a machine whose peer is dead still answers probes. */
-  | { readonly type: 'looked'; readonly peer: string; readonly isUp: boolean }
+  | { readonly type: 'looked'; readonly machine: KnownMachine; readonly isUp: boolean }
   /** A path search or test has ended; the path is undefined if no probe came back. */
   | {
       readonly type: 'found';
       readonly known: KnownPaths;
-      readonly peer: string;
+      readonly machine: KnownMachine;
       readonly path: PodPath | undefined;
     };
 
@@ -79,7 +87,20 @@ export interface PodNetworkState extends PodNetworkOptions {
   isOurs: boolean | undefined;
   working: Working | undefined;
   isOpening: boolean;
-  machines: readonly KnownMachine[];
+  readonly machines: RemoteMachines;
+  readonly rounds: ProbeRounds;
+  /** The nodes whose entries may differ from what was written. */
+  readonly stale: Set<string>;
+  /** Whether the mailbox already has a message about changed nodes. */
+  readonly inbox: { isNotified: boolean };
+  /** The nodes whose paths are published once their entries are in the kernel. */
+  readonly unpublished: Set<string>;
+  /** Whether entries without an owner are to be reviewed once no node is stale. */
+  isSweepDue: boolean;
+  /** While a write runs, further changes are collected for the next one. */
+  isWriting: boolean;
+  /** Whether a write has failed, so that everything is written again soon. */
+  isRewriteDue: boolean;
   /** The last failure, which is logged once. */
   problem: string | undefined;
   /** The node for which new settings wait, which is logged once. */

@@ -30,27 +30,26 @@ export interface PodPathTable extends PodPaths {
   /** Whether the engine has a network of its own, so that there will be no paths. */
   readonly isForeign: () => boolean;
   readonly markForeign: () => void;
-  /** Sends an MTU-sized probe to each live machine. Takes at most a second. */
+  /** Sends an MTU-sized probe to each live machine, or to a sample of a large zone. Takes at most a second. */
   readonly examine: () => Promise<readonly PathReport[]>;
   readonly examineBy: (examine: PodPathTable['examine']) => void;
   /**
-   * Replaces all paths: the reachable pod ranges of each node. `lasting` names the nodes whose path works without this
-   * peer.
+   * Updates the reachable pod ranges of these nodes; undefined removes a node. `lasting` names those among them whose
+   * path works without this peer.
    */
   readonly show: (
-    ranges: ReadonlyMap<string, readonly string[]>,
+    ranges: ReadonlyMap<string, readonly string[] | undefined>,
     lasting?: ReadonlySet<string>,
   ) => void;
 }
 
 export function createPodPathTable(): PodPathTable {
-  let shown: ReadonlyMap<string, readonly string[]> = new Map();
+  const shown = new Map<string, readonly string[]>();
   let examine: PodPathTable['examine'] = () => Promise.resolve([]);
-  let shownLasting: ReadonlySet<string> = new Set();
+  const shownLasting = new Set<string>();
   let isForeign = false;
   const listeners = new Set<(nodes: readonly string[]) => void>();
-  const textsOf = (): ReadonlyMap<string, string> =>
-    new Map([...shown].map(([node, all]) => [node, `${all.join()} ${shownLasting.has(node)}`]));
+  const textOf = (node: string): string => `${shown.get(node)?.join()} ${shownLasting.has(node)}`;
   return {
     isDirect: (node, address) => {
       const ranges = shown.get(node);
@@ -66,12 +65,14 @@ export function createPodPathTable(): PodPathTable {
     examine: () => examine(),
     examineBy: (next) => (examine = next),
     show: (ranges, lasting = new Set()) => {
-      const old = textsOf();
-      shown = ranges;
-      shownLasting = lasting;
-      const next = textsOf();
-      const nodes = [...new Set([...old.keys(), ...next.keys()])];
-      const changed = nodes.filter((node) => old.get(node) !== next.get(node));
+      const changed = [...ranges].flatMap(([node, next]) => {
+        const old = textOf(node);
+        if (next === undefined) shown.delete(node);
+        else shown.set(node, next);
+        if (lasting.has(node)) shownLasting.add(node);
+        else shownLasting.delete(node);
+        return old === textOf(node) ? [] : [node];
+      });
       if (changed.length > 0) for (const notify of listeners) notify(changed);
     },
   };

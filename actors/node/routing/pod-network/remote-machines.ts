@@ -1,10 +1,10 @@
-// Lists the other machines in the pod network, from their Nodes and from what their peers advertise by gossip. Pure.
+// Tracks the other machines in the pod network, from their Nodes and from what their peers advertise by gossip. Pure.
 
 import ipaddr from 'ipaddr.js';
 import type { Member, Mesh, PeerId } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
-import { memberOfNode } from '../../../objects/node-member.ts';
+import { memberOfNode, peerOfNode } from '../../../objects/node-member.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { cidrContains, formatCidr, parseAddress, parseCidr } from '../../../values/cidr.ts';
 import { isIpAddress } from '../../../values/ip-addresses.ts';
@@ -45,72 +45,85 @@ export function podRangesOf(
   });
 }
 
-/** Nodes whose peers are not in the membership list yet, as after this peer has started. */
-const undiscoveredNodes = (
-  view: Pick<ObjectView, 'get' | 'list'>,
-  mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
-): readonly Stored<'Node'>[] =>
-  view.list('Node').filter(({ metadata }) => {
-    const member = memberOfNode(view, mesh, metadata?.name ?? '');
-    return member?.peer !== mesh.self && member?.facts.name === undefined;
-  });
+/** All other machines whose engine uses the zone's pod network. */
+export interface RemoteMachines {
+  /** Reads a node again, and returns its machine. `zone` are the zone's pod ranges. */
+  readonly update: (node: string, zone: readonly string[]) => KnownMachine | undefined;
+  readonly get: (node: string) => KnownMachine | undefined;
+  readonly all: () => readonly KnownMachine[];
+  /** The nodes that a change of this member may affect. */
+  readonly nodesOf: (member: Member) => readonly string[];
+  /** The pod ranges of the nodes whose peers are not in the membership list yet, as after this peer has started. */
+  readonly undiscoveredRanges: () => ReadonlySet<string>;
+  /** Whether more machines will be known soon. Nodes that the zone has lost do not count: they may be off for weeks. */
+  readonly expectsMore: () => boolean;
+}
 
-/** The pod ranges of the nodes whose peers are not in the membership list yet. */
-export const undiscoveredRanges = (
-  view: Pick<ObjectView, 'get' | 'list'>,
+export function createRemoteMachines(
+  view: Pick<ObjectView, 'get'>,
   mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
-  zone: readonly string[],
-): readonly string[] => undiscoveredNodes(view, mesh).flatMap((node) => podRangesOf(node, zone));
+): RemoteMachines {
+  const machines = new Map<string, KnownMachine>();
+  const undiscovered = new Map<string, readonly string[]>();
+  const expected = new Set<string>();
+  const peerOf = new Map<string, PeerId>();
+  const nodeOf = new Map<PeerId, string>();
+  return {
+    update: (node, zone) => {
+      const object = view.get('Node', '', node);
+      const ranges = podRangesOf(object, zone);
+      const member = memberOfNode(view, mesh, node);
+      const before = machines.get(node);
+      const oldPeer = peerOf.get(node) ?? '';
+      if (nodeOf.get(oldPeer) === node) nodeOf.delete(oldPeer);
+      for (const nodes of [machines, undiscovered, expected, peerOf]) nodes.delete(node);
+      if (ranges.length === 0 || member?.peer === mesh.self) return undefined;
+      const peer = peerOfNode(object) ?? member?.peer;
+      if (peer !== undefined) {
+        peerOf.set(node, peer);
+        nodeOf.set(peer, node);
+      }
+      if (member?.facts.name === undefined) {
+        undiscovered.set(node, ranges);
+        if (isConditionTrue(object?.status?.conditions, 'Ready')) expected.add(node);
+      }
+      const machine = member && machineOf(node, ranges, member, before);
+      if (machine !== undefined) machines.set(node, machine);
+      return machine;
+    },
+    get: (node) => machines.get(node),
+    all: () => [...machines.values()],
+    nodesOf: ({ peer, facts }) => [nodeOf.get(peer) ?? [], facts.name ?? []].flat(),
+    undiscoveredRanges: () => new Set([...undiscovered.values()].flat()),
+    expectsMore: () => expected.size > 0,
+  };
+}
 
-/**
- * Whether more machines will be known soon. Nodes that the zone has lost do not count, since they may be off for weeks.
- */
-export const expectsMoreMachines = (
-  view: Pick<ObjectView, 'get' | 'list'>,
-  mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
-  zone: readonly string[],
-): boolean =>
-  undiscoveredNodes(view, mesh).some(
-    (node) =>
-      podRangesOf(node, zone).length > 0 && isConditionTrue(node.status?.conditions, 'Ready'),
-  );
-
-/**
- * All other machines whose engine uses the zone's pod network. `before` is the previous result: a restarting peer
- * advertises its network a little late, and its pods keep running meanwhile.
- */
-export function otherMachines(
-  view: Pick<ObjectView, 'get' | 'list'>,
-  mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
-  zone: readonly string[],
-  before: readonly KnownMachine[] = [],
-): readonly KnownMachine[] {
-  return view.list('Node').flatMap((object) => {
-    const node = object.metadata?.name ?? '';
-    const ranges = podRangesOf(object, zone);
-    const member = memberOfNode(view, mesh, node);
-    if (member === undefined || member.peer === mesh.self || ranges.length === 0) return [];
-    const { status, facts, peer } = member;
-    if (status === 'left') return [];
-    const health = { isAlive: status === 'alive', isDead: status === 'dead' };
-    if (facts.podNetwork === undefined) {
-      const known = before.find((one) => one.peer === peer && one.ranges.join() === ranges.join());
-      return known === undefined ? [] : [{ ...known, ...health }];
-    }
-    const { key = '' } = facts.podNetwork;
-    return [
-      {
-        node,
-        peer,
-        ranges,
-        ...health,
-        returnsWithinMs: facts.returnsWithinMs ?? 0,
-        key: isWireGuardKey(key) ? key : undefined,
-        address: facts.nodeAddress,
-        hosts: hostsOf(member),
-      },
-    ];
-  });
+/** `before` is the previous result: a restarting peer advertises its network a little late, and its pods keep running. */
+function machineOf(
+  node: string,
+  ranges: readonly string[],
+  member: Member,
+  before: KnownMachine | undefined,
+): KnownMachine | undefined {
+  const { status, facts, peer } = member;
+  if (status === 'left') return undefined;
+  const health = { isAlive: status === 'alive', isDead: status === 'dead' };
+  if (facts.podNetwork === undefined) {
+    const isSame = before?.peer === peer && before.ranges.join() === ranges.join();
+    return isSame ? { ...before, ...health } : undefined;
+  }
+  const { key = '' } = facts.podNetwork;
+  return {
+    node,
+    peer,
+    ranges,
+    ...health,
+    returnsWithinMs: facts.returnsWithinMs ?? 0,
+    key: isWireGuardKey(key) ? key : undefined,
+    address: facts.nodeAddress,
+    hosts: hostsOf(member),
+  };
 }
 
 const HOST_NAME = /^[a-z0-9][a-z0-9.-]{0,252}$/i;

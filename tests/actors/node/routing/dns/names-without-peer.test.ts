@@ -158,7 +158,7 @@ describe('a pod whose peer is down', () => {
     await end(back);
     assert.deepEqual(await asked(), all);
 
-    podPaths.show(new Map(), new Set());
+    podPaths.show(new Map([['b', undefined]]));
     await rules.settled();
     assert.notEqual(await ask('+notcp'), right);
     await system.stop();

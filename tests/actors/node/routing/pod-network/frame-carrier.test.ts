@@ -48,7 +48,7 @@ describe('the frame carrier', () => {
       },
     });
     assert.ok(carrier.ok);
-    carrier.value.lead([neighbour]);
+    carrier.value.add(neighbour);
     return { carrier: carrier.value, take, come, opened, delivered };
   };
 

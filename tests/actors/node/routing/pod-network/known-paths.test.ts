@@ -21,7 +21,7 @@ const both = { lanAddress: '192.168.0.1', hasWire: true };
 describe('the known paths', () => {
   it('use the mesh until a better one is found, and again when that is lost', () => {
     const ways = createKnownPaths(both);
-    ways.take([machine()], 0);
+    ways.take(machine(), 0);
     assert.equal(ways.to('b').link, 'skein-mesh');
     const [search] = ways.searches(0);
     assert.deepEqual(search?.candidate, { link: 'plain', host: '192.168.0.2' });
@@ -35,7 +35,7 @@ describe('the known paths', () => {
 
   it('are probed in turn, at each address, and then ever more rarely', () => {
     const ways = createKnownPaths(both);
-    ways.take([machine()], 0);
+    ways.take(machine(), 0);
     const tried = [0, 0, 0, 0].map((nowMs) => {
       const [search] = ways.searches(nowMs);
       ways.found('b', undefined, nowMs);
@@ -55,21 +55,21 @@ describe('the known paths', () => {
   it('are probed again when a machine moves or comes back, and not while it is unreachable', () => {
     const ways = createKnownPaths({ lanAddress: undefined, hasWire: true });
     const lone = machine({ hosts: ['203.0.113.7'] });
-    ways.take([lone], 0);
+    ways.take(lone, 0);
     ways.searches(0);
     ways.found('b', undefined, 0);
-    ways.take([{ ...lone, isAlive: false }], 1);
+    ways.take({ ...lone, isAlive: false }, 1);
     assert.equal(ways.dueInMs(1), undefined);
-    ways.take([lone], 2);
+    ways.take(lone, 2);
     assert.equal(ways.searches(2).length, 1);
-    ways.take([{ ...lone, hosts: ['203.0.113.8'] }], 3);
+    ways.take({ ...lone, hosts: ['203.0.113.8'] }, 3);
     assert.equal(ways.searches(3)[0]?.candidate.host, '203.0.113.8');
   });
 
   it('are not polled repeatedly while the maximum number of probes is running', () => {
     const ways = createKnownPaths(both);
     const machines = Array.from({ length: 20 }, (_, index) => machine({ peer: `b${index}` }));
-    ways.take(machines, 0);
+    for (const one of machines) ways.take(one, 0);
     const [first, ...others] = ways.searches(0);
     assert.ok(others.length < 19);
     assert.equal(ways.dueInMs(0), undefined);
@@ -79,7 +79,7 @@ describe('the known paths', () => {
 
   it('are never unencrypted to public addresses, nor through WireGuard to a machine without a key', () => {
     const ways = createKnownPaths(both);
-    ways.take([machine({ address: '203.0.113.7', key: undefined })], 0);
+    ways.take(machine({ address: '203.0.113.7', key: undefined }), 0);
     assert.deepEqual(ways.searches(0), []);
   });
 });

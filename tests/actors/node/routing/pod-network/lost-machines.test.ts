@@ -19,30 +19,31 @@ const dead: KnownMachine = {
 describe('losses of machines', () => {
   it('count at once if the path needs the peer process', () => {
     const losses = createLostMachines();
-    losses.take([dead], () => false, 0);
-    assert.deepEqual(losses.gone(0), [dead]);
-    losses.take([{ ...dead, isDead: false, isAlive: true }], () => false, 1);
-    assert.deepEqual(losses.gone(1), []);
+    losses.take(dead, false, 0);
+    assert.ok(losses.isGone('b', 0));
+    losses.take({ ...dead, isDead: false, isAlive: true }, false, 1);
+    assert.ok(!losses.isGone('b', 1));
   });
 
   it('wait for a peer that announced when it will be back', () => {
     const losses = createLostMachines();
-    losses.take([{ ...dead, returnsWithinMs: 30_000 }], () => false, 1_000);
-    assert.equal(losses.gone(1_000).length, 0);
+    losses.take({ ...dead, returnsWithinMs: 30_000 }, false, 1_000);
+    assert.ok(!losses.isGone('b', 1_000));
     assert.equal(losses.dueInMs(1_000), 30_000);
-    assert.equal(losses.gone(31_000).length, 1);
+    assert.ok(losses.isGone('b', 31_000));
+    assert.equal(losses.overdue(31_000).length, 1);
   });
 
   it('are checked repeatedly with the kernel of the machine, if that answers without its peer', () => {
     const losses = createLostMachines();
-    losses.take([dead], () => true, 0);
+    losses.take(dead, true, 0);
     assert.equal(losses.questions(0).length, 1);
     assert.equal(losses.questions(0).length, 0);
     losses.answered('b', true, 0);
-    assert.deepEqual(losses.gone(0), []);
+    assert.ok(!losses.isGone('b', 0));
     const againMs = losses.dueInMs(0)!;
     assert.equal(losses.questions(againMs).length, 1);
     losses.answered('b', false, againMs);
-    assert.equal(losses.gone(againMs).length, 1);
+    assert.ok(losses.isGone('b', againMs));
   });
 });

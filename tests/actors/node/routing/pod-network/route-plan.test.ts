@@ -1,8 +1,11 @@
 // The routes that the kernel gets so that pods on other machines are reachable by their addresses.
 
 import assert from 'node:assert/strict';
-import { linkCommands } from '../../../../../actors/node/routing/pod-network/network-links.ts';
-import { elementsOf } from '../../../../../actors/node/routing/pod-network/pod-elements.ts';
+import { ownStateOf } from '../../../../../actors/node/routing/pod-network/desired-entries.ts';
+import type { LinkEntries } from '../../../../../actors/node/routing/pod-network/network-links.ts';
+import { createWrittenElements } from '../../../../../actors/node/routing/pod-network/pod-elements.ts';
+import { createWrittenEntries } from '../../../../../actors/node/routing/pod-network/written-entries.ts';
+import { FIRST_NETWORK } from '../../../../../actors/objects/routing/zone-network.ts';
 import {
   linkAddress,
   podRoutes,
@@ -17,6 +20,12 @@ const OWN = ['10.244.1.0/24', 'fd00:0:0:1::/64'];
 const links: readonly PodLink[] = ['skein-mesh', 'skein-lan'];
 const carried = { link: 'skein-mesh', mtu: 16_000 } as const;
 const other: OtherMachine = { node: 'b', ranges: ['10.244.2.0/24'], path: carried };
+
+function linkCommands(old: LinkEntries, next: LinkEntries): readonly string[] {
+  const written = createWrittenEntries();
+  written.assign('b', old);
+  return [...written.assign('b', next), ...written.takeRemovals()];
+}
 
 describe('the plan for pods of other machines', () => {
   it('routes their range to the peer that carries frames', () => {
@@ -48,6 +57,21 @@ describe('the plan for pods of other machines', () => {
     assert.match(commands[0]!, /^ip route del 10\.244\.2\.0\/24 /);
   });
 
+  it('keeps the entries of a range that moves to another node, in whichever order the two change', () => {
+    const routes = podRoutes(OWN, [other], links);
+    for (const order of [
+      ['b', 'c'],
+      ['c', 'b'],
+    ]) {
+      const written = createWrittenEntries();
+      written.assign('b', routes);
+      const added = order.flatMap((node) =>
+        written.assign(node, node === 'c' ? routes : new Map()),
+      );
+      assert.deepEqual([...added, ...written.takeRemovals()], []);
+    }
+  });
+
   it('routes each family by its own address, and leaves out one that this machine lacks', () => {
     const both = { ...other, ranges: ['10.244.2.0/24', 'fd00:0:0:2::/64'] };
     const routesOf = (own: readonly string[]) =>
@@ -63,13 +87,25 @@ describe('the plan for pods of other machines', () => {
 });
 
 describe('the nftables elements of the pod network', () => {
-  const facts = { own: ['10.244.1.0/24'], zone: ['10.244.0.0/16'], gone: [], members: [] };
-
   it('close the port for unencrypted frames to non-members, also while this machine is alone', () => {
-    const { ip, ip6 } = elementsOf({ ...facts, lanPort: 7481 });
-    assert.ok(ip.has('lan-port 7481') && ip6.has('lan-port 7481'));
-    const { ip: closed } = elementsOf({ ...facts, lanPort: undefined });
-    assert.ok(![...closed].some((element) => element.startsWith('lan-port')));
+    const ports = (lanAddress: string | undefined): readonly string[] => {
+      const machine = { own: OWN, zone: [], podPort: 7480, lanAddress, wireKey: undefined };
+      const { elements } = ownStateOf({ machine, network: FIRST_NETWORK });
+      return elements.filter((element) => element.includes('lan-port'));
+    };
+    assert.deepEqual(ports('192.168.0.1'), ['ip lan-port 7481', 'ip6 lan-port 7481']);
+    assert.deepEqual(ports(undefined), []);
+  });
+
+  it('stay while any machine needs them', () => {
+    const written = createWrittenElements();
+    const types = (node: string, elements: readonly string[]): readonly string[] =>
+      written.assign(node, elements).map(({ change }) => change.type);
+    const shared = ['ip members 192.168.0.2'];
+    assert.deepEqual(
+      [types('b', shared), types('c', shared), types('b', []), types('c', [])],
+      [['element'], [], [], ['no-element']],
+    );
   });
 });
 
@@ -83,7 +119,7 @@ describe('the table of pod paths', () => {
     assert.ok(board.isDirect('b', '10.244.1.7') && board.isDirect('b', 'fd00:0:0:1::7'));
     assert.ok(!board.isDirect('b', '10.244.2.7') && !board.isDirect('c', '10.244.1.7'));
     assert.ok(!board.isDirect('b', ''));
-    board.show(new Map());
+    board.show(new Map([['b', undefined]]));
     assert.ok(!board.isDirect('b', '10.244.1.7'));
     stop();
     board.show(new Map([['b', OWN]]));
