@@ -53,6 +53,8 @@ export interface NodeFacts {
     /** The peer's WireGuard public key, in base64; absent if its machine has none. */
     readonly key?: string | undefined;
   };
+  /** The networks of the peer's machine that a new pod range must avoid, rounded up to /16. */
+  readonly usedNetworks?: readonly string[];
   /** Whether the peer stores time series and serves metrics queries. */
   readonly keepsSeries?: boolean;
   /** Whether the peer is a witness: it votes and stores its zone's Raft log, but runs no pods. */

@@ -14,6 +14,8 @@ interface Network {
   readonly spec: {
     readonly services: readonly string[];
     readonly pods: readonly string[];
+    /** Older peers do not report it. */
+    readonly growsPods?: boolean;
     readonly trustsLan: boolean;
     readonly podPort: number;
     readonly pool: readonly string[];
@@ -43,7 +45,10 @@ function networkText(network: Network): string {
   const settings = formatTable([
     ['Services', spec.services.join(', ')],
     ['API, DNS', `${status.api}, ${status.dns}`],
-    ['Pods', `${spec.pods.join(', ')}; ranges left for ${status.freeNodeRanges} more machines`],
+    [
+      'Pods',
+      `${spec.pods.join(', ')}; ranges left for ${status.freeNodeRanges} more machines${spec.growsPods === true ? ', then another is added' : ''}`,
+    ],
     [
       'Between machines',
       `UDP port ${spec.podPort}${spec.trustsLan ? ', unencrypted' : ', encrypted'}`,
@@ -102,6 +107,10 @@ export const networkSetCommand: Command = {
     },
     'pod-port': { value: 'PORT', help: 'UDP port for pod traffic between machines' },
     'pod-range': { value: 'RANGES', help: 'all pod ranges, the current one first' },
+    'grow-pod-ranges': {
+      value: 'YES',
+      help: 'yes to add pod ranges automatically, or no; --pod-range implies no',
+    },
     'service-range': { value: 'RANGE', hidden: true, help: 'cannot change' },
     ...output,
   },
@@ -113,14 +122,17 @@ export const networkSetCommand: Command = {
   ],
   run: async ({ args, terminal, session }) => {
     const format = outputFormat(args.text('output'), SET);
-    const trusted = args.text('trusted-lan');
-    if (trusted !== undefined && trusted !== 'yes' && trusted !== 'no') {
-      throw wrongUsage(`--trusted-lan ${JSON.stringify(trusted)} is not yes or no.`, SET);
-    }
+    const answerTo = (flag: string): boolean | undefined => {
+      const text = args.text(flag);
+      if (text === undefined) return undefined;
+      if (text === 'yes' || text === 'no') return text === 'yes';
+      throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not yes or no.`, SET);
+    };
     const given = {
       pool: listOf(args.text('pool')),
       loadBalancers: args.text('load-balancers'),
-      trustsLan: trusted === undefined ? undefined : trusted === 'yes',
+      trustsLan: answerTo('trusted-lan'),
+      growsPods: answerTo('grow-pod-ranges'),
       podPort: args.count('pod-port'),
       pods: listOf(args.text('pod-range')),
       services: listOf(args.text('service-range')),

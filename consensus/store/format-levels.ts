@@ -67,6 +67,7 @@ export const LEVELS = [
       'global-dns': 'Zones publish public endpoints, and serve delegated domains as name servers.',
       'jobs-anywhere': 'The home zone may assign Jobs to other zones.',
       'virtual-ips': 'A headless Service may have a virtual IP for all ports.',
+      'pod-range-growth': 'The zone adds a pod range when few ranges for nodes are left.',
       users: 'The zone has invited users and OIDC providers, and revokes tokens and certificates.',
     },
   },

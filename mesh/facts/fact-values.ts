@@ -21,6 +21,9 @@ export const UNREADY_LIMIT = 64;
 /** The most peers whose log replicas one peer holds. */
 const LOG_REPLICAS_LIMIT = 64;
 
+/** The most networks that one peer reports as used. */
+const NETWORKS_LIMIT = 64;
+
 /** The most other zones that one peer reports on. */
 const ZONES_LIMIT = 64;
 
@@ -57,6 +60,7 @@ const schemas: Readonly<Record<string, z.ZodType>> = {
   nodeAddress: text,
   publicAddresses: z.array(text).max(PUBLIC_ADDRESSES_LIMIT),
   podNetwork: z.object({ key: text.optional() }),
+  usedNetworks: z.array(text).max(NETWORKS_LIMIT),
   keepsSeries: z.boolean(),
   isWitness: z.boolean(),
   returnsWithinMs: z.number().int().min(0).max(RETURN_LIMIT_MS),

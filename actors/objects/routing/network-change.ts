@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import { isInPool, poolProblem } from './address-pool.ts';
+import { POD_RANGES_DUTY } from './node-ranges.ts';
 import { contains, doOverlap, rangeProblem } from './range-rules.ts';
 import { networkKey } from './zone-network.ts';
 import type { ZoneNetwork } from './zone-network.ts';
@@ -17,7 +18,7 @@ export const NETWORKS = 'networks';
 const PORTS = { least: 1_024, most: 65_533 };
 /** UDP ports that peers already use: for the mesh, and to agree which peer owns a machine's kernel rules. */
 const TAKEN_PORTS = [7_460, 7_479];
-const RANGES_LIMIT = 64;
+export const RANGES_LIMIT = 64;
 
 const ranges = z.array(z.string().max(64)).max(RANGES_LIMIT);
 
@@ -25,6 +26,7 @@ const ranges = z.array(z.string().max(64)).max(RANGES_LIMIT);
 export const networkChange = z.strictObject({
   services: ranges.optional(),
   pods: ranges.optional(),
+  growsPods: z.boolean().optional(),
   trustsLan: z.boolean().optional(),
   podPort: z.number().int().min(PORTS.least).max(PORTS.most).optional(),
   pool: ranges.optional(),
@@ -86,11 +88,14 @@ export function refuseChange(
   return undefined;
 }
 
-/** Only authorised users and the peer that bootstraps the zone may change the network settings. */
+/** Only authorised users, the peer that bootstraps the zone and the duty that adds pod ranges may change the settings. */
 export const networkRule: RecordRule = {
   prefix: networkKey,
   refuse: (_record, { behalf }) =>
-    behalf?.type === 'user' && behalf.deed.resource === NETWORKS && behalf.deed.verb === 'create'
+    (behalf?.type === 'user' &&
+      behalf.deed.resource === NETWORKS &&
+      behalf.deed.verb === 'create') ||
+    (behalf?.type === 'duty' && behalf.duty === POD_RANGES_DUTY)
       ? undefined
       : 'network settings can be changed only through their resource',
 };

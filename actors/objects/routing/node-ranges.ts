@@ -39,20 +39,26 @@ function partOf(range: string, index: number): string {
   return `${formatAddress(addressAt(whole, index * 2 ** hostBits))}/${NODE_BITS[family]}`;
 }
 
-/** The first unallocated node range within these pod ranges. */
-export function freeNodeRange(
+/**
+ * The unallocated node ranges of a family. The search starts behind as many ranges as are allocated, where the next
+ * free one usually is, and wraps around.
+ */
+export function* unallocatedRanges(
   pods: readonly string[],
   family: IpFamily,
-  isTaken: (range: string) => boolean,
-): string | undefined {
-  for (const range of pods.filter((one) => familyOf(one) === family)) {
-    const capacity = nodeCapacityOf(range);
-    for (let index = 0; index < capacity; index++) {
-      const part = partOf(range, index);
-      if (!isTaken(part)) return part;
-    }
+  held: ReadonlyMap<string, string>,
+): Generator<string, undefined> {
+  const ranges = pods.filter((one) => familyOf(one) === family);
+  const capacities = ranges.map(nodeCapacityOf);
+  const capacity = capacities.reduce((sum, one) => sum + one, 0);
+  const start = [...held.keys()].filter((range) => familyOf(range) === family).length;
+  for (let step = 0; step < capacity; step++) {
+    let index = (start + step) % capacity;
+    let at = 0;
+    while (index >= capacities[at]!) index -= capacities[at++]!;
+    const part = partOf(ranges[at]!, index);
+    if (!held.has(part)) yield part;
   }
-  return undefined;
 }
 
 /** How many more nodes can get a range. */

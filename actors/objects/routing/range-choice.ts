@@ -35,7 +35,7 @@ const SERVICE_RANGES = [
   '100.96.0.0/16',
   '198.18.0.0/16',
 ];
-const POD_RANGES = [
+export const POD_RANGES = [
   ...Array.from({ length: 12 }, (_, index) => `10.${244 + index}.0.0/16`),
   ...Array.from({ length: 16 }, (_, index) => `10.${243 - index}.0.0/16`),
   ...[21, 25, 29].map((second) => `172.${second}.0.0/16`),

@@ -6,6 +6,9 @@ import type { ZoneNetwork } from './zone-network.ts';
 /** The ranges of a zone. */
 export type Ranges = Pick<ZoneNetwork, 'services' | 'pods'>;
 
+/** The ranges of a new zone, and whether it may add pod ranges. */
+export type FirstRanges = Ranges & Pick<ZoneNetwork, 'growsPods'>;
+
 /** As in `ipFamilies` of a Service. */
 export type IpFamily = 'IPv4' | 'IPv6';
 

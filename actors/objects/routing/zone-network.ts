@@ -13,6 +13,8 @@ export interface ZoneNetwork {
   readonly services: readonly string[];
   /** The ranges from which each node's pod CIDR is allocated. */
   readonly pods: readonly string[];
+  /** Whether the zone adds pod ranges by itself. Earlier releases did not store it: read it with `growsPodRanges`. */
+  readonly growsPods?: boolean | undefined;
   /** Whether pod traffic may cross the LAN unencrypted. */
   readonly trustsLan: boolean;
   /** The UDP port for pod traffic between machines. */

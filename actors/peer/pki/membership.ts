@@ -73,7 +73,10 @@ export async function findMembership(request: MembershipRequest): Promise<Creden
     request.join === undefined
       ? await foundCluster(
           { ...request, name: request.name ?? hostLabel(), zone: request.zone ?? firstZone },
-          chooseRanges(request.ranges ?? {}, await request.networksInUse(), request.random),
+          {
+            ...chooseRanges(request.ranges ?? {}, await request.networksInUse(), request.random),
+            growsPods: request.ranges?.pods === undefined,
+          },
           request.issuer,
           request.clock,
           request.random,

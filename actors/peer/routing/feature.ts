@@ -22,10 +22,12 @@ import { spawnPodNetwork, surveyPodNetwork } from './pod-network.ts';
 import { spawnRouting } from './services.ts';
 
 export const routingFeature: Feature = {
-  duties: ({ parts: { store, objects, federation }, ports }) => {
+  duties: ({ parts: { store, objects, federation, mesh }, ports }) => {
     const remote = createRemoteAddresses(store, federation);
     const isMember = (node: string): boolean => store.view.get(nameKey(node)) !== undefined;
-    const members = { isMember, prefix: nameKey('') };
+    const usedNetworks = (): readonly string[] =>
+      mesh.members().flatMap(({ facts }) => facts.usedNetworks ?? []);
+    const members = { isMember, prefix: nameKey(''), usedNetworks };
     return [
       ...addressingDuties(store, objects, members, ports.services.ownPorts, remote),
       controllerDuty(bootstrapController(clusterPolicyBootstrap, store.view), objects),

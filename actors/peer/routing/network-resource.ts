@@ -17,6 +17,7 @@ import {
   networkKey,
   networkOf,
 } from '../../objects/routing/zone-network.ts';
+import { growsPodRanges } from '../../objects/routing/pod-range-growth.ts';
 import { takenByMachines } from '../../objects/routing/reserved-addresses.ts';
 import type { Objects } from '../../objects/objects.ts';
 
@@ -33,7 +34,7 @@ export function networks({
     const held = heldRanges(view);
     const names = [...new Set(held.values())].sort();
     return {
-      spec: network,
+      spec: { ...network, growsPods: growsPodRanges(network) },
       status: {
         api: apiAddressOf(network),
         dns: dnsAddressOf(network),
@@ -55,7 +56,8 @@ export function networks({
   const change = (fields: z.infer<typeof networkChange>): Result<object> => {
     const old = networkOf(view);
     const given = Object.entries(fields).filter(([, value]) => value !== undefined);
-    const next = { ...old, ...Object.fromEntries(given) };
+    const isChosen = fields.pods !== undefined && fields.pods.join() !== old.pods.join();
+    const next = { ...old, ...(isChosen && { growsPods: false }), ...Object.fromEntries(given) };
     const machines = new Map(
       objects.view
         .list('Node')
@@ -77,7 +79,8 @@ export function networks({
     kind: 'Network',
     description:
       'The address ranges of the zone; one object, named `zone`. `services` and `pods` are CIDR ' +
-      'ranges, and `pool` has the addresses for load balancers. `trustsLan` leaves pod traffic on ' +
+      'ranges, and `pool` has the addresses for load balancers. With `growsPods`, the zone adds ' +
+      'pod ranges by itself; a change of `pods` turns that off unless it is given too. `trustsLan` leaves pod traffic on ' +
       'the LAN unencrypted, and `podPort` is its UDP port. With `loadBalancers: others`, another ' +
       'controller serves LoadBalancer Services. The status lists the ranges and addresses in use.',
     key: networkKey,

@@ -12,7 +12,9 @@ export function warnOfOtherRanges(
   records: Pick<StoreView, 'get'>,
 ): void {
   const { services, pods } = networkOf(records);
-  const present = { services, pods, families: services.map(familyOf) };
+  // The zone may have added pod ranges since.
+  const first = pods.slice(0, requested?.pods?.length);
+  const present = { services, pods: first, families: services.map(familyOf) };
   const others = (Object.keys(present) as (keyof RangeRequest)[]).filter(
     (key) => requested?.[key] !== undefined && requested[key].join() !== present[key].join(),
   );

@@ -1,6 +1,7 @@
 // Makes the cluster addresses of Services local on this machine, and opens its nftables rules.
 
 import { openNftables } from '../../node/routing/nftables/open-nftables.ts';
+import { networksToAvoid } from '../../objects/routing/pod-range-growth.ts';
 import { podRangeConflict } from '../../objects/routing/range-choice.ts';
 import { reservedIn } from '../../objects/routing/reserved-addresses.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
@@ -17,7 +18,7 @@ export type ServiceNetwork = Pick<
 
 export async function openServiceNetwork(
   { clock, log, services }: PeerPorts,
-  { store }: OpenedParts,
+  { store, mesh }: OpenedParts,
 ): Promise<ServiceNetwork> {
   const network = networkOf(store.view);
   const { openServiceRange, networksInUse } = services.clusterNetwork ?? {};
@@ -25,6 +26,8 @@ export async function openServiceNetwork(
     openServiceRange === undefined ? [] : network.services.map(openServiceRange),
   );
   const used = (await networksInUse?.()) ?? [];
+  const usedNetworks = networksToAvoid(used);
+  if (usedNetworks.length > 0) mesh.setFacts({ usedNetworks });
   if (second?.ok === false) {
     log.warn('failed to set up the Service range of the second IP family on this machine', {
       why: second.error.message,

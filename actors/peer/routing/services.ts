@@ -110,6 +110,7 @@ export function spawnRouting(
   const names = {
     view: { ...objects.view, remoteZones, virtualIpsOf },
     network,
+    podRanges: () => networkOf(store.view).pods,
     customNames,
     sockets,
     resolvers,
@@ -121,7 +122,7 @@ export function spawnRouting(
   const relief = { node, address, podPaths: podNetwork.podPaths, rules: nftables.rules };
   system.spawn('name-relief', dnsFailoverActor, relief, supervision);
   const reliefAddress = (): string | undefined =>
-    podRangesOf(objects.view.get('Node', '', node), network.pods)
+    podRangesOf(objects.view.get('Node', '', node), networkOf(store.view).pods)
       .map(tunnelAddress)
       .find((own) => own.includes(':') === address.includes(':'));
   system.spawn('dns-for-others', dnsActor, { ...names, reliefAddress }, supervision);

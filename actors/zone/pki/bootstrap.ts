@@ -8,7 +8,7 @@ import { randomHex, randomUuid } from '../../../runtime/index.ts';
 import type { KindName } from '../../kinds/kinds.ts';
 import { SYSTEM_PRIORITY_CLASSES } from '../../kinds/scheduling/priority-class.ts';
 import { prepareCreate } from '../../kinds/write-preparation.ts';
-import type { Ranges } from '../../objects/routing/range-rules.ts';
+import type { FirstRanges } from '../../objects/routing/range-rules.ts';
 import { apiAddressOf, FIRST_NETWORK, networkKey } from '../../objects/routing/zone-network.ts';
 import type { Objects, ObjectWrite } from '../../objects/objects.ts';
 import { authorityPurpose, decodeAuthority, encodeAuthority } from './certificate-authority.ts';
@@ -34,14 +34,18 @@ export interface BootstrapPeer {
  */
 export async function foundCluster(
   founder: BootstrapPeer,
-  { services, pods }: Ranges,
+  { services, pods, growsPods }: FirstRanges,
   issuer: Issuer,
   clock: Clock,
   random: Random,
 ): Promise<Credentials> {
   const cluster = `skein-${randomHex(random, 4)}`;
   const { keys, shown } = await createAuthority(cluster, clock.wallMs());
-  const ranges = { services: [...services], pods: [...pods] };
+  const ranges = {
+    services: [...services],
+    pods: [...pods],
+    ...(growsPods !== undefined && { growsPods }),
+  };
   const record = { name: cluster, ...shown };
   const apiAddress = apiAddressOf({ ...FIRST_NETWORK, ...ranges });
   const credentials = await bootstrapCredentials(founder, record, keys, issuer, apiAddress);

@@ -33,7 +33,13 @@ const schema = z.object({
   /** Set on the peer that bootstraps a zone: the CA keys in base64, until they are stored in the zone's Raft log. */
   founding: z.string().optional(),
   /** Set on the peer that bootstraps a zone: the zone's address ranges, until they are stored in the Raft log. */
-  ranges: z.object({ services: z.array(z.string()), pods: z.array(z.string()) }).optional(),
+  ranges: z
+    .object({
+      services: z.array(z.string()),
+      pods: z.array(z.string()),
+      growsPods: z.boolean().optional(),
+    })
+    .optional(),
 });
 
 export type Credentials = z.infer<typeof schema>;

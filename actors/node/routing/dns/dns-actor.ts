@@ -18,6 +18,8 @@ const RETRY_MS = 5_000;
 export interface DnsOptions {
   readonly view: NameView;
   readonly network: ZoneNetwork;
+  /** The zone's current pod ranges. Default: those of `network`. */
+  readonly podRanges?: () => readonly string[];
   readonly customNames?: CustomNames;
   readonly sockets: DnsSockets;
   /** Called for each query, since the resolvers change with the machine's network. */
@@ -84,7 +86,10 @@ function listen(state: DnsState, ctx: Context<DnsMessage>): void {
     ctx.after('open', RETRY_MS, { type: 'open' });
     return;
   }
-  const ranges = [...network.services, ...network.pods];
+  const ranges = (): readonly string[] => [
+    ...network.services,
+    ...(state.podRanges?.() ?? network.pods),
+  ];
   const handle = createDnsServer({
     view,
     ranges,

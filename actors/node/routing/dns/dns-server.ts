@@ -29,7 +29,7 @@ const ALIASES_LIMIT = 8;
 export interface DnsServerDependencies {
   readonly view: NameView;
   /** The ranges of Services and pods: no other server knows names for these addresses. */
-  readonly ranges: readonly string[];
+  readonly ranges: () => readonly string[];
   readonly customRecords?: CustomNames['recordsOf'];
   /** The handler that asks the upstream servers for this name. */
   readonly forwarderFor: (name: string) => DnsQueryHandler;
@@ -53,7 +53,7 @@ function find(deps: DnsServerDependencies, name: string): ClusterLookup | undefi
   const asked = parseReverseName(name);
   if (asked === undefined) return undefined;
   const names = namesOf(asked.address, view);
-  if (names === undefined && !isWithin(asked.address, ranges)) return undefined;
+  if (names === undefined && !isWithin(asked.address, ranges())) return undefined;
   return { zone: asked.zone, records: names?.map((data) => ({ type: 'PTR', data })) };
 }
 

@@ -17,7 +17,8 @@ export interface NetworkGate {
 }
 
 export function createNetworkGate(clock: Clock): NetworkGate {
-  let why: string | undefined = 'this node has no pod CIDR yet';
+  let why: string | undefined =
+    'this node has no pod CIDR yet; skein network shows whether any are left';
   const waiting = new Set<() => void>();
   return {
     open: () => {

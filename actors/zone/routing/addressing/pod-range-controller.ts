@@ -3,24 +3,32 @@
 //   Node with a container engine joins --> a free part of the zone's range: record and Node in one transaction
 //   Node deleted, its peer still a member --> retained, because its pods keep running, and given to the new Node
 //   Node and membership gone --> released
+//   few parts are left --> the zone gets another range, if it may grow and a range is free
 
 import type { Compare, Operation, Store, StoreView } from '../../../../consensus/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import {
-  freeNodeRange,
+  freeNodeRanges,
   heldRanges,
   nodeRangeKey,
   POD_RANGES_DUTY,
+  unallocatedRanges,
 } from '../../../objects/routing/node-ranges.ts';
 import { familyOf } from '../../../objects/routing/range-rules.ts';
 import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
+import { growPodRanges } from './growth-plan.ts';
 import type { Controller, Note, Plan } from '../../duties/controller.ts';
 
 /** The most nodes in one transaction. The rest follows at once. */
 const NODES_LIMIT = 50;
+
+/** The zone grows before it runs out, so that all firewalls know a new range by the time that pods use it. */
+const SPARE_RANGES = 8;
+/** Nothing announces that a network is no longer in use, or that an upgrade has finished. */
+const GROWTH_RETRY_MS = 60_000;
 
 const KEY = 'nodes';
 
@@ -29,6 +37,8 @@ export interface Membership {
   readonly isMember: (node: string) => boolean;
   /** The key prefix of the membership records. */
   readonly prefix: string;
+  /** The networks that the members' machines use. Default: none. */
+  readonly usedNetworks?: () => readonly string[];
 }
 
 /** Pods that run as processes have addresses of their machine. */
@@ -41,7 +51,8 @@ function withRanges(node: Stored<'Node'>, ranges: readonly string[]): ObjectWrit
   return { type: 'update', kind: 'Node', object: { ...node, spec } };
 }
 
-function reconcile(view: ObjectView, records: StoreView, isMember: Membership['isMember']): Plan {
+function reconcile(view: ObjectView, records: StoreView, membership: Membership): Plan {
+  const { isMember, usedNetworks = () => [] } = membership;
   const { pods } = networkOf(records);
   const families = [...new Set(pods.map(familyOf))];
   const held = new Map(heldRanges(records));
@@ -55,6 +66,14 @@ function reconcile(view: ObjectView, records: StoreView, isMember: Membership['i
     compare.push({ target: 'value', key, is: '=', to: node });
     success.push({ type: 'delete', key });
   }
+  const isScarce =
+    freeNodeRanges(
+      pods.filter((range) => familyOf(range) === 'IPv4'),
+      held,
+    ) < SPARE_RANGES;
+  const growth = isScarce ? growPodRanges(view, records, usedNetworks) : undefined;
+  if (growth?.ok === true) return { writes: [], also: growth.value, requeueAfterMs: 1 };
+  const free = new Map(families.map((family) => [family, unallocatedRanges(pods, family, held)]));
   const ownKey = (node: string, range: string): string => `${node}/${familyOf(range)}`;
   const own = new Map([...held].map(([range, node]) => [ownKey(node, range), range]));
   for (const node of view.list('Node').filter(hasEngine)) {
@@ -63,7 +82,7 @@ function reconcile(view: ObjectView, records: StoreView, isMember: Membership['i
     const ranges = families.map((family) => {
       const existing = own.get(`${name}/${family}`);
       if (existing !== undefined) return existing;
-      const range = freeNodeRange(pods, family, (part) => held.has(part));
+      const range = free.get(family)!.next().value;
       if (range === undefined) return undefined;
       held.set(range, name);
       const key = nodeRangeKey(range);
@@ -72,8 +91,9 @@ function reconcile(view: ObjectView, records: StoreView, isMember: Membership['i
       return range;
     });
     const whole = ranges.filter((range) => range !== undefined);
-    if (whole.length < families.length) {
-      const message = `no pod CIDR is left for this node in ${pods.join(', ')}: add a range with skein network set --pod-range`;
+    if (whole.length < families.length && notes.length < NODES_LIMIT) {
+      const why = growth === undefined ? '' : `, and ${growth.error.message}`;
+      const message = `no pod CIDR is left for this node in ${pods.join(', ')}${why}: add a range with skein network set --pod-range`;
       notes.push({
         kind: 'Node',
         about: node,
@@ -88,12 +108,13 @@ function reconcile(view: ObjectView, records: StoreView, isMember: Membership['i
   // A range that is released here is allocated in the next transaction, which no Node change would trigger.
   const isFreed = notes.length > 0 && success.some(({ type }) => type === 'delete');
   const isWhole = writes.length < NODES_LIMIT && !isFreed;
-  return { writes, notes, also: { compare, success }, ...(isWhole ? {} : { requeueAfterMs: 1 }) };
+  const retryMs = notes.length > 0 ? GROWTH_RETRY_MS : undefined;
+  return { writes, notes, also: { compare, success }, requeueAfterMs: isWhole ? retryMs : 1 };
 }
 
 export const podRangeController = (
   store: Pick<Store, 'view' | 'watch'>,
-  { isMember, prefix }: Membership,
+  membership: Membership,
 ): Controller => ({
   name: POD_RANGES_DUTY,
   writes: { Node: ['update'] },
@@ -113,10 +134,10 @@ export const podRangeController = (
     const watcher = { events: changed, skipped: changed };
     const stops = [
       watchAlways(store, networkKey, `${networkKey}\0`, watcher),
-      watchAlways(store, prefix, prefixEnd(prefix), watcher),
+      watchAlways(store, membership.prefix, prefixEnd(membership.prefix), watcher),
     ];
     return () => stops.forEach((stop) => stop());
   },
   allKeys: () => [KEY],
-  reconcile: (view) => reconcile(view, store.view, isMember),
+  reconcile: (view) => reconcile(view, store.view, membership),
 });

@@ -22,7 +22,7 @@ function createZone() {
   const { recordsOf, resolversOf } = createCustomNames(store.view);
   const answer = createDnsServer({
     view,
-    ranges: [],
+    ranges: () => [],
     customRecords: recordsOf,
     // Each resolver answers with its own address.
     forwarderFor: (name) => (query) => {

@@ -21,7 +21,7 @@ const forward = (question: Buffer): Promise<Buffer | undefined> => {
 };
 const serverOf = (seen: ObjectView, ask = forward) =>
   createDnsServer({
-    ranges: ['10.96.0.0/12', 'fd00:96::/108'],
+    ranges: () => ['10.96.0.0/12', 'fd00:96::/108'],
     view: seen,
     forwarderFor: () => ask,
   });

@@ -7,7 +7,7 @@ import { view } from './cluster-zone.ts';
 const [, , address = ''] = process.argv;
 const answer = createDnsServer({
   view,
-  ranges: [],
+  ranges: () => [],
   forwarderFor: () => () => Promise.resolve(undefined),
 });
 const opened = await createNodeDnsSockets().listen(address, answer);

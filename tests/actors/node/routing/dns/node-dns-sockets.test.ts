@@ -21,7 +21,7 @@ const EXCHANGE_MS = 60_000;
 
 describe('a name server', () => {
   const answer = createDnsServer({
-    ranges: [],
+    ranges: () => [],
     view,
     forwarderFor: () => () => Promise.resolve(undefined),
   });

@@ -1,8 +1,9 @@
 // Each node has a unique pod range, whichever peer assigns it and however often machines come and go.
 
 import assert from 'node:assert/strict';
+import { levelKey } from '../../../../../consensus/index.ts';
 import { heldRanges } from '../../../../../actors/objects/routing/node-ranges.ts';
-import { networkKey } from '../../../../../actors/objects/routing/zone-network.ts';
+import { networkKey, networkOf } from '../../../../../actors/objects/routing/zone-network.ts';
 import { addressingDuties } from '../../../../../actors/zone/routing/addressing/addressing-duties.ts';
 import { dutyKey, parseHolder } from '../../../../../actors/zone/duties/duty.ts';
 import { createCluster, testNode } from '../../replication/cluster.ts';
@@ -16,13 +17,14 @@ const MEMBERS = '/members/';
 const machine = (name: string) =>
   testNode(name, { metadata: { annotations: { 'skein.dev/drivers': 'cri' } } });
 
-const clusterOf = (seed: number): Promise<Cluster> =>
+const clusterOf = (seed: number, usedNetworks: readonly string[] = []): Promise<Cluster> =>
   createCluster(seed, PEERS, {
     node: machine,
     duties: ({ store, objects }) =>
       addressingDuties(store, objects, {
         isMember: (node) => store.view.get(`${MEMBERS}${node}`) !== undefined,
         prefix: MEMBERS,
+        usedNetworks: () => usedNetworks,
       }),
   });
 
@@ -126,6 +128,38 @@ describe('the ranges of nodes for their pods', () => {
       ['late', '10.9.0.0/24'],
     );
   });
+
+  /** A zone whose three node ranges are allocated, and a fourth node. */
+  async function fullCluster(level: number, used: readonly string[]): Promise<Cluster> {
+    const cluster = await clusterOf(12, used);
+    await cluster.until('all have one', () => haveAll(cluster, 3));
+    set(cluster, levelKey, String(level));
+    const pods = ['10.244.0.0/23', '10.244.2.0/24'];
+    set(cluster, networkKey, JSON.stringify({ pods, growsPods: true, pool: ['10.246.0.9'] }));
+    await cluster.create('Node', machine('late'));
+    return cluster;
+  }
+
+  it('come from a range that the zone adds, outside the networks that are in use', async () => {
+    const cluster = await fullCluster(3, ['10.245.0.0/16']);
+    await cluster.until('it has one', () => haveAll(cluster, 4));
+    assert.deepEqual(networkOf(cluster.memory.view).pods.slice(2), ['10.247.0.0/16']);
+    assert.equal(rangesOf(cluster).find(([name]) => name === 'late')?.[1], '10.247.0.0/24');
+  });
+
+  for (const [level, used, why] of [
+    [2, [], /upgrade finish/],
+    [3, ['0.0.0.0/0'], /is in use/],
+  ] as const) {
+    it(`are missing with the reason ${why.source}, if the zone cannot grow`, async () => {
+      const cluster = await fullCluster(level, used);
+      const events = () => cluster.eye().objects.view.list('Event');
+      await cluster.until('that is told', () =>
+        events().some(({ message }) => why.test(message ?? '')),
+      );
+      assert.equal(networkOf(cluster.memory.view).pods.length, 2);
+    });
+  }
 
   it('go to a waiting node when another node is permanently gone', async () => {
     const cluster = await clusterOf(11);
