@@ -23,7 +23,7 @@ export function createMeshView(failed: (error: unknown) => void): MeshView {
   const byPeer = new Map<PeerId, Member>();
   const byName = new Map<string, Set<PeerId>>();
   /** Kept sorted, so that one changed member does not need a new sort. */
-  const peers: PeerId[] = [];
+  const sorted: Member[] = [];
   const members = createListeners<MemberEvent>(failed);
   const outlooks = createListeners<Outlook>(failed);
   let ordered: readonly Member[] | undefined;
@@ -42,7 +42,7 @@ export function createMeshView(failed: (error: unknown) => void): MeshView {
 
   return {
     members: () => {
-      ordered ??= peers.map((peer) => byPeer.get(peer)!);
+      ordered ??= sorted.slice();
       return ordered;
     },
     member: (peer) => byPeer.get(peer),
@@ -55,7 +55,7 @@ export function createMeshView(failed: (error: unknown) => void): MeshView {
     put: (event) => {
       const { member } = event;
       nameNow(member.peer, member.facts.name);
-      if (!byPeer.has(member.peer)) peers.splice(placeIn(peers, member.peer), 0, member.peer);
+      sorted.splice(placeIn(sorted, member.peer), byPeer.has(member.peer) ? 1 : 0, member);
       byPeer.set(member.peer, member);
       ordered = undefined;
       members.tell(event);
@@ -63,7 +63,7 @@ export function createMeshView(failed: (error: unknown) => void): MeshView {
     drop: (peer) => {
       nameNow(peer, undefined);
       if (!byPeer.delete(peer)) return;
-      peers.splice(placeIn(peers, peer), 1);
+      sorted.splice(placeIn(sorted, peer), 1);
       ordered = undefined;
     },
     outlook: () => outlook,
@@ -77,12 +77,12 @@ export function createMeshView(failed: (error: unknown) => void): MeshView {
 }
 
 /** The index of a peer in the sorted list, or where it would be inserted. */
-function placeIn(peers: readonly PeerId[], peer: PeerId): number {
+function placeIn(members: readonly Member[], peer: PeerId): number {
   let low = 0;
-  let high = peers.length;
+  let high = members.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (peers[middle]! < peer) low = middle + 1;
+    if (members[middle]!.peer < peer) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -1,8 +1,8 @@
-// Gathers the data for `skein doctor`: asks every member for its report, concurrently and with a timeout.
+// Gathers the data for `skein doctor`: asks every member for its report, many at a time and with a timeout.
 
 import { VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
 import type { Member, Mesh, PeerId } from '../../../mesh/index.ts';
-import { formatAddress } from '../../../runtime/index.ts';
+import { formatAddress, mapConcurrently } from '../../../runtime/index.ts';
 import type { ActorSystem, Clock } from '../../../runtime/index.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
 import type { KindId } from '../../kinds/kinds.ts';
@@ -35,6 +35,9 @@ const PEER_ID = 'skein.dev/peer-id';
 
 /** The request timeout, which allows for a relay or a link that must first be opened. */
 export const REPORT_TIMEOUT_MS = 3_000;
+
+/** The most peers that are asked at once. Each request may have to open a link. */
+const REQUESTS_LIMIT = 64;
 
 export interface ExaminedPeer extends PeerReport {
   /** How far the examined peer's clock is ahead of the requesting peer's; the error is up to half the round trip. */
@@ -196,7 +199,7 @@ export async function examine({
   };
   const members = mesh.members();
   const living = members.filter(({ status }) => status === 'alive' || status === 'suspect');
-  const responses = await Promise.all(living.map(ask));
+  const responses = await mapConcurrently(living, REQUESTS_LIMIT, ask);
   const peers = responses.filter(isAnswer).sort((a, b) => (a.name < b.name ? -1 : 1));
   const listed = new Map(register?.members().map(({ peer, name }) => [peer, name]));
   const names = new Set(listed.values());
@@ -235,17 +238,17 @@ function zoneOf(
   view: ExaminationDependencies['view'],
 ): ZoneExamination {
   const { leader, voters, witnesses } = register.status();
-  const members = register.members().map(({ peer }) => peer);
+  const members = new Set(register.members().map(({ peer }) => peer));
   const isHere = (peer: PeerId): boolean => mesh.member(peer)?.status === 'alive';
-  const nodes = view.list('Node').map(({ metadata }) => metadata?.annotations?.[PEER_ID]);
-  const ofZone = answered.filter(({ peer }) => members.includes(peer) && !witnesses.includes(peer));
+  const nodes = new Set(view.list('Node').map(({ metadata }) => metadata?.annotations?.[PEER_ID]));
+  const ofZone = answered.filter(({ peer }) => members.has(peer) && !witnesses.includes(peer));
   return {
-    unseen: members.filter((peer) => mesh.member(peer) === undefined),
+    unseen: [...members].filter((peer) => mesh.member(peer) === undefined),
     voters,
     missingVoters: voters.filter((peer) => !isHere(peer)),
     hasLeader: leader !== undefined,
     wasRecovered: register.wasRecovered?.() === true,
-    nodeless: ofZone.map(({ peer }) => peer).filter((peer) => !nodes.includes(peer)),
+    nodeless: ofZone.map(({ peer }) => peer).filter((peer) => !nodes.has(peer)),
   };
 }
 

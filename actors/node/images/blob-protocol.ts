@@ -22,6 +22,8 @@ const text = z.string().min(1).max(512);
 const question = z.object({
   digest: z.string().refine(isDigest),
   offset: z.number().int().nonnegative(),
+  /** Set by a peer that follows referrals and relays the blob; `referred` if it was sent here. See blob-relays.ts. */
+  relay: z.enum(['offered', 'referred']).optional(),
   /** If given, the other peer fetches the blob from this registry when it does not have it. */
   from: z
     .object({
@@ -34,7 +36,9 @@ const question = z.object({
 });
 export type BlobRequest = z.infer<typeof question>;
 
-type Answer = { readonly sizeBytes: number } | { readonly code: ErrorCode; readonly why: string };
+type Answer =
+  | { readonly sizeBytes: number }
+  | { readonly code: ErrorCode; readonly why: string; readonly referTo?: unknown };
 type Chunks = Pick<AsyncIterator<Buffer>, 'next'>;
 
 /** Requests a blob from another peer. Errors: those of that peer, unavailable, and timeout if it stops sending. */
@@ -55,7 +59,13 @@ export async function requestBlob(
       return ok({ sizeBytes: response.sizeBytes, bytes: acknowledged(stream, chunks, rest) });
     }
     stream.destroy();
-    return failed(new SkeinError(response.code, response.why));
+    return failed(
+      new SkeinError(
+        response.code,
+        response.why,
+        typeof response.referTo === 'string' ? { referTo: response.referTo } : {},
+      ),
+    );
   } catch (error) {
     stream.destroy();
     return failed(asSkeinError(error));
@@ -134,7 +144,8 @@ export async function serveBlob(
     ? await find(asked.data).catch((error: unknown) => failed(asSkeinError(error)))
     : failed(new SkeinError('invalid', 'malformed blob request'));
   if (!found.ok) {
-    const response: Answer = { code: found.error.code, why: found.error.message };
+    const { code, message: why, details } = found.error;
+    const response: Answer = { code, why, referTo: details['referTo'] };
     stream.end(`${JSON.stringify(response)}\n`);
     stream.resume();
     return;

@@ -25,19 +25,29 @@ export type BlobStep =
   | { readonly type: 'peer'; readonly peer: string; readonly mayFetch: boolean }
   | { readonly type: 'registry' };
 
+const weightOf = (digest: string, peer: string): string =>
+  createHash('sha256').update(`${digest} ${peer}`).digest('hex');
+
 /** Rendezvous hashing: all peers with the same member list compute the same order, which differs for each blob. */
-const rankPeers = (digest: string, peers: readonly string[]): readonly string[] =>
+export const rankPeers = (digest: string, peers: readonly string[]): readonly string[] =>
   peers
-    .map((peer) => ({
-      peer,
-      weight: createHash('sha256').update(`${digest} ${peer}`).digest('hex'),
-    }))
+    .map((peer) => ({ peer, weight: weightOf(digest, peer) }))
     .sort((a, b) => (a.weight < b.weight ? -1 : 1))
     .map(({ peer }) => peer);
 
 /** The peers that store an image that a user has loaded. */
 export const loadedImageHolders = (digest: string, peers: readonly string[]): readonly string[] =>
   rankPeers(digest, peers).slice(0, LOADED_IMAGE_REPLICAS);
+
+/** Whether `self` is among `loadedImageHolders`, with a logarithmic number of hashes on average. */
+export function holdsLoadedImage(digest: string, self: string, peers: readonly string[]): boolean {
+  const own = weightOf(digest, self);
+  let before = 0;
+  for (const peer of peers) {
+    if (weightOf(digest, peer) < own && ++before === LOADED_IMAGE_REPLICAS) return false;
+  }
+  return peers.includes(self);
+}
 
 export function blobOrder(inputs: BlobSourceInputs): readonly BlobStep[] {
   const { digest, self, peers, isRegistryAway } = inputs;

@@ -1,6 +1,6 @@
 // Replicates a loaded image on request, and finds the machines that store it, so that an upload can wait for two.
 //
-//   the asked peer --> all live peers: "store this digest if you should" --> each responds once it has, or after 1 s
+//   the asked peer --> up to 16 live peers: "store this digest if you should" --> each responds once it has, or after 1 s
 
 import type { Mesh } from '../../../mesh/index.ts';
 import { ok, withTimeout } from '../../../runtime/index.ts';
@@ -8,7 +8,7 @@ import type { Clock, Result } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import { fetchImage } from './blob-fetcher.ts';
 import type { FetchBlob } from './blob-fetcher.ts';
-import { LOADED_IMAGE_REPLICAS, loadedImageHolders } from './blob-sources.ts';
+import { LOADED_IMAGE_REPLICAS, holdsLoadedImage, rankPeers } from './blob-sources.ts';
 import { requestImageList } from './image-lists.ts';
 import type { ImageList } from './image-lists.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
@@ -16,6 +16,8 @@ import type { LoadedBlobs } from './loaded-blobs.ts';
 /** A transfer goes on after this time, and the client asks again. */
 const STORE_TIMEOUT_MS = 1_000;
 const RESPONSE_TIMEOUT_MS = 3_000;
+/** How many peers are asked besides this one, in the order in which they rank as holders. */
+const ASKED_LIMIT = 16;
 
 export interface ReplicaDependencies {
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'openStream'>;
@@ -54,7 +56,7 @@ export function createImageReplicas(deps: ReplicaDependencies): ImageReplicas {
    */
   const shouldStore = async ({ digest, blobs }: LoadedImage): Promise<boolean> => {
     const peers = live().map(({ peer }) => peer);
-    if (loadedImageHolders(digest, peers).includes(mesh.self)) return true;
+    if (holdsLoadedImage(digest, mesh.self, peers)) return true;
     let balance = 0;
     for (const blob of blobs) {
       const isHere = (await loadedBlobs.size(blob.digest)) !== undefined;
@@ -77,12 +79,16 @@ export function createImageReplicas(deps: ReplicaDependencies): ImageReplicas {
   const findHolders = ({ name, digest }: LoadedImage): Promise<ReadonlySet<string>> =>
     new Promise((resolve) => {
       const holders = new Set<string>();
-      const asked = live().map(async ({ peer }) => {
-        const request = peer === mesh.self ? store(digest) : requestImageList(mesh, peer, digest);
-        const list = await withTimeout(clock, RESPONSE_TIMEOUT_MS, request);
-        if (list?.ok === true && list.value.loaded.includes(name)) holders.add(peer);
-        if (holders.size >= LOADED_IMAGE_REPLICAS) resolve(holders);
-      });
+      const peers = live().map(({ peer }) => peer);
+      const chosen = new Set([mesh.self, ...rankPeers(digest, peers).slice(0, ASKED_LIMIT)]);
+      const asked = peers
+        .filter((peer) => chosen.has(peer))
+        .map(async (peer) => {
+          const request = peer === mesh.self ? store(digest) : requestImageList(mesh, peer, digest);
+          const list = await withTimeout(clock, RESPONSE_TIMEOUT_MS, request);
+          if (list?.ok === true && list.value.loaded.includes(name)) holders.add(peer);
+          if (holders.size >= LOADED_IMAGE_REPLICAS) resolve(holders);
+        });
       void Promise.allSettled(asked).then(() => resolve(holders));
     });
 

@@ -8,7 +8,7 @@ import type { Actor, Context, Result, SkeinError } from '../../../runtime/index.
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import { fetchImage } from './blob-fetcher.ts';
 import type { FetchBlob } from './blob-fetcher.ts';
-import { loadedImageHolders } from './blob-sources.ts';
+import { holdsLoadedImage } from './blob-sources.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
 
 const RECONCILE_INTERVAL_MS = 60_000;
@@ -96,7 +96,7 @@ function reconcile(state: LoadedImagesState, ctx: Context<LoadedImagesMessage>):
     return isAlive || nowMs - goneMs.get(peer)! < HOLDER_TIMEOUT_MS ? [peer] : [];
   });
   const all = state.loaded();
-  const own = all.filter(({ digest }) => loadedImageHolders(digest, present).includes(self));
+  const own = all.filter(({ digest }) => holdsLoadedImage(digest, self, present));
   state.isBusy = true;
   ctx.run(
     async () => {

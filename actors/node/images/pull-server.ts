@@ -14,11 +14,12 @@ import type { Mesh } from '../../../mesh/index.ts';
 import { singleChunk } from '../../objects/images/engine-content.ts';
 import type { EngineContent, OpenBlob } from '../../objects/images/engine-content.ts';
 import type { RegistryCredentials } from '../../objects/images/image-store.ts';
-import type { BlobSource } from './blob-download.ts';
+import type { BlobDownload, BlobSource } from './blob-download.ts';
 import type { BlobDownloads } from './blob-downloads.ts';
 import { blobOrder } from './blob-sources.ts';
 import type { BlobStep } from './blob-sources.ts';
-import { requestBlob, BLOB_PROTOCOL, serveBlob } from './blob-protocol.ts';
+import { BLOB_PROTOCOL } from './blob-protocol.ts';
+import { createBlobServer, requestRelayedBlob } from './blob-relays.ts';
 import type { BlobRequest } from './blob-protocol.ts';
 import { parseBlobRequest, localImageName, passwordOf } from './registry-request.ts';
 import type { RequestedBlob, ImageServerRequest } from './registry-request.ts';
@@ -92,6 +93,8 @@ interface Pull extends PullRequest {
 export async function openPullServer(options: PullServerOptions): Promise<PullServer> {
   const { content, loadedBlobs, arrivals, registries, mesh, clock, random } = options;
   const pulls = new Map<string, Pull>();
+  /** The downloads that were referred to a relay. */
+  const relayed = new WeakSet<BlobDownload>();
 
   const sourceOf = (pull: Pull, { kind, digest }: RequestedBlob, step: BlobStep): BlobSource => {
     const { location } = pull;
@@ -103,7 +106,10 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
       isFetcher: step.mayFetch,
       open: async (offset) => {
         const blobRequest = { digest, offset, ...(step.mayFetch && { from }) };
-        const given = await requestBlob(mesh, step.peer, blobRequest, clock);
+        const given = await requestRelayedBlob(options, step.peer, blobRequest, () => {
+          const download = arrivals.find(digest);
+          if (download !== undefined) relayed.add(download);
+        });
         if (given.ok && !step.mayFetch) pull.giver = step.peer;
         return given;
       },
@@ -147,12 +153,17 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
 
   const give = async (
     peer: string,
-    { digest, offset, from }: BlobRequest,
+    { digest, offset, from, relay }: BlobRequest,
   ): Promise<Result<OpenBlob>> => {
     const here = await openHere(digest, offset);
     if (here.ok) return here;
     const arriving = arrivals.find(digest);
     if (arriving?.phase() === 'whole') return arriving.open(offset);
+    if (arriving?.phase() === 'arriving') {
+      if (relay === 'referred') return arrivals.follow(digest, [], offset);
+      // The requesting peer may be the relay that this peer is waiting for.
+      if (relayed.has(arriving)) return here;
+    }
     if (from === undefined || arriving?.asksFetcher() === true) return here;
     if (!(await usesSoon(peer, from))) {
       const why = `no pod on the requesting node uses ${from.registry}/${from.repository}`;
@@ -175,8 +186,9 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
   };
 
   const server = await options.openServer(handle);
+  const serve = createBlobServer(give, clock);
   const stopGiving = mesh.handleStream(BLOB_PROTOCOL, (peer, header, stream) => {
-    void serveBlob(stream, header, (asked) => give(peer, asked), clock);
+    void serve(peer, header, stream);
   });
   // If all peers used the same order, the first holder would have to serve the whole zone.
   const begin = (request: PullRequest): Pull => ({

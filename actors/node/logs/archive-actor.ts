@@ -10,7 +10,7 @@ import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { CompressReport } from './archive-tasks.ts';
-import { eventHoldersOf } from './event-holders.ts';
+import { isEventHolder } from './event-holders.ts';
 import type { LogArchive } from './log-archive.ts';
 import { recordOfEvents, recordOfPod } from './pod-record.ts';
 
@@ -175,7 +175,7 @@ function archiveEvent(
   ctx: ActorContext,
 ): void {
   const { uid = '', namespace = '', managedFields: _, ...metadata } = event.metadata ?? {};
-  if (!archive.isKept || !eventHoldersOf(uid, mesh.members()).includes(mesh.self)) return;
+  if (!archive.isKept || !isEventHolder(uid, mesh.self, mesh.members())) return;
   const record = recordOfEvents(namespace, view);
   const text = JSON.stringify({ ...event, metadata: { ...metadata, uid, namespace } });
   const nowMs = ctx.clock.wallMs();

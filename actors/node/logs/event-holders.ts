@@ -6,11 +6,19 @@ import { hash32 } from '../../kinds/values/stable-hash.ts';
 /** Two peers archive each Event, so that one of them may be lost. */
 const HOLDERS = 2;
 
-export function eventHoldersOf(uid: string, members: readonly Member[]): readonly string[] {
-  return members
-    .filter(({ status, facts }) => status === 'alive' && facts.isWitness !== true)
-    .map(({ peer }) => ({ peer, rank: hash32(`${uid}/${peer}`) }))
-    .sort((a, b) => a.rank - b.rank || (a.peer < b.peer ? -1 : 1))
-    .slice(0, HOLDERS)
-    .map(({ peer }) => peer);
+/**
+ * Rendezvous hashing. The scan ends at the second member that ranks before this peer, which takes a logarithmic number
+ * of hashes on average.
+ */
+export function isEventHolder(uid: string, self: string, members: readonly Member[]): boolean {
+  const own = hash32(`${uid}/${self}`);
+  let isCandidate = false;
+  let before = 0;
+  for (const { peer, status, facts } of members) {
+    if (status !== 'alive' || facts.isWitness === true) continue;
+    if (peer === self) isCandidate = true;
+    const rank = hash32(`${uid}/${peer}`);
+    if ((rank < own || (rank === own && peer < self)) && ++before === HOLDERS) return false;
+  }
+  return isCandidate;
 }

@@ -1,4 +1,4 @@
-// Distributed log search: queries all peers over the mesh, and serves their queries to this peer.
+// Distributed log search: queries peers over the mesh, and serves their queries to this peer.
 //
 //   each node is queried --responds--> merged by time
 //                           `--unreachable--> the holders of its log replicas are queried instead
@@ -11,17 +11,20 @@ import { SkeinError } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { jsonLines } from '../../objects/logs/json-lines.ts';
 import { findLogReplicas } from './replicas/replica-lookup.ts';
+import type { ReplicaLocation } from './replicas/replica-lookup.ts';
 import type { HeldLogReplicas } from './replicas/held-replicas.ts';
 import { resultPart, replicaHead } from './found-line.ts';
 import type { ResultEnd, FoundLine } from './found-line.ts';
 import { peerLogQuery } from './peer-query.ts';
 import type { PeerLogQuery } from './peer-query.ts';
-import { mergeResults } from './merged-results.ts';
+import { mergeInto, NO_RESULTS } from './merged-results.ts';
 import type { MergedResults, PeerResults } from './merged-results.ts';
 
 const SEARCH_PROTOCOL = '/skein/log-search/1';
 /** The timeout for every peer's first lines. It applies again to the remaining lines and the replicas. */
 const SEARCH_TIMEOUT_MS = 15_000;
+/** The most nodes whose responses are open at once. */
+const BATCH_LIMIT = 128;
 
 /** Searches the logs of this peer. */
 export type SearchHere = (query: PeerLogQuery) => AsyncIterable<unknown>;
@@ -98,80 +101,106 @@ export function createLogSearch(deps: LogSearchDependencies): LogSearch {
     return { parts: jsonLines(answered), close: () => void answered.destroy() };
   };
 
+  /** Merges the lines of these nodes, and of the replicas that `replicasAfter` names, into the earlier results. */
+  const searchBatch = async (
+    query: PeerLogQuery,
+    nodes: readonly string[],
+    replicasAfter: (answered: readonly string[]) => readonly ReplicaLocation[],
+    earlier: FoundLogs,
+  ): Promise<FoundLogs> => {
+    const opening: Promise<OpenAnswer>[] = [];
+    // Requesting one line more than the limit shows whether there are more lines.
+    const wanted = { ...query, limit: query.limit + 1 };
+    const begin = async (asked: string, about: PeerLogQuery): Promise<() => Promise<unknown>> => {
+      const opened = open(asked, about);
+      opening.push(opened);
+      const { parts: documents } = await opened;
+      return async () => {
+        const { done, value } = await documents.next();
+        if (done !== true) return value;
+        throw new SkeinError('unavailable', 'its response was cut off');
+      };
+    };
+    const unreachable: { readonly node: string; readonly why: string }[] = [];
+    const found = [...earlier.replicas];
+    const resultsOf = async (node: string, late: Deadline): Promise<readonly PeerResults[]> => {
+      try {
+        const next = await late.race(begin(node, wanted));
+        return [begunWith(resultPart.parse(await late.race(next())), node, next)];
+      } catch (error) {
+        unreachable.push({ node, why: (error as Error).message });
+        return [];
+      }
+    };
+    const replicaResultsOf = async (
+      { peer, node, from }: ReplicaLocation,
+      late: Deadline,
+    ): Promise<readonly PeerResults[]> => {
+      try {
+        const next = await late.race(begin(from, { ...wanted, copyOf: peer }));
+        const { writtenToMs } = replicaHead.parse(await late.race(next()));
+        const first = resultPart.parse(await late.race(next()));
+        found.push({ node, from, untilMs: writtenToMs });
+        return [begunWith(first, node, next)];
+      } catch {
+        // The source peer is reported as unreachable either way.
+        return [];
+      }
+    };
+    const deadlines: Deadline[] = [];
+    const deadline = (): Deadline => {
+      const one = createDeadline(clock, SEARCH_TIMEOUT_MS);
+      deadlines.push(one);
+      return one;
+    };
+    try {
+      const first = deadline();
+      const living = (await Promise.all(nodes.map((node) => resultsOf(node, first)))).flat();
+      const rest = deadline();
+      const held = replicasAfter(living.map(({ node }) => node));
+      const copied = (await Promise.all(held.map((one) => replicaResultsOf(one, rest)))).flat();
+      const inTime = [...living, ...copied].map(({ node, next }) => ({
+        node,
+        next: () => rest.race(next()),
+      }));
+      const merged = await mergeInto(earlier, inTime, query.limit);
+      return { ...merged, unreachable: [...unreachable, ...merged.unreachable], replicas: found };
+    } finally {
+      for (const { cancel } of deadlines) cancel();
+      // Cancel the responses that are still open, including those that only begin now.
+      for (const opened of opening) {
+        opened.then(
+          ({ close: end }) => end(),
+          () => undefined,
+        );
+      }
+    }
+  };
+
   return {
     search: async (query, nodes, only) => {
-      const opening: Promise<OpenAnswer>[] = [];
-      // Requesting one line more than the limit shows whether there are more lines.
-      const wanted = { ...query, limit: query.limit + 1 };
-      const begin = async (asked: string, about: PeerLogQuery): Promise<() => Promise<unknown>> => {
-        const opened = open(asked, about);
-        opening.push(opened);
-        const { parts: documents } = await opened;
-        return async () => {
-          const { done, value } = await documents.next();
-          if (done !== true) return value;
-          throw new SkeinError('unavailable', 'its response was cut off');
-        };
-      };
-      const unreachable: { readonly node: string; readonly why: string }[] = [];
-      const found: ReplicaSource[] = [];
-      const resultsOf = async (node: string, late: Deadline): Promise<readonly PeerResults[]> => {
-        try {
-          const next = await late.race(begin(node, wanted));
-          return [begunWith(resultPart.parse(await late.race(next())), node, next)];
-        } catch (error) {
-          unreachable.push({ node, why: (error as Error).message });
-          return [];
-        }
-      };
-      const replicaResultsOf = async (
-        { peer, node, from }: ReturnType<typeof findLogReplicas>[number],
-        late: Deadline,
-      ): Promise<readonly PeerResults[]> => {
-        try {
-          const next = await late.race(begin(from, { ...wanted, copyOf: peer }));
-          const { writtenToMs } = replicaHead.parse(await late.race(next()));
-          const first = resultPart.parse(await late.race(next()));
-          found.push({ node, from, untilMs: writtenToMs });
-          return [begunWith(first, node, next)];
-        } catch {
-          // The source peer is reported as unreachable either way.
-          return [];
-        }
-      };
-      const deadlines: Deadline[] = [];
-      const deadline = (): Deadline => {
-        const one = createDeadline(clock, SEARCH_TIMEOUT_MS);
-        deadlines.push(one);
-        return one;
-      };
-      try {
-        const first = deadline();
-        const living = (await Promise.all(nodes.map((node) => resultsOf(node, first)))).flat();
-        const rest = deadline();
-        const answered = living.map(({ node }) => mesh.memberNamed(node)?.peer ?? '');
+      const answered = new Set<string>();
+      let found: FoundLogs = { ...NO_RESULTS, replicas: [] };
+      for (let at = 0; at < nodes.length; at += BATCH_LIMIT) {
         // Events have no log replicas, since two peers archive each one.
-        const hasReplicas = nodes.length > 0 && query.what === 'logs';
-        const held = hasReplicas ? findLogReplicas(mesh.members(), answered, only) : [];
-        const copied = (await Promise.all(held.map((one) => replicaResultsOf(one, rest)))).flat();
-        const inTime = [...living, ...copied].map(({ node, next }) => ({
-          node,
-          next: () => rest.race(next()),
-        }));
-        const merged = await mergeResults(inTime, query.limit);
-        return { ...merged, unreachable: [...unreachable, ...merged.unreachable], replicas: found };
-      } finally {
-        for (const { cancel } of deadlines) cancel();
-        // Cancel the responses that are still open, including those that only begin now.
-        for (const opened of opening) {
-          opened.then(
-            ({ close: end }) => end(),
-            () => undefined,
-          );
-        }
+        const readsReplicas = at + BATCH_LIMIT >= nodes.length && query.what === 'logs';
+        const replicasAfter = (living: readonly string[]): readonly ReplicaLocation[] => {
+          for (const node of living) answered.add(mesh.memberNamed(node)?.peer ?? '');
+          return readsReplicas ? findLogReplicas(mesh.members(), answered, only) : [];
+        };
+        // Lines that are older than a full result cannot become part of it.
+        const sinceMs = found.isCut ? found.lines[0]?.atMs : undefined;
+        const narrowed = sinceMs === undefined ? query : { ...query, sinceMs };
+        found = await searchBatch(
+          narrowed,
+          nodes.slice(at, at + BATCH_LIMIT),
+          replicasAfter,
+          found,
+        );
       }
+      return found;
     },
-    hasReplicasOf: (node) => findLogReplicas(mesh.members(), [], node).length > 0,
+    hasReplicasOf: (node) => findLogReplicas(mesh.members(), new Set(), node).length > 0,
     close,
   };
 }

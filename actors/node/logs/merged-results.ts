@@ -45,6 +45,29 @@ function isDuplicate({ answer, line }: Head, taken: readonly Head[]): boolean {
   return false;
 }
 
+export const NO_RESULTS: MergedResults = { lines: [], isCut: false, unreachable: [], late: [] };
+
+/** Merges further responses into an earlier result. If that was cut, they must have no lines older than its own. */
+export async function mergeInto(
+  earlier: MergedResults,
+  results: readonly PeerResults[],
+  limit: number,
+): Promise<MergedResults> {
+  const linesOf = new Map<string, NodeLine[]>(earlier.lines.map(({ node }) => [node, []]));
+  for (const line of earlier.lines) linesOf.get(line.node)!.push(line);
+  const replayed = [...linesOf].map(([node, lines]): PeerResults => ({
+    node,
+    next: () => Promise.resolve(lines.pop() ?? { end: true, isCut: false }),
+  }));
+  const merged = await mergeResults([...replayed, ...results], limit);
+  return {
+    lines: merged.lines,
+    isCut: earlier.isCut || merged.isCut,
+    unreachable: [...earlier.unreachable, ...merged.unreachable],
+    late: [...earlier.late, ...merged.late],
+  };
+}
+
 export async function mergeResults(
   results: readonly PeerResults[],
   limit: number,
@@ -69,7 +92,7 @@ export async function mergeResults(
     return undefined;
   };
   const isHead = (head: Head | undefined): head is Head => head !== undefined;
-  let heads = (await Promise.all(results.map(advance))).filter(isHead);
+  const heads = (await Promise.all(results.map(advance))).filter(isHead);
   const lines: NodeLine[] = [];
   const taken: Head[] = [];
   const nodes = results.map(({ node }) => node);
@@ -91,7 +114,7 @@ export async function mergeResults(
       if (hasOthers.has(node)) taken.push(newest);
     }
     const next = await advance(newest.answer);
-    heads = heads.flatMap((head) => (head !== newest ? head : (next ?? [])));
+    heads.splice(heads.indexOf(newest), 1, ...(next === undefined ? [] : [next]));
   }
   return {
     lines: (isSplit ? dropOldestTimestamp(lines) : lines).toReversed(),

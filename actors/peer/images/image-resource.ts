@@ -1,6 +1,7 @@
 // The images of the zone as an API resource: which peers have each, and the disk space. Queried live, never stored.
 
 import type { Mesh } from '../../../mesh/index.ts';
+import { mapConcurrently } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { requestImageList } from '../../node/images/image-lists.ts';
@@ -22,6 +23,8 @@ export interface ImageResourceDependencies {
 }
 
 const kind = 'Image';
+/** The most peers that are asked at once. */
+const REQUESTS_LIMIT = 64;
 
 export function imageResource({ mesh, work }: ImageResourceDependencies): ExtraResource {
   const ask = (peer: string): Promise<Result<ImageList>> | undefined => {
@@ -29,13 +32,15 @@ export function imageResource({ mesh, work }: ImageResourceDependencies): ExtraR
     return work?.images?.list();
   };
   const list = async (): Promise<object> => {
-    const asked = mesh
+    const machines = mesh
       .members()
-      .filter(({ status, facts }) => status !== 'left' && facts.drivers?.includes('cri') === true)
-      .map(async ({ peer, facts }) => ({ name: facts.name ?? peer, told: await ask(peer) }));
+      .filter(({ status, facts }) => status !== 'left' && facts.drivers?.includes('cri') === true);
     const found = new Map<string, Shown>();
     const peers: object[] = [];
-    const responses = await Promise.all(asked);
+    const responses = await mapConcurrently(machines, REQUESTS_LIMIT, async ({ peer, facts }) => ({
+      name: facts.name ?? peer,
+      told: await ask(peer),
+    }));
     for (const { name, told } of responses.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       if (told === undefined) continue;
       if (!told.ok) {

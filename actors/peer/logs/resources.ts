@@ -26,7 +26,7 @@ const SLOTS = { what: 'log searches', slots: 6, slotsPerUser: 2 };
 const SEND_TIMEOUT_MS = 120_000;
 
 export interface LogResourceDependencies {
-  readonly view: Pick<ObjectView, 'list' | 'getByUid'>;
+  readonly view: Pick<ObjectView, 'get' | 'list' | 'getByUid'>;
   readonly logSearch: Pick<LogSearch, 'search' | 'hasReplicasOf'>;
   readonly clock: Pick<Clock, 'wallMs' | 'setTimer'>;
 }
@@ -56,10 +56,12 @@ function searchHandler({
     if (!read.ok) return read;
     const scope = scopeOf(view, read.value, may);
     if (!scope.ok) return scope;
-    const { query: question, node } = read.value;
+    const { query: question } = read.value;
+    const node = read.value.node ?? onlyNodeOf(view, question);
     const nodes = view.list('Node').map(({ metadata }) => metadata?.name ?? '');
-    const isHere = node === undefined || nodes.includes(node);
-    if (!isHere && !logSearch.hasReplicasOf(node)) {
+    const isKnown = (name: string): boolean =>
+      nodes.includes(name) || logSearch.hasReplicasOf(name);
+    if (read.value.node !== undefined && !isKnown(read.value.node)) {
       return failed(new SkeinError('not-found', `there is no node "${node}"`));
     }
     // A user who may read nothing causes no work on the nodes, and learns nothing about them.
@@ -80,6 +82,20 @@ function searchHandler({
     });
     return ok({ stream, contentType: 'application/x-ndjson' });
   };
+}
+
+/**
+ * The node of a pod whose name is random, so that no earlier pod had it. Other names recur, and the store does not
+ * record where deleted pods ran.
+ */
+function onlyNodeOf(
+  view: LogResourceDependencies['view'],
+  { what, namespace, pod: name }: LogQuery['query'],
+): string | undefined {
+  if (what !== 'logs' || namespace === undefined || name === undefined) return undefined;
+  const { metadata, spec } = view.get('Pod', namespace, name) ?? {};
+  const isOrdinal = metadata?.ownerReferences?.some(({ kind }) => kind === 'StatefulSet') === true;
+  return metadata?.generateName === undefined || isOrdinal ? undefined : spec?.nodeName;
 }
 
 /** What the user may read: everything, certain namespaces, or single pods in them. */

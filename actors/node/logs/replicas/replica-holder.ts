@@ -27,16 +27,17 @@ export function chooseReplicaHolder(
   before?: string,
 ): string | undefined {
   const own = domainOf(members.find(({ peer }) => peer === self));
-  const offers = members
-    .filter((member) => member.peer !== self && canHold(member))
-    .map((member) => {
-      const { peer, facts } = member;
-      const isKnown = facts.logCopies !== undefined && Object.hasOwn(facts.logCopies, self);
-      const merits = [domainOf(member) !== own, peer === before, isKnown];
-      const merit = merits.reduce((sum, has) => sum * 2 + Number(has), 0);
-      // The hash mixes its first characters best.
-      return { peer, merit, rank: hash32(`${peer}/${self}`) };
-    });
-  offers.sort((a, b) => b.merit - a.merit || a.rank - b.rank || (a.peer < b.peer ? -1 : 1));
-  return offers[0]?.peer;
+  const offers = members.filter((member) => member.peer !== self && canHold(member));
+  const preferences: readonly ((member: Member) => boolean)[] = [
+    (member) => domainOf(member) !== own,
+    ({ peer }) => peer === before,
+    ({ facts }) => Object.hasOwn(facts.logCopies ?? {}, self),
+  ];
+  const best = preferences.reduce((left, isPreferred) => {
+    const preferred = left.filter(isPreferred);
+    return preferred.length === 0 ? left : preferred;
+  }, offers);
+  // The hash mixes its first characters best.
+  const ranked = best.map(({ peer }) => ({ peer, rank: hash32(`${peer}/${self}`) }));
+  return ranked.sort((a, b) => a.rank - b.rank || (a.peer < b.peer ? -1 : 1))[0]?.peer;
 }

@@ -16,7 +16,7 @@ export interface ReplicaLocation {
  */
 export const findLogReplicas = (
   members: readonly Member[],
-  answered: readonly string[],
+  answered: ReadonlySet<string>,
   only: string | undefined,
 ): readonly ReplicaLocation[] =>
   members
@@ -28,4 +28,4 @@ export const findLogReplicas = (
         from: facts.name ?? '',
       })),
     )
-    .filter(({ peer, node }) => !answered.includes(peer) && (only ?? node) === node);
+    .filter(({ peer, node }) => !answered.has(peer) && (only ?? node) === node);
