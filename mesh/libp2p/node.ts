@@ -98,7 +98,8 @@ export async function createMemberNode(options: NodeOptions): Promise<MemberNode
     addresses: { listen: [options.listen.toString()] },
     connectionGater: options.gater,
     connectionManager: {
-      maxConnections: 2_000,
+      // Above this libp2p closes links in use. Every peer of the largest zone may ask one peer for the same image.
+      maxConnections: 8_000,
       // When a whole site behind one address restarts, all its peers dial at once.
       inboundConnectionThreshold: 100,
       // The connection gate limits pending connections. libp2p may count connections that the gate has closed for a

@@ -4,37 +4,29 @@
 //   Ingress, class, Service, Secret --> routes --+
 //   slice, member, path to a pod ----> servers --+--> site --> proxy --done--> status; rejected parts are left out
 
-import type { Mesh } from '../../../mesh/index.ts';
 import { ok, unreachable } from '../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
-import { CHALLENGES_SECRET, challengeResponses } from '../../objects/ingress/acme-challenges.ts';
+import { challengeResponses } from '../../objects/ingress/acme-challenges.ts';
 import { readClaimRecords } from '../../objects/ingress/claims.ts';
 import { readIngressConfig } from '../../objects/ingress/nginx/zone-config.ts';
 import type { Rejection } from '../../objects/ingress/rejections.ts';
-import { watchRouteInputs } from '../../objects/ingress/route-watch.ts';
-import type { ClaimStore } from '../../objects/ingress/route-watch.ts';
 import { httpRoutes } from '../../objects/ingress/route-table.ts';
 import type { RouteTable } from '../../objects/ingress/route-table.ts';
 import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
 import type { IngressReadiness } from '../../objects/ingress/ingress-readiness.ts';
-import type { Stored } from '../../kinds/kinds.ts';
 import { withProbeResponse } from '../../objects/global-dns/public-addresses.ts';
-import { addressesOfNode } from '../../objects/routing/machine-ports.ts';
-import type { ObjectView } from '../../objects/objects.ts';
-import { servicesOfChange } from '../../objects/routing/service-slices.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
 import {
-  changesNodeHealth,
   topologyZoneOf,
   createEndpointHealthTracker,
   nodeHealthOf,
 } from '../routing/endpoint-health.ts';
 import type { EndpointHealthTracker } from '../routing/endpoint-health.ts';
-import type { PodPaths } from '../routing/pod-network/pod-paths.ts';
-import { CLUSTER_POLICY } from '../routing/policies/policies-in-view.ts';
 import { externalUses, resolveHosts, unreachableUses } from './external-hosts.ts';
 import type { ExternalUse, HostAddresses } from './external-hosts.ts';
 import type { HttpProxy } from './http-proxy.ts';
+import { watchChanges } from './ingress-changes.ts';
+import type { IngressSources, PendingChanges } from './ingress-changes.ts';
 import { serversOf } from './proxy-servers.ts';
 import type { ServerReachability } from './proxy-servers.ts';
 import { portMark, portOfMark, siteOf } from './proxy-site.ts';
@@ -52,12 +44,7 @@ const QUICK_RETRY_MS = 1_000;
 const ADDRESS_POLL_INTERVAL_MS = 60_000;
 const RESOLVE_INTERVAL_MS = 30_000;
 
-export interface IngressOptions extends Pick<ServerReachability, 'listenerOf' | 'remoteZones'> {
-  readonly nodeName: string;
-  readonly view: ObjectView;
-  readonly store: ClaimStore;
-  readonly mesh: Pick<Mesh, 'member' | 'memberNamed' | 'onMember'>;
-  readonly podPaths?: PodPaths | undefined;
+export interface IngressOptions extends IngressSources, Pick<ServerReachability, 'listenerOf'> {
   readonly proxy: HttpProxy;
   /** `readiness` is undefined if there is nothing to serve. */
   readonly report: (readiness: IngressReadiness | undefined) => void;
@@ -108,18 +95,11 @@ interface IngressState extends IngressOptions {
   endedAtMs: number;
 }
 
-interface PendingChanges {
-  ofRoutes: boolean;
-  ofMembers: boolean;
-  /** The changed Services, as NAMESPACE/NAME. */
-  readonly services: Set<string>;
-}
-
 type Ctx = Context<IngressMessage>;
 
 export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> = {
   start: (options, ctx) => {
-    const pending: PendingChanges = { ofRoutes: true, ofMembers: false, services: new Set() };
+    const pending: PendingChanges = { ofRoutes: true, ofServers: false, services: new Set() };
     const noted = (): void => ctx.self.tell({ type: 'changed' });
     const state: IngressState = {
       ...options,
@@ -138,7 +118,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       rejections: [],
       logged: '',
       stops: [
-        ...watchChanges(options, pending, noted, () => state.routes),
+        ...watchChanges(options, pending, noted, () => state),
         options.proxy.onEnd(() => ctx.self.tell({ type: 'ended' })),
       ],
       routes: undefined,
@@ -198,49 +178,6 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
   stopped: ({ stops }) => stops.forEach((stop) => stop()),
 };
 
-function watchChanges(
-  { nodeName, view, store, mesh, podPaths, remoteZones }: IngressOptions,
-  pending: PendingChanges,
-  noted: () => void,
-  current: () => RouteTable | undefined,
-): readonly (() => void)[] {
-  const ofRoutes = (): void => {
-    pending.ofRoutes = true;
-    noted();
-  };
-  const ofMembers = (): void => {
-    pending.ofMembers = true;
-    noted();
-  };
-  return [
-    view.watch(['Node'], (change) => {
-      if (change.key.name !== nodeName) return;
-      const [next, old] = [change.object, change.previous].map((one) =>
-        addressesOfNode(one as Stored<'Node'>).join(),
-      );
-      if (next !== old) ofRoutes();
-    }),
-    watchRouteInputs(store, view, ofRoutes, current),
-    view.watch(['NetworkPolicy', CLUSTER_POLICY], ofMembers),
-    view.watch(['Service', 'EndpointSlice'], (change) => {
-      servicesOfChange(change).forEach((service) => pending.services.add(service));
-      noted();
-    }),
-    view.watch(['Secret'], ({ key }) => {
-      if (key.name === CHALLENGES_SECRET) noted();
-    }),
-    mesh.onMember((event) => {
-      if (changesNodeHealth(event)) ofMembers();
-    }),
-    podPaths?.onChange(ofMembers),
-    remoteZones?.watch((service) => {
-      if (service === undefined) return ofMembers();
-      pending.services.add(service);
-      noted();
-    }),
-  ].filter((stop) => stop !== undefined);
-}
-
 /**
  * Without a delay, a proxy that exits soon after starting would be restarted in a tight loop and flood the peer log.
  */
@@ -260,7 +197,7 @@ function reconcile(state: IngressState, ctx: Ctx): void {
 }
 
 function serve(state: IngressState, ctx: Ctx): void {
-  const { view, changes, endpointHealth, servers, proxy, refused } = state;
+  const { view, changes, servers, proxy, refused } = state;
   if (changes.ofRoutes || state.routes === undefined) {
     const records = state.store.view;
     state.routes = httpRoutes(
@@ -272,10 +209,9 @@ function serve(state: IngressState, ctx: Ctx): void {
     state.externals = externalUses(state.routes);
   }
   if (state.externals.some(({ host }) => !state.hostAddresses.has(host))) resolve(state, ctx);
-  if (changes.ofMembers) endpointHealth.renew();
-  if (changes.ofMembers || changes.ofRoutes) servers.clear();
+  if (changes.ofServers || changes.ofRoutes) servers.clear();
   for (const service of changes.services) servers.delete(service);
-  Object.assign(changes, { ofRoutes: false, ofMembers: false });
+  Object.assign(changes, { ofRoutes: false, ofServers: false });
   changes.services.clear();
   state.isStale = false;
   if (state.routes.doors.length === 0) return stopProxy(state, ctx);

@@ -1,13 +1,15 @@
 // Endpoint health: tracks which nodes behind Services are reachable and which pods are not ready, to detect changes.
 
 import type { Mesh, MemberEvent } from '../../../mesh/index.ts';
-import { memberOfNode } from '../../objects/node-member.ts';
+import { memberOfNode, peerOfNode } from '../../objects/node-member.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { RoutingTarget } from '../../objects/store/selection-index.ts';
 import type { EndpointHealth } from './route-table.ts';
 
 /** What this peer knows about one node. */
 export interface NodeHealth {
+  /** The peer that speaks for the node. */
+  readonly peer: string | undefined;
   readonly isReachable: boolean;
   /**
    * The node's peer does not know yet which of its pods run. The store may still show pods as ready that a reboot has
@@ -27,6 +29,7 @@ export function nodeHealthOf(
 ): NodeHealth {
   const member = memberOfNode(view, mesh, node);
   return {
+    peer: member?.peer ?? peerOfNode(view.get('Node', '', node)),
     // A suspected peer gets no more connections. An unknown node may only be new to this peer.
     isReachable: member === undefined || member.status === 'alive',
     isStarting: member?.facts.isStarting === true,
@@ -37,13 +40,16 @@ export function nodeHealthOf(
 export const topologyZoneOf = (view: ObjectView, node: string): string | undefined =>
   view.get('Node', '', node)?.metadata?.labels?.['topology.kubernetes.io/zone'];
 
-/** Whether this event may change where connections are routed. */
-export const changesNodeHealth = (event: MemberEvent): boolean =>
-  event.type === 'status' || event.keys.some((key) => key === 'unready' || key === 'isStarting');
+/** The peer id and the node name for `renew`, if this event may change where connections are routed. */
+export function namesAffectedBy(event: MemberEvent): readonly string[] {
+  const isRelevant =
+    event.type === 'status' || event.keys.some((key) => key === 'unready' || key === 'isStarting');
+  return isRelevant ? [event.member.peer, event.member.facts.name ?? ''] : [];
+}
 
 export interface EndpointHealthTracker extends EndpointHealth {
-  /** Checks all known nodes again, and returns the nodes and pods whose state has changed. */
-  readonly renew: () => readonly RoutingTarget[];
+  /** Checks the nodes with these names or peer ids again, and returns the nodes and pods whose state has changed. */
+  readonly renew: (names: readonly string[]) => readonly RoutingTarget[];
 }
 
 /** `node` is the name of this peer's Node, and `zone` is the topology zone in its labels. */
@@ -53,11 +59,16 @@ export function createEndpointHealthTracker(
   zone: () => string | undefined,
 ): EndpointHealthTracker {
   const known = new Map<string, NodeHealth>();
-  const healthAt = (at: string): NodeHealth => {
-    const health = known.get(at) ?? nodeHealthOf(at);
+  const nodesOfPeer = new Map<string | undefined, Set<string>>();
+  const read = (at: string): NodeHealth => {
+    const health = nodeHealthOf(at);
+    nodesOfPeer.get(known.get(at)?.peer)?.delete(at);
+    nodesOfPeer.set(health.peer, (nodesOfPeer.get(health.peer) ?? new Set<string>()).add(at));
     known.set(at, health);
     return health;
   };
+  const healthAt = (at: string): NodeHealth => known.get(at) ?? read(at);
+  const nodesNamed = (name: string): readonly string[] => [name, ...(nodesOfPeer.get(name) ?? [])];
   // This machine's rules stay in place while its own peer starts, so its own pods stay endpoints too.
   const isRoutable = (at: string, { isReachable, isStarting }: NodeHealth): boolean =>
     isReachable && (at === node || !isStarting);
@@ -69,10 +80,11 @@ export function createEndpointHealthTracker(
     },
     isReachable: (at) => isRoutable(at, healthAt(at)),
     isDoubted: (at, podUid) => healthAt(at).unready.includes(podUid),
-    renew: () =>
-      [...known].flatMap(([at, old]): readonly RoutingTarget[] => {
-        const next = nodeHealthOf(at);
-        known.set(at, next);
+    renew: (names) =>
+      names.flatMap(nodesNamed).flatMap((at): readonly RoutingTarget[] => {
+        const old = known.get(at);
+        if (old === undefined) return [];
+        const next = read(at);
         if (isRoutable(at, next) !== isRoutable(at, old)) return [{ node: at }];
         const isChanged = (pod: string): boolean =>
           next.unready.includes(pod) !== old.unready.includes(pod);

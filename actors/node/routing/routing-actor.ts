@@ -7,9 +7,7 @@
 import type { Duplex } from 'node:stream';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
-import { peerOfNode } from '../../objects/node-member.ts';
-import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
-import { serviceOfSlice, servicesOfChange } from '../../objects/routing/service-slices.ts';
+import { serviceOfSlice } from '../../objects/routing/service-slices.ts';
 import type { Balancer } from './balancer.ts';
 import type { RemoteZones } from './federation/remote-zones.ts';
 import { aliasRoutes, sharedRoutes } from './federation/shared-routes.ts';
@@ -19,15 +17,12 @@ import type { ListenerRegistry, OpenSocket } from './listener-status.ts';
 import type { ProxyListener, ListeningSocket } from './proxy-listener.ts';
 import { restName, routeAt, socketsOf } from './proxy-sockets.ts';
 import type { ListenAddresses, ProxySocket } from './proxy-sockets.ts';
-import {
-  changesNodeHealth,
-  createEndpointHealthTracker,
-  nodeHealthOf,
-  topologyZoneOf,
-} from './endpoint-health.ts';
+import { createEndpointHealthTracker, nodeHealthOf, topologyZoneOf } from './endpoint-health.ts';
 import type { EndpointHealthTracker } from './endpoint-health.ts';
 import { createRouteTable, routesOf } from './route-table.ts';
 import type { Route, RouteTable } from './route-table.ts';
+import { allServices, watchChanges } from './routing-changes.ts';
+import type { PendingChanges } from './routing-changes.ts';
 import type { PodPaths } from './pod-network/pod-paths.ts';
 import { specialIpProblems } from '../../values/ip-addresses.ts';
 import { answerHealth } from './services/health-check-node-port.ts';
@@ -41,6 +36,8 @@ import type { Frontend } from './services/frontends.ts';
 
 /** Changes within this time are handled together. */
 const SETTLE_MS = 20;
+/** The most Services that are updated in one turn of the event loop. */
+const SERVICES_LIMIT = 200;
 /** A socket that could not be opened is tried again after this time. */
 const RETRY_MS = 5_000;
 
@@ -77,15 +74,6 @@ interface Slot extends OpenSocket {
   listening: ListeningSocket | undefined;
 }
 
-/** What has changed since the routes were last updated. */
-interface PendingChanges {
-  /** The changed Services, as NAMESPACE/NAME. */
-  readonly services: Set<string>;
-  ofMembers: boolean;
-  /** Whether the actor's mailbox already has a message about these changes. */
-  isNotified: boolean;
-}
-
 interface RoutingState extends RoutingOptions {
   readonly routes: RouteTable;
   readonly endpointHealth: EndpointHealthTracker;
@@ -109,7 +97,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
     const { view, nodeName } = options;
     const pending: PendingChanges = {
       services: new Set(allServices(view)),
-      ofMembers: false,
+      nodes: new Set(),
       isNotified: false,
     };
     const { kernel } = options;
@@ -141,7 +129,8 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
     options.listeners.show(() =>
       listenerStatusesOf(state, kernel && ((route) => ownedFrontends(state, route))),
     );
-    refresh(state, ctx);
+    // All Services at once, since the first nftables write replaces the rules of the previous run.
+    refresh(state, ctx, Infinity);
     for (const [name, { socket }] of state.slots)
       if (socket.takes === 'rest') state.first.add(name);
     if (state.first.size === 0) state.notifyFirst();
@@ -193,58 +182,17 @@ const directness =
       ? specialIpProblems(address).length === 0
       : podPaths?.isDirect(node, address) === true;
 
-const allServices = (view: ObjectView): readonly string[] =>
-  view.list('Service').map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`);
-
-/** Collects changes, and sends the actor one message for them. */
-function watchChanges(
-  { view, mesh, podPaths, remoteZones }: RoutingOptions,
-  pending: PendingChanges,
-  notify: () => void,
-): readonly (() => void)[] {
-  const noted = (): void => {
-    if (!pending.isNotified) notify();
-    pending.isNotified = true;
-  };
-  const changed = (change: ObjectChange): void => {
-    if (change.kind !== 'Node') {
-      for (const service of servicesOfChange(change)) pending.services.add(service);
-    } else if (peerOfNode(change.object) === peerOfNode(change.previous)) return;
-    else pending.ofMembers = true;
-    noted();
-  };
-  const pathsChanged = (nodes: readonly string[]): void => {
-    const slices = nodes.flatMap((node) => view.listLeadingTo('EndpointSlice', { node }));
-    for (const service of slices.flatMap(serviceOfSlice)) pending.services.add(service);
-    noted();
-  };
-  return [
-    view.watch(['Service', 'EndpointSlice', 'Node'], changed),
-    mesh.onMember((event) => {
-      if (!changesNodeHealth(event)) return;
-      pending.ofMembers = true;
-      noted();
-    }),
-    remoteZones.watch((one) => {
-      for (const service of one ? [one] : allServices(view)) pending.services.add(service);
-      noted();
-    }),
-    ...(podPaths === undefined ? [] : [podPaths.onChange(pathsChanged)]),
-  ];
-}
-
 /** Updates the routes and sockets of the changed Services. */
-function refresh(state: RoutingState, ctx: Ctx): void {
+function refresh(state: RoutingState, ctx: Ctx, limit = SERVICES_LIMIT): void {
   const { view, changes: news, routes, endpointHealth, slots } = state;
-  if (news.ofMembers) {
-    const slices = endpointHealth
-      .renew()
-      .flatMap((target) => view.listLeadingTo('EndpointSlice', target));
-    for (const service of slices.flatMap(serviceOfSlice)) news.services.add(service);
-    news.ofMembers = false;
-  }
-  const changes = [...news.services].flatMap((key) => routes.put(key, routesNow(state, key)));
-  news.services.clear();
+  const slices = endpointHealth
+    .renew([...news.nodes])
+    .flatMap((target) => view.listLeadingTo('EndpointSlice', target));
+  for (const service of slices.flatMap(serviceOfSlice)) news.services.add(service);
+  news.nodes.clear();
+  const batch = [...news.services].slice(0, limit);
+  for (const key of batch) news.services.delete(key);
+  const changes = batch.flatMap((key) => routes.put(key, routesNow(state, key)));
   const isKernel = state.kernel !== undefined;
   const sockets = (route: Route): readonly ProxySocket[] =>
     socketsOf(route, state, isKernel).filter((one) => listenerOf(state, one) !== undefined);
@@ -258,6 +206,7 @@ function refresh(state: RoutingState, ctx: Ctx): void {
   }
   for (const socket of wanted) if (!slots.has(socket.name)) open(state, ctx, socket);
   for (const { old, next } of changes) syncKernelRoute(state, (next ?? old)!.key);
+  if (news.services.size > 0) ctx.after('settled', 0, { type: 'settled' });
 }
 
 /** Updates the kernel's DNAT rules for the addresses of a route. */

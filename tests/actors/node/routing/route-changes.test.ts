@@ -18,6 +18,7 @@ import {
   createSimulation,
   ok,
 } from '../../../../runtime/index.ts';
+import { assertBounded } from '../growth/growth.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { nowhereElse, someRoute } from './some-route.ts';
 
@@ -131,7 +132,11 @@ function scene() {
   const store = createMemoryStore();
   const { view } = createObjects(store);
   const members = new Map<string, Member>();
-  const member = (peer: string): Member | undefined => members.get(peer);
+  const counts = { lookups: 0 };
+  const member = (peer: string): Member | undefined => {
+    counts.lookups++;
+    return members.get(peer);
+  };
   let tell: (event: MemberEvent) => void = () => undefined;
   const sockets = new Map<string, () => void>();
   let led: Route | undefined;
@@ -173,6 +178,7 @@ function scene() {
   return {
     view,
     members,
+    counts,
     routes: () =>
       [...sockets.values()]
         .map((connect) => {
@@ -197,6 +203,29 @@ function scene() {
 }
 
 describe('the routes of a peer', () => {
+  it('follow the failure of a node with work that does not grow with nodes and Services', () =>
+    assertBounded(async (size) => {
+      const { counts, routes, take, settle } = scene();
+      for (const name of Array.from({ length: size }, (_, index) => `n${index}`)) {
+        const metadata = { name, namespace: 'default' };
+        const labels = { 'kubernetes.io/service-name': name };
+        take(write('Service', name, { metadata, spec: { ports: [{ port: 80 }] } }));
+        take(
+          write('EndpointSlice', name, {
+            metadata: { ...metadata, labels },
+            ports: [{ port: 8080 }],
+            endpoints: [{ addresses: ['10.244.0.1'], nodeName: name, targetRef: { uid: name } }],
+          }),
+        );
+      }
+      await settle();
+      counts.lookups = 0;
+      take({ type: 'member', node: 'n7', isAlive: false, unready: [] });
+      await settle();
+      assert.equal(routes().filter(({ endpoints }) => endpoints.length === 1).length, size - 1);
+      return counts.lookups;
+    }, 100));
+
   it('equal those of a full recomputation, after any changes', async () => {
     await fc.assert(
       fc.asyncProperty(
