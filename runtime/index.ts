@@ -19,6 +19,7 @@ export {
   retryAfterMs,
   statusError,
 } from './http-errors.ts';
+export { limitHeapGrowth } from './heap-growth.ts';
 export { readHttpResponse, sendHttpRequest, withHttpTimeout } from './http-client.ts';
 export type { HttpResponse } from './http-client.ts';
 export { createImmediateDispatcher } from './immediate-dispatcher.ts';

@@ -4,6 +4,7 @@
 export const adapters: readonly string[] = [
   // The machine's clock, randomness and event loop.
   'runtime/abort-within.ts',
+  'runtime/heap-growth.ts',
   'runtime/immediate-dispatcher.ts',
   'runtime/immediate-macrotask.ts',
   'runtime/package-files.ts',

@@ -1,6 +1,7 @@
 // Starts a peer in this process. Loaded only by the commands that need it.
 
 import type { HostedPeer, HostOptions } from '../../actors/index.ts';
+import { limitHeapGrowth } from '../../runtime/index.ts';
 import type { Logger } from '../../runtime/index.ts';
 
 /** From now on, uncaught errors are logged and do not end the process, unless an invariant of the peer is broken. */
@@ -15,6 +16,7 @@ export async function logUncaughtErrors(log: Logger): Promise<void> {
 export async function hostPeer(options: HostOptions): Promise<HostedPeer> {
   const actors = await import('../../actors/index.ts');
   actors.protectPeer();
+  limitHeapGrowth();
   return actors.hostPeer(options);
 }
 
