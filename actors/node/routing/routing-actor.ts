@@ -38,6 +38,8 @@ import type { Frontend } from './services/frontends.ts';
 const SETTLE_MS = 20;
 /** The most Services that are updated in one turn of the event loop. */
 const SERVICES_LIMIT = 200;
+/** The most loopback listeners that are opened at once. Among thousands, the kernel is slow to find a free port. */
+const OPENING_LIMIT = 32;
 /** A socket that could not be opened is tried again after this time. */
 const RETRY_MS = 5_000;
 
@@ -79,6 +81,9 @@ interface RoutingState extends RoutingOptions {
   readonly endpointHealth: EndpointHealthTracker;
   readonly changes: PendingChanges;
   readonly slots: Map<string, Slot>;
+  /** The loopback listeners that wait to be opened, by name, and how many sockets are being opened. */
+  readonly queued: Map<string, ProxySocket>;
+  opening: number;
   /** The sockets that could not be opened, by name: logged once, then tried again. */
   readonly refused: Map<string, ProxySocket>;
   readonly stops: readonly (() => void)[];
@@ -117,6 +122,8 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
       ),
       changes: pending,
       slots: new Map(),
+      queued: new Map(),
+      opening: 0,
       refused: new Map(),
       stops: [
         ...watchChanges(options, pending, () => ctx.self.tell({ type: 'changed' })),
@@ -160,7 +167,9 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
         reassignPorts(state);
         break;
       case 'opened':
+        state.opening--;
         handleOpened(state, ctx, message);
+        openQueued(state, ctx);
         if (state.first.delete(message.slot) && state.first.size === 0) state.notifyFirst();
         break;
     }
@@ -256,7 +265,7 @@ function routesNow(
   return [...sharedRoutes(view, remoteZones, proxied, endpointHealth), ...aliases, ...virtual];
 }
 
-function close({ slots, refused, kernel }: RoutingState, name: string): void {
+function close({ slots, queued, refused, kernel }: RoutingState, name: string): void {
   const slot = slots.get(name);
   if (slot?.socket.takes === 'rest') {
     // The kernel still routes connections to this socket until the rules written at the end of this refresh are
@@ -266,12 +275,23 @@ function close({ slots, refused, kernel }: RoutingState, name: string): void {
       .then(() => slot.listening?.close());
   } else slot?.listening?.close();
   slots.delete(name);
+  queued.delete(name);
   refused.delete(name);
 }
 
 function open(state: RoutingState, ctx: Ctx, socket: ProxySocket): void {
   state.slots.set(socket.name, { socket, listening: undefined });
-  listen(state, ctx, socket, socket.port);
+  if (!socket.isMovable) return listen(state, ctx, socket, socket.port);
+  state.queued.set(socket.name, socket);
+  openQueued(state, ctx);
+}
+
+function openQueued(state: RoutingState, ctx: Ctx): void {
+  for (const [name, socket] of state.queued) {
+    if (state.opening >= OPENING_LIMIT) return;
+    state.queued.delete(name);
+    listen(state, ctx, socket, socket.port);
+  }
 }
 
 const listenerOf = (
@@ -286,6 +306,7 @@ function listen(state: RoutingState, ctx: Ctx, socket: ProxySocket, wanted: numb
     if (socket.takes === 'health') answerHealth(route, connection);
     else void state.forwarder.accept(route && routeAt(route, socket), connection, client);
   };
+  state.opening++;
   ctx.run<ListeningSocket>(
     async (signal) => {
       const listening = await listenerOf(state, socket)!.listen(host, wanted, onConnection);

@@ -55,7 +55,7 @@ export function createWrittenEntries(): WrittenEntries {
       });
     },
     takeRemovals: () => {
-      const commands = [...released].map((name) => entries.get(name)!.drop).reverse();
+      const commands = [...released].map((name) => entries.get(name)!.drop).toReversed();
       for (const name of released) entries.delete(name);
       released.clear();
       return commands;

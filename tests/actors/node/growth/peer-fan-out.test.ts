@@ -118,7 +118,7 @@ describe('a request to many peers', () => {
         loaded: () => [],
         clock: createTestClock(),
       });
-      await replicate({ name: 'app', digest: 'sha256:0', blobs: [] } as never);
+      await replicate({ name: 'app', digest: 'sha256:0', blobs: [] });
       return asked;
     }, 20));
 });

@@ -59,6 +59,22 @@ const user = (name: string): Record<string, string> => ({
 });
 
 describe('a search in the logs of all peers', () => {
+  it('asks only the node of a pod whose name no earlier pod can have had', async () => {
+    const { ask, asked, json } = await world();
+    const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: '1' }];
+    const nodesFor = async (metadata: Readonly<Record<string, unknown>>) => {
+      const spec = { nodeName: 'n2', containers: [{ name: 'main', image: 'app' }] };
+      const made = await json('POST', '/api/v1/namespaces/shop/pods', { metadata, spec });
+      const { name } = made['metadata'] as { readonly name: string };
+      await ask('GET', `${PATH}?namespace=shop&pod=${name}`);
+      return asked.pop()!.nodes;
+    };
+    assert.deepEqual(await nodesFor({ generateName: 'web-' }), ['n2']);
+    assert.deepEqual(await nodesFor({ name: 'web' }), ['n1', 'n2']);
+    const ordinal = { name: 'db-0', generateName: 'db-', ownerReferences };
+    assert.deepEqual(await nodesFor(ordinal), ['n1', 'n2']);
+  });
+
   it('queries the namespaces that the user may read, by their uid', async () => {
     const { ask, asked, uids, bind } = await world();
     await bind('anna');
