@@ -14,8 +14,6 @@ interface Network {
   readonly spec: {
     readonly services: readonly string[];
     readonly pods: readonly string[];
-    /** Older peers do not report it. */
-    readonly growsPods?: boolean;
     readonly trustsLan: boolean;
     readonly podPort: number;
     readonly pool: readonly string[];
@@ -26,6 +24,8 @@ interface Network {
     readonly dns: string;
     readonly nodes: readonly { readonly name: string; readonly ranges: readonly string[] }[];
     readonly freeNodeRanges: number;
+    /** Whether the zone adds a pod range when it needs one. Older peers do not report it. */
+    readonly willGrow?: boolean;
     /** Addresses in the load balancer pool that routers and machines already use. Older peers do not report them. */
     readonly notGiven?: readonly string[];
     readonly balanced: readonly { readonly address: string; readonly service: string }[];
@@ -47,7 +47,7 @@ function networkText(network: Network): string {
     ['API, DNS', `${status.api}, ${status.dns}`],
     [
       'Pods',
-      `${spec.pods.join(', ')}; ranges left for ${status.freeNodeRanges} more machines${spec.growsPods === true ? ', then another is added' : ''}`,
+      `${spec.pods.join(', ')}; ranges left for ${status.freeNodeRanges} more machines${status.willGrow === true ? ', then another is added' : ''}`,
     ],
     [
       'Between machines',

@@ -46,6 +46,15 @@ describe('the networks of a cluster', () => {
     assert.deepEqual(spec['services'], ['10.96.0.0/12']);
   });
 
+  it('grow by themselves until an administrator chooses the pod ranges', async () => {
+    put(levelKey, '3');
+    const grows = async (...words: readonly string[]): Promise<boolean> =>
+      (await api.skein(['network', ...words])).out.includes('then another is added');
+    assert.ok(await grows());
+    assert.ok(!(await grows('set', '--pod-range', '10.244.0.0/16,10.9.0.0/16')));
+    assert.ok(await grows('set', '--grow-pod-ranges', 'yes'));
+  });
+
   const refused: readonly (readonly [readonly string[], RegExp])[] = [
     [['--service-range', '10.112.0.0/12'], /cannot be changed/],
     [['--pod-range', '10.9.0.0/16'], /belongs to peer-3/],

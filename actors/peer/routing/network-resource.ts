@@ -4,6 +4,7 @@ import type { z } from 'zod';
 import type { Result } from '../../../runtime/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { zoneSettings } from '../resources/zone-settings.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { isIpAddress } from '../../values/ip-addresses.ts';
@@ -43,6 +44,7 @@ export function networks({
           ranges: [...held.keys()].filter((range) => held.get(range) === name),
         })),
         freeNodeRanges: freeNodeRanges(network.pods, held),
+        willGrow: growsPodRanges(network) && hasLevelFeature(view, 'pod-range-growth'),
         notGiven: [...takenByMachines(objects.view).keys()]
           .filter((address) => isInPool(network.pool, address))
           .sort(),

@@ -66,7 +66,9 @@ describe('a search in the logs of all peers', () => {
       const spec = { nodeName: 'n2', containers: [{ name: 'main', image: 'app' }] };
       const made = await json('POST', '/api/v1/namespaces/shop/pods', { metadata, spec });
       const { name } = made['metadata'] as { readonly name: string };
-      await ask('GET', `${PATH}?namespace=shop&pod=${name}`);
+      const response = await ask('GET', `${PATH}?namespace=shop&pod=${name}`);
+      assert.ok(response.type === 'stream');
+      await response.stream.toArray();
       return asked.pop()!.nodes;
     };
     assert.deepEqual(await nodesFor({ generateName: 'web-' }), ['n2']);
