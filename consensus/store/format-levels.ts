@@ -73,6 +73,7 @@ export const LEVELS = [
       'virtual-ips': 'A headless Service may have a virtual IP for all ports.',
       observers: 'Beyond nine replicas, the others get committed entries from a follower.',
       'light-peers': 'A peer may hold only its slice of the state, which a full peer sends it.',
+      'pod-range-growth': 'The zone adds a pod range when few ranges for nodes are left.',
       users: 'The zone has invited users and OIDC providers, and revokes tokens and certificates.',
     },
   },
