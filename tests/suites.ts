@@ -138,6 +138,8 @@ export const PARTS: readonly Part[] = [
       'containerd/*',
       'external/*',
       // These need no root, but would take `npm test` over its ten minutes.
+      'simulation/light-peers',
+      'simulation/costly-work',
       'simulation/shared-work',
       'simulation/large-pods',
       'simulation/noisy-namespace',

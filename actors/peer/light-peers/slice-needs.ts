@@ -1,5 +1,6 @@
 // Finds what a machine needs besides the common objects: for its own pods, and for the settings of its zone. Pure.
 
+import type { SecretReference } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import { isObject } from '../../../runtime/index.ts';
 import { isCustom } from '../../kinds/kinds.ts';
@@ -191,9 +192,8 @@ function keysOfPod(view: ObjectView, pod: Stored<'Pod'>): readonly string[] {
     (source) => {
       for (const [field, secret] of Object.entries(source)) {
         if (!/secretRef$/i.test(field) || !isObject(secret)) continue;
-        keys.push(
-          keyOf('Secret', String(secret['namespace'] || namespace), String(secret['name'])),
-        );
+        const reference = secret as SecretReference;
+        keys.push(keyOf('Secret', reference.namespace || namespace, reference.name ?? ''));
       }
     },
   );

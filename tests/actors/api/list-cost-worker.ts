@@ -17,8 +17,11 @@ export interface ListCostReport {
   readonly quadratic: readonly string[];
 }
 
-/** A quick trial with short lists is confirmed with long ones, where constant costs weigh less. */
-const [SHORT, LONG] = [20, 150];
+/**
+ * A quick trial with short lists is confirmed with long ones, where constant costs weigh less. Three times the length
+ * stays within a pod's limit of containers, since a refusal takes less work.
+ */
+const [SHORT, LONG] = [20, 80];
 
 type Make = (size: number) => unknown;
 type Step = readonly [name: string, field: SchemaField];

@@ -13,6 +13,7 @@ import type { Identity } from '../../../mesh/index.ts';
 import {
   createStreamLogger,
   createSystemClock,
+  limitHeapGrowth,
   SkeinError,
   unwrap,
 } from '../../../runtime/index.ts';
@@ -121,6 +122,7 @@ async function admitStandIns(store: Pick<Store, 'transact'>, count: number): Pro
 }
 
 if (task.preloads === undefined) {
+  limitHeapGrowth();
   const report = watchPauses();
   const peer = await host();
   for (let index = 0; index < (task.standIns ?? 0); index++)

@@ -155,6 +155,7 @@ describe('a blob that all machines pull at once', () => {
       const server = await openPullServer({
         content: { open: nothing, add: nothing, rename: nothing, forget: async () => undefined },
         loadedBlobs: { open: nothing },
+        isLight: () => false,
         arrivals: createBlobDownloads(files, clock),
         registries: {
           resolve: nothing,

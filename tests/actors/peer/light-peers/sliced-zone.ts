@@ -34,7 +34,7 @@ function keyOf(
   kind: KindId,
   path: string,
 ): { readonly key: string; readonly namespace: string; readonly name: string } {
-  const [name = '', namespace = ''] = path.split('/').reverse();
+  const [name = '', namespace = ''] = path.split('/').toReversed();
   return { key: storeKey({ kind, namespace, name }), namespace, name };
 }
 
