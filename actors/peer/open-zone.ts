@@ -42,6 +42,7 @@ import { protocolAt } from './upgrade/supported-level.ts';
 /** The components that the Raft log needs but that are built from its own content. They are set once they exist. */
 export interface LateParts {
   objects?: Objects;
+  isCatchingUp?: () => boolean;
   writeGuard?: ProposalGuard;
   secretKeys?: SecretKeyring | undefined;
 }
@@ -78,14 +79,16 @@ export async function openZone(
   opened.unshift(leaveLog);
   opened.push(() => zoneLog.close(), role.store);
   const secretKeys = ports.zoneLog.keepSecretKeys?.(zoneLog.store);
-  const store =
+  const sealing =
     secretKeys === undefined ? zoneLog.store : createSealingStore(zoneLog.store, secretKeys);
   known.secretKeys = secretKeys;
   const plain = await loadObjects(
-    store,
+    sealing,
     ports.clock,
     parsedObjectsWithin(ports.zoneLog.memory?.bytes ?? Infinity),
   );
+  const { store } = plain;
+  known.isCatchingUp = plain.isCatchingUp;
   const authorization = createAuthorization(plain.view);
   const extensions = createExtensionMemory(clock);
   const webhooks = createWebhookMeter();
@@ -197,7 +200,7 @@ function openRaftLog(
     health: peerHealth(mesh, clock),
     isWithdrawn: (peer) => isCordoned(known.objects, mesh.member(peer)?.facts.name),
     judge: (proposed) => {
-      if (known.writeGuard === undefined) return stillOpening();
+      if (known.writeGuard === undefined || known.isCatchingUp?.() === true) return stillOpening();
       const proposal = asAuthored(ports.mesh.signer, proposed);
       if (proposal instanceof SkeinError) return proposal;
       return known.writeGuard(openedProposal(proposal, known.secretKeys));

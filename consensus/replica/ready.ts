@@ -17,11 +17,29 @@ import { coverLog, installation } from './snapshots.ts';
 import { offerSnapshot } from './snapshot-transfers.ts';
 import { votersChanged } from './voters.ts';
 
-/** Carries out Raft's pending output (its Ready). Called after every message. */
-export function handleReady(replica: Replica, ctx: ReplicaContext): void {
+/** A turn ends once it has applied this much, since watchers parse each change. */
+export const APPLIED_PER_TURN_BYTES = 512 * 1024;
+
+/**
+ * Carries out Raft's pending output (its Ready). Called after every message. What is left after `appliedLimitBytes`
+ * is continued in a later turn.
+ */
+export function handleReady(
+  replica: Replica,
+  ctx: ReplicaContext,
+  appliedLimitBytes = Infinity,
+): void {
   const { raft } = replica;
-  while (raft.hasReady()) {
+  for (let appliedBytes = 0; raft.hasReady();) {
+    if (appliedBytes >= appliedLimitBytes) {
+      ctx.endTurn();
+      if (!replica.isFlushDue) ctx.self.tell({ type: 'flush' });
+      replica.isFlushDue = true;
+      break;
+    }
     const ready = raft.ready();
+    for (const entry of ready.committed)
+      appliedBytes += entry.type === 'config' ? 0 : entry.data.length;
     sendMessages(replica, ctx, ready.messages);
     if (ready.persist !== undefined) persist(replica, ctx, ready.persist);
     applyCommitted(replica, ctx, ready.committed);

@@ -21,7 +21,7 @@ import type { LocalRequest, RemoteMessage } from './protocol.ts';
 import { proposeOwn } from './own-commands.ts';
 import { createBriefing, proposeFor } from './proposals.ts';
 import { createQuorumRounds } from './reads.ts';
-import { handleReady, writeCommit } from './ready.ts';
+import { APPLIED_PER_TURN_BYTES, handleReady, writeCommit } from './ready.ts';
 import { replicaProtocol } from './replica-protocol.ts';
 import { considerRoles, createRoleWatch, roleReceived } from './roles.ts';
 import { leadingPeer, peerOf } from './routes.ts';
@@ -109,7 +109,7 @@ export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
   receive: (replica, message, ctx) => {
     handle(replica, message, ctx);
     if (replica.fenced !== undefined) return replica;
-    handleReady(replica, ctx);
+    handleReady(replica, ctx, APPLIED_PER_TURN_BYTES);
     answerFetches(replica);
     return replica;
   },

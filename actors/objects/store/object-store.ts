@@ -22,7 +22,8 @@ import { formatBehalf } from './write-origin.ts';
 import type { Behalf } from './write-origin.ts';
 import { encodeObject } from './object-codec.ts';
 import { formatObjectKey, objectKey, storeKey } from './object-keys.ts';
-import { createObjectView, loadObjectView } from './object-view.ts';
+import { createObjectView } from './object-view.ts';
+import { gatedByView } from './view-gate.ts';
 import type { Objects, ObjectWrite } from '../objects.ts';
 import type { ObjectKey } from '../../kinds/kinds.ts';
 import type { FollowingView } from './object-view.ts';
@@ -50,12 +51,22 @@ export interface ObjectStore extends Objects {
 export const createObjects = (store: Store, parsedMost?: number): ObjectStore =>
   objectsOf(store, createObjectView(store, parsedMost));
 
-/** Like `createObjects`, but loads the view in steps. */
-export const loadObjects = async (
-  store: Store,
+export interface LoadedObjects extends ObjectStore, Pick<FollowingView, 'isCatchingUp'> {
+  /** Whoever reads the view must use this store in place of the given one. */
+  readonly store: Store;
+}
+
+/** Like `createObjects`, but the view catches up in steps: now, and after each snapshot. */
+export async function loadObjects(
+  ungated: Store,
   clock: Clock,
   parsedMost?: number,
-): Promise<ObjectStore> => objectsOf(store, await loadObjectView(store, clock, parsedMost));
+): Promise<LoadedObjects> {
+  const view = createObjectView(ungated, parsedMost, clock);
+  await view.reached(0);
+  const store = gatedByView(ungated, view, clock);
+  return { ...objectsOf(store, view), store, isCatchingUp: view.isCatchingUp };
+}
 
 function objectsOf(store: Store, view: FollowingView): ObjectStore {
   const write: Objects['write'] = async (writes, also, behalf) => {

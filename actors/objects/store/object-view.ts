@@ -1,4 +1,4 @@
-// The typed view of this peer's replica; it follows the store synchronously.
+// The typed view of this peer's replica. It follows the store synchronously, except while it catches up in steps.
 
 import type { KeyValue, Store, WatchEvent } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
@@ -6,12 +6,13 @@ import { PARSED_OBJECTS_LIMIT } from './object-cache.ts';
 import { createObjectListeners } from './object-listeners.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
 import { createParsedObjects } from './parsed-objects.ts';
-import type { ParsedObjects } from './parsed-objects.ts';
 
 /** A view, with the functions that its writer needs. */
 export interface FollowingView extends ObjectView {
-  /** Resolves once the view has reached this revision, or when it can no longer follow. */
+  /** Resolves once the view has caught up and reached this revision, or when it can no longer follow. */
   readonly reached: (revision: number) => Promise<void>;
+  /** While this holds, the view mixes objects of its revision with newer ones. See `gatedByView`. */
+  readonly isCatchingUp: () => boolean;
   /** Stops following the store; the view keeps its last state. */
   readonly close: () => void;
 }
@@ -19,19 +20,29 @@ export interface FollowingView extends ObjectView {
 /** All keys are watched, because the view's revision must advance with every store revision. */
 const FIRST_KEY = '\u0000';
 const LAST_KEY = '\uffff';
-/** How many keys `loadObjectView` indexes in one turn. */
-const LOADED_PER_STEP = 200;
+const PAGE_KEYS = 50;
+/** The work of one turn, in characters to parse. Indexing an object and comparing a key count as the other two. */
+const [STEP_WORK, OBJECT_WORK, KEY_WORK] = [1_000_000, 1_000, 100];
+/** A replay takes one turn. If it would have more revisions than this, all keys are compared again, a few times at most. */
+const [REPLAYED_REVISIONS, PASSES_LIMIT] = [20, 5];
 
 /*
- *             reset from the store's newest revision
- *   (new) ------------------------------------------> following --- stopped / close ---> closed
- *                          ^                              |
- *                          +---------- compacted ---------+   differences go to the listeners
+ *   (new) --> catching up --> following --- stopped / close ---> closed
+ *                  ^              |
+ *                  +--compacted --+     the differences go to the listeners
+ *
+ * With a clock, the view catches up in steps, so that the peer keeps responding while it loads a large zone.
  */
-function followStore(store: Store, objects: ParsedObjects, loadedAt?: number): FollowingView {
+export function createObjectView(
+  store: Store,
+  parsedMost = PARSED_OBJECTS_LIMIT,
+  clock?: Clock,
+): FollowingView {
+  const objects = createParsedObjects(parsedMost);
   const listeners = createObjectListeners();
   let waiting: { readonly revision: number; readonly resolve: () => void }[] = [];
-  let revision = loadedAt ?? 0;
+  let revision = 0;
+  let isCatchingUp = false;
   let closed = false;
   let stopWatch: () => void = () => undefined;
 
@@ -57,30 +68,64 @@ function followStore(store: Store, objects: ParsedObjects, loadedAt?: number): F
 
   const follow = (at: number, events: readonly WatchEvent[]): void => {
     revision = at;
-    announce(events.flatMap(({ type, kv }) => absorb(kv, type === 'put')));
+    // The steps of catching up may have seen a later version than the one that is replayed.
+    const fresh = events.filter(({ kv }) => (objects.known(kv.key)?.modRevision ?? 0) <= at);
+    announce(fresh.flatMap(({ type, kv }) => absorb(kv, type === 'put')));
   };
 
-  /** Loads the store's newest state, and returns the differences. */
-  const reset = (): readonly ObjectChange[] => {
-    revision = store.view.revision();
-    const { kvs } = store.view.range(FIRST_KEY, LAST_KEY);
-    const present = new Set(kvs.map((kv) => kv.key));
-    const gone = [...objects.keys()].filter((key) => !present.has(key));
-    const changes = gone.flatMap((key) => absorb(objects.known(key)!, false));
-    for (const kv of kvs) {
-      const known = objects.known(kv.key);
-      if (known?.modRevision === kv.modRevision) continue;
-      // The object was deleted and recreated, so the deletion of the old object is reported as well.
-      if (known !== undefined && known.createRevision !== kv.createRevision) {
-        changes.push(...absorb(known, false));
-      }
-      changes.push(...absorb(kv, true));
+  /** Compares each key with the store, and adds the differences to `changes`. Yields the work that it has done. */
+  function* compare(changes: ObjectChange[]): Generator<number> {
+    for (const key of objects.keys()) {
+      const isGone = store.view.get(key) === undefined;
+      if (isGone) changes.push(...absorb(objects.known(key)!, false));
+      yield isGone ? OBJECT_WORK : KEY_WORK;
     }
-    return changes;
+    for (let from = FIRST_KEY; ;) {
+      const { kvs, more } = store.view.range(from, LAST_KEY, { limit: PAGE_KEYS });
+      let work = KEY_WORK * kvs.length;
+      for (const kv of kvs) {
+        const known = objects.known(kv.key);
+        if (known?.modRevision === kv.modRevision) continue;
+        // The object was deleted and recreated, so the deletion of the old object is reported as well.
+        if (known !== undefined && known.createRevision !== kv.createRevision)
+          changes.push(...absorb(known, false));
+        changes.push(...absorb(kv, true));
+        work += OBJECT_WORK + kv.value.length;
+      }
+      if (!more) return;
+      from = `${kvs.at(-1)!.key}\0`;
+      yield work;
+    }
+  }
+
+  /** The steps see different revisions. Replaying the changes since the first step makes the view consistent. */
+  const catchUp = (stepClock: Clock | undefined, pass = 1): void => {
+    const beganAt = store.view.revision();
+    const changes: ObjectChange[] = [];
+    const comparison = compare(changes);
+    const step = (): void => {
+      if (closed) return;
+      for (let work = 0, next = comparison.next(); next.done !== true; next = comparison.next()) {
+        work += next.value;
+        if (stepClock === undefined || work < STEP_WORK) continue;
+        stepClock.setTimer(0, step);
+        return listeners.announce(changes.splice(0));
+      }
+      if (store.view.revision() - beganAt > REPLAYED_REVISIONS && pass < PASSES_LIMIT) {
+        listeners.announce(changes);
+        return catchUp(stepClock, pass + 1);
+      }
+      [revision, isCatchingUp] = [beganAt, false];
+      listeners.announce(changes);
+      if (!closed) watch();
+      wakeWaiting();
+    };
+    isCatchingUp = true;
+    step();
   };
 
-  const start = (changes: readonly ObjectChange[]): void => {
-    let hasEnded = false;
+  const watch = (): void => {
+    let [isOpening, hasEnded] = [true, false];
     const stop = store.watch(FIRST_KEY, LAST_KEY, revision, {
       events: follow,
       // A light peer gets no events for the revisions that change nothing in its slice.
@@ -88,13 +133,13 @@ function followStore(store: Store, objects: ParsedObjects, loadedAt?: number): F
       ended: (reason) => {
         hasEnded = true;
         if (closed) return;
-        if (reason === 'compacted') start(reset());
+        // If the changes during the steps cannot be replayed, they are few, and more steps might never end.
+        if (reason === 'compacted') catchUp(isOpening ? undefined : clock);
         else close();
       },
     });
-    // A watch from a compacted revision ends at once, and has been replaced by now.
+    isOpening = false;
     if (!hasEnded) stopWatch = stop;
-    announce(changes);
   };
 
   const close = (): void => {
@@ -103,39 +148,17 @@ function followStore(store: Store, objects: ParsedObjects, loadedAt?: number): F
     wakeWaiting();
   };
 
-  start(loadedAt === undefined ? reset() : []);
+  catchUp(clock);
 
   return {
     ...objects.reads,
     revision: () => revision,
+    isCatchingUp: () => isCatchingUp,
     watch: listeners.watch,
     reached: async (wanted) => {
-      if (closed || revision >= wanted) return;
+      if (closed || (!isCatchingUp && revision >= wanted)) return;
       await new Promise<void>((resolve) => waiting.push({ revision: wanted, resolve }));
     },
     close,
   };
-}
-
-/** Indexes the whole store at once. */
-export const createObjectView = (store: Store, parsedMost = PARSED_OBJECTS_LIMIT): FollowingView =>
-  followStore(store, createParsedObjects(parsedMost));
-
-/** Indexes the store in steps, so that the peer keeps responding while it loads a large zone. */
-export async function loadObjectView(
-  store: Store,
-  clock: Clock,
-  parsedMost = PARSED_OBJECTS_LIMIT,
-): Promise<FollowingView> {
-  const objects = createParsedObjects(parsedMost);
-  const beganAt = store.view.revision();
-  for (let from = FIRST_KEY; ;) {
-    const { kvs, more } = store.view.range(from, LAST_KEY, { limit: LOADED_PER_STEP });
-    for (const kv of kvs) objects.absorbQuietly(kv, true);
-    if (!more) break;
-    from = `${kvs.at(-1)!.key}\0`;
-    await new Promise<void>((resolve) => clock.setTimer(0, resolve));
-  }
-  // The steps saw different revisions. Replaying the changes since the first step makes the view consistent.
-  return followStore(store, objects, beganAt);
 }

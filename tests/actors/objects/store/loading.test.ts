@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ObjectView } from '../../../../actors/objects/objects.ts';
 import { createObjects, loadObjects } from '../../../../actors/objects/store/object-store.ts';
-import type { Operation } from '../../../../consensus/index.ts';
+import type { Operation, Store, Watcher } from '../../../../consensus/index.ts';
 import { createSimulation } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../memory-store.ts';
 
@@ -36,6 +36,39 @@ describe('a view of a store that changes meanwhile', () => {
       assert.equal(view.get('Pod', 'default', 'late'), undefined);
     });
   }
+
+  it('catches up with a snapshot in steps, and lets nobody act on it meanwhile', async () => {
+    const simulation = createSimulation(1);
+    const memory = createMemoryStore();
+    const apply = (...success: Operation[]): void => void memory.apply({ compare: [], success });
+    apply(put('gone'));
+    let watcher: Watcher | undefined;
+    let stop: (() => void) | undefined;
+    const watch: Store['watch'] = (from, end, after, given) =>
+      (stop = memory.watch(from, end, after, (watcher = given)));
+    const { view, store } = await loadObjects({ ...memory, watch }, simulation.peer('a').clock);
+    const names = new Set(['gone']);
+    view.watch(['Pod'], ({ key, object }) =>
+      object ? names.add(key.name) : names.delete(key.name),
+    );
+    stop!();
+    for (let at = 1_000; at < 4_000; at++) apply(put(`p${at}`));
+    apply(remove('gone'));
+    watcher!.ended('compacted');
+    assert.ok(view.count('Pod') < 1_500);
+
+    apply(remove('p1000'), remove('p3000'), put('a'));
+    apply(put('p3000'));
+    const written = await store.transact({ compare: [], success: [put('early')] });
+    assert.equal(written.ok || written.error.code, 'unavailable');
+    const afterBarrier = store.barrier(1_000).then(({ ok }) => ok && textsOf(view));
+    await simulation.run({ untilMs: 1_000 });
+    assert.deepEqual(await afterBarrier, textsOf(createObjects(memory).view));
+    assert.deepEqual(
+      [...names].sort(),
+      [...view.keys('Pod')].map(({ name }) => name),
+    );
+  });
 
   it('is walked without missing an object that stays, or meeting one that is gone', () => {
     const store = createMemoryStore();
