@@ -505,6 +505,7 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/node/global-dns/main.ts': 'actors/node/global-dns/host-name-server.test.ts',
   'actors/peer/safe-mode/crash-record.ts': 'actors/peer/safe-mode/crash-record.test.ts',
   'actors/peer/containers/adapters.ts': files,
+  'runtime/heap-growth.ts': 'nothing of the outside fails here',
   'actors/peer/logs/adapters.ts': 'nothing of the outside fails here',
   'actors/peer/host/host-machine.ts': machine,
   'actors/peer/metrics/adapters.ts': 'nothing of the outside fails here',

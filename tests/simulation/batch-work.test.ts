@@ -52,6 +52,11 @@ describe('batch work in a simulated cluster', function () {
       }),
     );
     const { cluster, until, create } = stage;
+    await until(
+      'all vote',
+      () => cluster.up().every(({ life }) => life.peer.store.status().voters.length === 3),
+      20_000,
+    );
     await create(JOBS, job('filler', 3, '600m', 'simulate exit=0 after=15000'));
     await until('it is full', () => running(viewOf(stage), 'filler') === 3, 20_000);
     await create(JOBS, job('gang', 4, '450m', 'simulate', 'skein.dev/gang'));

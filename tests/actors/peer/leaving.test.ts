@@ -49,6 +49,7 @@ describe('a peer that leaves', () => {
           zoneLog: {},
           mesh: {
             self: 'a',
+            members: () => [],
             member: (peer: string) => ({
               status: alive.includes(peer) ? 'alive' : 'dead',
               facts: { name: `peer-${peer}` },
