@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, Page, Route } from 'playwright-core';
 import { WebSocket } from 'ws';
 import { createRequest } from '../../actors/zone/pki/x509-authority.ts';
 import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
@@ -297,7 +297,15 @@ describe('access for people', function () {
       const page = await signIn('otto');
       await page.getByRole('link', { name: /web/ }).first().waitFor();
       assert.equal(page.url(), `${peers.apiOf('ada')}/ui/#/workloads`);
+      // A refresh that ends after the sign-out must not sign in again.
+      const held = new Promise<Route>(
+        (resolve) => void page.route('**/sign-in', resolve, { times: 1 }),
+      );
+      await page.getByRole('link', { name: /web/ }).first().click();
+      const refresh = await held;
       await page.getByRole('button', { name: 'Sign out' }).click();
+      await refresh.continue();
+      await page.evaluate("navigator.locks.request('skein-login', () => undefined)");
       await page.reload();
       await page.getByRole('heading', { name: 'Sign in' }).waitFor();
     });

@@ -123,11 +123,11 @@ export async function signInAt(issuer: string): Promise<void> {
   location.assign(url);
 }
 
-async function obtainTokens(issuer: string, step: Record<string, unknown>): Promise<void> {
+async function obtainLogin(issuer: string, step: Record<string, unknown>): Promise<StoredLogin> {
   type Tokens = { idToken: string; refreshToken?: string; expiresInMs: number };
   const tokens = await post<Tokens>('/sign-in', { issuer, ...step });
   const { idToken, refreshToken = step['refreshToken'] as string | undefined } = tokens;
-  keepLogin({ token: idToken, issuer, refreshToken, expiresAtMs: Date.now() + tokens.expiresInMs });
+  return { token: idToken, issuer, refreshToken, expiresAtMs: Date.now() + tokens.expiresInMs };
 }
 
 /** Replaces an ID token that is about to expire. Tabs take turns, since a refresh token may work only once. */
@@ -138,11 +138,15 @@ export async function refreshLogin(): Promise<void> {
     const { issuer = '', refreshToken, ...login } = storedLogin();
     if (login.token !== old) token.value = storedToken();
     if (login.token !== old || refreshToken === undefined) return;
-    await obtainTokens(issuer, { step: 'refresh', refreshToken }).catch((error: Error) => {
-      // While the provider is down, the login is kept. Once it refuses, the token expires with its message.
-      if (error.cause !== 401) throw error;
-      localStorage.setItem(LOGIN_KEY, JSON.stringify({ ...login, issuer }));
-    });
+    const next = await obtainLogin(issuer, { step: 'refresh', refreshToken }).catch(
+      (error: Error) => {
+        // While the provider is down, the login is kept. Once it refuses, the token expires with its message.
+        if (error.cause !== 401) throw error;
+        return { ...login, issuer };
+      },
+    );
+    // The user may have signed out meanwhile.
+    if (storedLogin().token === old) keepLogin(next);
   });
 }
 
@@ -155,9 +159,12 @@ export async function redeemLink(): Promise<void> {
     sessionStorage.removeItem(ATTEMPT_KEY);
     history.replaceState(null, '', `${location.pathname}${route}`);
     dispatchEvent(new HashChangeEvent('hashchange'));
-    return obtainTokens(issuer!, { step: 'finish', callback, attempt }).catch((error: Error) => {
-      refusal.value = error.message;
-    });
+    return obtainLogin(issuer!, { step: 'finish', callback, attempt }).then(
+      keepLogin,
+      (error: Error) => {
+        refusal.value = error.message;
+      },
+    );
   }
   const nonce = /^#word=([\w-]+)$/.exec(location.hash)?.[1];
   if (nonce === undefined) return;
