@@ -88,7 +88,9 @@ export function findUnreplicatedWrites(
     const then = known === 0 ? undefined : rangeAt(records, prefix, known);
     const now = new Map(rangeOf(records, prefix).map((kv) => [kv.key, kv]));
     const changed = [...now.values()].filter((kv) => kv.modRevision > known && isOurs(kv));
-    const deleted = [...(then?.values() ?? [])].filter((kv) => !now.has(kv.key) && isOurs(kv));
+    // Once the objects are mirrors, a missing one was deleted by the new home zone.
+    const deletable = lostAt === Infinity ? [...(then?.values() ?? [])] : [];
+    const deleted = deletable.filter((kv) => !now.has(kv.key) && isOurs(kv));
     return [...changed, ...deleted].flatMap(({ key }) => {
       const [old, next] = [then?.get(key), now.get(key)].map((kv) => kv && view.parsed(kv));
       if (

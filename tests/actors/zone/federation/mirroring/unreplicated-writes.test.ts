@@ -36,6 +36,10 @@ describe('unreplicated writes of a lost home zone', () => {
     zones.ties.heal('paris', 'office');
     await zones.until('paris follows', () => valueOf(paris.get('ConfigMap', 'changed')) === 'old');
 
+    // The open replays make paris ask for another list, at which office's deletion must not count as its own.
+    await office.remove('ConfigMap', 'quiet');
+    await zones.run(20_000);
+
     const { view } = paris.zone.memory;
     const found = storedUnreplicatedWrites(view).map(([at, { home, before, after }]) => [
       parseStoreKey(at)?.name,
