@@ -4,6 +4,7 @@ import { z } from 'zod';
 import type { UpMember } from './cluster.ts';
 import { raiseZones } from './federated-zones.ts';
 import type { TiedZones } from './federated-zones.ts';
+import { SPREADING_MS } from './scenario.ts';
 
 /** Whether each peer of a zone can reach exactly these other zones. */
 const hears = (zones: TiedZones, zone: string, others: readonly string[]): boolean =>
@@ -89,7 +90,7 @@ describe('zones that are tied', () => {
 
   it('write nothing to their logs while nothing happens', async () => {
     const zones = await raiseZones(5, { office: 1, paris: 3 });
-    await zones.pass(30_000);
+    await zones.pass(SPREADING_MS);
     const revisions = () =>
       [...zones.zones.values()].map((zone) => zone.up()[0]!.life.peer.store.view.revision());
     const before = revisions();

@@ -36,8 +36,8 @@ import { labelOf, startWorkload } from './workload.ts';
 import type { Workload } from './workload.ts';
 import { DUTY_PREFIX } from '../../actors/zone/duties/duty.ts';
 
-/** How long a healed zone may hand duties over: a minute of stability, and then one duty every two seconds. */
-const SPREADING_MS = 240_000;
+/** How long a new or healed zone may hand duties over: a minute of stability, and then one duty every two seconds. */
+export const SPREADING_MS = 240_000;
 
 /** Times are virtual, ms. */
 const bootMs = 30_000;
