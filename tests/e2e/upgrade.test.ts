@@ -14,7 +14,7 @@ import { PROGRAM } from '../program.ts';
 import { isReady, PODS_PATH } from './cluster.ts';
 import type { ReleasedVersion } from './released-build.ts';
 import { releasedProgram } from './released-build.ts';
-import { createSmallZone, insist } from './small-zone.ts';
+import { createSmallZone, fullPeerSettings, insist } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
@@ -248,6 +248,15 @@ async function raiseFormatLevel(
   );
 }
 
+/** Resolves when a peer has given up the Raft log that its earlier release began, and follows a full peer. */
+async function makeLightPeer(zone: SmallZone): Promise<void> {
+  await insist(() => zone.skein('ada', ['create', '-f', '-'], fullPeerSettings(2)));
+  await eventually(
+    () => Promise.all(NAMES.map(zone.status)),
+    (all) => all.some(({ role, leader }) => role === 'light' && leader !== undefined),
+  );
+}
+
 async function upgradeFrom(version: ReleasedVersion): Promise<void> {
   const old = await releasedProgram(version);
   const zone = createSmallZone();
@@ -330,6 +339,8 @@ async function upgradeFrom(version: ReleasedVersion): Promise<void> {
     await replaceAll(old, false, scaleUnder);
     await replaceAll(PROGRAM, false);
     await raiseFormatLevel(zone, old, () => Promise.all([writer.next(), reader.next()]));
+    await makeLightPeer(zone);
+    await Promise.all([writer.next(), reader.next()]);
     await Promise.all([writer.stop(), reader.stop()]);
 
     const kept = new Set((await listed(zone, MAPS_PATH)).map(nameOf));
