@@ -29,6 +29,12 @@ const KEYS_PER_TURN = 16;
 const OBJECTS_PER_TURN = 100;
 /** The maximum number of concurrent writes that wait for webhooks. They do not block other writes. */
 const WAITING_LIMIT = 256;
+/**
+ * A key whose reconciliation has read this many objects, such as all Nodes of a large zone, has a cooldown. Otherwise a
+ * change to each of those objects would cost quadratic time.
+ */
+const EXPENSIVE_OBJECTS = 2_000;
+const COOLDOWN_MS = 500;
 
 export interface ControllerArguments {
   readonly controller: Controller;
@@ -39,6 +45,7 @@ export interface ControllerArguments {
 export type ControllerMessage =
   | { readonly type: 'work' }
   | { readonly type: 'due'; readonly key: string }
+  | { readonly type: 'cooled'; readonly key: string }
   /** The write of this key waits for a webhook. */
   | { readonly type: 'waits'; readonly key: string }
   | {
@@ -55,6 +62,8 @@ interface ControllerState {
   readonly waiting: Set<string>;
   /** For each key that has work left, how many of its plans were too large. */
   readonly tooLarge: Map<string, number>;
+  /** The keys in their cooldown, and whether each has become due meanwhile. */
+  readonly cooling: Map<string, boolean>;
   /** The rest of `allKeys`, while some are not queued yet. */
   listing: Iterator<string> | undefined;
   readonly wake: () => void;
@@ -98,6 +107,7 @@ function start(args: ControllerArguments, ctx: ControllerContext): ControllerSta
     queue,
     waiting: new Set(),
     tooLarge: new Map(),
+    cooling: new Map(),
     listing: listKeys(args),
     wake,
     unsubscribe,
@@ -232,7 +242,13 @@ function work(state: ControllerState, ctx: ControllerContext): void {
     if (queue.working() - waiting >= IN_FLIGHT_LIMIT || waiting >= WAITING_LIMIT) return;
     const key = queue.take();
     if (key === undefined) break;
+    if (state.cooling.has(key)) {
+      state.cooling.set(key, true);
+      queue.done(key);
+      continue;
+    }
     ctx.cancel(`due ${key}`);
+    const readBefore = objects.view.objectsRead();
     const nowMs = ctx.clock.wallMs();
     const random = repeatableRandom(ctx.random);
     const decide: Decide = (refusedPods) => {
@@ -244,6 +260,11 @@ function work(state: ControllerState, ctx: ControllerContext): void {
     };
     const plan = decideOrReport(state, key, decide, ctx);
     if (plan === undefined) continue;
+    const isUnfinished = (plan.requeueAfterMs ?? Infinity) < COOLDOWN_MS;
+    if (!isUnfinished && objects.view.objectsRead() - readBefore >= EXPENSIVE_OBJECTS) {
+      state.cooling.set(key, false);
+      ctx.after(`cooled ${key}`, COOLDOWN_MS, { type: 'cooled', key });
+    }
     if (isEmpty(plan)) settle(state, key, plan.requeueAfterMs, ctx);
     else write(state, key, plan, decide, ctx);
   }
@@ -289,6 +310,11 @@ export const controllerActor: Actor<ControllerMessage, ControllerState, Controll
         return state;
       case 'due':
         state.queue.add(message.key);
+        state.wake();
+        return state;
+      case 'cooled':
+        if (state.cooling.get(message.key) === true) state.queue.add(message.key);
+        state.cooling.delete(message.key);
         state.wake();
         return state;
       case 'waits':

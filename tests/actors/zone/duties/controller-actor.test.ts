@@ -69,6 +69,23 @@ describe('duties/controller-actor', () => {
     assert.deepEqual(looked, ['before', 'before', 'after', 'after']);
   });
 
+  it('reconciles an expensive key twice for a burst of changes, and sees the last of them', async () => {
+    const zone = createZone(1, ['one']);
+    const { system, objects } = zone.peers[0]!;
+    const seen: number[] = [];
+    const reconcile: Controller['reconcile'] = (view) => {
+      for (let read = 0; read < 2_000; read++) view.get('Namespace', '', 'n-0');
+      seen.push(view.count('Namespace'));
+      return NO_PLAN;
+    };
+    const controller = { ...labeller([]), keysOf: () => ['all'], allKeys: () => [], reconcile };
+    system.spawn('labeller', controllerActor, { controller, objects, fence: takeLock(zone) });
+    await zone.run(5);
+    for (let i = 0; i < 40; i++) await createNamespace(zone, `n-${i}`);
+    await zone.run(2_000);
+    assert.deepEqual([seen.length, seen.at(-1)], [2, objects.view.count('Namespace')]);
+  });
+
   it('continues with other objects when it throws on one, and records an Event', async () => {
     const zone = createZone(1, ['one']);
     const { system, objects } = zone.peers[0]!;
