@@ -4,7 +4,7 @@
 import type { JoiningMessage } from './joining-protocol.ts';
 import { joiningProtocol } from './joining-protocol.ts';
 import { levelOf } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import type { Store, StoreView } from '../../../consensus/index.ts';
 import type {
   JoinGrant,
   JoinRequest,
@@ -48,7 +48,7 @@ const ATTEMPTS_LIMIT = 8;
 const FORWARD_TIMEOUT_MS = 8_000;
 /** How many peers are asked, one after the other. */
 const FORWARDS_LIMIT = 3;
-/** How many of the newest peers are introduced to a joiner; it learns of the others through the mesh. */
+/** How many members are introduced to a joiner; it learns of the others through the mesh. */
 const INTRODUCED_PEERS = 16;
 
 export interface JoiningOptions {
@@ -158,12 +158,7 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
     if (cluster === undefined || record === undefined) return failed(notReady());
     const { name } = parseCluster(cluster.value);
     const { zone, admittedAtMs } = parsePeer(record.value);
-    const peers = store.view
-      .range(peersPrefix, peersEnd)
-      .kvs.map(({ value }) => parsePeer(value))
-      .filter(({ peer, endedAtMs }) => peer !== request.peer && endedAtMs === undefined)
-      .slice(-INTRODUCED_PEERS)
-      .map(({ peer, addresses }) => ({ peer, addresses }));
+    const peers = introductionsFor(store.view, request.peer);
     const serving = await options.issuer.serving(authority, request, apiAddress());
     if (!serving.ok) return serving;
     return ok({
@@ -270,6 +265,21 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
     },
     standing: (peer, certifiedAtMs) => lookUpMembership(store, peer, certifiedAtMs),
   };
+}
+
+/** The members whose ids follow the joiner's, so that joiners of a large zone do not all dial the same ones. */
+function introductionsFor(view: StoreView, joiner: PeerId): JoinGrant['peers'] {
+  const own = peerKey(joiner);
+  const found = [];
+  for (const { value } of [
+    ...view.range(`${own}\0`, peersEnd).kvs,
+    ...view.range(peersPrefix, own).kvs,
+  ]) {
+    const { peer, addresses, endedAtMs } = parsePeer(value);
+    if (endedAtMs === undefined) found.push({ peer, addresses });
+    if (found.length === INTRODUCED_PEERS) break;
+  }
+  return found;
 }
 
 /** An error from another peer is plain data, so it is converted back to its class. */
