@@ -44,7 +44,7 @@ export const defaultRaftConfig: Omit<RaftConfig, 'id'> = {
   maxInflightMessages: 256,
   maxInflightBytes: 16 * 1024 * 1024,
   maxUnappliedBytes: 64 * 1024 * 1024,
-  maxApplyBytes: 1024 * 1024,
+  maxApplyBytes: 256 * 1024,
   maxPendingReads: 65_536,
 };
 

@@ -18,7 +18,7 @@ import { offerSnapshot } from './snapshot-transfers.ts';
 import { votersChanged } from './voters.ts';
 
 /** A turn ends once it has applied this much, since watchers parse each change. */
-export const APPLIED_PER_TURN_BYTES = 512 * 1024;
+export const APPLIED_PER_TURN_BYTES = 192 * 1024;
 
 /**
  * Carries out Raft's pending output (its Ready). Called after every message. What is left after `appliedLimitBytes`

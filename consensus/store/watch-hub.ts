@@ -13,6 +13,9 @@ import type { Watch } from './watch-registry.ts';
 /** The most watches on one replica; one more is refused with `overloaded`. */
 export const WATCHES_LIMIT = 100_000;
 
+/** Watchers that a snapshot leaves further behind read the state again, which they can do in steps. */
+const RESUMED_EVENTS_LIMIT = 2_000;
+
 /** The part of the keyspace that the hub reads. */
 export interface WatchSource {
   readonly compacted: () => Revision;
@@ -89,9 +92,12 @@ export function createWatchHub(source: WatchSource): WatchHub {
       }
     },
     resume: (seen) => {
+      const missed = source.changesAfter(Math.max(seen, source.compacted()));
+      const isFar =
+        missed.reduce((sum, { events }) => sum + events.length, 0) > RESUMED_EVENTS_LIMIT;
       for (const watch of registry.all()) {
         const after = Math.max(seen, watch.after);
-        if (after < source.compacted()) end(watch, 'compacted');
+        if (isFar || after < source.compacted()) end(watch, 'compacted');
         else catchUp(watch, after);
       }
     },

@@ -37,8 +37,12 @@ import type { Frontend } from './services/frontends.ts';
 /** Changes within this time are handled together. */
 const SETTLE_MS = 20;
 /** The most Services that are updated in one turn of the event loop. */
-const SERVICES_LIMIT = 200;
-/** The most loopback listeners that are opened at once. Among thousands, the kernel is slow to find a free port. */
+const SERVICES_LIMIT = 100;
+/** Then the rest of the first route table is built in one turn, because the first nftables write waits only 10 s. */
+const LOADING_TIMEOUT_MS = 6_000;
+/** Beyond this many listeners, each tries the port after the last one's: the kernel's search would take milliseconds. */
+const MANY_LISTENERS = 1_000;
+/** The most loopback listeners that are opened at once. */
 const OPENING_LIMIT = 32;
 /** A socket that could not be opened is tried again after this time. */
 const RETRY_MS = 5_000;
@@ -63,6 +67,7 @@ export interface RoutingOptions extends ListenAddresses, PortOwnership {
 export type RoutingMessage =
   | { readonly type: 'changed' }
   | { readonly type: 'settled' }
+  | { readonly type: 'overdue' }
   | { readonly type: 'retry' }
   | { readonly type: 'ports' }
   | {
@@ -84,6 +89,10 @@ interface RoutingState extends RoutingOptions {
   /** The loopback listeners that wait to be opened, by name, and how many sockets are being opened. */
   readonly queued: Map<string, ProxySocket>;
   opening: number;
+  /** The port of the last loopback listener that could not have its Service's port. */
+  movedPort: number;
+  /** Whether some Services have had no routes since the start. */
+  isLoading: boolean;
   /** The sockets that could not be opened, by name: logged once, then tried again. */
   readonly refused: Map<string, ProxySocket>;
   readonly stops: readonly (() => void)[];
@@ -124,6 +133,8 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
       slots: new Map(),
       queued: new Map(),
       opening: 0,
+      movedPort: 0,
+      isLoading: true,
       refused: new Map(),
       stops: [
         ...watchChanges(options, pending, () => ctx.self.tell({ type: 'changed' })),
@@ -136,11 +147,8 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
     options.listeners.show(() =>
       listenerStatusesOf(state, kernel && ((route) => ownedFrontends(state, route))),
     );
-    // All Services at once, since the first nftables write replaces the rules of the previous run.
-    refresh(state, ctx, Infinity);
-    for (const [name, { socket }] of state.slots)
-      if (socket.takes === 'rest') state.first.add(name);
-    if (state.first.size === 0) state.notifyFirst();
+    refresh(state, ctx);
+    if (state.isLoading) ctx.after('overdue', LOADING_TIMEOUT_MS, { type: 'overdue' });
     return state;
   },
   receive: (state, message, ctx) => {
@@ -157,6 +165,9 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
       case 'settled':
         state.isSettling = false;
         refresh(state, ctx);
+        break;
+      case 'overdue':
+        if (state.isLoading) refresh(state, ctx, Infinity);
         break;
       case 'retry':
         for (const [name, socket] of state.refused) {
@@ -216,6 +227,15 @@ function refresh(state: RoutingState, ctx: Ctx, limit = SERVICES_LIMIT): void {
   for (const socket of wanted) if (!slots.has(socket.name)) open(state, ctx, socket);
   for (const { old, next } of changes) syncKernelRoute(state, (next ?? old)!.key);
   if (news.services.size > 0) ctx.after('settled', 0, { type: 'settled' });
+  else if (state.isLoading) finishLoading(state);
+}
+
+/** The first nftables write replaces the rules of the previous run, so it waits for all routes and their sockets. */
+function finishLoading(state: RoutingState): void {
+  state.isLoading = false;
+  for (const [name, { socket, listening }] of state.slots)
+    if (socket.takes === 'rest' && listening === undefined) state.first.add(name);
+  if (state.first.size === 0) state.notifyFirst();
 }
 
 /** Updates the kernel's DNAT rules for the addresses of a route. */
@@ -332,11 +352,17 @@ function handleOpened(
   if (outcome.ok) {
     slot.listening = outcome.value;
     state.refused.delete(name);
+    if (wanted === 0 && slot.socket.isMovable) state.movedPort = outcome.value.port;
     if (slot.socket.takes === 'rest') syncKernelRoute(state, slot.socket.routeKey);
     return;
   }
   const isTaken = outcome.error.code === 'conflict' || outcome.error.code === 'forbidden';
   if (isTaken && slot.socket.isMovable && wanted !== 0) {
+    if (state.slots.size > MANY_LISTENERS) {
+      const hasNext =
+        wanted === slot.socket.port && state.movedPort > 0 && state.movedPort < 65_535;
+      return listen(state, ctx, slot.socket, hasNext ? ++state.movedPort : 0);
+    }
     ctx.log.info('the port of a proxy listener is in use; choosing another', {
       front: name,
       why: outcome.error.message,

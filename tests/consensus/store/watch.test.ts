@@ -173,6 +173,14 @@ describe('a watch', () => {
     assert.deepEqual(resumed.revisions, [2, 3, 4]);
   });
 
+  it('ends over a snapshot with more changes than one turn should replay', () => {
+    const [leader, follower] = [createDriver(), createStateMachine()];
+    const seen = watch(follower, 'a', 'b', 1);
+    for (let i = 0; i < 2_001; i++) leader.transact(put('a'));
+    restoreInto(follower, leader.machine.snapshot(), 2_001, 100_000);
+    assert.deepEqual([seen.ended, seen.revisions], ['compacted', []]);
+  });
+
   it('ends with stopped when the replica closes', () => {
     const { machine, transact } = createDriver();
     const seen = watch(machine, 'a', 'b', 1);

@@ -7,6 +7,8 @@ import { createRouteTable, routesOf } from '../../../../actors/node/routing/rout
 import type { Route } from '../../../../actors/node/routing/route-table.ts';
 import { createListenerRegistry } from '../../../../actors/node/routing/listener-status.ts';
 import { routingActor } from '../../../../actors/node/routing/routing-actor.ts';
+import type { RoutingOptions } from '../../../../actors/node/routing/routing-actor.ts';
+import type { KernelServices } from '../../../../actors/node/routing/services/kernel-services.ts';
 import { slicesOfService } from '../../../../actors/objects/routing/service-slices.ts';
 import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
@@ -123,7 +125,7 @@ const beginning: readonly Step[] = [
 ];
 
 /** A peer's routing over an in-memory store. `routes` are those that connections to its proxy listeners use. */
-function scene() {
+function scene(options: Partial<RoutingOptions> = {}) {
   const simulation = createSimulation(1);
   const { clock, random, dispatcher } = simulation.peer('a');
   const log = createRingLogger(clock, 10);
@@ -174,6 +176,7 @@ function scene() {
     nodeAddress: '127.70.0.1',
     frontAddress: '127.70.0.1',
     listeners: board,
+    ...options,
   });
   return {
     view,
@@ -225,6 +228,25 @@ describe('the routes of a peer', () => {
       assert.equal(routes().filter(({ endpoints }) => endpoints.length === 1).length, size - 1);
       return counts.lookups;
     }, 100));
+
+  it('replace the rules of the previous run only once all Services have theirs', async () => {
+    const owners = new Set<string>();
+    const synced: number[] = [];
+    const kernel: KernelServices = {
+      put: (owner) => void owners.add(owner),
+      putPod: () => undefined,
+      begin: () => () => void synced.push(owners.size),
+      isOwnAddress: () => Promise.resolve(true),
+      settled: () => Promise.resolve(),
+    };
+    const { take, settle } = scene({ kernel });
+    for (const name of Array.from({ length: 450 }, (_, index) => `s${index}`)) {
+      const metadata = { name, namespace: 'default' };
+      take(write('Service', name, { metadata, spec: { ports: [{ port: 80 }] } }));
+    }
+    await settle();
+    assert.deepEqual(synced, [450]);
+  });
 
   it('equal those of a full recomputation, after any changes', async () => {
     await fc.assert(
