@@ -19,6 +19,8 @@ export {
   retryAfterMs,
   statusError,
 } from './http-errors.ts';
+export { createPace } from './pace.ts';
+export type { Pace } from './pace.ts';
 export { limitHeapGrowth } from './heap-growth.ts';
 export { readHttpResponse, sendHttpRequest, withHttpTimeout } from './http-client.ts';
 export type { HttpResponse } from './http-client.ts';

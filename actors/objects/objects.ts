@@ -12,7 +12,7 @@ import type {
   RoutingTarget,
   SelectingKind,
 } from './store/selection-index.ts';
-import type { PodMark } from './store/object-marks.ts';
+import type { PodMark, ServiceMark } from './store/object-marks.ts';
 
 export interface ObjectChange<K extends KindId = KindId> {
   readonly kind: K;
@@ -51,6 +51,8 @@ export interface ObjectView {
    * steps. `limit` returns only the first objects.
    */
   readonly texts: (kind: KindId, namespace?: string, limit?: number) => readonly KeyValue[];
+  /** The `texts` of the pods that are bound to a node. */
+  readonly textsOnNode: (node: string) => readonly KeyValue[];
   /** The number of objects of a kind in all namespaces. */
   readonly count: (kind: KindId) => number;
   /**
@@ -61,6 +63,8 @@ export interface ObjectView {
   /** A walk over the pods with a mark, in key order. */
   readonly podsMarked: (mark: PodMark, namespace?: string) => Iterable<Stored<'Pod'>>;
   readonly countMarked: (mark: PodMark) => number;
+  /** The Services with a mark, sorted by key. */
+  readonly servicesMarked: (mark: ServiceMark) => readonly Stored<'Service'>[];
   /** A walk over the names of the nodes that pods are bound to, whether or not the Nodes exist. */
   readonly nodesWithPods: () => Iterable<string>;
   /** A walk over the objects that are being deleted, or name an owner's uid that no object has. May repeat a key. */

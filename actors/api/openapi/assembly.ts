@@ -1,7 +1,7 @@
 // Builds an OpenAPI document from pieces, in short turns, and hashes it.
 
+import type { Pace } from '../../../runtime/index.ts';
 import { hash32 } from '../../kinds/values/stable-hash.ts';
-import type { Pace } from '../pace.ts';
 
 export interface Document {
   readonly bytes: Uint8Array;

@@ -1,5 +1,6 @@
 // Builds whole OpenAPI documents, one path or definition after the other.
 
+import type { Pace } from '../../../runtime/index.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { GroupVersion } from '../discovery/catalog.ts';
 import type { JsonObject } from '../request/json-object.ts';
@@ -12,7 +13,6 @@ import { pathItemV3 } from './document-v3.ts';
 import { definitionBytes, headBytes, pathBytes } from './gnostic.ts';
 import type { ForeignContents } from './foreign-contents.ts';
 import type { Path } from './operations.ts';
-import type { Pace } from '../pace.ts';
 
 const TITLE = 'Kubernetes';
 

@@ -1,5 +1,6 @@
 // Collects the paths of one OpenAPI document, and every definition that they refer to.
 
+import type { Pace } from '../../../runtime/index.ts';
 import type { GroupVersion } from '../discovery/catalog.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { customSchema } from './custom-schemas.ts';
@@ -7,7 +8,6 @@ import type { GroupVersionKind } from './definition-names.ts';
 import { definitionOf, publishedName } from './definition-names.ts';
 import type { Path } from './operations.ts';
 import { pathsOf } from './operations.ts';
-import type { Pace } from '../pace.ts';
 import type { Dialect } from './schemas.ts';
 import { definitionSchema, listSchema, referencesOf, SCALAR_SCHEMAS } from './schemas.ts';
 

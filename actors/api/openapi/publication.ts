@@ -1,5 +1,6 @@
 // Serves /openapi/v2 and /openapi/v3/…: documents are built in small steps on first request, and cached.
 
+import { createPace } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { createBoundedCache } from '../../values/bounded-cache.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
@@ -15,7 +16,6 @@ import type { Document } from './assembly.ts';
 import type { FormV2, Piece } from './builders.ts';
 import { buildV3, JSON_V2, PROTOBUF_V2 } from './builders.ts';
 import { withoutKnown } from './foreign-contents.ts';
-import { createPace } from '../pace.ts';
 
 export interface PublicationOptions {
   readonly catalog: PresentCatalog;

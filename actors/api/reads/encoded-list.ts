@@ -1,9 +1,9 @@
 // A list in protobuf: an envelope around items that are encoded once, and cached for the next list or watch.
 
+import { createPace } from '../../../runtime/index.ts';
 import type { KeyValue } from '../../../consensus/index.ts';
 import type { Exchange } from '../exchange.ts';
 import { warningHeaders } from '../exchange.ts';
-import { createPace } from '../pace.ts';
 import type { ListHead } from '../protobuf/frames.ts';
 import { listFrame } from '../protobuf/frames.ts';
 import { CONTENT_TYPES } from '../request/accept.ts';

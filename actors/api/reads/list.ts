@@ -2,7 +2,7 @@
 
 import type { KeyValue } from '../../../consensus/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
-import { SkeinError } from '../../../runtime/index.ts';
+import { createPace, SkeinError } from '../../../runtime/index.ts';
 import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { decodeObject, objectText } from '../../objects/store/object-codec.ts';
 import { storePrefix } from '../../objects/store/object-keys.ts';
@@ -10,7 +10,6 @@ import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { inAskedVersion } from '../conversion.ts';
 import type { Exchange } from '../exchange.ts';
 import { answer, presentationOf, warningHeaders } from '../exchange.ts';
-import { createPace } from '../pace.ts';
 import { encodeItem } from '../protobuf/encode.ts';
 import { messageOfKind } from '../protobuf/messages.ts';
 import type { ApiResponse } from '../request/api-request.ts';
@@ -52,7 +51,7 @@ async function pageOfView(exchange: Exchange, selection: Selection, limit: numbe
     const remaining = view.count(id) - texts.length;
     return { texts, revision, ...(remaining > 0 && { last: lastKey(texts), remaining }) };
   }
-  const all = view.texts(id, namespace);
+  const all = selection.candidates();
   if (selection.selectsAll) {
     if (all.length <= limit) return { texts: all, revision };
     const texts = all.slice(0, limit);

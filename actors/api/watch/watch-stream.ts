@@ -16,7 +16,7 @@ import { eventFor } from './watch-events.ts';
 /** The time between two bookmarks of an idle watch. */
 const BOOKMARK_INTERVAL_MS = 60_000;
 
-/** How many initial objects are sent between two back-pressure checks. */
+/** How many initial objects are read between two back-pressure checks. */
 const INITIAL_BATCH = 50;
 
 export interface WatchPlan {
@@ -24,8 +24,8 @@ export interface WatchPlan {
   readonly prefix: string;
   /** Changes after this revision are reported. */
   readonly after: number;
-  /** The objects at revision `after`, which are sent as ADDED first. */
-  readonly initial: readonly KubernetesObject[];
+  /** The objects at revision `after`, parsed as they are needed. Those that match are sent as ADDED first. */
+  readonly initial: Iterable<KubernetesObject> | undefined;
   /** Objects that are not stored, and are compared with their previous state at this interval. */
   readonly computed?:
     | { readonly intervalMs: number; readonly read: () => readonly KubernetesObject[] }
@@ -126,13 +126,13 @@ export function startWatch(
   };
 
   const sendInitial = async (): Promise<void> => {
-    for (let at = 0; at < plan.initial.length; at += INITIAL_BATCH) {
+    let count = 0;
+    for (const object of plan.initial ?? []) {
       if (!open) return;
-      for (const object of plan.initial.slice(at, at + INITIAL_BATCH)) {
-        sendObject({ type: 'ADDED', object });
-      }
-      await sink.ready();
+      if (plan.matches(object)) sendObject({ type: 'ADDED', object });
+      if (++count % INITIAL_BATCH === 0) await sink.ready();
     }
+    if (count > 0) await sink.ready();
     if (plan.marksInitialEnd) sendBookmark({ [INITIAL_END]: 'true' });
   };
 
@@ -152,7 +152,7 @@ export function startWatch(
   let bookmarkTimer = clock.setTimer(BOOKMARK_INTERVAL_MS, onBookmarkTime);
   const timeoutTimer = clock.setTimer(plan.lifeMs, onTimeout);
 
-  if (plan.initial.length === 0 && !plan.marksInitialEnd) follow();
+  if (plan.initial === undefined && !plan.marksInitialEnd) follow();
   else {
     sendInitial().then(
       () => {

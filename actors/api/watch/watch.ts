@@ -58,7 +58,7 @@ export async function watch(exchange: Exchange, count: WatchCount): Promise<ApiR
   const { gateway, definition, route, request } = exchange;
   const presentation = presentationOf(exchange);
   const isEncoded = presentation.encoding === 'protobuf';
-  const { matches: selects, needsAskedVersion } = selectionOf(exchange);
+  const { matches: selects, candidates, needsAskedVersion } = selectionOf(exchange);
   // If the selector needs the requested version, the objects are filtered after their conversion instead.
   const matches: Matches = needsAskedVersion ? () => true : selects;
   const asked = initialEvents(exchange);
@@ -75,13 +75,15 @@ export async function watch(exchange: Exchange, count: WatchCount): Promise<ApiR
 
   const plan = (): WatchPlan => {
     const { view } = gateway.objects;
-    const all = sendsInitial
-      ? (view.list(kind, route.namespace) as readonly KubernetesObject[])
-      : [];
+    const [texts, leases] = sendsInitial ? [candidates(), nodeLeases(exchange)] : [[], []];
+    function* initial(): Generator<KubernetesObject> {
+      for (const text of texts) yield view.parsed(text);
+      yield* leases;
+    }
     return {
       prefix: storePrefix(kind, route.namespace),
       after: resumes && !sendsInitial ? bound.revision : view.revision(),
-      initial: [...all, ...(sendsInitial ? nodeLeases(exchange) : [])].filter(matches),
+      initial: texts.length + leases.length > 0 ? initial() : undefined,
       computed: asksForNodeLeases(exchange)
         ? { intervalMs: LEASE_RENEW_INTERVAL_MS, read: () => nodeLeases(exchange).filter(matches) }
         : undefined,

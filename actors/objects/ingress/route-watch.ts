@@ -80,6 +80,8 @@ export function createRouteWatch(store: ClaimStore, view: ObjectView): RouteWatc
   const watchers = new Set<RouteWatcher>();
   let stops: readonly (() => void)[] = [];
   let cached: ZoneRoutes | undefined;
+  /** Cached apart from the table, since they are read from all Nodes. */
+  let rejections: readonly RouteProblem[] | undefined;
   let known = new Map<string, RouteProblem[]>();
   /** Whether the event only stores the tickets that the cached table assigned, which leaves the table unchanged. */
   const isOwn = ({ kv }: WatchEvent): boolean => {
@@ -98,7 +100,8 @@ export function createRouteWatch(store: ClaimStore, view: ObjectView): RouteWatc
       readIngressConfig(store.view),
     );
     const problems = new Map<string, RouteProblem[]>();
-    for (const problem of [...readRejections(view), ...table.problems]) {
+    if (watchers.size === 0 || rejections === undefined) rejections = readRejections(view);
+    for (const problem of [...rejections, ...table.problems]) {
       const key = ownerKey(problem.owner);
       problems.set(key, [...(problems.get(key) ?? []), problem]);
     }
@@ -113,12 +116,15 @@ export function createRouteWatch(store: ClaimStore, view: ObjectView): RouteWatc
     const [next, old] = ([object, previous] as (Stored<'Node'> | undefined)[]).map((node) =>
       servingAddressesOf(node).length === 0 ? '' : rejectionText(node),
     );
-    if (next !== old) invalidate();
+    if (next === old) return;
+    rejections = undefined;
+    invalidate();
   };
   return {
     table: () => (watchers.size === 0 ? read() : (cached ??= read())),
     watch: (watcher) => {
       if (watchers.size === 0) {
+        rejections = undefined;
         stops = [
           watchRouteInputs(store, view, invalidate, () => cached),
           view.watch(['Node'], nodeChanged),

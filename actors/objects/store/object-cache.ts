@@ -5,6 +5,8 @@ import type { KindId, Stored } from '../../kinds/kinds.ts';
 
 /** The most parsed objects in the cache. */
 export const PARSED_OBJECTS_LIMIT = 40_000;
+/** A light peer rereads little more than the objects of its own pods. */
+export const LIGHT_OBJECTS_LIMIT = 2_000;
 /** The approximate size of a parsed object. */
 const PARSED_BYTES = 5 * 1024;
 /** The fraction of the peer's memory budget for its zone that one cache may use. */

@@ -25,17 +25,26 @@ const POD_MARKS = {
     (spec?.volumes ?? []).some((one) => (one.persistentVolumeClaim ?? one.ephemeral) !== undefined),
 } satisfies Record<string, (pod: Pod) => boolean>;
 
+const SERVICE_MARKS = {
+  selectorless: ({ spec }) => Object.keys(spec?.selector ?? {}).length === 0,
+  'load-balancer': ({ spec }) => spec?.type === 'LoadBalancer',
+} satisfies Record<string, (service: Stored<'Service'>) => boolean>;
+
+export type ServiceMark = keyof typeof SERVICE_MARKS;
 export type PodMark = keyof typeof POD_MARKS;
 /** An object of any kind is marked `ending` while it is being deleted. */
-export type Mark = PodMark | 'ending';
+export type Mark = PodMark | ServiceMark | 'ending';
 
 const podMarks = Object.keys(POD_MARKS) as readonly PodMark[];
+const serviceMarks = Object.keys(SERVICE_MARKS) as readonly ServiceMark[];
 /** Shared by the many objects without marks, to save memory. */
 const NONE: readonly Mark[] = [];
 
 export function marksOf(kind: KindId, object: Stored<KindId>): readonly Mark[] {
   const marks: Mark[] =
     kind === 'Pod' ? podMarks.filter((mark) => POD_MARKS[mark](object as Pod)) : [];
+  if (kind === 'Service')
+    marks.push(...serviceMarks.filter((mark) => SERVICE_MARKS[mark](object as Stored<'Service'>)));
   if (object.metadata?.deletionTimestamp !== undefined) marks.push('ending');
   return marks.length === 0 ? NONE : marks;
 }

@@ -2,7 +2,7 @@
 
 import type { KeyValue, Store, WatchEvent } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
-import { PARSED_OBJECTS_LIMIT } from './object-cache.ts';
+import { LIGHT_OBJECTS_LIMIT, PARSED_OBJECTS_LIMIT } from './object-cache.ts';
 import { createObjectListeners } from './object-listeners.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
 import { createParsedObjects } from './parsed-objects.ts';
@@ -38,7 +38,8 @@ export function createObjectView(
   parsedMost = PARSED_OBJECTS_LIMIT,
   clock?: Clock,
 ): FollowingView {
-  const objects = createParsedObjects(parsedMost);
+  const otherLimit = store.status().role === 'light' ? LIGHT_OBJECTS_LIMIT : Infinity;
+  const objects = createParsedObjects(parsedMost, Math.min(parsedMost, otherLimit));
   const listeners = createObjectListeners();
   let waiting: { readonly revision: number; readonly resolve: () => void }[] = [];
   let revision = 0;

@@ -38,11 +38,11 @@ const isOftenListed = (key: string): boolean => OFTEN_LISTED.some((one) => key.s
 
 const keyOf = ({ kv }: IndexEntry): ObjectKey => parseStoreKey(kv.key)!;
 
-/** `parsedMost` is the size of each cache for parsed objects. */
-export function createParsedObjects(parsedMost: number): ParsedObjects {
+/** The arguments are the sizes of the caches for Nodes and Services, and for all other objects. */
+export function createParsedObjects(listedLimit: number, otherLimit = listedLimit): ParsedObjects {
   const index = createObjectIndex();
   const selections = createSelectionIndex();
-  const [listedCache, otherCache] = [createObjectCache(parsedMost), createObjectCache(parsedMost)];
+  const [listedCache, otherCache] = [createObjectCache(listedLimit), createObjectCache(otherLimit)];
   const cacheOf = (key: string): ObjectCache => (isOftenListed(key) ? listedCache : otherCache);
   let objectsRead = 0;
   const kinds = createKindsInView(() =>
@@ -147,6 +147,7 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
       },
       texts: (kind, namespace, limit) =>
         index.ofKind(kind, storePrefix(kind, namespace), limit).map(({ kv }) => kv),
+      textsOnNode: (node) => index.byNode(node).map(({ kv }) => kv),
       count: index.count,
       *keys(kind, namespace) {
         for (const entry of index.walk(kind, storePrefix(kind, namespace))) yield keyOf(entry);
@@ -156,6 +157,7 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
           yield objectOf<'Pod'>(entry);
       },
       countMarked: index.count,
+      servicesMarked: (mark) => Array.from(index.walk(mark, ''), objectOf<'Service'>),
       nodesWithPods: index.nodes,
       *endingOrOrphaned() {
         for (const entry of index.walk('ending', '')) yield keyOf(entry);

@@ -1,7 +1,7 @@
 // Long-running work yields to other requests.
 
 import assert from 'node:assert/strict';
-import { createPace } from '../../../actors/api/pace.ts';
+import { createPace } from '../../../runtime/index.ts';
 import { createTestClock } from './api-fixture.ts';
 
 describe('a pace', () => {

@@ -40,6 +40,27 @@ describe('a watch', () => {
     assert.equal(new Set(revisions).size, revisions.length);
   });
 
+  it('reads only the pods of the node that it selects, as a list does', async () => {
+    for (let i = 0; i < 100; i++) {
+      const spec = { nodeName: `node-${i}`, containers: [{ name: 'main', image: 'image' }] };
+      await fixture.json('POST', PODS, { ...pod(`pod-${i}`), spec });
+    }
+    const { objectsRead } = fixture.options.objects.view;
+    const [before, query] = [objectsRead(), 'fieldSelector=spec.nodeName=node-7'];
+    const { events } = await fixture.watch(`/api/v1/pods?watch=1&${query}`);
+    await settle();
+    assert.deepEqual(brief(events), ['ADDED pod-7']);
+    for (const [path, count] of [
+      [PODS, 1],
+      ['/api/v1/namespaces/other/pods', 0],
+    ] as const)
+      assert.equal(
+        ((await fixture.json('GET', `${path}?${query}`))['items'] as unknown[]).length,
+        count,
+      );
+    assert.ok(objectsRead() - before < 50);
+  });
+
   it('resumes after a revision without gap and without repetition', async () => {
     await fixture.json('POST', PODS, pod('a'));
     const first = await fixture.watch(`${PODS}?watch=1`);

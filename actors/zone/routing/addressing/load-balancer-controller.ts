@@ -253,7 +253,7 @@ const keyOf = ({ metadata }: Readonly<Service>): string =>
   workKey(metadata?.namespace, metadata?.name);
 
 const balanced = (view: ObjectView): readonly Stored<'Service'>[] =>
-  view.list('Service').filter(({ spec }) => spec?.type === 'LoadBalancer');
+  view.servicesMarked('load-balancer');
 
 const waiting = (view: ObjectView): readonly string[] =>
   balanced(view)

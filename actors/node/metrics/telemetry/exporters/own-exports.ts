@@ -1,6 +1,7 @@
 // All metrics that a peer produces itself, presented as if the well-known exporters ran here, so that their dashboards
 // work.
 
+import { createPace } from '../../../../../runtime/index.ts';
 import type { Clock } from '../../../../../runtime/index.ts';
 import type { MachineState } from '../../../../objects/containers/machine-state.ts';
 import { uidOfNamespace } from '../../../../objects/namespace-uid.ts';
@@ -73,8 +74,17 @@ export function createOwnExports(
     const uid = namespace === undefined ? '' : uidOfNamespace(view, namespace);
     return uid === '' ? sample : { ...sample, labels: { ...sample.labels, [NAMESPACE_UID]: uid } };
   };
-  const printed = (families: readonly MetricFamily[]): string =>
-    printMetrics(families.map((family) => ({ ...family, samples: family.samples.map(withUid) })));
+  const printed = async (...lists: readonly Iterable<MetricFamily>[]): Promise<string> => {
+    const pace = createPace(clock);
+    let text = '';
+    for (const families of lists) {
+      for (const family of families) {
+        await pace.rest();
+        text += printMetrics([{ ...family, samples: family.samples.map(withUid) }]);
+      }
+    }
+    return text;
+  };
   return async () => {
     const [machine, containers, machineFamilies, claims, networks = [], ingress] =
       await Promise.all([
@@ -93,19 +103,16 @@ export function createOwnExports(
     });
     const pods = view.podsOnNode(node);
     const known = view.get('Node', '', node);
-    const states = [
-      ...podSeries(pods),
-      ...(known === undefined ? [] : nodeSeries(known)),
-      ...(deps.exportsZoneSeries() ? zoneSeries(view) : []),
-    ];
+    const states = [...podSeries(pods), ...(known === undefined ? [] : nodeSeries(known))];
+    const ofZone = deps.exportsZoneSeries() ? zoneSeries(view) : [];
     const usage = [...containerSeries(containers, pods), ...podNetworkSeries(networks, pods)];
     return [
       exported('apiserver', deps.printPeer()),
       exported('node-exporter', printMetrics(machineFamilies)),
-      exported('kube-state-metrics', printed(states)),
-      exported('kubelet', printed(claims)),
-      exported('kubelet', printed(usage), '/metrics/cadvisor'),
-      ...(ingress === undefined ? [] : [exported('ingress', printed(ingress))]),
+      exported('kube-state-metrics', await printed(states, ofZone)),
+      exported('kubelet', await printed(claims)),
+      exported('kubelet', await printed(usage), '/metrics/cadvisor'),
+      ...(ingress === undefined ? [] : [exported('ingress', await printed(ingress))]),
     ];
   };
 }

@@ -110,36 +110,34 @@ const claims = told('PersistentVolumeClaim', 'persistentvolumeclaim', [
   ],
 ]);
 
-function seriesOf<K extends KindName>(
+function* seriesOf<K extends KindName>(
   view: Pick<ObjectView, 'parsed' | 'texts'>,
   { kind, label, series }: ExportedKind<K>,
-): readonly MetricFamily[] {
+): Generator<MetricFamily> {
   const prefix = label === 'job_name' ? 'job' : label;
   const objects = view.texts(kind, '', OBJECTS_LIMIT).map(view.parsed<K>);
   const labelsOf = ({ metadata }: { readonly metadata?: Stored<'Pod'>['metadata'] }): Labels => ({
     namespace: metadata?.namespace ?? '',
     [label]: metadata?.name ?? '',
   });
-  return series.map(([name, help, read]) => ({
-    name: `kube_${prefix}_${name}`,
-    help,
-    type: 'gauge',
-    samples: objects.flatMap((object): readonly Sample[] => {
+  for (const [name, help, read] of series) {
+    const samples = objects.flatMap((object): readonly Sample[] => {
       const reading = read(object);
       const labels = labelsOf(object);
       if (reading === undefined) return [];
       if (typeof reading === 'number') return [{ labels, value: reading }];
       return reading.map((sample) => ({ ...sample, labels: { ...labels, ...sample.labels } }));
-    }),
-  }));
+    });
+    if (samples.length > 0) yield { name: `kube_${prefix}_${name}`, help, type: 'gauge', samples };
+  }
 }
 
-export const zoneSeries = (view: Pick<ObjectView, 'parsed' | 'texts'>): readonly MetricFamily[] =>
-  [
-    ...seriesOf(view, deployments),
-    ...seriesOf(view, statefulSets),
-    ...seriesOf(view, daemonSets),
-    ...seriesOf(view, jobs),
-    ...seriesOf(view, autoscalers),
-    ...seriesOf(view, claims),
-  ].filter(({ samples }) => samples.length > 0);
+/** Each family is computed when it is read. */
+export function* zoneSeries(view: Pick<ObjectView, 'parsed' | 'texts'>): Generator<MetricFamily> {
+  yield* seriesOf(view, deployments);
+  yield* seriesOf(view, statefulSets);
+  yield* seriesOf(view, daemonSets);
+  yield* seriesOf(view, jobs);
+  yield* seriesOf(view, autoscalers);
+  yield* seriesOf(view, claims);
+}

@@ -1,6 +1,6 @@
 // Divides long work into short slices, so that the event loop can do other work in between.
 
-import type { Clock } from '../../runtime/index.ts';
+import type { Clock } from './clock.ts';
 
 /** The longest time without a pause. */
 const SLICE_MS = 4;
