@@ -130,6 +130,18 @@ describe('light peers in a simulated zone', () => {
     });
   }
 
+  it('stay with a full peer that is suspect only for a moment', async () => {
+    const { cluster, until, pass } = await withLightPeers();
+    await pass(15_000);
+    const { fullPeer, mesh } = cluster.lightPeers()[0]!.life.peer;
+    const busy = cluster.up().find(({ name }) => name === fullPeer!.peer())!;
+    cluster.freeze(busy);
+    await until('a suspicion', () => mesh.member(busy.name)?.status === 'suspect', 5_000);
+    cluster.resume(busy);
+    await pass(5_000);
+    assert.equal(fullPeer!.peer(), busy.name);
+  });
+
   it('leave the leader alone', async () => {
     const { cluster, pass } = await withLightPeers(8);
     for (const member of cluster.up()) {

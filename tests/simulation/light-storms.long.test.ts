@@ -14,8 +14,8 @@ const STORMS = 10;
 const PLANTED_BUGS: Readonly<Record<string, SourceEdit>> = {
   'a skipped revision': [
     'slice-changes.js',
-    'events.forEach(({ kv }) => keyChanged(kv.key))',
-    '_revision % 7 && events.forEach(({ kv }) => keyChanged(kv.key))',
+    'events.forEach(({ kv }) => keyChanged(kv.key, kv.value))',
+    '_revision % 7 && events.forEach(({ kv }) => keyChanged(kv.key, kv.value))',
   ],
   'a resumed stream that forgets deletions': [
     'slice-feed.js',

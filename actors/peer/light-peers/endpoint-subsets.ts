@@ -38,14 +38,13 @@ export function divisorOf(view: ObjectView, path: string, backends: ReadonlySet<
   return 2 ** Math.max(0, Math.floor(Math.log2(fewest / KEPT_ENDPOINTS)));
 }
 
-/** The slice as a node keeps it; undefined if it keeps none of its endpoints. */
-export function subsetOf(slice: Slice, divisor: number, node: string): object | undefined {
+/** The slice as a node keeps it. It keeps an empty one too, by which a resumed stream knows that it is a subset. */
+export function subsetOf(slice: Slice, divisor: number, node: string): object {
   const seed = hash32(node);
   const endpoints = slice.endpoints.filter(
     ({ nodeName, targetRef }) =>
       nodeName === node || mixed(hash32(targetRef?.uid ?? '', seed)) % divisor === 0,
   );
-  if (endpoints.length === 0) return undefined;
   // Without the fields that change with every write, the subset changes only with its own endpoints.
   const { name, namespace, uid, labels, ownerReferences } = slice.metadata ?? {};
   return { ...slice, metadata: { name, namespace, uid, labels, ownerReferences }, endpoints };

@@ -13,6 +13,8 @@ import type { FromFullPeer, FromLightPeer } from './slice-protocol.ts';
 const OPEN_TIMEOUT_MS = 1_500;
 /** A full peer that sends nothing, or knows no leader, for this long is given up. */
 const SILENCE_TIMEOUT_MS = 5_000;
+/** The timeout while the full peer is suspect. One that still sends is only busy, and a move would burden the next. */
+const SUSPECT_TIMEOUT_MS = 800;
 /** The pause before the next full peer is tried. It doubles while none answers. */
 const RETRY_MS = 50;
 const RETRY_LIMIT_MS = 1_000;
@@ -117,8 +119,11 @@ async function followOne(options: FullPeerLinkOptions, attempt: Attempt): Promis
     timer?.cancel();
     timer = clock.setTimer(timeoutMs, () => ending.abort('it did not respond, or has no leader'));
   };
-  const stopWatch = mesh.onMember(({ member }) => {
-    if (member.peer === peer && member.status !== 'alive') ending.abort(`it is ${member.status}`);
+  const stopWatch = mesh.onMember(({ type, member }) => {
+    if (type !== 'status' || member.peer !== peer) return;
+    if (member.status === 'alive') allow(SILENCE_TIMEOUT_MS);
+    else if (member.status === 'suspect') allow(SUSPECT_TIMEOUT_MS);
+    else ending.abort(`it is ${member.status}`);
   });
   allow(OPEN_TIMEOUT_MS);
   void mesh.openStream(peer, SLICE_PROTOCOL, {}).then(async (opened) => {

@@ -2,22 +2,24 @@
 
 import { endOfKeys } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
-import type { Stored } from '../../kinds/kinds.ts';
+import type { ObjectKey, Stored } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import { CLUSTER_POLICY } from '../../node/routing/policies/policies-in-view.ts';
 import { imageSettingsKey } from '../../objects/images/image-settings.ts';
 import { watchRouteInputs } from '../../objects/ingress/route-watch.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import { servicesOfChange, slicesOfService } from '../../objects/routing/service-slices.ts';
-import { objectKey, storeKey } from '../../objects/store/object-keys.ts';
+import { networkKey } from '../../objects/routing/zone-network.ts';
+import { objectKey, parseStoreKey, storeKey } from '../../objects/store/object-keys.ts';
 import { divisorOf } from './endpoint-subsets.ts';
-import type { SliceRules } from './slice-content.ts';
+import type { KeyChange, SliceRules } from './slice-content.ts';
+import { holdingOf } from './slice-kinds.ts';
 import { isHandWritten, zoneNeeds } from './slice-needs.ts';
 import type { ZoneNeeds } from './slice-needs.ts';
 
 export interface SliceListener {
   readonly node: string;
-  readonly keyChanged: (key: string) => void;
+  readonly keyChanged: (change: KeyChange) => void;
   /** A pod of the node has changed, or a network policy or a namespace. */
   readonly needsChanged: (cause: 'pod' | 'policy' | 'namespace') => void;
   /** Changes were missed, or the store has closed. */
@@ -27,6 +29,8 @@ export interface SliceListener {
 export interface SliceChanges {
   /** The rules at the store's present revision. Reports the keys that they have changed, so call it first. */
   readonly rules: () => Omit<SliceRules, 'own'>;
+  /** A walk that meets every EndpointSlice of which light peers hold a subset. Call `rules` before each step. */
+  readonly subsetCandidates: () => Iterable<string>;
   /** The store is followed only while there is a listener. Returns a function that removes it. */
   readonly listen: (listener: SliceListener) => () => void;
 }
@@ -46,13 +50,17 @@ export function createSliceChanges(
   /** The divisors that were used for a slice, and the Services whose divisor may have changed since. */
   const divisors = new Map<string, number>();
   const changedServices = new Set<string>();
+  /** The Services whose divisor may not be known yet. All listeners share this walk. */
+  let unexamined: Iterator<ObjectKey> | undefined;
   let zone: ZoneNeeds | undefined;
   let isZoneStale = true;
   let stops: readonly (() => void)[] = [];
 
-  const keyChanged = (key: string): void => {
-    if (key === imageSettingsKey || zone?.keys.has(key) === true) isZoneStale = true;
-    for (const listener of listeners) listener.keyChanged(key);
+  const keyChanged = (key: string, value = ''): void => {
+    isZoneStale ||= key === imageSettingsKey || key === networkKey || zone?.keys.has(key) === true;
+    const object = parseStoreKey(key);
+    const change = { key, value, object, holding: holdingOf(key, object) };
+    for (const listener of listeners) listener.keyChanged(change);
   };
   const objectChanged = (change: ObjectChange): void => {
     const { kind, object, previous } = change;
@@ -77,7 +85,7 @@ export function createSliceChanges(
   };
   const follow = (): readonly (() => void)[] => [
     store.watch('', endOfKeys, store.view.revision(), {
-      events: (_revision, events) => events.forEach(({ kv }) => keyChanged(kv.key)),
+      events: (_revision, events) => events.forEach(({ kv }) => keyChanged(kv.key, kv.value)),
       ended: () => Array.from(listeners).forEach((listener) => listener.ended()),
     }),
     view.watch(
@@ -103,28 +111,32 @@ export function createSliceChanges(
     // Listeners compare by identity.
     return (zone = before !== undefined && textOf(before) === textOf(next) ? before : next);
   };
-  const refreshDivisor = (service: string, { backends }: ZoneNeeds): void => {
-    const [namespace = '', name = ''] = service.split('/');
-    const [before, slices] = [divisors.get(service), slicesOfService(view, namespace, name)];
-    const next = divisorOf(view, service, backends);
-    if (slices.length === 0) divisors.delete(service);
-    else divisors.set(service, next);
-    if (next !== before)
-      for (const slice of slices) keyChanged(storeKey(objectKey('EndpointSlice', slice)));
+  const divisor = (service: string): number => {
+    if (!divisors.has(service)) divisors.set(service, divisorOf(view, service, zone!.backends));
+    return divisors.get(service)!;
+  };
+  const refreshDivisor = (service: string): void => {
+    const [before = 1, keys] = [divisors.get(service), sliceKeysOf(view, service)];
+    divisors.delete(service);
+    // A resumed stream may hold subsets of a Service without a known divisor, but it checks those by itself.
+    if (keys.length > 0 && divisor(service) !== before) for (const key of keys) keyChanged(key);
   };
 
   return {
     rules: () => {
       const current = isZoneStale ? refreshZone() : zone!;
-      for (const service of changedServices)
-        if (divisors.has(service)) refreshDivisor(service, current);
+      changedServices.forEach(refreshDivisor);
       changedServices.clear();
-      const divisor = (service: string): number => {
-        if (!divisors.has(service))
-          divisors.set(service, divisorOf(view, service, current.backends));
-        return divisors.get(service)!;
-      };
       return { ...source, zone: current, divisorOf: divisor };
+    },
+    *subsetCandidates() {
+      const walk = (unexamined ??= view.keys('Service')[Symbol.iterator]());
+      for (let next = walk.next(); next.done !== true; next = walk.next()) {
+        divisor(`${next.value.namespace}/${next.value.name}`);
+        yield storeKey(next.value);
+      }
+      const large = [...divisors.keys()].filter((service) => divisor(service) > 1);
+      for (const service of large) yield* sliceKeysOf(view, service);
     },
     listen: (listener) => {
       if (listeners.size === 0) stops = follow();
@@ -133,10 +145,17 @@ export function createSliceChanges(
         if (!listeners.delete(listener) || listeners.size > 0) return;
         for (const stop of stops) stop();
         divisors.clear();
-        [zone, isZoneStale] = [undefined, true];
+        [zone, unexamined, isZoneStale] = [undefined, undefined, true];
       };
     },
   };
+}
+
+function sliceKeysOf(view: ObjectView, service: string): readonly string[] {
+  const [namespace = '', name = ''] = service.split('/');
+  return slicesOfService(view, namespace, name).map((slice) =>
+    storeKey(objectKey('EndpointSlice', slice)),
+  );
 }
 
 const textOf = (needs: ZoneNeeds): string =>

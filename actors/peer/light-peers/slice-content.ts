@@ -2,7 +2,7 @@
 
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { KeyValue, SliceEntry } from '../../../consensus/index.ts';
-import type { Stored } from '../../kinds/kinds.ts';
+import type { ObjectKey, Stored } from '../../kinds/kinds.ts';
 import { matchesLabels } from '../../kinds/values/label-selectors.ts';
 import { addressesOfPod, labelsOfNamespace } from '../../node/routing/policies/policies-in-view.ts';
 import { podsChosen } from '../../node/routing/policies/set-members.ts';
@@ -13,6 +13,7 @@ import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import { objectKey, parseStoreKey, storeKey } from '../../objects/store/object-keys.ts';
 import { subsetOf } from './endpoint-subsets.ts';
 import { holdingOf, SCANNED_PREFIXES } from './slice-kinds.ts';
+import type { Holding } from './slice-kinds.ts';
 import { hasIscsi } from './slice-needs.ts';
 import type { NodeNeeds, SliceSource, ZoneNeeds } from './slice-needs.ts';
 
@@ -27,35 +28,53 @@ export interface SliceRules extends SliceSource {
 
 /** What the light peer holds of a key; undefined for nothing. */
 export function sliceEntry(rules: SliceRules, key: string): SliceEntry | undefined {
-  const { records, view, zone, own } = rules;
+  const { records, view } = rules;
   const kv = records.get(key);
   if (kv === undefined) return undefined;
   const object = parseStoreKey(key);
-  if (object?.kind === 'EndpointSlice') {
-    return endpointsEntry(rules, kv, view.get('EndpointSlice', object.namespace, object.name)!);
-  }
+  if (object?.kind === 'EndpointSlice') return endpointsEntry(rules, kv);
   const holding = holdingOf(key, object);
   if (holding === 'common') return { kv, isCommon: true };
-  const isNamed = holding === 'naming' && kv.value.includes(`"${own.node}"`);
-  const isNeeded =
-    own.keys.has(key) || zone.keys.has(key) || zone.prefixes.some((one) => key.startsWith(one));
-  if (isNamed || isNeeded) return { kv, isCommon: false };
+  if (isNeeded(rules, { key, object, holding, value: kv.value })) return { kv, isCommon: false };
   const pod = object?.kind === 'Pod' ? view.get('Pod', object.namespace, object.name) : undefined;
   return pod !== undefined && isOfInterest(rules, pod)
     ? { kv: outlined(kv, pod), isCommon: false }
     : undefined;
 }
 
-function endpointsEntry(
-  rules: SliceRules,
-  kv: KeyValue,
-  slice: Stored<'EndpointSlice'>,
-): SliceEntry | undefined {
-  const [service] = serviceOfSlice(slice);
-  const divisor = service === undefined ? 1 : rules.divisorOf(service);
+/** A key with its new value, which is empty after a deletion. */
+export interface KeyChange {
+  readonly key: string;
+  readonly value: string;
+  readonly object: ObjectKey | undefined;
+  readonly holding: Holding;
+}
+
+const isNeeded = ({ zone, own }: SliceRules, { key, value, holding }: KeyChange): boolean =>
+  own.keys.has(key) ||
+  zone.keys.has(key) ||
+  zone.prefixes.some((prefix) => key.startsWith(prefix)) ||
+  (holding === 'naming' && value.includes(`"${own.node}"`));
+
+/** False only if `sliceEntry` has nothing for the key. It reads nothing, since each write is checked for each light peer. */
+export function mayHold(rules: SliceRules, change: KeyChange): boolean {
+  const { zone, own } = rules;
+  if (change.holding === 'common' || isNeeded(rules, change)) return true;
+  if (change.object?.kind !== 'Pod') return false;
+  const interests = own.selections.length + own.claims.size + zone.endpoints.size;
+  return interests > 0 || own.hasIscsi || zone.selections.has(change.object.namespace);
+}
+
+/** The Service of each stored EndpointSlice, so that it is not parsed for each light peer. */
+const services = new WeakMap<KeyValue, readonly string[]>();
+
+function endpointsEntry({ view, own, divisorOf }: SliceRules, kv: KeyValue): SliceEntry {
+  if (!services.has(kv)) services.set(kv, serviceOfSlice(view.parsed<'EndpointSlice'>(kv)));
+  const [service] = services.get(kv)!;
+  const divisor = service === undefined ? 1 : divisorOf(service);
   if (divisor === 1) return { kv, isCommon: true };
-  const subset = subsetOf(slice, divisor, rules.own.node);
-  return subset && { kv: { ...kv, value: JSON.stringify(subset) }, isCommon: false };
+  const subset = subsetOf(view.parsed<'EndpointSlice'>(kv), divisor, own.node);
+  return { kv: { ...kv, value: JSON.stringify(subset) }, isCommon: false };
 }
 
 /** Whether the light peer must know a pod of another node. */

@@ -6,14 +6,20 @@
 import { charactersOf, endOfKeys, PART_CHARACTERS, sliceRowOf } from '../../../consensus/index.ts';
 import type { KeyValue, Revision, SliceRow, Store } from '../../../consensus/index.ts';
 import type { SliceChanges } from './slice-changes.ts';
-import { commonCandidates, podCandidates, sliceEntry, zoneCandidates } from './slice-content.ts';
+import {
+  commonCandidates,
+  mayHold,
+  podCandidates,
+  sliceEntry,
+  zoneCandidates,
+} from './slice-content.ts';
 import type { SliceRules } from './slice-content.ts';
 import { holdingOf } from './slice-kinds.ts';
-import { nodeNeeds } from './slice-needs.ts';
+import { namesOtherKeys, nodeNeeds } from './slice-needs.ts';
 import type { NodeNeeds } from './slice-needs.ts';
 
-/** The most keys that one step examines. */
-const STEP_KEYS = 1_000;
+/** The most keys that one step examines, and the most objects that it parses for that. */
+const [STEP_KEYS, STEP_OBJECTS] = [1_000, 200];
 
 /** What a light peer already has. */
 export interface HeldSlice {
@@ -56,11 +62,15 @@ export function createSliceFeed(options: SliceFeedOptions): SliceFeed {
 
   const close = changes.listen({
     node,
-    keyChanged: (key) => {
+    keyChanged: (change) => {
+      const { key, object } = change;
+      // If the rules change, the keys that they add are scanned.
+      if (last !== undefined && !sent.has(key) && !mayHold(last, change)) return;
       changed.add(key);
       const isOwn = last?.own.keys.has(key) === true;
-      if (isOwn) stale ??= 'own';
-      due(isOwn);
+      if (isOwn && namesOtherKeys(object?.kind)) stale ??= 'own';
+      // A workload's status changes with each of its pods, and no machine waits for it.
+      due(isOwn && object?.kind !== 'ReplicaSet' && object?.kind !== 'Job');
     },
     needsChanged: (cause) => {
       stale = cause === 'namespace' ? 'selected' : (stale ?? 'own');
@@ -78,7 +88,8 @@ export function createSliceFeed(options: SliceFeedOptions): SliceFeed {
     const isZoneNew = common.zone !== last?.zone;
     const isSelectionNew =
       stale === 'selected' || (own !== last!.own && interestsOf(own) !== interestsOf(last!.own));
-    if (last === undefined) scan(commonCandidates(common));
+    if (last === undefined)
+      scan(isComplete ? commonCandidates(common) : changes.subsetCandidates());
     if (isZoneNew || isSelectionNew) scan([...sent.keys()]);
     if (isZoneNew) scan(zoneCandidates(common, common.zone));
     if (isSelectionNew) scan(podCandidates(common, own));
@@ -109,7 +120,9 @@ export function createSliceFeed(options: SliceFeedOptions): SliceFeed {
     step: () => {
       const rules = currentRules();
       const rows: SliceRow[] = [];
+      const readLimit = rules.view.objectsRead() + STEP_OBJECTS;
       for (let keys = 0, characters = 0; keys < STEP_KEYS && characters < PART_CHARACTERS; keys++) {
+        if (rules.view.objectsRead() > readLimit) break;
         const scanned = nextOf(scans);
         const key = scanned ?? changed.values().next().value;
         if (key === undefined) {

@@ -23,8 +23,10 @@ import { readClaimRecords } from '../../objects/ingress/claims.ts';
 import { readIngressConfig } from '../../objects/ingress/nginx/zone-config.ts';
 import { httpRoutes } from '../../objects/ingress/route-table.ts';
 import type { ObjectView } from '../../objects/objects.ts';
+import { isWithin } from '../../objects/routing/foreign-addresses.ts';
 import { slicesOfService } from '../../objects/routing/service-slices.ts';
 import { FRONT_PROXY } from '../../objects/routing/services/front-proxy.ts';
+import { networkOf } from '../../objects/routing/zone-network.ts';
 import { allocationKey } from '../../objects/scheduling/allocation.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import { storeKey, storePrefix } from '../../objects/store/object-keys.ts';
@@ -83,7 +85,7 @@ export function zoneNeeds({ records, view }: SliceSource): ZoneNeeds {
   for (const kind of parameters.filter(isCustom))
     keys.add(keyOf('CustomResourceDefinition', '', kind));
   const prefixes = parameters.map((kind) => storePrefix(kind));
-  return { keys, prefixes, backends, ...podsBehindServices(view, backends) };
+  return { keys, prefixes, backends, ...podsBehindServices({ records, view }, backends) };
 }
 
 function parameterKinds(view: ObjectView): readonly KindId[] {
@@ -99,15 +101,19 @@ function parameterKinds(view: ObjectView): readonly KindId[] {
 }
 
 function podsBehindServices(
-  view: ObjectView,
+  { records, view }: SliceSource,
   backends: ReadonlySet<string>,
 ): Pick<ZoneNeeds, 'endpoints' | 'selections'> {
   const selections = new Map<string, PodSelection[]>();
   const endpoints = new Set<string>();
-  for (const service of view.list('Service')) {
+  const { pods } = networkOf(records);
+  const services = [...backends].flatMap((path) => {
+    const [namespace = '', name = ''] = path.split('/');
+    return view.get('Service', namespace, name) ?? [];
+  });
+  for (const service of [...services, ...view.servicesMarked('selectorless')]) {
     const { namespace = '', name = '' } = service.metadata ?? {};
-    const isBackend = backends.has(`${namespace}/${name}`);
-    if (isBackend && hasSelector(service)) {
+    if (hasSelector(service)) {
       const selection = {
         namespace,
         namespaces: [],
@@ -115,11 +121,10 @@ function podsBehindServices(
       };
       selections.set(namespace, [...(selections.get(namespace) ?? []), selection]);
     }
-    if (!isBackend && hasSelector(service)) continue;
     for (const slice of slicesOfService(view, namespace, name).filter(isHandWritten)) {
       for (const { addresses, targetRef } of slice.endpoints) {
-        for (const one of targetRef?.uid === undefined ? addresses : [targetRef.uid])
-          endpoints.add(one);
+        if (targetRef?.uid !== undefined) endpoints.add(targetRef.uid);
+        else for (const one of addresses) if (isWithin(pods, one)) endpoints.add(one);
       }
     }
   }
@@ -161,6 +166,10 @@ export function nodeNeeds({ view }: SliceSource, node: string): NodeNeeds {
 
 export const hasIscsi = ({ spec }: Stored<'Pod'>): boolean =>
   spec?.volumes?.some(({ iscsi }) => iscsi !== undefined) === true;
+
+/** Whether `nodeNeeds` reads objects of this kind, besides pods, policies and namespaces. */
+export const namesOtherKeys = (kind: KindId | undefined): boolean =>
+  kind === 'ServiceAccount' || kind === 'PersistentVolumeClaim' || kind === 'PersistentVolume';
 
 function keysOfPod(view: ObjectView, pod: Stored<'Pod'>): readonly string[] {
   const { namespace = '', name = '' } = pod.metadata ?? {};

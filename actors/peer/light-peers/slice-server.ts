@@ -5,11 +5,13 @@ import { epochOf } from '../../../consensus/index.ts';
 import type { SlicePosition, Store, StoreStatus } from '../../../consensus/index.ts';
 import { openMessageStream } from '../../../mesh/index.ts';
 import type { Mesh, MessageStream } from '../../../mesh/index.ts';
-import { asSkeinError, failed, ok, SkeinError, unreachable, wait } from '../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, unreachable } from '../../../runtime/index.ts';
 import type { Clock, Logger, Result, Timer } from '../../../runtime/index.ts';
 import type { ApiHandler } from '../../api/api-server.ts';
 import { bodyOf } from '../../api/request/api-request.ts';
 import type { ObjectView } from '../../objects/objects.ts';
+import { BATCH_INTERVAL_MS, createSendQueue } from './send-queue.ts';
+import type { SendQueue } from './send-queue.ts';
 import { createSliceChanges } from './slice-changes.ts';
 import type { SliceChanges } from './slice-changes.ts';
 import { createSliceFeed } from './slice-feed.ts';
@@ -18,8 +20,6 @@ import type { FromFullPeer, FromLightPeer, LightRequest, Reply } from './slice-p
 
 /** Twice the average, so that the light peers of a lost full peer find a place. */
 const LIGHT_PEERS_LIMIT = 160;
-/** Changes that do not concern a light peer's own pods are collected for this long. */
-const BATCH_INTERVAL_MS = 100;
 const HELLO_TIMEOUT_MS = 5_000;
 
 export interface SliceServerOptions {
@@ -35,12 +35,14 @@ export interface SliceServerOptions {
 
 interface Server extends SliceServerOptions {
   readonly changes: SliceChanges;
+  readonly queue: SendQueue;
 }
 
 /** Returns a function that closes all streams. */
 export function serveLightPeers(options: SliceServerOptions): () => void {
-  const { store, view, mesh, log } = options;
-  const server: Server = { ...options, changes: createSliceChanges(store, view) };
+  const { store, view, mesh, clock, log } = options;
+  const changes = createSliceChanges(store, view);
+  const server: Server = { ...options, changes, queue: createSendQueue(clock) };
   /** The open streams, with the peer of each. */
   const streams = new Map<Duplex, string>();
   const stops = [
@@ -80,9 +82,12 @@ async function serve(server: Server, stream: Duplex, messages: MessageStream): P
   try {
     for await (const message of messages.hear(fromLightPeer)) {
       timer.cancel();
-      if (message.type === 'hello') sender ??= startSending(server, message, stream, messages);
-      else
+      if (message.type === 'request') {
         void perform(server, message.request).then((result) => sender?.reply(message.id, result));
+      } else {
+        // Resuming reads the store's history, so it waits for its turn too.
+        sender ??= await server.queue.run(() => startSending(server, message, stream, messages));
+      }
     }
   } finally {
     timer.cancel();
@@ -102,7 +107,7 @@ function startSending(
   stream: Duplex,
   messages: MessageStream,
 ): Sender {
-  const { store, view, changes, clock } = server;
+  const { store, view, changes, queue, clock } = server;
   const { epoch, revision, version } = positionOf(server);
   const isBehind =
     known !== undefined &&
@@ -111,85 +116,77 @@ function startSending(
     throw new SkeinError('unavailable', 'this peer is behind');
   const canResume = keys !== undefined && known?.epoch === epoch && known.version === version;
   const replies: Reply[] = [];
-  let timer: Timer | undefined;
-  let dueAtMs = Infinity;
+  let heartbeat: Timer | undefined;
   let sentAtMs = -Infinity;
   let sentStatus: StoreStatus | undefined;
-  let isSending = false;
+  /** Whether an update has begun and not ended. */
+  let isPartial = false;
+  /** Whether the stream has yet to take the last message, and whether a step became due meanwhile. */
+  let [isWriting, isDue] = [false, false];
 
-  const schedule = (delayMs: number): void => {
-    const atMs = clock.monotonicMs() + delayMs;
-    if (atMs >= dueAtMs || stream.destroyed) return;
-    dueAtMs = atMs;
-    timer?.cancel();
-    if (!isSending)
-      timer = clock.setTimer(delayMs, () => void send().catch(() => stream.destroy()));
+  const send = async (): Promise<void> => {
+    isDue = isWriting;
+    if (isWriting || stream.destroyed) return;
+    // After a snapshot was installed, the view takes some turns to catch up with the store.
+    const isLevel = view.revision() === store.view.revision();
+    const { rows, isDone } = isLevel ? feed.step() : { rows: [], isDone: false };
+    const status = store.status();
+    const isNews = isPartial || replies.length > 0 || isStatusNew(sentStatus, status);
+    const isQuiet = clock.monotonicMs() - sentAtMs >= HEARTBEAT_INTERVAL_MS - BATCH_INTERVAL_MS;
+    if (rows.length > 0 || isQuiet || (isDone && isNews)) {
+      [isWriting, isPartial, sentAtMs] = [true, !isDone, clock.monotonicMs()];
+      heartbeat?.cancel();
+      heartbeat = clock.setTimer(HEARTBEAT_INTERVAL_MS, () => queue.soon(step));
+      await messages.say(isDone ? lastPart(rows, status) : { rows });
+      isWriting = false;
+    }
+    if (!isLevel) queue.batch(step);
+    else if (isDue || !isDone) queue.soon(step);
+  };
+  const step = (): void => void send().catch(() => stream.destroy());
+  const lastPart = (rows: FromFullPeer['rows'], now: StoreStatus): FromFullPeer => {
+    const before = sentStatus;
+    sentStatus = now;
+    const end = {
+      position: positionOf(server),
+      isComplete: before === undefined && feed.isComplete,
+    };
+    return { rows, end, status: statusUpdate(before, now), replies: replies.splice(0) };
   };
   const feed = createSliceFeed({
     store,
     changes,
     node,
     held: canResume ? { revision: known.revision, keys } : undefined,
-    due: (isUrgent) => schedule(isUrgent ? 0 : BATCH_INTERVAL_MS),
+    due: (isUrgent) => (isUrgent ? queue.soon(step) : queue.batch(step)),
     ended: () => stream.destroy(),
   });
 
-  const send = async (): Promise<void> => {
-    isSending = true;
-    for (let isUnfinished = false; !stream.destroyed; isUnfinished = true) {
-      // After a snapshot was installed, the view takes some turns to catch up with the store.
-      const isLevel = view.revision() === store.view.revision();
-      const { rows, isDone } = isLevel ? feed.step() : { rows: [], isDone: false };
-      if (isDone) {
-        dueAtMs = Infinity;
-        await finish(rows, isUnfinished);
-        break;
-      }
-      await messages.say({ rows } satisfies FromFullPeer);
-      await wait(clock, isLevel ? 0 : BATCH_INTERVAL_MS);
-    }
-    const nextAtMs = Math.min(dueAtMs, sentAtMs + HEARTBEAT_INTERVAL_MS);
-    [isSending, dueAtMs] = [false, Infinity];
-    schedule(Math.max(0, nextAtMs - clock.monotonicMs()));
-  };
-
-  const finish = async (rows: FromFullPeer['rows'], isUnfinished: boolean): Promise<void> => {
-    const [before, now] = [sentStatus, store.status()];
-    const { term, leader, appliedIndex, staleMs, voters, learners, witnesses } = now;
-    const isRosterNew = voters !== before?.voters || learners !== before.learners;
-    const isNews =
-      isUnfinished || isRosterNew || leader !== before.leader || rows.length + replies.length > 0;
-    if (!isNews && clock.monotonicMs() - sentAtMs < HEARTBEAT_INTERVAL_MS - BATCH_INTERVAL_MS)
-      return;
-    [sentStatus, sentAtMs] = [now, clock.monotonicMs()];
-    await messages.say({
-      rows,
-      end: { position: positionOf(server), isComplete: before === undefined && feed.isComplete },
-      status: {
-        term,
-        leader,
-        appliedIndex,
-        staleMs,
-        ...(isRosterNew && {
-          roster: { voters: [...voters], learners: [...learners], witnesses: [...witnesses] },
-        }),
-      },
-      replies: replies.splice(0),
-    } satisfies FromFullPeer);
-  };
-
-  const stopStatus = store.onStatus(() => schedule(0));
-  schedule(0);
+  const stopStatus = store.onStatus(() => queue.soon(step));
+  queue.soon(step);
   return {
     reply: (id, result) => {
       replies.push(result.ok ? { id, value: result.value } : { id, error: fieldsOf(result.error) });
-      schedule(0);
+      queue.soon(step);
     },
     stop: () => {
-      timer?.cancel();
+      heartbeat?.cancel();
       stopStatus();
       feed.close();
     },
+  };
+}
+
+const isStatusNew = (before: StoreStatus | undefined, now: StoreStatus): boolean =>
+  now.voters !== before?.voters || now.learners !== before.learners || now.leader !== before.leader;
+
+function statusUpdate(before: StoreStatus | undefined, now: StoreStatus): FromFullPeer['status'] {
+  const { term, leader, appliedIndex, staleMs, voters, learners, witnesses } = now;
+  const status = { term, leader, appliedIndex, staleMs };
+  if (!isStatusNew(before, now)) return status;
+  return {
+    ...status,
+    roster: { voters: [...voters], learners: [...learners], witnesses: [...witnesses] },
   };
 }
 

@@ -24,6 +24,10 @@ export interface SlicedZone {
   /** Finishes an update, and returns its rows. */
   readonly update: () => readonly SliceRow[];
   readonly disconnect: () => void;
+  /** Adds another light peer, for whose sake the full peer keeps following the store. */
+  readonly addNeighbour: () => void;
+  /** How many keys and objects the full peer has read. */
+  readonly reads: () => number;
   readonly holds: (kind: KindId, path: string) => boolean;
   readonly differences: () => readonly string[];
 }
@@ -40,7 +44,10 @@ function keyOf(
 
 export function createSlicedZone(node = NODE): SlicedZone {
   const store = createMemoryStore();
-  const changes = createSliceChanges(store, createObjects(store).view);
+  const { view } = createObjects(store);
+  let keysRead = 0;
+  const get: MemoryStore['view']['get'] = (key) => (keysRead++, store.view.get(key));
+  const changes = createSliceChanges({ ...store, view: { ...store.view, get } }, view);
   const slice = createSlice();
   let feed: SliceFeed | undefined;
   let isComplete = false;
@@ -92,6 +99,9 @@ export function createSlicedZone(node = NODE): SlicedZone {
       feed?.close();
       feed = undefined;
     },
+    addNeighbour: () =>
+      void changes.listen({ node: 'neighbour', keyChanged() {}, needsChanged() {}, ended() {} }),
+    reads: () => keysRead + view.objectsRead(),
     holds: (kind, path) => slice.view.get(keyOf(kind, path).key) !== undefined,
     differences: () => sliceDifferences(slice.view, store.view, node),
   };

@@ -7,6 +7,7 @@ import type { KindId } from '../../../../actors/kinds/kinds.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { networkOf } from '../../../../actors/objects/routing/zone-network.ts';
 import { createPolicyEvaluator } from '../../../../actors/node/routing/policies/policy-evaluator.ts';
+import { assertBounded } from '../../node/growth/growth.ts';
 import {
   createSlicedZone,
   endpointsOf,
@@ -159,14 +160,14 @@ describe("a light peer's slice", () => {
     });
   }
 
-  it('grows by less than half when the zone has five times the pods', () => {
+  it('grows by a few bytes for each further pod of a Service', () => {
     const bytesWith = (pods: number): number => {
       const zone = createSlicedZone();
       for (let i = 0; i < pods; i++)
         zone.put('Pod', `a/web-${i}`, podOn(i < 30 ? NODE : 'there', 'web'));
       return withLargeService(zone, pods).slice.bytes();
     };
-    assert.ok(bytesWith(5_000) < 1.5 * bytesWith(1_000));
+    assert.ok(bytesWith(5_000) - bytesWith(1_000) < 8 * 4_000);
   });
 
   it('costs no row when a pod of another node changes, and few when it resumes', () => {
@@ -186,6 +187,41 @@ describe("a light peer's slice", () => {
       ['/registry/nodes/node-1', '/registry/nodes/node-2'],
     );
   });
+
+  it('resumes after a new Service with work that does not grow with Nodes, Services and Events', () =>
+    assertBounded((size) => {
+      const zone = createSlicedZone();
+      zone.addNeighbour();
+      for (let i = 0; i < size; i++) {
+        zone.put('Node', `node-${i}`, {});
+        zone.put('Event', `a/event-${i}`, {});
+        zone.put('Service', `a/app-${i}`, serviceOf(`app-${i}`));
+        zone.put('EndpointSlice', `a/app-${i}`, endpointsOf(`app-${i}`, 0, 3));
+      }
+      const resume = (name: string): number => {
+        const before = zone.reads();
+        zone.disconnect();
+        zone.put('Service', `a/${name}`, serviceOf(name));
+        zone.update();
+        return zone.reads() - before;
+      };
+      // The first stream gets the whole slice, and the first one that resumes examines the Services for all others.
+      return ['first', 'second', 'third'].map(resume).at(-1)!;
+    }, 50));
+
+  for (const hasNeighbour of [false, true]) {
+    it(`gets and loses endpoints for changes that it missed, ${hasNeighbour ? 'beside another' : 'as the only one'}`, () => {
+      const zone = withLargeService(createSlicedZone(), 5_000);
+      if (hasNeighbour) zone.addNeighbour();
+      for (const type of ['NodePort', 'ClusterIP', 'NodePort']) {
+        zone.disconnect();
+        zone.put('Service', 'a/web', serviceOf('web', { type }));
+        zone.update();
+        assert.equal(endpointsIn(zone).length === 5_000, type === 'NodePort');
+        assert.deepEqual(zone.differences(), []);
+      }
+    });
+  }
 
   it('reports a pod that was replaced between two updates as deleted and created', () => {
     const zone = createSlicedZone();
