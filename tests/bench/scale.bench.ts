@@ -1,13 +1,15 @@
 // A large zone under churn: three real voters, another full peer and a light peer, with stand-ins for more light peers.
 //
-//   npm run bench:scale -- [--pods 150000] [--services N] [--stand-ins 240] [--rates 20,100] [--seconds 30]
-//                          [--rounds 1] [--directory DIR]
+//   npm run bench:scale -- [--pods 150000] [--nodes N] [--services N] [--full-peers 4] [--stand-ins 240]
+//                          [--rates 20,100] [--seconds 30] [--rounds 1] [--real-pods] [--joins 1000]
+//                          [--directory DIR] [--profile]
 //
 // The zone is preloaded with a Node for 30 pods, a Service for 15 and an Event for 3. Only the Nodes of stand-ins get
-// new pods. The three full peers that do not lead serve 80 stand-ins each, as all full peers of a large zone do.
-// Each round prints memory, file descriptors and disk space, so many rounds make a soak test. DIR keeps the peers' logs.
+// new pods, and with `--real-pods` the light peer. The three full peers that do not lead serve 80 stand-ins each, as all
+// full peers of a large zone do. Each round prints memory, file descriptors and disk space, so many rounds make a soak
+// test. DIR keeps the peers' logs and CPU profiles, in which `fromUs` finds a phase.
 
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -15,18 +17,24 @@ import { temporaryDirectory } from '../e2e/cluster.ts';
 import { cpuSeconds, residentMb } from './mesh/idle.ts';
 import { untilIdle } from './scale/forked-peer.ts';
 import { zoneWithPods } from './scale/large-zone.ts';
-import { churnPods } from './scale/pod-churn.ts';
+import { measureLeaderTraffic } from './scale/leader-traffic.ts';
+import { churnPods, churnRealPods } from './scale/pod-churn.ts';
 import { startScaleZone } from './scale/scale-zone.ts';
 import type { ScaleZone } from './scale/scale-zone.ts';
 
 const { values: options } = parseArgs({
   options: {
     pods: { type: 'string', default: '150000' },
+    nodes: { type: 'string' },
+    'full-peers': { type: 'string', default: '4' },
     services: { type: 'string' },
     'stand-ins': { type: 'string', default: '240' },
     rates: { type: 'string', default: '20,100' },
     seconds: { type: 'string', default: '30' },
     rounds: { type: 'string', default: '1' },
+    'real-pods': { type: 'boolean', default: false },
+    joins: { type: 'string', default: '1000' },
+    profile: { type: 'boolean', default: false },
     directory: { type: 'string' },
   },
 });
@@ -46,6 +54,7 @@ async function measure(
     Promise.all(zone.full.map(async ({ report }) => (await report()).longestPauseMs));
   await pauses();
   const [beganMs, before] = [performance.now(), peers.map(({ pid }) => cpuSeconds(pid))];
+  const fromUs = Number(process.hrtime.bigint() / 1_000n);
   const figures = await work();
   const seconds = (performance.now() - beganMs) / 1_000;
   const longestPausesMs = await pauses();
@@ -54,12 +63,12 @@ async function measure(
     cpuPercent: Number(((100 * (cpuSeconds(pid) - before[index]!)) / seconds).toFixed(1)),
     residentMb: Math.round(residentMb(pid)),
     fileDescriptors: readdirSync(`/proc/${pid}/fd`).length,
-    diskMb: parseInt(String(execFileSync('du', ['-sm', `${directory}/${name}`])), 10),
+    diskMb: parseInt(String(spawnSync('du', ['-sm', `${directory}/${name}`]).stdout), 10),
     longestPauseMs: longestPausesMs[index],
   }));
-  console.log(phase, figures);
+  console.log(phase, JSON.stringify({ ...figures, seconds: Math.round(seconds), fromUs }));
   console.table(used);
-  return { phase, ...figures, used };
+  return { phase, ...figures, seconds, used };
 }
 
 const stops: (() => Promise<unknown>)[] = [];
@@ -68,10 +77,17 @@ try {
   const usual = zoneWithPods(Number(options.pods));
   const standIns = Number(options['stand-ins']);
   const services = Number(options.services ?? usual.services);
-  const size = { ...usual, nodes: Math.max(usual.nodes, standIns), services, standIns };
-  const zone = await startScaleZone(directory, size, stops);
+  const nodes = Math.max(Number(options.nodes ?? usual.nodes), standIns);
+  const size = { ...usual, nodes, services, standIns };
+  const fullPeers = Number(options['full-peers']);
+  const zone = await startScaleZone(
+    { directory, size, fullPeers, isProfiled: options.profile },
+    stops,
+  );
   await Promise.all(zone.full.map(({ report }) => untilIdle(report)));
   const phases = [await measure(zone, 'idle', () => delay(forMs, {}))];
+  phases.push(await measure(zone, 'writes of 2 KB', () => measureLeaderTraffic(zone)));
+  if (options['real-pods']) await churnRealPods(zone.api, zone.light.name);
   for (let round = 0; round < Number(options.rounds); round++) {
     for (const rate of options.rates.split(',').map(Number)) {
       phases.push(
@@ -79,6 +95,11 @@ try {
       );
     }
   }
+  const joins = Number(options.joins);
+  if (joins > 0)
+    phases.push(
+      await measure(zone, 'joins', () => zone.standIns.join(joins).then(() => ({ joins }))),
+    );
   console.log(JSON.stringify({ ...size, phases }));
 } finally {
   for (const stop of stops.toReversed()) await stop();

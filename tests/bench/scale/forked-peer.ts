@@ -19,6 +19,8 @@ export interface MeasuredPeer {
   /** From the start of the process until the peer was ready. */
   readonly loading: PeerReport;
   readonly report: () => Promise<PeerReport>;
+  /** Lets this many stand-ins join, through this peer, which must be a light peer. */
+  readonly join: (machines: number) => Promise<unknown>;
   readonly stop: () => Promise<void>;
 }
 
@@ -50,7 +52,8 @@ export async function startMeasuredPeer(
     name: task.name,
     pid: child.pid!,
     loading: await nextReport(),
-    report: () => (child.send('report'), nextReport()),
+    report: () => (child.send(0), nextReport()),
+    join: (machines) => (child.send(machines), nextReport()),
     stop: async () => {
       if (!child.connected) return;
       child.disconnect();

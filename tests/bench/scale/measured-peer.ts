@@ -3,8 +3,8 @@
 // A pause is the main thread's CPU time between two timers, so other work on the machine does not count.
 
 import { readFileSync } from 'node:fs';
-import { hostPeer } from '../../../actors/peer/host/host.ts';
 import type { HostedPeer, HostOptions } from '../../../actors/peer/host/host-options.ts';
+import type { PeerParts } from '../../../actors/peer/peer-parts.ts';
 import { peerKey } from '../../../actors/zone/pki/records.ts';
 import type { PeerRecord } from '../../../actors/zone/pki/records.ts';
 import type { Store } from '../../../consensus/index.ts';
@@ -14,10 +14,11 @@ import {
   createStreamLogger,
   createSystemClock,
   limitHeapGrowth,
-  SkeinError,
   unwrap,
 } from '../../../runtime/index.ts';
+import type { SkeinError } from '../../../runtime/index.ts';
 import { openLoneZone, untilItLeads } from '../../consensus/lone-zone.ts';
+import { joinMachines } from './joiners.ts';
 import { nodeName, preload } from './large-zone.ts';
 import type { ZoneSize } from './large-zone.ts';
 import { startStandIn } from './stand-in.ts';
@@ -26,7 +27,7 @@ export interface PeerTask {
   readonly name: string;
   /** The peer keeps its data in `directory`/`name`. */
   readonly directory: string;
-  readonly join?: HostOptions['join'];
+  readonly join?: { readonly address: string; readonly token: string };
   /** How many stand-ins use this peer's connections. */
   readonly standIns?: number;
   readonly meshPort: number;
@@ -46,7 +47,7 @@ export interface PeerReport {
   readonly peakResidentMb: number;
 }
 
-const SAMPLE_INTERVAL_MS = 5;
+const SAMPLE_INTERVAL_MS = 10;
 /** Longer pauses are logged with their monotonic time, so that they can be found in a CPU profile. */
 const LOGGED_PAUSE_MS = 60;
 const LEADING_TIMEOUT_MS = 120_000;
@@ -81,6 +82,13 @@ function watchPauses(): () => PeerReport {
   };
 }
 
+/** The bundled program, which is faster than its modules. */
+const { hostPeer } = (await import(
+  new URL('../../../program/actors.js', import.meta.url).href
+)) as {
+  readonly hostPeer: (options: HostOptions) => Promise<HostedPeer>;
+};
+
 /** A peer that is to be a light peer starts twice. */
 const host = (): Promise<HostedPeer> =>
   hostPeer({
@@ -95,8 +103,8 @@ const host = (): Promise<HostedPeer> =>
     sparesForeignNodes: !task.losesNodes,
     ...(task.join && { join: task.join }),
     log,
-  }).catch((error: unknown) => {
-    if (error instanceof SkeinError && error.details['reason'] === 'restart') return host();
+  }).catch((error: Error & Partial<SkeinError>) => {
+    if (error.details?.['reason'] === 'restart') return host();
     throw error;
   });
 
@@ -127,7 +135,11 @@ if (task.preloads === undefined) {
   const peer = await host();
   for (let index = 0; index < (task.standIns ?? 0); index++)
     await startStandIn({ ...peer.parts, index, identity: await identityOf(index), clock, log });
-  process.on('message', () => process.send!(report()));
+  const joiners = { ...task.join!, fullPeer: (peer.parts as PeerParts).fullPeer!, clock, log };
+  process.on(
+    'message',
+    (joins: number) => void joinMachines(joiners, joins).then(() => process.send!(report())),
+  );
   process.on('disconnect', () => void peer.stop().finally(() => process.exit(0)));
   process.send!(report());
 } else {

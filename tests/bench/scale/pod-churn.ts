@@ -64,6 +64,17 @@ async function watchStarts(
   return () => void watch.destroy();
 }
 
+/** Makes a node with the process driver run three pods each minute, which write to their logs. */
+export async function churnRealPods(api: ApiServer, nodeName: string): Promise<void> {
+  const containers = [{ name: 'main', image: 'none', command: ['sh', '-c', 'seq 100; sleep 20'] }];
+  const template = { spec: { nodeName, containers, restartPolicy: 'Never' } };
+  const spec = { schedule: '* * * * *', jobTemplate: { spec: { parallelism: 3, template } } };
+  await api.ask('POST', '/apis/batch/v1/namespaces/default/cronjobs', {
+    metadata: { name: 'real' },
+    spec,
+  });
+}
+
 export async function churnPods(
   api: ApiServer,
   podsPerSecond: number,
@@ -122,6 +133,7 @@ export async function churnPods(
   while (apps.size > 0 && performance.now() - beganMs < forMs + DRAIN_TIMEOUT_MS) await delay(100);
   stopWatch();
   await Promise.all(deletions);
+  await timed(samples.write, 'DELETE', `/api/v1/namespaces/${namespace}`);
   const podsStarted = samples.start.length;
   return {
     podsCreated,

@@ -1,4 +1,4 @@
-// Starts a preloaded zone on loopback: three voters, another full peer, a light peer, and a process with stand-ins.
+// Starts a preloaded zone on loopback: three voters, more full peers, a light peer, and a process with stand-ins.
 
 import { startChild } from '../../../cli/demo/child-peer.ts';
 import { skein } from '../../e2e/cluster.ts';
@@ -12,21 +12,27 @@ import type { MeasuredPeer } from './forked-peer.ts';
 import type { ZoneSize } from './large-zone.ts';
 import type { PeerTask } from './measured-peer.ts';
 
-const FULL_PEERS = 4;
+export interface ScaleZoneOptions {
+  /** Each peer keeps its data in `directory`/NAME. */
+  readonly directory: string;
+  readonly size: ZoneSize;
+  readonly fullPeers: number;
+  /** Whether the measured peers write `directory`/NAME.cpuprofile when they stop. */
+  readonly isProfiled: boolean;
+}
 
 export interface ScaleZone {
   readonly full: readonly MeasuredPeer[];
-  /** The packaged program, as users start it. It runs no pods. */
+  /** The packaged program, as users start it. */
   readonly light: { readonly name: string; readonly pid: number };
   readonly standIns: MeasuredPeer;
   /** The API of the full peer that joined last. */
   readonly api: ApiServer;
 }
 
-/** Each peer keeps its data in `directory`/NAME. Adds a function to `stops` for each process. */
+/** Adds a function to `stops` for each process. */
 export async function startScaleZone(
-  directory: string,
-  size: ZoneSize,
+  { directory, size, fullPeers, isProfiled }: ScaleZoneOptions,
   stops: (() => Promise<unknown>)[],
 ): Promise<ScaleZone> {
   const taskOf = async (name: string): Promise<PeerTask> => {
@@ -34,7 +40,13 @@ export async function startScaleZone(
     return { name, directory, meshPort, apiPort, losesNodes: false };
   };
   const start = async (task: PeerTask): Promise<MeasuredPeer> => {
-    const peer = await startMeasuredPeer(task);
+    const profile = [
+      '--cpu-prof',
+      '--cpu-prof-interval=4000',
+      `--cpu-prof-dir=${directory}`,
+      `--cpu-prof-name=${task.name}.cpuprofile`,
+    ];
+    const peer = await startMeasuredPeer(task, isProfiled ? profile : []);
     stops.push(peer.stop);
     return peer;
   };
@@ -44,10 +56,10 @@ export async function startScaleZone(
   const kubeconfig = `${directory}/full-1/kubeconfig`;
   const ask = (words: readonly string[], input?: string) =>
     insist(() => skein(words, { KUBECONFIG: kubeconfig }, input));
-  await ask(['create', '-f', '-'], fullPeerSettings(FULL_PEERS));
+  await ask(['create', '-f', '-'], fullPeerSettings(fullPeers));
   const token = (await ask(['token', 'create'])).out.trim();
   const join = { address: `127.0.0.1:${task.meshPort}`, token };
-  while (full.length < FULL_PEERS) {
+  while (full.length < fullPeers) {
     task = { ...(await taskOf(`full-${full.length + 1}`)), join };
     full.push(await start(task));
   }
@@ -55,7 +67,7 @@ export async function startScaleZone(
   const { name, meshPort, apiPort } = await taskOf('light');
   const listen = [`--mesh-listen=127.0.0.1:${meshPort}`, `--api-listen=127.0.0.1:${apiPort}`];
   const flags = [`--name=${name}`, `--data=${directory}/${name}`, '--driver=process', ...listen];
-  const args = ['join', join.address, '--token=-', ...flags];
+  const args = ['join', join.address, '--token=-', '--stop-pods', ...flags];
   const light = startChild({
     name,
     program: PROGRAM,
