@@ -163,7 +163,8 @@ describe('the log of a zone', () => {
     assert.equal(log.store.view.get('/k/0/0'), undefined, 'the snapshot is still on its way');
     await until(zone, () => log.store.view.revision() === store.view.revision(), 120_000);
     assert.equal(store.status().term, term);
-    assert.ok(last > 20 && chunks < 2 * last, `${chunks} chunks were sent of ${last}`);
+    assert.ok(last > 16, 'the snapshot is larger than two windows of chunks');
+    assert.ok(chunks < 2 * last, `${chunks} chunks were sent of ${last}`);
   });
 
   it('refuses a snapshot that it cannot read, stays up, and takes the next offer', async function () {
