@@ -135,6 +135,7 @@ export async function churnPods(
   await Promise.all(deletions);
   await timed(samples.write, 'DELETE', `/api/v1/namespaces/${namespace}`);
   const podsStarted = samples.start.length;
+  if (podsStarted === 0) throw new Error(`none of ${podsCreated} pods started in ${namespace}`);
   return {
     podsCreated,
     podsStarted,

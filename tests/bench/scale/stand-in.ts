@@ -1,11 +1,12 @@
 // Stands in for a light peer: follows a full peer by the real protocol, and reports its pods as running at once.
 //
 // It signs with an identity of its own, but borrows the connections of a real peer, and so takes no part in gossip.
-// It keeps no slice: it resumes at the present revision, and drops all rows but those of its pods.
+// It keeps no slice: it resumes at the present revision, and drops all rows but its pods and their allocations.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { timestamp } from '../../../actors/kinds/meta/meta.ts';
 import { recordEvent } from '../../../actors/objects/event-recording.ts';
+import { allocationKey } from '../../../actors/objects/scheduling/allocation.ts';
 import { encodeObject } from '../../../actors/objects/store/object-codec.ts';
 import { objectKey, storeKey, storePrefix } from '../../../actors/objects/store/object-keys.ts';
 import { followFullPeers } from '../../../actors/peer/light-peers/full-peer-link.ts';
@@ -14,7 +15,13 @@ import { signWrite } from '../../../actors/peer/light-peers/signed-writes.ts';
 import type { PeerParts } from '../../../actors/peer/peer-parts.ts';
 import { version } from '../../../actors/peer/version.ts';
 import { epochOf } from '../../../consensus/index.ts';
-import type { Operation, SlicePosition, SliceRow, Transaction } from '../../../consensus/index.ts';
+import type {
+  Compare,
+  Operation,
+  SlicePosition,
+  SliceRow,
+  Transaction,
+} from '../../../consensus/index.ts';
 import { createPeerSigner } from '../../../mesh/index.ts';
 import type { Identity } from '../../../mesh/index.ts';
 import type { Clock, Logger } from '../../../runtime/index.ts';
@@ -31,6 +38,10 @@ export interface StandInOptions extends Pick<PeerParts, 'mesh' | 'objects' | 'st
   readonly clock: Clock;
   readonly log: Logger;
 }
+
+type StoredRow = Exclude<SliceRow, { readonly length: 1 }>;
+
+const unchanged = ([key, , , , to]: StoredRow): Compare => ({ target: 'mod', key, is: '=', to });
 
 function eventsOf({ objects, index, clock }: StandInOptions, pod: Pod): Transaction {
   const source = { component: 'kubelet', host: nodeName(index), nowMs: clock.wallMs() };
@@ -51,18 +62,30 @@ function eventsOf({ objects, index, clock }: StandInOptions, pod: Pod): Transact
   return { compare: success.map(({ key }) => ({ target: 'mod', key, is: '=', to: 0 })), success };
 }
 
+/** Deletes pods, and removes them from their node's allocation record. */
+function releaseOf(pods: readonly StoredRow[], record: StoredRow): Transaction {
+  const allocation = JSON.parse(record[2]) as Record<string, unknown>;
+  for (const [, , value] of pods) delete allocation[(JSON.parse(value) as Pod).metadata!.uid!];
+  return {
+    compare: [record, ...pods].map(unchanged),
+    success: [
+      ...pods.map(([key]): Operation => ({ type: 'delete', key })),
+      { type: 'put', key: record[0], value: JSON.stringify(allocation) },
+    ],
+  };
+}
+
 /** Resolves when a full peer has sent the first update. */
 export function startStandIn(options: StandInOptions): Promise<void> {
   const { mesh, store, index, identity, clock, log } = options;
   const node = nodeName(index);
   const signer = createPeerSigner(identity);
   const requests = createLightRequests(clock);
-  let position: SlicePosition = {
-    epoch: epochOf(store.view),
-    revision: store.view.revision(),
-    version,
-  };
-  let started = 0;
+  const revision = store.view.revision();
+  let position: SlicePosition = { epoch: epochOf(store.view), revision, version };
+  let [started, isReleasing] = [0, false];
+  let record: StoredRow | undefined;
+  const terminating = new Map<string, StoredRow>();
 
   const write = async (transaction: Transaction): Promise<void> => {
     const onBehalfOf = signWrite(signer, identity.peer, transaction, undefined);
@@ -80,22 +103,25 @@ export function startStandIn(options: StandInOptions): Promise<void> {
     }
   };
 
+  const release = (): void => {
+    if (isReleasing || terminating.size === 0 || record === undefined) return;
+    isReleasing = true;
+    void write(releaseOf([...terminating.values()], record)).then(() => (isReleasing = false));
+  };
+
   const follow = (row: SliceRow): void => {
-    if (row.length === 1 || !row[0].startsWith(storePrefix('Pod'))) return;
-    const [key, , value, , modRevision] = row;
+    if (row.length === 1) return void terminating.delete(row[0]);
+    const [key, , value] = row;
+    if (key === allocationKey(node)) record = row;
+    if (!key.startsWith(storePrefix('Pod'))) return;
     const pod = JSON.parse(value) as Pod;
     if (pod.spec?.nodeName !== node) return;
-    const compare = [{ target: 'mod', key, is: '=', to: modRevision } as const];
-    if (pod.metadata?.deletionTimestamp !== undefined)
-      return void write({ compare, success: [{ type: 'delete', key }] });
+    if (pod.metadata?.deletionTimestamp !== undefined) return void terminating.set(key, row);
     if (pod.status?.phase === 'Running') return;
     const status = runningStatus(pod, index, 100 + (started++ % 150), timestamp(clock.wallMs()));
-    const running = {
-      type: 'put',
-      key,
-      value: encodeObject('Pod', { ...pod, status } as Pod),
-    } as const;
-    void write({ compare, success: [running] }).then(() => write(eventsOf(options, pod)));
+    const running = encodeObject('Pod', { ...pod, status } as Pod);
+    const success: Operation[] = [{ type: 'put', key, value: running }];
+    void write({ compare: [unchanged(row)], success }).then(() => write(eventsOf(options, pod)));
   };
 
   return new Promise((resolve) => {
@@ -112,6 +138,7 @@ export function startStandIn(options: StandInOptions): Promise<void> {
         position = end!.position;
         for (const { rows } of parts) rows.forEach(follow);
         replies.forEach(requests.replied);
+        release();
         resolve();
       },
     });
