@@ -38,8 +38,6 @@ import type { Frontend } from './services/frontends.ts';
 const SETTLE_MS = 20;
 /** The most Services that are updated in one turn of the event loop. */
 const SERVICES_LIMIT = 100;
-/** Then the rest of the first route table is built in one turn, because the first nftables write waits only 10 s. */
-const LOADING_TIMEOUT_MS = 6_000;
 /** Beyond this many listeners, each tries the port after the last one's: the kernel's search would take milliseconds. */
 const MANY_LISTENERS = 1_000;
 /** The most loopback listeners that are opened at once. */
@@ -67,7 +65,6 @@ export interface RoutingOptions extends ListenAddresses, PortOwnership {
 export type RoutingMessage =
   | { readonly type: 'changed' }
   | { readonly type: 'settled' }
-  | { readonly type: 'overdue' }
   | { readonly type: 'retry' }
   | { readonly type: 'ports' }
   | {
@@ -148,7 +145,6 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
       listenerStatusesOf(state, kernel && ((route) => ownedFrontends(state, route))),
     );
     refresh(state, ctx);
-    if (state.isLoading) ctx.after('overdue', LOADING_TIMEOUT_MS, { type: 'overdue' });
     return state;
   },
   receive: (state, message, ctx) => {
@@ -165,9 +161,6 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
       case 'settled':
         state.isSettling = false;
         refresh(state, ctx);
-        break;
-      case 'overdue':
-        if (state.isLoading) refresh(state, ctx, Infinity);
         break;
       case 'retry':
         for (const [name, socket] of state.refused) {
@@ -203,14 +196,14 @@ const directness =
       : podPaths?.isDirect(node, address) === true;
 
 /** Updates the routes and sockets of the changed Services. */
-function refresh(state: RoutingState, ctx: Ctx, limit = SERVICES_LIMIT): void {
+function refresh(state: RoutingState, ctx: Ctx): void {
   const { view, changes: news, routes, endpointHealth, slots } = state;
   const slices = endpointHealth
     .renew([...news.nodes])
     .flatMap((target) => view.listLeadingTo('EndpointSlice', target));
   for (const service of slices.flatMap(serviceOfSlice)) news.services.add(service);
   news.nodes.clear();
-  const batch = [...news.services].slice(0, limit);
+  const batch = [...news.services].slice(0, SERVICES_LIMIT);
   for (const key of batch) news.services.delete(key);
   const changes = batch.flatMap((key) => routes.put(key, routesNow(state, key)));
   const isKernel = state.kernel !== undefined;

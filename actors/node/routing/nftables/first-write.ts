@@ -3,27 +3,29 @@
 
 import { wait } from '../../../../runtime/index.ts';
 import type { Clock, Logger } from '../../../../runtime/index.ts';
+import type { Ruleset } from './ruleset.ts';
 
 /** Allows for parts that depend on each other, and for changes that follow immediately. */
 const SETTLE_MS = 300;
-/** A part that never syncs must not block changes to the kernel forever. */
+/** A part that makes no progress must not block changes to the kernel forever. */
 const SYNC_TIMEOUT_MS = 10_000;
 
 export interface FirstWrite {
-  /** Registers a part that has to sync first. The part calls the returned function when it has synced. */
-  readonly expect: (part: string) => () => void;
+  readonly expect: Ruleset['expect'];
   /** Resolves when it is time to write. `hasRules` asks whether the kernel has rules from a previous run. */
   readonly due: (hasRules: () => Promise<boolean>) => Promise<void>;
 }
 
 export function createFirstWrite(clock: Clock, log: Logger): FirstWrite {
-  const expected = new Set<string>();
+  const expected = new Map<string, () => number>();
   let complete = (): void => undefined;
   const untilComplete = (): Promise<void> =>
     new Promise((resolve) => {
+      const before = [...expected.values()].map((loaded) => ({ loaded, count: loaded() }));
       const limit = clock.setTimer(SYNC_TIMEOUT_MS, () => {
+        if (before.some(({ loaded, count }) => loaded() > count)) return resolve(untilComplete());
         log.warn('writing the nftables rules before routing has synced', {
-          why: `waited ${SYNC_TIMEOUT_MS} ms for ${[...expected].join(' and ')}`,
+          why: `waited ${SYNC_TIMEOUT_MS} ms for ${[...expected.keys()].join(' and ')}`,
         });
         resolve();
       });
@@ -33,8 +35,8 @@ export function createFirstWrite(clock: Clock, log: Logger): FirstWrite {
       };
     });
   return {
-    expect: (part) => {
-      expected.add(part);
+    expect: (part, loaded = () => 0) => {
+      expected.set(part, loaded);
       return () => {
         if (expected.delete(part) && expected.size === 0) complete();
       };

@@ -60,9 +60,9 @@ export interface Ruleset {
   readonly change: (family: Family, changes: readonly RulesetChange[]) => void;
   /**
    * Registers a part that has to sync first; it calls the returned function when it has. Until all parts have synced,
-   * the rules of this peer's previous run stay in place.
+   * the rules of this peer's previous run stay in place. The wait times out unless the count of `loaded` grows.
    */
-  readonly expect: (part: string) => () => void;
+  readonly expect: (part: string, loaded?: () => number) => () => void;
   /** Resolves when all changes so far are in the kernel, or with the error that prevents it. */
   readonly settled: () => Promise<Result<void>>;
 }

@@ -130,7 +130,7 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
     putPod,
     begin: () => {
       [oldOwners, oldPods] = [new Set(owners), new Set(pods)];
-      const markSynced = rules.expect('Services');
+      const markSynced = rules.expect('Services', () => owners.size);
       return () => {
         for (const owner of oldOwners) put(owner, [], () => undefined);
         for (const address of oldPods) putPod(address, false);

@@ -89,6 +89,17 @@ describe('the nftables ruleset writer', () => {
     assert.match(JSON.stringify(second.log.lines()), /before routing has synced.*ms for pods/);
   });
 
+  it('waits for a large part as long as it makes progress', async () => {
+    const { pass, writer, written } = start();
+    let loaded = 0;
+    writer.expect('Services', () => loaded);
+    writer.change('ip', [chain('a')]);
+    for (; loaded < 10; loaded++) await pass(6_000);
+    assert.equal(written.length, 1);
+    await pass(21_000);
+    assert.match(written[1]!, /^add table ip skein/);
+  });
+
   it('rewrites everything when a change fails or the table is gone, and logs that', async () => {
     const { pass, writer, written, refuse, log } = start();
     writer.change('ip', [chain('a')]);
