@@ -238,11 +238,7 @@ describe('access for people', function () {
 
     before(async () => {
       port = (await somePorts(1))[0]!;
-      // Clients refresh a token ten seconds before its end, so each use of these refreshes it.
-      provider = await startProvider(
-        [`${peers.apiOf('ada')}/ui/`, `http://127.0.0.1:${port}/`],
-        10,
-      );
+      provider = await startProvider([`${peers.apiOf('ada')}/ui/`, `http://127.0.0.1:${port}/`]);
       const claimMappings = {
         username: { claim: 'email', prefix: 'oidc:' },
         groups: { expression: 'dyn(claims.groups).map(group, "oidc:" + group)' },
@@ -274,6 +270,13 @@ describe('access for people', function () {
       await fetch(await provider.authorize(/https:\S+/.exec(printed)![0], 'olga'));
       await ended;
       assert.match(printed, /Signed in as oidc:olga@example.org/);
+      const session = `${fileOf('olga')}.oidc.json`;
+      const expire = (): void =>
+        writeFileSync(
+          session,
+          JSON.stringify({ ...JSON.parse(readFileSync(session, 'utf8')), expiresAtMs: 0 }),
+        );
+      expire();
       const all = await Promise.all(
         [kubectl, as, kubectl].map((client) => client('olga', 'get pods -A')),
       );
@@ -281,6 +284,7 @@ describe('access for people', function () {
       assert.ok(provider.state.refreshes > 0);
       assert.doesNotMatch(readFileSync(fileOf('olga'), 'utf8'), /eyJ/);
       provider.removed.add('olga');
+      expire();
       assert.match((await kubectl('olga', 'get pods')).err, /has expired: run `skein login` again/);
     });
 
@@ -297,10 +301,18 @@ describe('access for people', function () {
       const page = await signIn('otto');
       await page.getByRole('link', { name: /web/ }).first().waitFor();
       assert.equal(page.url(), `${peers.apiOf('ada')}/ui/#/workloads`);
+      // A token that has expired sooner than the page expects is refreshed too.
+      const token = await provider.sign({ sub: 'otto', exp: 86_400 });
+      await page.evaluate(
+        `localStorage['skein-login'] = JSON.stringify({ ...JSON.parse(localStorage['skein-login']), token: '${token}' })`,
+      );
+      await page.reload();
+      await page.getByRole('link', { name: /web/ }).first().waitFor();
       // A refresh that ends after the sign-out must not sign in again.
       const held = new Promise<Route>(
         (resolve) => void page.route('**/sign-in', resolve, { times: 1 }),
       );
+      await page.clock.setFixedTime(Date.now() + 600_000);
       await page.getByRole('link', { name: /web/ }).first().click();
       const refresh = await held;
       await page.getByRole('button', { name: 'Sign out' }).click();

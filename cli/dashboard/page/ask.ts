@@ -1,6 +1,6 @@
 // Requests to the API: a single response, or a stream of lines.
 
-import { isLocal, refreshLogin, refusal, token } from './session.ts';
+import { credential, isLocal, refreshLogin, refusal, token } from './session.ts';
 
 /** An error response with the API's message; code 0 means that there was no response. */
 export class Refused extends Error {
@@ -26,11 +26,15 @@ export interface ApiRequest {
 /** A refused WebSocket closes with this code plus the HTTP status. */
 const REFUSED_BASE = 4_000;
 
-async function send(path: string, request: ApiRequest): Promise<Response> {
+const refresh = (rejected?: string): Promise<void> =>
+  refreshLogin(rejected).catch((error: Error) => Promise.reject(new Refused(0, error.message)));
+
+async function send(path: string, request: ApiRequest, isRetry = false): Promise<Response> {
   const { method = 'GET', body, type = 'application/json', accept = 'application/json' } = request;
-  await refreshLogin().catch((error: Error) => Promise.reject(new Refused(0, error.message)));
+  await refresh();
+  const [bearer, sentAs] = [token.value, credential.value];
   const headers: Record<string, string> = { accept, 'skein-zones': 'spread' };
-  if (token.value !== '') headers['authorization'] = `Bearer ${token.value}`;
+  if (bearer !== '') headers['authorization'] = `Bearer ${bearer}`;
   if (body !== undefined) headers['content-type'] = type;
   if (request.isOfAllZones === true) headers['skein-zones'] = 'all';
   const response = await fetch(path, {
@@ -48,7 +52,12 @@ async function send(path: string, request: ApiRequest): Promise<Response> {
   request.onMissing?.([...warnings].map(([, text = '']) => text));
   if (response.ok) return response;
   const errorBody = (await response.json().catch(() => ({}))) as { readonly message?: string };
-  if (response.status === 401 && 'authorization' in headers && errorBody.message !== undefined)
+  // An ID token can expire on its way, or earlier than this machine's clock says.
+  if (response.status === 401 && !isRetry) {
+    await refresh(bearer);
+    if (token.value !== bearer && credential.value === sentAs) return send(path, request, true);
+  }
+  if (response.status === 401 && bearer !== '' && errorBody.message !== undefined)
     refusal.value = errorBody.message.replace(/^Unauthorized$/, '');
   throw new Refused(
     response.status,

@@ -130,10 +130,14 @@ async function obtainLogin(issuer: string, step: Record<string, unknown>): Promi
   return { token: idToken, issuer, refreshToken, expiresAtMs: Date.now() + tokens.expiresInMs };
 }
 
-/** Replaces an ID token that is about to expire. Tabs take turns, since a refresh token may work only once. */
-export async function refreshLogin(): Promise<void> {
-  const { token: old, expiresAtMs = Infinity } = storedLogin();
-  if (old !== token.value || Date.now() < expiresAtMs - MARGIN_MS) return;
+/**
+ * Replaces an ID token that is about to expire, or that the API has `rejected`. Tabs take turns, since a refresh token
+ * may work only once.
+ */
+export async function refreshLogin(rejected?: string): Promise<void> {
+  const { token: old, expiresAtMs } = storedLogin();
+  if (old !== token.value || expiresAtMs === undefined) return;
+  if (old !== rejected && Date.now() < expiresAtMs - MARGIN_MS) return;
   await navigator.locks.request(LOGIN_KEY, async () => {
     const { issuer = '', refreshToken, ...login } = storedLogin();
     if (login.token !== old) token.value = storedToken();

@@ -68,10 +68,7 @@ async function authorize(ca: string, start: string, account: string): Promise<st
 }
 
 /** Each account NAME has the address NAME@example.org and the group `staff`. */
-export async function startProvider(
-  redirectUris: readonly string[],
-  idTokenSeconds = 600,
-): Promise<TestProvider> {
+export async function startProvider(redirectUris: readonly string[]): Promise<TestProvider> {
   const authority = await createAuthority();
   const { key, certificate } = await authority.issue('CN=provider', 'server', ['127.0.0.1']);
   const state = { isDown: false, refreshes: 0 };
@@ -107,7 +104,7 @@ export async function startProvider(
         Interaction: 600,
         RefreshToken: 600,
         Session: 600,
-        IdToken: idTokenSeconds,
+        IdToken: 600,
       },
       findAccount: (_context, sub) => {
         const claims = {
