@@ -55,12 +55,19 @@ async function runBatch({ name, files }) {
   if (isFailed) failures.push(`${heading}\n${output.slice(summary?.index)}`);
 }
 
-async function runPart(part) {
-  const queue = [...batchesOf(part)];
-  const work = async () => {
-    while (queue.length > 0) await runBatch(queue.shift());
-  };
-  await Promise.all(Array.from({ length: part.jobs }, work));
+async function drain(queue) {
+  while (queue.length > 0) await runBatch(queue.shift());
+}
+
+/** Runs parts side by side. A part that has finished adds one job to the others. */
+async function runParts(parts) {
+  const queues = parts.map((part) => [...batchesOf(part)]);
+  await Promise.all(
+    parts.map(async ({ jobs }, index) => {
+      await Promise.all(Array.from({ length: jobs }, () => drain(queues[index])));
+      for (const queue of queues) await drain(queue);
+    }),
+  );
 }
 
 function askedParts() {
@@ -76,9 +83,9 @@ if (suite === 'quick') {
   flags.push('--parallel', '--jobs=2');
   await runBatch({ name: 'quick', files: quickTests().map((name) => `${name}.ts`) });
 } else if (suite === 'long') {
-  for (const part of askedParts()) await runPart(part);
+  for (const part of askedParts()) await runParts([part]);
 } else {
-  await Promise.all(askedParts().map(runPart));
+  await runParts(askedParts());
 }
 for (const failure of failures) console.log(failure);
 console.log(`${total.passing} passed, ${total.failing} failed, ${total.pending} skipped`);
