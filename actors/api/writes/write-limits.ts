@@ -18,13 +18,19 @@ function storedText({ store, objects }: ApiOptions, route: ResourceRoute): strin
   return kv?.value ?? '';
 }
 
+/** A stored object below this length needs too little heap to be worth a scan. */
+const SCANNED_LENGTH = 3_000;
+
 /** The heap that a write may need. A small patch of a large object costs as much as sending the whole object. */
-export const heapOfWrite = (
+export function heapOfWrite(
   gateway: ApiOptions,
   { body, headers }: ApiRequest,
   route: ResourceRoute,
-): number =>
-  heapFor(body, headers['content-type']) + heapFor(Buffer.from(storedText(gateway, route)));
+): number {
+  const stored = storedText(gateway, route);
+  const storedHeap = stored.length < SCANNED_LENGTH ? 0 : heapFor(Buffer.from(stored));
+  return heapFor(body, headers['content-type']) + storedHeap;
+}
 
 /** The usual shape limits, or wider limits for a stored object that exceeds them. */
 export function limitsOf(exchange: Exchange): Shape {

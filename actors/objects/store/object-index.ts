@@ -108,12 +108,12 @@ export function createObjectIndex(): ObjectIndex {
   const inKeyOrder = (keys: Iterable<string> = []): readonly IndexEntry[] =>
     [...keys].sort().map((key) => slots.get(key)!.entry);
 
-  const unlinkAll = (entry: IndexEntry): void => {
+  const unlinkAll = (entry: IndexEntry, keptMarks: readonly Mark[] = []): void => {
     const { key } = entry.kv;
     if (uids.get(entry.uid) === entry) uids.delete(entry.uid);
     for (const uid of [entry.ownerUid, ...entry.otherOwnerUids]) unlink(owners, uid, key);
     unlink(nodes, entry.node, key);
-    for (const mark of entry.marks) slotsOf(mark).delete(key);
+    for (const mark of entry.marks) if (!keptMarks.includes(mark)) slotsOf(mark).delete(key);
     if (entry.regardingUid !== '') regarding.delete(key);
     if (entry.kind === 'Event') eventBytes -= weightOf(entry.kv);
     if (entry.eventMs !== undefined) events.delete(entry);
@@ -150,18 +150,19 @@ export function createObjectIndex(): ObjectIndex {
     put: (entry) => {
       const { key } = entry.kv;
       let slot = slots.get(key);
+      const oldMarks = slot?.entry.marks ?? [];
       if (slot === undefined) {
         slot = { entry };
         slots.set(key, slot);
         slotsOf(entry.kind).set(key, slot);
       } else {
-        unlinkAll(slot.entry);
+        unlinkAll(slot.entry, entry.marks);
         slot.entry = entry;
       }
       if (entry.uid !== '') uids.set(entry.uid, entry);
       for (const uid of [entry.ownerUid, ...entry.otherOwnerUids]) link(owners, uid, key);
       link(nodes, entry.node, key);
-      for (const mark of entry.marks) slotsOf(mark).set(key, slot);
+      for (const mark of entry.marks) if (!oldMarks.includes(mark)) slotsOf(mark).set(key, slot);
       if (entry.regardingUid !== '') regarding.put(key, [entry.regardingUid]);
       if (entry.kind === 'Event') eventBytes += weightOf(entry.kv);
       if (entry.eventMs !== undefined) events.set(entry, undefined);
