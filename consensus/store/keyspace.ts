@@ -128,7 +128,8 @@ export function createKeyspace(start: Revision): Keyspace {
       compacted = limit;
       weights.forgot(forgotten.length);
       const touched = new Set<string>();
-      for (const { events } of forgotten) for (const { kv } of events) touched.add(kv.key);
+      for (const { events } of forgotten)
+        for (const { previous } of events) if (previous !== undefined) touched.add(previous.key);
       for (const key of touched) forgetVersions(index, key, limit);
     },
     image: () => {

@@ -74,11 +74,13 @@ export function createOwnExports(
     const uid = namespace === undefined ? '' : uidOfNamespace(view, namespace);
     return uid === '' ? sample : { ...sample, labels: { ...sample.labels, [NAMESPACE_UID]: uid } };
   };
-  const printed = async (...lists: readonly Iterable<MetricFamily>[]): Promise<string> => {
+  const printed = async (
+    ...lists: readonly (Iterable<MetricFamily> | AsyncIterable<MetricFamily>)[]
+  ): Promise<string> => {
     const pace = createPace(clock);
     let text = '';
     for (const families of lists) {
-      for (const family of families) {
+      for await (const family of families) {
         await pace.rest();
         text += printMetrics([{ ...family, samples: family.samples.map(withUid) }]);
       }
@@ -104,7 +106,7 @@ export function createOwnExports(
     const pods = view.podsOnNode(node);
     const known = view.get('Node', '', node);
     const states = [...podSeries(pods), ...(known === undefined ? [] : nodeSeries(known))];
-    const ofZone = deps.exportsZoneSeries() ? zoneSeries(view) : [];
+    const ofZone = deps.exportsZoneSeries() ? zoneSeries(view, createPace(clock)) : [];
     const usage = [...containerSeries(containers, pods), ...podNetworkSeries(networks, pods)];
     return [
       exported('apiserver', deps.printPeer()),

@@ -1,6 +1,7 @@
 // Metrics about workloads, claims and autoscalers, under the names of kube-state-metrics. One peer exports them for the
-// zone. Pure.
+// zone.
 
+import type { Pace } from '../../../../../runtime/index.ts';
 import type { KindName, Stored } from '../../../../kinds/kinds.ts';
 import { quantityUnits } from '../../../../values/quantity.ts';
 import type { ObjectView } from '../../../../objects/objects.ts';
@@ -110,12 +111,17 @@ const claims = told('PersistentVolumeClaim', 'persistentvolumeclaim', [
   ],
 ]);
 
-function* seriesOf<K extends KindName>(
+async function* seriesOf<K extends KindName>(
   view: Pick<ObjectView, 'parsed' | 'texts'>,
   { kind, label, series }: ExportedKind<K>,
-): Generator<MetricFamily> {
+  pace: Pace,
+): AsyncGenerator<MetricFamily> {
   const prefix = label === 'job_name' ? 'job' : label;
-  const objects = view.texts(kind, '', OBJECTS_LIMIT).map(view.parsed<K>);
+  const objects: Stored<K>[] = [];
+  for (const text of view.texts(kind, '', OBJECTS_LIMIT)) {
+    await pace.rest();
+    objects.push(view.parsed<K>(text));
+  }
   const labelsOf = ({ metadata }: { readonly metadata?: Stored<'Pod'>['metadata'] }): Labels => ({
     namespace: metadata?.namespace ?? '',
     [label]: metadata?.name ?? '',
@@ -133,11 +139,14 @@ function* seriesOf<K extends KindName>(
 }
 
 /** Each family is computed when it is read. */
-export function* zoneSeries(view: Pick<ObjectView, 'parsed' | 'texts'>): Generator<MetricFamily> {
-  yield* seriesOf(view, deployments);
-  yield* seriesOf(view, statefulSets);
-  yield* seriesOf(view, daemonSets);
-  yield* seriesOf(view, jobs);
-  yield* seriesOf(view, autoscalers);
-  yield* seriesOf(view, claims);
+export async function* zoneSeries(
+  view: Pick<ObjectView, 'parsed' | 'texts'>,
+  pace: Pace,
+): AsyncGenerator<MetricFamily> {
+  yield* seriesOf(view, deployments, pace);
+  yield* seriesOf(view, statefulSets, pace);
+  yield* seriesOf(view, daemonSets, pace);
+  yield* seriesOf(view, jobs, pace);
+  yield* seriesOf(view, autoscalers, pace);
+  yield* seriesOf(view, claims, pace);
 }
