@@ -9,7 +9,7 @@ import { createObjectIndex, indexEntry } from './object-index.ts';
 import type { IndexEntry } from './object-index.ts';
 import { parseStoreKey, storeKey, storePrefix } from './object-keys.ts';
 import { isClosed } from './sealing/closed-secret.ts';
-import { createSelectionIndex, ownSelector } from './selection-index.ts';
+import { createSelectionIndex, leadsTo, ownSelector } from './selection-index.ts';
 import type { LabelledKind, RoutingKind, RoutingTarget, SelectingKind } from './selection-index.ts';
 import { matchesLabels } from '../../kinds/values/label-selectors.ts';
 import type { Labels, Selector } from '../../kinds/values/label-selectors.ts';
@@ -183,7 +183,9 @@ export function createParsedObjects(listedLimit: number, otherLimit = listedLimi
           matchesLabels(ownSelector(kind, object as KubernetesObject), labels),
         ),
       listLeadingTo: <K extends RoutingKind>(kind: K, target: RoutingTarget) =>
-        objectsAt<K>(selections.leadingTo(kind, target)),
+        objectsAt<K>(selections.leadingTo(kind, target)).filter((object) =>
+          leadsTo(kind, object, target),
+        ),
       eventsAbout: (uid) => index.byRegarding(uid).map((entry) => objectOf<'Event'>(entry)),
       eventBytes: index.eventBytes,
       oldestEvents: (limit) => index.oldestEvents(limit).map((entry) => objectOf<'Event'>(entry)),

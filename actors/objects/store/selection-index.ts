@@ -9,6 +9,7 @@ import type { Labels, Selector } from '../../kinds/values/label-selectors.ts';
 import { selectorOf, selectorOfLabels } from '../../kinds/values/label-selectors.ts';
 import type { KindId, KubernetesObject, ObjectKey, Stored } from '../../kinds/kinds.ts';
 import { dnsAliasesOf } from '../../kinds/core/service-annotations.ts';
+import { hash32 } from '../../kinds/values/stable-hash.ts';
 import { canonicalAddress } from '../../values/cidr.ts';
 import { createTermIndex } from './term-index.ts';
 
@@ -46,7 +47,7 @@ export interface SelectionIndex {
   ) => readonly string[] | undefined;
   /** The store keys of candidates, which include all objects whose selector matches. */
   readonly selecting: (kind: SelectingKind, namespace: string, labels: Labels) => readonly string[];
-  /** The store keys of exactly the objects that have this target. */
+  /** The store keys of candidates, which include all objects for which `leadsTo` holds. */
   readonly leadingTo: (kind: RoutingKind, target: RoutingTarget) => readonly string[];
 }
 
@@ -77,12 +78,10 @@ const labelTerm = (kind: KindId, namespace: string, label: string, value: string
 /** The index term for selectors that require no specific label value, and so may match any object. */
 const anyTerm = (kind: KindId, namespace: string): string => `${kind}/${namespace}/`;
 
-const targetTerm = (kind: KindId, target: RoutingTarget): string => {
-  const [[what, name]] = Object.entries(target) as [[string, string]];
-  return `${kind} ${what} ${name}`;
-};
+/** A hash, because the texts of 150,000 endpoints would take 60 MB. V8 stores a signed 32-bit integer inline. */
+const targetTerm = (target: RoutingTarget): number => hash32(Object.values<string>(target)[0]!) | 0;
 
-function targetsOf(kind: KindId, object: Stored<KindId>): readonly RoutingTarget[] {
+function targetsOf(kind: RoutingKind, object: Stored<KindId>): readonly RoutingTarget[] {
   if (kind === 'Service') {
     const { clusterIP = '', clusterIPs = [clusterIP] } = (object as Stored<'Service'>).spec ?? {};
     // `None` is not an address, and an IPv6 address can be written in several ways.
@@ -95,7 +94,6 @@ function targetsOf(kind: KindId, object: Stored<KindId>): readonly RoutingTarget
     }));
     return [...addresses, ...aliases];
   }
-  if (kind !== 'EndpointSlice') return [];
   return ((object as Stored<'EndpointSlice'>).endpoints ?? []).flatMap(
     ({ addresses, nodeName, targetRef }) => [
       ...(addresses ?? []).map((address) => ({ address })),
@@ -105,10 +103,17 @@ function targetsOf(kind: KindId, object: Stored<KindId>): readonly RoutingTarget
   );
 }
 
+export function leadsTo(kind: RoutingKind, object: Stored<KindId>, target: RoutingTarget): boolean {
+  const [[field, name]] = Object.entries(target) as [[string, string]];
+  return targetsOf(kind, object).some(
+    (one: Readonly<Record<string, string>>) => one[field] === name,
+  );
+}
+
 export function createSelectionIndex(): SelectionIndex {
   const labels = createTermIndex();
   const selectors = createTermIndex();
-  const targets = createTermIndex();
+  const targets = { Service: createTermIndex<number>(), EndpointSlice: createTermIndex<number>() };
 
   /** The terms of the requirement with the fewest keys. Every matching object has one of these terms. */
   const rarest = (
@@ -148,12 +153,11 @@ export function createSelectionIndex(): SelectionIndex {
           selectors.put(at, rarest(selectors, kind, namespace, selector) ?? any);
         }
       }
-      const leads = targetsOf(kind, object).map((target) => targetTerm(kind, target));
-      if (leads.length > 0) targets.put(at, leads);
-      else targets.delete(at);
+      if (kind === 'Service' || kind === 'EndpointSlice')
+        targets[kind].put(at, targetsOf(kind, object).map(targetTerm));
     },
     delete: (at) => {
-      for (const index of [labels, selectors, targets]) index.delete(at);
+      for (const index of [labels, selectors, ...Object.values(targets)]) index.delete(at);
     },
     selected: (kind, namespace, selector) =>
       rarest(labels, kind, namespace, selector)?.flatMap((term) => [...labels.keysOf(term)]),
@@ -163,6 +167,6 @@ export function createSelectionIndex(): SelectionIndex {
         ...selectors.keysOf(labelTerm(kind, namespace, label, value)),
       ]),
     ],
-    leadingTo: (kind, target) => [...targets.keysOf(targetTerm(kind, target))],
+    leadingTo: (kind, target) => [...targets[kind].keysOf(targetTerm(target))],
   };
 }

@@ -1,28 +1,28 @@
-// An inverted index: finds keys by short texts, their terms.
+// An inverted index: finds keys by their terms, which are short texts or numbers.
 
-export interface TermIndex {
+export interface TermIndex<Term = string> {
   /** Replaces all terms of the key. */
-  readonly put: (key: string, terms: readonly string[]) => void;
+  readonly put: (key: string, terms: readonly Term[]) => void;
   readonly delete: (key: string) => void;
   /** The keys with this term, in no order. */
-  readonly keysOf: (term: string) => Iterable<string>;
+  readonly keysOf: (term: Term) => Iterable<string>;
   /** The number of keys with this term. */
-  readonly count: (term: string) => number;
+  readonly count: (term: Term) => number;
 }
 
 /** Most terms have a single key, which needs no set. */
-interface Posting {
-  readonly term: string;
+interface Posting<Term> {
+  readonly term: Term;
   keys: string | Set<string>;
 }
 
 const NONE: readonly string[] = [];
 
-export function createTermIndex(): TermIndex {
-  const postings = new Map<string, Posting>();
-  const ofKey = new Map<string, readonly Posting[]>();
+export function createTermIndex<Term = string>(): TermIndex<Term> {
+  const postings = new Map<Term, Posting<Term>>();
+  const ofKey = new Map<string, readonly Posting<Term>[]>();
 
-  const add = (term: string, key: string): Posting => {
+  const add = (term: Term, key: string): Posting<Term> => {
     const known = postings.get(term);
     if (known === undefined) {
       const fresh = { term, keys: key };

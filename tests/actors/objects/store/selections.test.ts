@@ -11,6 +11,7 @@ import {
   selectorOf,
   selectorOfLabels,
 } from '../../../../actors/kinds/values/label-selectors.ts';
+import { hash32 } from '../../../../actors/kinds/values/stable-hash.ts';
 import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { createMemoryStore } from '../memory-store.ts';
@@ -141,6 +142,20 @@ describe('the view of the objects, asked for a selection', () => {
         },
       ),
       { numRuns: 300 },
+    );
+  });
+
+  it('tells routing targets with the same hash apart', () => {
+    assert.equal(hash32('costarring'), hash32('liquid'));
+    const store = createMemoryStore();
+    const { view } = createObjects(store);
+    const key = storeKey({ kind: 'EndpointSlice', namespace: 'one', name: 'a' });
+    const value = JSON.stringify({ endpoints: [{ nodeName: 'liquid' }] });
+    store.apply({ compare: [], success: [{ type: 'put', key, value }] });
+    const targets = [{ node: 'liquid' }, { node: 'costarring' }, { pod: 'liquid' }];
+    assert.deepEqual(
+      targets.map((target) => view.listLeadingTo('EndpointSlice', target).length),
+      [1, 0, 0],
     );
   });
 });
