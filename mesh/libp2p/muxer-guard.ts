@@ -52,7 +52,7 @@ export function withGuard(muxers: StreamMuxerFactory, clock: Clock): StreamMuxer
     protocol: muxers.protocol,
     createStreamMuxer: (init) => {
       let isAdmitted = false;
-      let nameless: Stream[] = [];
+      const nameless = new Set<Stream>();
       const endedNameless = createTokenBucket(ENDED_NAMELESS);
       const admit = (): void => void (isAdmitted = true);
       const limit = (): number => (isAdmitted ? NAMELESS_STREAMS_LIMIT : EARLY_STREAMS_LIMIT);
@@ -66,16 +66,19 @@ export function withGuard(muxers: StreamMuxerFactory, clock: Clock): StreamMuxer
       const muxer = muxers.createStreamMuxer({
         ...init,
         onIncomingStream: (stream) => {
-          nameless.push(stream);
-          if (nameless.length > limit()) nameless = nameless.filter(isNameless);
-          if (nameless.length > limit()) {
-            end(`${nameless.length} streams without a protocol`);
+          nameless.add(stream);
+          if (nameless.size > limit()) {
+            for (const one of nameless) if (!isNameless(one)) nameless.delete(one);
+          }
+          if (nameless.size > limit()) {
+            end(`${nameless.size} streams without a protocol`);
             return;
           }
           admissions.set(stream, admit);
           init?.onIncomingStream?.(stream);
         },
         onStreamEnd: (stream) => {
+          nameless.delete(stream);
           const isInVain = stream.direction === 'inbound' && stream.protocol === undefined;
           if (isInVain && !endedNameless.take(1, clock.monotonicMs())) {
             end('streams that end before they name a protocol');

@@ -15,7 +15,7 @@ import { startRogue, turn } from './rogue.ts';
 import type { Rogue } from './rogue.ts';
 
 setFlagsFromString('--expose-gc');
-const collectGarbage = runInNewContext('gc') as () => void;
+export const collectGarbage = runInNewContext('gc') as () => void;
 
 export const MIB = 1024 * 1024;
 
