@@ -14,7 +14,22 @@ export interface Part {
 
 /** A file belongs to the first pattern that matches it. The last pattern matches every file. */
 export const PARTS: readonly Part[] = [
-  { suite: 'long', name: 'scenarios', jobs: 1, patterns: ['*.long'] },
+  {
+    suite: 'long',
+    name: 'scenarios',
+    jobs: 1,
+    patterns: [
+      '*.long',
+      // Each of these features has another system test.
+      'e2e/geo-volumes',
+      'e2e/belonging',
+      'e2e/machines',
+      'e2e/single-file',
+      'e2e/names-without-peer',
+      'actors/node/routing/pod-network/pod-network',
+      'clients/beside-kubectl',
+    ],
+  },
   {
     suite: 'long',
     name: 'simulation',
@@ -88,16 +103,20 @@ export const PARTS: readonly Part[] = [
     patterns: [
       'clients/*',
       'e2e/upgrade',
+      // These change the host's addresses, at which Chromium aborts its requests: keep them far ahead of browser tests.
       'actors/node/containers/cri-container-driver',
-      'actors/node/containers/systemd-groups',
-      'actors/node/storage/drbd/drbd-devices',
-      'actors/node/storage/btrfs/btrfs-store',
-      'e2e/*',
       'actors/node/containers/cri-faults',
       'actors/node/containers/cri-image-volumes',
       'actors/node/containers/cri-limits',
       'actors/node/containers/cri-pods',
       'actors/node/containers/cri-volumes',
+      'actors/node/images/engines',
+      'actors/peer/containers/drivers',
+      'containerd/*',
+      'actors/node/containers/systemd-groups',
+      'actors/node/storage/drbd/drbd-devices',
+      'actors/node/storage/btrfs/btrfs-store',
+      'e2e/*',
       'actors/node/storage/csi/driver-volumes',
       'actors/node/storage/csi/shared-directories',
       'actors/node/containers/process-confinement',
@@ -106,7 +125,6 @@ export const PARTS: readonly Part[] = [
       'actors/node/containers/volumes/mounted-volumes',
       'actors/node/containers/volumes/node-volume-disk',
       'actors/node/storage/drbd/drbd-programs',
-      'actors/node/images/engines',
       'actors/node/routing/dns/names-without-peer',
       'actors/node/routing/dns/node-dns-sockets',
       'actors/node/ingress/haproxy',
@@ -122,10 +140,8 @@ export const PARTS: readonly Part[] = [
       'actors/node/routing/nftables/two-peers',
       'actors/node/routing/nftables/wrong-rules',
       'actors/node/routing/pod-network/path-mtu',
-      'actors/node/routing/pod-network/pod-network',
       'actors/node/routing/policies/policy-traffic',
       'actors/node/routing/services/service-traffic',
-      'actors/peer/containers/drivers',
       'cli/completion',
       'cli/dashboard/application-page',
       'cli/dashboard/logs-page',
@@ -135,7 +151,6 @@ export const PARTS: readonly Part[] = [
       'cli/dashboard/workload-pages',
       'conformance/etcd/*',
       'consensus/replica/full-tmpfs',
-      'containerd/*',
       'external/*',
       // These need no root, but would take `npm test` over its ten minutes.
       'simulation/light-peers',
