@@ -127,6 +127,6 @@ describe('Compose files, beside docker compose config', () => {
       one.isDirectory(),
     );
     assert.ok(projects.length > 0);
-    for (const { name } of projects) assertSameModel(requestIn(join(folder, name)));
+    for (const { name } of projects) assertSameModel(requestIn(realpathSync(join(folder, name))));
   });
 });
