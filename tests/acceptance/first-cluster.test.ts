@@ -30,7 +30,13 @@ describe('the tutorial of a first cluster', function () {
   it('works as written, and ends with a cluster that passes its probe', async () => {
     await onLaptop(`mkdir -p bin; tar -xzf ${await currentArchive()} --strip-components=1 -C bin`);
     await followTutorial('first-cluster', site());
-    await site().machine('m2').run('skein doctor --probe');
+    const m2 = site().machine('m2');
+    assert.match((await m2.tryRun('skein doctor --probe')).output, /^probe of 3 nodes: passed$/m);
+    // The doctor rightly reports a slow disk while other tests keep it busy.
+    await eventually(
+      () => m2.tryRun('skein doctor'),
+      ({ code }) => code === 0,
+    );
   });
 
   it('can then publish the dashboard, under a name that invitations use', async () => {

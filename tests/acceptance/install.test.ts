@@ -96,7 +96,10 @@ describe('the installation of Skein', function () {
     await untilPrinted(bare, 'cat /tmp/output', /Waiting for another process to release the lock/);
     await Promise.all([bare.run('touch /tmp/unlock'), other, installed]);
     await untilPrinted(bare, 'skein get pod web', /1\/1 +Running/);
-    await bare.run('skein doctor');
+    await eventually(
+      () => bare.tryRun('skein doctor'),
+      ({ code }) => code === 0,
+    );
   });
 
   it('applies changed flags, and keeps the previous installation running when a change fails', async () => {
