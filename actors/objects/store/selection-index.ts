@@ -78,8 +78,8 @@ const labelTerm = (kind: KindId, namespace: string, label: string, value: string
 /** The index term for selectors that require no specific label value, and so may match any object. */
 const anyTerm = (kind: KindId, namespace: string): string => `${kind}/${namespace}/`;
 
-/** A hash, because the texts of 150,000 endpoints would take 60 MB. V8 stores a signed 32-bit integer inline. */
-const targetTerm = (target: RoutingTarget): number => hash32(Object.values<string>(target)[0]!) | 0;
+/** A hash, because the texts of 150,000 endpoints would take 50 MB. V8 stores a signed 32-bit integer inline. */
+const targetTerm = (target: RoutingTarget): number => hash32(Object.values(target).join()) | 0;
 
 function targetsOf(kind: RoutingKind, object: Stored<KindId>): readonly RoutingTarget[] {
   if (kind === 'Service') {
