@@ -59,15 +59,14 @@ async function drain(queue) {
   while (queue.length > 0) await runBatch(queue.shift());
 }
 
-/** Runs parts side by side. A part that has finished adds one job to the others. */
 async function runParts(parts) {
-  const queues = parts.map((part) => [...batchesOf(part)]);
-  await Promise.all(
-    parts.map(async ({ jobs }, index) => {
-      await Promise.all(Array.from({ length: jobs }, () => drain(queues[index])));
-      for (const queue of queues) await drain(queue);
-    }),
-  );
+  const running = [];
+  for (const part of parts) {
+    if (!part.runsBesidePrevious) await Promise.all(running);
+    const queue = [...batchesOf(part)];
+    running.push(...Array.from({ length: part.jobs }, () => drain(queue)));
+  }
+  await Promise.all(running);
 }
 
 function askedParts() {
@@ -82,8 +81,6 @@ function askedParts() {
 if (suite === 'quick') {
   flags.push('--parallel', '--jobs=2');
   await runBatch({ name: 'quick', files: quickTests().map((name) => `${name}.ts`) });
-} else if (suite === 'long') {
-  for (const part of askedParts()) await runParts([part]);
 } else {
   await runParts(askedParts());
 }

@@ -3,9 +3,10 @@
 import { readdirSync } from 'node:fs';
 
 export interface Part {
-  /** The parts of `default` and of `system` run side by side, those of `long` one after the other. */
   readonly suite: 'default' | 'system' | 'long';
   readonly name: string;
+  /** The parts of a suite run one after the other, unless this is set. */
+  readonly runsBesidePrevious?: true;
   /** How many mocha processes run at once. */
   readonly jobs: number;
   /** Paths below tests/ without `.test.ts`, the slowest first. `*` matches any characters, slashes too. */
@@ -22,7 +23,11 @@ export const PARTS: readonly Part[] = [
       '*.long',
       // Each of these features has another system test.
       'e2e/geo-volumes',
+      'e2e/backup',
       'e2e/belonging',
+      'e2e/probe',
+      'e2e/resolvers',
+      'e2e/zones',
       'e2e/machines',
       'e2e/single-file',
       'e2e/names-without-peer',
@@ -95,11 +100,10 @@ export const PARTS: readonly Part[] = [
       'e2e/query-limits',
     ],
   },
-  { suite: 'system', name: 'acceptance', jobs: 1, patterns: ['acceptance/*'] },
   {
     suite: 'system',
     name: 'features',
-    jobs: 3,
+    jobs: 4,
     patterns: [
       'clients/*',
       'e2e/upgrade',
@@ -152,7 +156,17 @@ export const PARTS: readonly Part[] = [
       'conformance/etcd/*',
       'consensus/replica/full-tmpfs',
       'external/*',
-      // These need no root, but would take `npm test` over its ten minutes.
+    ],
+  },
+  // These assert that no request times out, which a machine that `features` saturates cannot promise.
+  { suite: 'system', name: 'acceptance', jobs: 2, patterns: ['acceptance/*'] },
+  {
+    // These need no root, but would take `npm test` over its ten minutes. Each uses one thread.
+    suite: 'system',
+    name: 'simulation',
+    runsBesidePrevious: true,
+    jobs: 1,
+    patterns: [
       'simulation/light-peers',
       'simulation/costly-work',
       'simulation/shared-work',
@@ -169,6 +183,7 @@ export const PARTS: readonly Part[] = [
   {
     suite: 'default',
     name: 'unit',
+    runsBesidePrevious: true,
     jobs: 2,
     patterns: [
       'simulation/*',

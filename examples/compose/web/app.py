@@ -9,7 +9,7 @@ import redis
 
 GREETING = "Welcome to the shop"
 
-cache = redis.from_url(os.environ["REDIS_URL"], socket_connect_timeout=0.5, socket_timeout=0.5)
+cache = redis.from_url(os.environ["REDIS_URL"], socket_connect_timeout=0.5, socket_timeout=2)
 
 
 def products() -> list[str]:
