@@ -15,7 +15,7 @@ const HEADER_BYTES = 8;
 /** The limit on the values in one record. It is large because a journal's first record names all series. */
 const VALUES_LIMIT = 4 * 1024 * 1024;
 
-/** Larger records are encoded with pauses. */
+/** Larger records are encoded and replayed with pauses. */
 const [SLICE_SERIES, SLICE_BYTES] = [5_000, 1024 * 1024];
 
 /** How much of a head is in its journal. */
@@ -89,8 +89,11 @@ function* encoded(content: Record): Generator<void, Uint8Array> {
   return record;
 }
 
-/** Adds the rows of a journal to an empty head. Returns how many bytes were whole records. */
-export function replayJournal(journal: Uint8Array, head: SeriesHead): number {
+/**
+ * Adds the rows of a journal to an empty head, and yields where the caller may pause. Returns how many bytes were whole
+ * records.
+ */
+export function* replayJournal(journal: Uint8Array, head: SeriesHead): Generator<void, number> {
   const file = Buffer.from(journal.buffer, journal.byteOffset, journal.byteLength);
   let row = new Float64Array(0);
   let at = 0;
@@ -103,7 +106,10 @@ export function replayJournal(journal: Uint8Array, head: SeriesHead): number {
     if (crc32c(body) >>> 0 !== file.readUInt32LE(at + 4)) break;
     const [atMs, tables, series, positions, values] = unpack(body, VALUES_LIMIT) as Record;
     for (const [key, labels, isOwn] of tables) openTable(head, key, labels, isOwn);
-    for (const [table, text] of series) addSeries(head, head.tables[table]!, text);
+    for (const [table, text] of series) {
+      addSeries(head, head.tables[table]!, text);
+      if (head.texts.length % SLICE_SERIES === 0) yield;
+    }
     const next = new Float64Array(head.texts.length);
     next.set(row);
     row = next;
@@ -114,6 +120,7 @@ export function replayJournal(journal: Uint8Array, head: SeriesHead): number {
     }
     appendRow(head, atMs, row);
     at = end;
+    if (row.length > SLICE_SERIES) yield;
   }
   return at;
 }

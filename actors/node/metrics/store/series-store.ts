@@ -176,10 +176,16 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
     }
   };
 
+  const withPauses = async <T>(slices: Generator<void, T>): Promise<T> => {
+    let slice = slices.next();
+    for (; slice.done !== true; slice = slices.next()) await options.pause?.();
+    return slice.value;
+  };
+
   for (const number of journals) {
     const left = createSeriesHead();
     try {
-      const bytes = replayJournal(await files.readJournal(number), left);
+      const bytes = await withPauses(replayJournal(await files.readJournal(number), left));
       if (left.times.length === 0) {
         await files.removeJournal(number);
         continue;
@@ -225,9 +231,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
       const slices = journalRecord(head, journal.told, atMs, row);
       appendRow(head, atMs, row);
       sealed = undefined;
-      let record = slices.next();
-      for (; record.done !== true; record = slices.next()) await options.pause?.();
-      await write(record.value);
+      await write(await withPauses(slices));
       await sealWaiting();
       if (isCrowded || isDue(atMs)) await seal();
       return refused;

@@ -37,8 +37,8 @@ export function createStoreFixture(seed = 1) {
     assert.notEqual(result, 'over');
     return result as T;
   };
-  const open = (budgetBytes = Infinity): Promise<SeriesStore> =>
-    run(openSeriesStore({ disk: disk.boot(), directory: '/metrics', budgetBytes, log }));
+  const open = (budgetBytes = Infinity, pause = () => Promise.resolve()): Promise<SeriesStore> =>
+    run(openSeriesStore({ disk: disk.boot(), directory: '/metrics', budgetBytes, log, pause }));
 
   /** One turn in which these targets say this. */
   const add = (store: SeriesStore, atMs: number, ...targets: readonly Told[]): Promise<number> => {

@@ -86,6 +86,18 @@ describe('the store of series', () => {
     assert.equal(await countIn(second), 6_001);
   });
 
+  it('pauses after each large row while it replays its journal', async () => {
+    const { open, add, run } = createStoreFixture();
+    const text = Array.from({ length: 6_001 }, (_, at) => `sent{n="${at}"} 1`).join('\n');
+    const first = await open();
+    for (let row = 0; row < 5; row++) await run(add(first, START_MS + row * PERIOD_MS, { text }));
+    await run(first.close());
+    let pauses = 0;
+    const second = await open(Infinity, async () => void pauses++);
+    assert.equal(second.head().times.length, 5);
+    assert.ok(pauses > 5, `${pauses} pauses`);
+  });
+
   it('knows when a series has ended', async () => {
     const { open, add, ask, run } = createStoreFixture();
     const store = await open();
