@@ -213,7 +213,17 @@ const changed = (pod: Pod, next: ObjectWrite['object']): readonly ObjectWrite[] 
 
 const uidOf = (pod: Pod): string => pod.metadata?.uid ?? '';
 
-function keysOf({ kind, key, object, previous }: ObjectChange): readonly string[] {
+/** Whether nothing can be due for the pod until its Node changes. Reconciling would read all pods of that node. */
+const isUndisturbed = (pod: Pod, node: Node | undefined): boolean =>
+  !isUnattended(pod, node) &&
+  !isSuperseded(pod) &&
+  noLongerAwaiting(pod) === pod &&
+  node?.spec?.taints?.some(({ effect }) => effect === 'NoExecute') !== true;
+
+function keysOf(
+  { kind, key, object, previous }: ObjectChange,
+  view: ObjectView,
+): readonly string[] {
   if (kind === 'Node') return [key.name];
   const [now, before] = [object as Pod | undefined, previous as Pod | undefined];
   const node = now?.spec?.nodeName;
@@ -223,7 +233,7 @@ function keysOf({ kind, key, object, previous }: ObjectChange): readonly string[
     isPodTerminating(before) !== isPodTerminating(now) ||
     isHeldByFinalizer(before) !== isHeldByFinalizer(now) ||
     (isSuperseded(now) && isPodReady(now));
-  return isRelevant ? [node] : [];
+  return isRelevant && !isUndisturbed(now, view.get('Node', '', node)) ? [node] : [];
 }
 
 /** `store` has the allocation records, the leases and the policy. */

@@ -39,6 +39,19 @@ describe('a node that gets a taint with NoExecute', () => {
     assert.equal(said.filter(({ reason }) => reason === 'TaintManagerEviction').length, 2);
   });
 
+  it('loses a pod that is bound to it afterwards', async () => {
+    const cluster = await createCluster(11, ['one']);
+    await cluster.change('Node', 'one', (node) => ({ ...node, spec: { taints: [TAINT] } }));
+    await cluster.run(30_000);
+    await cluster.create('Pod', {
+      metadata: { name: 'late', namespace: 'default', uid: 'late' },
+      spec: { nodeName: 'one', containers: [{ name: 'a', image: 'x' }] },
+      status: { phase: 'Pending' },
+    });
+    await cluster.run(2_000);
+    assert.deepEqual(cluster.pods().filter(isPodActive), []);
+  });
+
   it('keeps those whose taint is taken away in time', async () => {
     const cluster = await createCluster(10, ['one']);
     const tolerations = [{ operator: 'Exists', tolerationSeconds: 60 }];
