@@ -10,7 +10,9 @@ import { hash64 } from '../../kinds/values/stable-hash.ts';
 import { fromFullPeer, HELD_KEYS_LIMIT, SLICE_PROTOCOL } from './slice-protocol.ts';
 import type { FromFullPeer, FromLightPeer } from './slice-protocol.ts';
 
+/** It doubles with each failed attempt: when all light peers reconnect at once, every attempt would be given up. */
 const OPEN_TIMEOUT_MS = 1_500;
+const OPEN_TIMEOUT_LIMIT_MS = 12_000;
 /** A full peer that sends nothing, or knows no leader, for this long is given up. */
 const SILENCE_TIMEOUT_MS = 5_000;
 /** The timeout while the full peer is suspect. One that still sends is only busy, and a move would burden the next. */
@@ -45,6 +47,7 @@ interface Attempt {
   readonly peer: string;
   /** Whether to move on if that peer turns out to be the leader. */
   readonly avoidsLeader: boolean;
+  readonly openTimeoutMs: number;
   /** Aborted with the reason for the end. */
   readonly ending: AbortController;
   /** The last leader that the peer has named. */
@@ -81,6 +84,7 @@ export function followFullPeers(options: FullPeerLinkOptions): () => void {
   const follow = async (): Promise<void> => {
     const tried = new Set<string>();
     let leader: string | undefined;
+    let openTimeoutMs = OPEN_TIMEOUT_MS;
     for (let pauseMs = RETRY_MS; !stopping.signal.aborted; await wait(clock, pauseMs)) {
       const peers = fullPeersFor(mesh.member(mesh.self)!, mesh.members(), leader);
       if (peers.every((peer) => tried.has(peer))) {
@@ -90,12 +94,14 @@ export function followFullPeers(options: FullPeerLinkOptions): () => void {
       const peer = peers.find((one) => !tried.has(one));
       if (peer === undefined) continue;
       const avoidsLeader = peer !== leader && peers.length > 1;
-      attempt = { peer, avoidsLeader, ending: new AbortController(), leader: undefined };
+      const ending = new AbortController();
+      attempt = { peer, avoidsLeader, openTimeoutMs, ending, leader: undefined };
       await followOne(options, attempt);
+      openTimeoutMs = Math.min(2 * openTimeoutMs, OPEN_TIMEOUT_LIMIT_MS);
       if (attempt.leader !== undefined) {
-        [leader, pauseMs] = [attempt.leader, RETRY_MS];
+        [leader, pauseMs, openTimeoutMs] = [attempt.leader, RETRY_MS, OPEN_TIMEOUT_MS];
         tried.clear();
-        const why = String(attempt.ending.signal.reason);
+        const why = String(ending.signal.reason);
         log.info('no longer following a full peer', { peer: mesh.member(peer)?.facts.name, why });
       }
       tried.add(peer);
@@ -125,7 +131,7 @@ async function followOne(options: FullPeerLinkOptions, attempt: Attempt): Promis
     else if (member.status === 'suspect') allow(SUSPECT_TIMEOUT_MS);
     else ending.abort(`it is ${member.status}`);
   });
-  allow(OPEN_TIMEOUT_MS);
+  allow(attempt.openTimeoutMs);
   void mesh.openStream(peer, SLICE_PROTOCOL, {}).then(async (opened) => {
     if (!opened.ok) return ending.abort(opened.error.message);
     stream = opened.value;
