@@ -7,10 +7,10 @@ import type { Clock } from '../../../runtime/index.ts';
 
 /** A turn of the event loop ends after this time or this many steps, since their encryption follows in the same turn. */
 const [TURN_MS, TURN_STEPS] = [4, 16];
-/** Changes are collected for this long, and for longer while sending them takes over a fifth of the time. */
+/** Changes are collected for this long, and for longer while sending them takes over a tenth of the time. */
 export const BATCH_INTERVAL_MS = 100;
 const BATCH_INTERVAL_LIMIT_MS = 1_000;
-const REST_FACTOR = 4;
+const REST_FACTOR = 9;
 
 type Step = () => void;
 

@@ -12,10 +12,11 @@ import { networkOf } from '../../objects/routing/zone-network.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import { objectKey, parseStoreKey, storeKey } from '../../objects/store/object-keys.ts';
 import { subsetOf } from './endpoint-subsets.ts';
+import { hasIscsi } from './node-needs.ts';
+import type { NodeNeeds } from './node-needs.ts';
 import { holdingOf, SCANNED_PREFIXES } from './slice-kinds.ts';
 import type { Holding } from './slice-kinds.ts';
-import { hasIscsi } from './slice-needs.ts';
-import type { NodeNeeds, SliceSource, ZoneNeeds } from './slice-needs.ts';
+import type { SliceSource, ZoneNeeds } from './slice-needs.ts';
 
 const PAGE_KEYS = 500;
 

@@ -15,8 +15,8 @@ import {
 } from './slice-content.ts';
 import type { SliceRules } from './slice-content.ts';
 import { holdingOf } from './slice-kinds.ts';
-import { namesOtherKeys, nodeNeeds } from './slice-needs.ts';
-import type { NodeNeeds } from './slice-needs.ts';
+import { namesOtherKeys, nodeNeeds } from './node-needs.ts';
+import type { NodeNeeds } from './node-needs.ts';
 
 /** The most keys that one step examines, and the most objects that it parses for that. */
 const [STEP_KEYS, STEP_OBJECTS] = [1_000, 200];
@@ -73,7 +73,8 @@ export function createSliceFeed(options: SliceFeedOptions): SliceFeed {
       due(isOwn && object?.kind !== 'ReplicaSet' && object?.kind !== 'Job');
     },
     needsChanged: (cause) => {
-      stale = cause === 'namespace' ? 'selected' : (stale ?? 'own');
+      const maySelectOthers = cause === 'namespace' && last?.own.selections.length !== 0;
+      stale = maySelectOthers ? 'selected' : (stale ?? 'own');
       due(cause === 'pod');
     },
     ended,

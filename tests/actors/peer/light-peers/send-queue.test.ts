@@ -43,7 +43,7 @@ describe('the send queue of a full peer', () => {
       steps.forEach(queue.batch);
       return [...turns()].at(-1)!.delayMs;
     };
-    assert.deepEqual([5, 50, 160].map(restMs), [100, 400, 1_000]);
+    assert.deepEqual([5, 50, 160].map(restMs), [100, 900, 1_000]);
   });
 
   it('continues after work that throws', async () => {

@@ -5,7 +5,8 @@ import { endOfKeys } from '../../../../consensus/index.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { divisorOf } from '../../../../actors/peer/light-peers/endpoint-subsets.ts';
 import { sliceEntry } from '../../../../actors/peer/light-peers/slice-content.ts';
-import { nodeNeeds, zoneNeeds } from '../../../../actors/peer/light-peers/slice-needs.ts';
+import { nodeNeeds } from '../../../../actors/peer/light-peers/node-needs.ts';
+import { zoneNeeds } from '../../../../actors/peer/light-peers/slice-needs.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
 /** `whole` must still have the revision of `held`. */

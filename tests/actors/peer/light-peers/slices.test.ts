@@ -209,6 +209,23 @@ describe("a light peer's slice", () => {
       return ['first', 'second', 'third'].map(resume).at(-1)!;
     }, 50));
 
+  for (const [kind, path, fields] of [
+    ['Pod', 'a/new', podOn(NODE, 'web')],
+    ['Namespace', 'b', { metadata: { labels: { team: 'b' } } }],
+    ['NetworkPolicy', 'a/db', policyOf('db', { podSelector: {} })],
+  ] as const) {
+    it(`follows a new ${kind} without reading the other pods of its node`, () =>
+      assertBounded((size) => {
+        const zone = createSlicedZone();
+        for (let i = 0; i < size; i++) zone.put('Pod', `a/web-${i}`, podOn(NODE, 'web'));
+        zone.update();
+        const before = zone.reads();
+        zone.put(kind, path, fields);
+        zone.update();
+        return zone.reads() - before;
+      }, 20));
+  }
+
   for (const hasNeighbour of [false, true]) {
     it(`gets and loses endpoints for changes that it missed, ${hasNeighbour ? 'beside another' : 'as the only one'}`, () => {
       const zone = withLargeService(createSlicedZone(), 5_000);
