@@ -112,6 +112,12 @@ function holdWith(state: DutyState, leases: readonly Tenure[], ctx: DutyContext)
   return { ...state, leases };
 }
 
+/** Renewals are due at multiples of their interval, so that those of all duties share one wake-up and one packet. */
+function scheduleRenewal({ id, ttlMs }: Tenure, ctx: DutyContext): void {
+  const intervalMs = ttlMs * RENEW_FRACTION;
+  renewAfter(intervalMs - (ctx.clock.monotonicMs() % intervalMs), id, ctx);
+}
+
 function revoke(state: DutyState, leaseId: number, ctx: DutyContext): void {
   ctx.cancel(`renew ${leaseId}`);
   ctx.run(
@@ -228,7 +234,7 @@ function granted(
   const { args } = state;
   const tenure = tenureOf(outcome.value, askedAtMs);
   if (state.phase === 'holding') {
-    renewAfter(tenure.ttlMs * RENEW_FRACTION, tenure.id, ctx);
+    scheduleRenewal(tenure, ctx);
     const moving = holdWith(state, [...state.leases, tenure], ctx);
     moveLock(moving, ctx);
     return moving;
@@ -252,7 +258,7 @@ function taken(state: DutyState, wasFree: boolean, ctx: DutyContext): DutyState 
   if (!isOurs || leftMs <= 0) return retry(giveUp(state, 'the lock was not acquired', ctx), ctx);
   const fence = { key, createRevision: lock.createRevision };
   const work = args.definition.spawn(ctx.spawn, fence);
-  renewAfter(tenure.ttlMs * RENEW_FRACTION, tenure.id, ctx);
+  scheduleRenewal(tenure, ctx);
   ctx.after('expired', leftMs, { type: 'expired' });
   ctx.log.info('duty taken', { duty: args.definition.name, fence: fence.createRevision });
   return { ...state, phase: 'holding', fence, work };
@@ -290,7 +296,7 @@ function renewed(
     return state;
   }
   const tenure = tenureOf(outcome.value, askedAtMs);
-  renewAfter(tenure.ttlMs * RENEW_FRACTION, leaseId, ctx);
+  scheduleRenewal(tenure, ctx);
   // Retry an unfinished move of the lock to a new lease, because its write may have failed.
   moveLock(state, ctx);
   return holdWith(state, state.leases.with(index, tenure), ctx);

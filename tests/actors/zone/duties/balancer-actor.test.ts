@@ -5,6 +5,7 @@ import { balancerActor, STABLE_MS } from '../../../../actors/zone/duties/balance
 import { controllerDuty } from '../../../../actors/zone/duties/controller-actor.ts';
 import { NO_PLAN } from '../../../../actors/zone/duties/controller.ts';
 import { dutiesHeldBy } from '../../../../actors/zone/duties/duty.ts';
+import { DUTY_LEASE_MS } from '../../../../actors/zone/duties/lease-term.ts';
 import { levelKey } from '../../../../consensus/index.ts';
 import { createZone } from './zone.ts';
 import type { ZonePeer } from './zone.ts';
@@ -61,6 +62,21 @@ describe('the balancer of duties', () => {
     assert.equal(zone.memory.view.revision() - before, 2 * DUTIES.length);
     for (const name of ['b', 'c', 'd']) assert.ok(held(name) >= 5, `${name} holds ${held(name)}`);
     assert.equal(await writesDuring(LONG_MS), 0);
+  });
+
+  it('leaves each peer with one moment for the renewals of all its duties', async () => {
+    const { zone } = await grownZone(3);
+    await zone.run(LONG_MS);
+    const { store, simulated } = zone.peers[1]!;
+    const { keepLease } = store;
+    const moments = new Set<number>();
+    const counting: typeof keepLease = (...args) => {
+      moments.add(Math.round(simulated.clock.monotonicMs() / 10));
+      return keepLease(...args);
+    };
+    Object.assign(store, { keepLease: counting });
+    await zone.run(DUTY_LEASE_MS);
+    assert.equal(moments.size, 4);
   });
 
   it('moves nothing while the leader keeps changing', async () => {
