@@ -7,7 +7,30 @@ import { divisorOf } from '../../../../actors/peer/light-peers/endpoint-subsets.
 import { sliceEntry } from '../../../../actors/peer/light-peers/slice-content.ts';
 import { nodeNeeds } from '../../../../actors/peer/light-peers/node-needs.ts';
 import { zoneNeeds } from '../../../../actors/peer/light-peers/slice-needs.ts';
+import type { SliceSource } from '../../../../actors/peer/light-peers/slice-needs.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+
+/** Takes on the given state. It parses only the objects that differ from those of the last call. */
+type StateCopy = (state: readonly KeyValue[]) => SliceSource;
+
+function createStateCopy(): StateCopy {
+  const store = createMemoryStore();
+  const { view } = createObjects(store);
+  let last = new Map<string, string>();
+  return (state) => {
+    const next = new Map(state.map(({ key, value }) => [key, value]));
+    for (const key of last.keys())
+      if (!next.has(key)) store.apply({ compare: [], success: [{ type: 'delete', key }] });
+    for (const [key, value] of next)
+      if (last.get(key) !== value)
+        store.apply({ compare: [], success: [{ type: 'put', key, value }] });
+    last = next;
+    return { records: store.view, view };
+  };
+}
+
+/** One for each light peer. */
+const copies = new WeakMap<StoreView, StateCopy>();
 
 /** `whole` must still have the revision of `held`. */
 export function sliceDifferences(
@@ -16,10 +39,8 @@ export function sliceDifferences(
   node: string,
 ): readonly string[] {
   const state = whole.range('', endOfKeys, { revision: held.revision() }).kvs;
-  const store = createMemoryStore();
-  for (const { key, value } of state)
-    store.apply({ compare: [], success: [{ type: 'put', key, value }] });
-  const source = { records: store.view, view: createObjects(store).view };
+  if (!copies.has(held)) copies.set(held, createStateCopy());
+  const source = copies.get(held)!(state);
   const [zone, own] = [zoneNeeds(source), nodeNeeds(source, node)];
   const rules = {
     ...source,
@@ -40,7 +61,7 @@ export function sliceDifferences(
   };
   const deleted = held
     .range('', endOfKeys)
-    .kvs.filter(({ key }) => store.view.get(key) === undefined);
+    .kvs.filter(({ key }) => source.records.get(key) === undefined);
   return [
     ...state.flatMap((kv) => [differenceOf(kv) ?? []].flat().map((what) => `${kv.key} ${what}`)),
     ...deleted.map(({ key }) => `${key} was deleted`),
