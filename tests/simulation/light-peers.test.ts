@@ -93,6 +93,7 @@ describe('light peers in a simulated zone', () => {
     const member = cluster.add();
     cluster.start(member);
     await zone.untilRoles(3, 2);
+    await zone.until('its Node', () => view().get('Node', '', member.name) !== undefined, 20_000);
     const light = cluster.lightPeers().at(-1)!;
     const body = {
       metadata: { name: 'pinned' },
