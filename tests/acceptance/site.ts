@@ -133,8 +133,9 @@ export async function startSite(names: readonly string[], files: readonly string
   };
   try {
     await Promise.all(Object.values(servers).map(({ start }) => start()));
+    // Pebble reports that it is ready before it listens.
     await shell(
-      `curl -fsS --cacert server.crt https://${LAPTOP}:15000/roots/0 > acme.crt`,
+      `curl -fsS --retry 8 --retry-connrefused --cacert server.crt https://${LAPTOP}:15000/roots/0 > acme.crt`,
       onLaptop,
     );
     const curl = `cacert = acme.crt\nresolve = ${SITE_NAME}:443:${addressOf(0)}\n`;
