@@ -4,6 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { Agent, request as httpsRequest } from 'node:https';
 import { trusting, withInt64Bounds } from '../../runtime/index.ts';
 import { CommandFailure, EXIT, unreachablePeer } from '../shell/failure.ts';
+import { checkFolderServer } from '../kubeconfig/folder-kubeconfig.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 
 /**
@@ -42,6 +43,8 @@ export interface Client {
   readonly answer: (request: Request, signal?: AbortSignal) => Promise<IncomingMessage>;
   /** The peer that responded last, or else the peer that is tried first. */
   readonly peer: () => PeerAccess;
+  /** Prints a sentence to standard error. A session prints each sentence once. */
+  readonly note: (sentence: string) => void;
   readonly close: () => void;
 }
 
@@ -55,14 +58,18 @@ export interface ClientOptions {
   readonly onResponse?: (response: IncomingMessage) => void;
 }
 
-/** The TLS options, for requests and for WebSockets. */
-export const tlsOf = (peer: PeerAccess): Record<string, unknown> => ({
-  ...trusting(peer.authority),
-  ...(peer.certificate === undefined ? {} : { cert: peer.certificate }),
-  ...(peer.key === undefined ? {} : { key: peer.key }),
-  ...(peer.serverName === undefined ? {} : { servername: peer.serverName }),
-  rejectUnauthorized: !peer.skipVerification,
-});
+/** The TLS options, for requests and for WebSockets. Throws for a server that this access must not be used with. */
+export function tlsOf(peer: PeerAccess): Record<string, unknown> {
+  // --peer, a redirect or a Peer object may name a server that the kubeconfig does not.
+  if (peer.foundIn !== undefined) checkFolderServer(peer.foundIn, peer.server);
+  return {
+    ...trusting(peer.authority),
+    ...(peer.certificate === undefined ? {} : { cert: peer.certificate }),
+    ...(peer.key === undefined ? {} : { key: peer.key }),
+    ...(peer.serverName === undefined ? {} : { servername: peer.serverName }),
+    rejectUnauthorized: !peer.skipVerification,
+  };
+}
 
 /** The headers of every request and WebSocket. */
 export const headersOf = ({ token, zones }: PeerAccess): Record<string, string> => ({
@@ -163,10 +170,20 @@ function send(
   });
 }
 
-async function readText(response: IncomingMessage): Promise<string> {
+/** Fails if no byte arrives for `timeoutMs`, as when the peer is paused after it has sent the headers. */
+async function readText(
+  response: IncomingMessage,
+  timeoutMs = RESPONSE_TIMEOUT_MS,
+): Promise<string> {
+  const idle = setTimeout(
+    () => response.destroy(new Error(`no data for ${timeoutMs / 1_000} s`)),
+    timeoutMs,
+  ).unref();
+  response.once('close', () => clearTimeout(idle));
   const chunks: Buffer[] = [];
   let length = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
+    idle.refresh();
     length += chunk.length;
     if (length > RESPONSE_LIMIT_BYTES)
       throw new Error(`the response exceeds ${RESPONSE_LIMIT_BYTES} bytes`);
@@ -310,7 +327,7 @@ export function createClient(options: ClientOptions): Client {
   return {
     json: async <T>(request: Request) => {
       const response = await open(request);
-      const text = await readText(response).catch((error: unknown) => {
+      const text = await readText(response, request.timeoutMs).catch((error: unknown) => {
         throw unreachablePeer(`The response from ${order[0]!.server} was interrupted.`, error);
       });
       return JSON.parse(text) as T;
@@ -318,6 +335,7 @@ export function createClient(options: ClientOptions): Client {
     stream: open,
     answer: requestStream,
     peer: () => order[0]!,
+    note: options.note,
     close: () => {
       for (const agent of agents.values()) agent.destroy();
     },

@@ -14,7 +14,13 @@ import {
   refused,
 } from '../shell/failure.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
-import { chooseKubeconfigs, choosePeers, readKubeconfigs } from '../kubeconfig/kubeconfig.ts';
+import {
+  chooseKubeconfigs,
+  choosePeers,
+  folderKubeconfig,
+  precedenceNote,
+  readKubeconfigs,
+} from '../kubeconfig/kubeconfig.ts';
 import type { Resources } from './resources.ts';
 import { discoverResources } from './resources.ts';
 import type { Terminal } from '../shell/terminal.ts';
@@ -86,9 +92,9 @@ function createClients(terminal: Terminal) {
   const noted = new Set<string>();
   const seen = { isMerged: false, code: EXIT.done as number };
   const note = (message: string): void => {
-    // Each request of a command would name a missing zone again.
-    if (message.includes('the result is incomplete') && noted.size === noted.add(message).size)
-      return;
+    // Each request of a command would repeat the same warning.
+    if (noted.has(message)) return;
+    noted.add(message);
     terminal.err(`${message}\n`);
   };
   const observe = (isAll: boolean, { headers }: IncomingMessage): void => {
@@ -134,8 +140,16 @@ async function entryOf(
   terminal: Terminal,
   { open, note }: Clients,
 ): Promise<Entry> {
-  const file = readKubeconfigs(chooseKubeconfigs(args.text('kubeconfig'), terminal));
+  const flag = args.text('kubeconfig');
+  const read = readKubeconfigs(chooseKubeconfigs(flag, terminal));
+  const foundIn = folderKubeconfig(flag, terminal);
+  const file =
+    foundIn === undefined
+      ? read
+      : { ...read, peers: read.peers.map((peer) => ({ ...peer, foundIn })) };
   const choice = choosePeers(file, { context: args.text('context'), peer: args.text('peer') });
+  const precedence = precedenceNote(flag, terminal, choice.peers[0]!);
+  if (precedence !== undefined) note(precedence);
   const known = await withCredentials(choice.peers, terminal);
   const peers =
     choice.unknownName === undefined ? known : [await locate(known, choice.unknownName, note)];

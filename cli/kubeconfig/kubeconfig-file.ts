@@ -32,6 +32,8 @@ export interface PeerAccess {
   readonly serverName?: string;
   /** Asks the peer to cover other zones too: all of them, or those of spread namespaces. */
   readonly zones?: 'all' | 'spread';
+  /** The kubeconfig, if it was merely found in the current folder. Only loopback addresses may then be asked. */
+  readonly foundIn?: string;
   readonly skipVerification: boolean;
   readonly namespace: string;
 }
@@ -199,6 +201,15 @@ export function readKubeconfigs(paths: readonly string[]): Kubeconfig {
     currentContext: current.find((name) => name !== undefined) ?? '',
     ...(dead.size === 0 ? {} : { dead }),
   };
+}
+
+/** The clusters or users of a file, whether or not a context uses them. Reads no other file. */
+export function readEntries(path: string, kind: 'cluster' | 'user'): readonly Entry[] {
+  const all = readDocument(path).entries[`${kind}s`];
+  return (Array.isArray(all) ? (all as unknown[]) : [])
+    .filter(isEntry)
+    .map((one) => one[kind])
+    .filter(isEntry);
 }
 
 /** Reads a single kubeconfig. Refuses a file that is not a kubeconfig. */

@@ -1,8 +1,10 @@
 // Reads the kubeconfig: finds the file, the peer to ask, and the certificate to use.
 
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { CommandFailure, EXIT, refused } from '../shell/failure.ts';
+import { checkFolderKubeconfig } from './folder-kubeconfig.ts';
+import { readKubeconfigs } from './kubeconfig-file.ts';
 import type { Kubeconfig, PeerAccess } from './kubeconfig-file.ts';
 import type { Terminal } from '../shell/terminal.ts';
 
@@ -22,19 +24,40 @@ const usualFiles = ({ environment, directory }: Surroundings): readonly string[]
     .filter((path) => path !== '')
     .map((path) => resolve(directory, path));
 
+const kubeconfigIn = (directory: string): string => join(directory, '.skein', 'kubeconfig');
+
+/** Whether --kubeconfig or SKEIN_KUBECONFIG names the file. */
+const isNamed = (flag: string | undefined, { environment }: Surroundings): boolean =>
+  flag !== undefined || (environment['SKEIN_KUBECONFIG'] ?? '') !== '';
+
+/** The kubeconfig of the current folder, if that is chosen although the user has neither named it nor signed in with it. */
+export function folderKubeconfig(
+  flag: string | undefined,
+  surroundings: Surroundings,
+): string | undefined {
+  const { directory, home } = surroundings;
+  const path = kubeconfigIn(directory);
+  if (isNamed(flag, surroundings) || !existsSync(path)) return undefined;
+  const isHome = existsSync(home) && realpathSync(home) === realpathSync(directory);
+  return isHome || usualFiles(surroundings).includes(path) ? undefined : path;
+}
+
 /** The default places of the kubeconfig, in the order in which they are tried. */
 export function kubeconfigPaths(surroundings: Surroundings): readonly string[] {
   const { directory, home } = surroundings;
   return [
-    join(directory, '.skein', 'kubeconfig'),
-    join(home, '.skein', 'kubeconfig'),
+    kubeconfigIn(directory),
+    kubeconfigIn(home),
     ...usualFiles(surroundings),
     join(defaultDataDirectory(surroundings), 'kubeconfig'),
     join(home, '.kube', 'config'),
   ];
 }
 
-/** Chooses the kubeconfig. Throws if a named file does not exist, or with advice if no kubeconfig is found. */
+/**
+ * Chooses the kubeconfig. Throws if a named file does not exist, if that of the current folder is not harmless, or with
+ * advice if no kubeconfig is found.
+ */
 export function chooseKubeconfig(flag: string | undefined, surroundings: Surroundings): string {
   const { environment, directory } = surroundings;
   const variable = environment['SKEIN_KUBECONFIG'];
@@ -45,6 +68,8 @@ export function chooseKubeconfig(flag: string | undefined, surroundings: Surroun
     const by = flag === undefined ? 'SKEIN_KUBECONFIG' : '--kubeconfig';
     throw refused(`${by} is set to ${path}, which does not exist.`);
   }
+  const inFolder = folderKubeconfig(flag, surroundings);
+  if (inFolder !== undefined) checkFolderKubeconfig(inFolder);
   const found = kubeconfigPaths(surroundings).find((path) => existsSync(path));
   if (found !== undefined) return found;
   throw new CommandFailure(
@@ -60,8 +85,9 @@ export function chooseKubeconfigs(
   surroundings: Surroundings,
 ): readonly string[] {
   const chosen = chooseKubeconfig(flag, surroundings);
-  const isNamed = flag !== undefined || (surroundings.environment['SKEIN_KUBECONFIG'] ?? '') !== '';
-  const usual = isNamed ? [] : usualFiles(surroundings).filter((path) => existsSync(path));
+  const usual = isNamed(flag, surroundings)
+    ? []
+    : usualFiles(surroundings).filter((path) => existsSync(path));
   return usual.includes(chosen) ? [...new Set(usual)] : [chosen];
 }
 
@@ -112,6 +138,39 @@ function contextOf(file: Kubeconfig, context: string | undefined): PeerAccess {
 /** Peers with the same certificate authority belong to the same cluster. */
 const isSameCluster = (one: PeerAccess, other: PeerAccess): boolean =>
   one.authority !== undefined && one.authority === other.authority;
+
+/** Whether the current context of these files is in the same cluster as `peer`. */
+function namesClusterOf(paths: readonly string[], peer: PeerAccess): boolean {
+  try {
+    const other = contextOf(readKubeconfigs(paths), undefined);
+    return peer.authority === undefined ? peer.server === other.server : isSameCluster(peer, other);
+  } catch {
+    // A file that cannot be used names no cluster, and the user still expects it to be used.
+    return false;
+  }
+}
+
+/** Says which cluster is used and why, if KUBECONFIG or a login names another one that comes later in the order. */
+export function precedenceNote(
+  flag: string | undefined,
+  surroundings: Surroundings,
+  peer: PeerAccess,
+): string | undefined {
+  if (isNamed(flag, surroundings)) return undefined;
+  const chosen = chooseKubeconfig(flag, surroundings);
+  const usual = usualFiles(surroundings).filter((path) => existsSync(path));
+  if (usual.includes(chosen)) return undefined;
+  const isInFolder = folderKubeconfig(flag, surroundings) !== undefined;
+  const logins = isInFolder ? [kubeconfigIn(surroundings.home)].filter(existsSync) : [];
+  const other = [usual, logins].find((paths) => paths.length > 0 && !namesClusterOf(paths, peer));
+  if (other === undefined) return undefined;
+  const source = isInFolder ? "the current folder's kubeconfig" : 'the login';
+  const rival = other === usual ? 'KUBECONFIG' : 'the login';
+  return (
+    `Using ${peer.server} from ${chosen}, because ${source} comes before ${rival}, which names another cluster. ` +
+    `For that one, set SKEIN_KUBECONFIG=${other[0]}.`
+  );
+}
 
 /** Chooses by --context and --peer; without them, the current context first, then other peers of the same cluster. */
 export function choosePeers(

@@ -1,6 +1,6 @@
 // For kubectl commands that `skein` does not have: prints the kubectl command line for the same cluster.
 
-import { chooseKubeconfig, serverOf } from '../kubeconfig/kubeconfig.ts';
+import { chooseKubeconfig, folderKubeconfig, serverOf } from '../kubeconfig/kubeconfig.ts';
 import type { Terminal } from './terminal.ts';
 
 /** All commands of kubectl 1.36 that `skein` does not have. */
@@ -54,7 +54,9 @@ export function kubectlLine(line: readonly string[], terminal: Terminal): string
   let file: readonly string[] = [];
   try {
     if (!isNamed) file = ['--kubeconfig', chooseKubeconfig(undefined, terminal)];
-  } catch {
+  } catch (error) {
+    // Without the refused file, the line would go to another cluster.
+    if (folderKubeconfig(undefined, terminal) !== undefined) throw error;
     // Without a kubeconfig the line is still printed, because it will work once there is a peer.
   }
   return ['kubectl', ...file, ...translated(line)].map(quoted).join(' ');

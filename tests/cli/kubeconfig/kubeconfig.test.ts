@@ -11,6 +11,7 @@ import {
   chooseKubeconfigs,
   choosePeers,
   kubeconfigPaths,
+  precedenceNote,
   readKubeconfig,
   readKubeconfigs,
   serverOf,
@@ -79,6 +80,63 @@ describe('the kubeconfig', () => {
       () => chooseKubeconfig(undefined, { ...surroundings, environment }),
       /SKEIN_KUBECONFIG is set to .*gone/,
     );
+  });
+
+  const configText = (server: string, user: object = {}, cluster: object = {}): string =>
+    JSON.stringify({
+      'current-context': 'c',
+      contexts: [{ name: 'c', context: { cluster: 'c', user: 'u' } }],
+      clusters: [{ name: 'c', cluster: { server, ...cluster } }],
+      users: [{ name: 'u', user }],
+    });
+  const surroundingsIn = (name: string, environment: Record<string, string> = {}) => ({
+    environment,
+    directory: join(directory, name, 'project'),
+    home: join(directory, name, 'home'),
+    isRoot: false,
+  });
+
+  it('of the current folder is refused if it could run a program or reach another machine', () => {
+    const surroundings = surroundingsIn('cloned');
+    put(join(surroundings.home, '.skein/kubeconfig'), configText('https://own.test'));
+    const path = join(surroundings.directory, '.skein/kubeconfig');
+    const local = 'https://127.0.0.1:6443';
+    for (const text of [
+      configText(local, { exec: { command: 'touch' } }),
+      configText(local, { 'auth-provider': { name: 'oidc' } }),
+      configText(local, { tokenFile: '/etc/passwd' }),
+      configText(local, {}, { 'proxy-url': 'http://other.test' }),
+      ...['192.0.2.1', '127.0.0.1.other.test', '127.0.0.1@other.test', '[2001:db8::1]', ''].map(
+        (host) => configText(`https://${host}`),
+      ),
+    ]) {
+      put(path, text);
+      assert.throws(() => chooseKubeconfig(undefined, surroundings), { exitCode: 1 }, text);
+      assert.equal(chooseKubeconfig(path, surroundings), path);
+      const named = { ...surroundings, environment: { KUBECONFIG: path } };
+      assert.equal(chooseKubeconfig(undefined, named), path);
+      const atHome = { ...surroundings, home: surroundings.directory };
+      assert.equal(chooseKubeconfig(undefined, atHome), path);
+    }
+    for (const host of ['127.0.0.1', '127.9.8.7:1', 'localhost', '[::1]:6443']) {
+      put(path, configText(`https://${host}`));
+      assert.equal(chooseKubeconfig(undefined, surroundings), path);
+    }
+  });
+
+  it('is explained if it comes before one that names another cluster', () => {
+    const variable = join(directory, 'two-clusters');
+    const surroundings = surroundingsIn('signed-in', { KUBECONFIG: variable });
+    const own = peer('one', 'A');
+    const login = put(join(surroundings.home, '.skein/kubeconfig'), kubeconfigText(own, [own]));
+    const note = (flag?: string): string | undefined => precedenceNote(flag, surroundings, own);
+    assert.equal(note(), undefined);
+    const [fellow, stranger] = [peer('two', 'A'), peer('one', 'B')];
+    put(variable, kubeconfigText(fellow, [fellow]));
+    assert.equal(note(), undefined);
+    put(variable, kubeconfigText(stranger, [stranger]));
+    assert.match(note()!, /^Using https:\/\/one.test:6443 .*the login comes before KUBECONFIG/);
+    assert.equal(note(login), undefined);
   });
 
   it('says what to do, with code 3, when there is none', () => {
