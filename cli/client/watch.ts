@@ -24,6 +24,7 @@ export interface ApiObject {
     readonly generation?: number;
     readonly creationTimestamp?: string;
     readonly deletionTimestamp?: string;
+    readonly finalizers?: readonly string[];
     readonly labels?: Readonly<Record<string, string>>;
     readonly annotations?: Readonly<Record<string, string>>;
     readonly ownerReferences?: readonly {
@@ -49,6 +50,15 @@ export interface WatchEvent {
 
 /** The pause between two attempts to open a stream. */
 const RETRY_MS = 300;
+/** How often a long wait says what holds it up, if that has changed. */
+const NOTE_INTERVAL_MS = 5_000;
+
+/** What the finalizers of Kubernetes wait for. */
+const AWAITED: Readonly<Record<string, string>> = {
+  'kubernetes.io/pvc-protection': 'a pod still uses the claim',
+  'kubernetes.io/pv-protection': 'a claim is still bound to the volume',
+  foregroundDeletion: 'its dependents are still there',
+};
 
 /** The path with the query; empty values are omitted. */
 export function withQuery(
@@ -121,22 +131,56 @@ export async function waitUntil(
   const signal = abortWithin(interrupted, timeoutMs);
   const fieldSelector = `metadata.name=${name}`;
   const collection = pathOf(resource, namespace);
-  while (!signal.aborted) {
-    try {
-      const list = await client.json<ApiList>({ path: withQuery(collection, { fieldSelector }) });
-      if (isDone(list.items[0])) return;
-      const resourceVersion = list.metadata?.resourceVersion;
-      const path = withQuery(collection, { fieldSelector, resourceVersion, watch: true });
-      for await (const { type, object } of watchOnce(client, path, 'application/json', signal)) {
-        if (type !== 'BOOKMARK' && isDone(type === 'DELETED' ? undefined : object)) return;
+  let obstacle: string | undefined;
+  let noted: string | undefined;
+  const isOver = (object: ApiObject | undefined): boolean => {
+    obstacle = deletionObstacle(object);
+    return isDone(object);
+  };
+  const noting = setInterval(() => {
+    if (obstacle !== undefined && obstacle !== noted)
+      client.note(`Waiting for ${what}. ${obstacle}`);
+    noted = obstacle;
+  }, NOTE_INTERVAL_MS);
+  try {
+    while (!signal.aborted) {
+      try {
+        const list = await client.json<ApiList>({ path: withQuery(collection, { fieldSelector }) });
+        if (isOver(list.items[0])) return;
+        const resourceVersion = list.metadata?.resourceVersion;
+        const path = withQuery(collection, { fieldSelector, resourceVersion, watch: true });
+        for await (const { type, object } of watchOnce(client, path, 'application/json', signal)) {
+          if (type !== 'BOOKMARK' && isOver(type === 'DELETED' ? undefined : object)) return;
+        }
+      } catch (error) {
+        if (signal.aborted) break;
+        if (isUnreachable(error)) obstacle = asFailure(error).message;
+        else if (!isExpired(error)) throw asFailure(error);
       }
-    } catch (error) {
-      if (!signal.aborted && !isExpired(error) && !isUnreachable(error)) throw asFailure(error);
+      await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }
-    await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
+  } finally {
+    clearInterval(noting);
   }
   if (interrupted.aborted) throw refused('Interrupted.');
-  throw refused(`Timed out after ${Math.ceil(timeoutMs / 1_000)} s waiting for ${what}.`);
+  const timedOut = `Timed out after ${Math.ceil(timeoutMs / 1_000)} s waiting for ${what}.`;
+  throw refused(obstacle === undefined ? timedOut : `${timedOut} ${obstacle}`);
+}
+
+/** Why an object that was deleted still exists, as a sentence. Undefined if it was not deleted. */
+export function deletionObstacle(object: ApiObject | undefined): string | undefined {
+  const { deletionTimestamp, finalizers = [], name = '' } = object?.metadata ?? {};
+  if (deletionTimestamp === undefined) return undefined;
+  if (finalizers.length > 0) {
+    const named = finalizers.map((one) =>
+      Object.hasOwn(AWAITED, one) ? `${one} (${AWAITED[one]})` : one,
+    );
+    return `It is held by the finalizer ${named.join(', ')}.`;
+  }
+  const node = object?.spec?.['nodeName'];
+  return typeof node === 'string'
+    ? `Node ${node} has not stopped it yet. Its grace period ends at ${deletionTimestamp}; after that, \`skein why pod/${name}\` says why.`
+    : 'Its content is still being deleted.';
 }
 
 /** Returns events of `collection` after `resourceVersion` until interrupted, and resumes ended streams. */
@@ -158,6 +202,7 @@ export async function* watchFrom(
       if (interrupted.aborted) return;
       if (!isUnreachable(error) && !isExpired(error)) throw error;
       if (isExpired(error)) version = '';
+      else client.note(`${asFailure(error).message} Still trying.`);
     }
     await delay(RETRY_MS, undefined, { signal: interrupted }).catch(() => undefined);
   }

@@ -11,6 +11,8 @@ import { EXIT, refused, wrongUsage } from '../shell/failure.ts';
 const NAME = 'authority rotate';
 const PATH = '/apis/skein.dev/v1/authorityrotations';
 const POLL_INTERVAL_MS = 500;
+/** After this many polls, the command says which peers it waits for. */
+const QUIET_POLLS = 20;
 
 interface Rotation {
   readonly status: {
@@ -46,9 +48,14 @@ async function untilStep(
   client: Client,
   isThere: (status: Rotation['status']) => boolean,
 ): Promise<Rotation['status']> {
-  for (;;) {
+  for (let polls = 0; ; polls++) {
     const { status } = await client.json<Rotation>({ path: `${PATH}/current` });
     if (isThere(status)) return status;
+    if (polls >= QUIET_POLLS && status.waitingFor.length > 0) {
+      client.note(
+        `Waiting for these peers to renew their certificates: ${status.waitingFor.join(', ')}`,
+      );
+    }
     await delay(POLL_INTERVAL_MS);
   }
 }

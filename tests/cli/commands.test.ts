@@ -1,7 +1,7 @@
 // Commands against the real API server over an in-memory store: their output and exit codes.
 
 import assert from 'node:assert/strict';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import type { ApiServer } from './api-server.ts';
@@ -206,6 +206,26 @@ describe('commands at a peer', function () {
     const ran = await api.skein(['delete', 'pod/doomed', '--grace-period=0']);
     assert.deepEqual(ran, { code: 0, out: 'pod "doomed" deleted\n', err: '' });
     assert.equal((await api.skein(['get', 'pod', 'doomed'])).code, 1);
+  });
+
+  it('delete names the finalizer that it waits for', async () => {
+    const metadata = { name: 'held', finalizers: ['example.com/hold'] };
+    const manifest = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata });
+    assert.equal((await api.skein(['apply', '-f', '-'], manifest)).code, 0);
+    const { code, err } = await api.skein(['delete', 'configmap/held', '--timeout=2s']);
+    assert.equal(code, 1);
+    assert.match(err, /held by the finalizer example.com\/hold/);
+  });
+
+  it('uses a kubeconfig of the current folder only for loopback addresses', async () => {
+    const person = { directory: api.directory };
+    cpSync(join(api.directory, 'kubeconfig'), join(api.directory, '.skein', 'kubeconfig'));
+    assert.equal((await runAs(person, ['get', 'pods'])).code, 0);
+    // 0.0.0.0 is no loopback address, and a connection to it would still stay on this machine.
+    const peer = api.server.replace('127.0.0.1', '0.0.0.0');
+    const { code, err } = await runAs(person, ['get', 'pods', '--peer', peer]);
+    assert.equal(code, 1);
+    assert.match(err, /only found in the current folder/);
   });
 
   it('delete exits with 1 for a missing object, unless that is ignored', async () => {
