@@ -47,3 +47,4 @@ export { nodeOfLocalVolume } from './objects/storage/volume-claims.ts';
 export { isGeoVolume } from './objects/storage/geo-volumes.ts';
 export { holderPod } from './objects/storage/holder-pod.ts';
 export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';
+export { startWatchdog } from './peer/watchdog/watchdog.ts';

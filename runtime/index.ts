@@ -8,7 +8,16 @@ export type { Address } from './address.ts';
 export { replaceFile, writeFileAtomic, writeFileAtomicSync } from './atomic-file.ts';
 export type { Clock, Timer } from './clock.ts';
 export type { Dispatcher } from './dispatcher.ts';
-export { asSkeinError, assert, failed, ok, SkeinError, unreachable, unwrap } from './errors.ts';
+export {
+  asSkeinError,
+  assert,
+  failed,
+  isResult,
+  ok,
+  SkeinError,
+  unreachable,
+  unwrap,
+} from './errors.ts';
 export type { ErrorCode, Result } from './errors.ts';
 export { bypassProxyFor, callExternal, openExternal, withRetries } from './external-http.ts';
 export type { ExternalRequest, ExternalTls } from './external-http.ts';
@@ -50,6 +59,9 @@ export type { SeededRandom } from './seeded-random.ts';
 export type { SimulatedPeer } from './simulated-peer.ts';
 export { createSimulation } from './simulation.ts';
 export type { Simulation } from './simulation.ts';
+export { guardPort } from './port-guard.ts';
+export type { PortGuards } from './port-guard.ts';
+export { listProcesses } from './process-list.ts';
 export { createSingleFlight } from './single-flight.ts';
 export { createTurns } from './take-turns.ts';
 export type { TakeTurns } from './take-turns.ts';

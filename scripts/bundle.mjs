@@ -218,10 +218,14 @@ const small = {
 };
 const keeper = 'dist/actors/node/containers/keeper/main.js';
 // The keeper is CommonJS: Node's ES module loader would take a quarter of its start time and a tenth of its memory.
-// So is the name server, whose DNS library requires Node's modules.
+// So are the name server, whose DNS library requires Node's modules, and the watchdog, which a thread evaluates.
 await build({
   ...small,
-  entryPoints: { keeper, 'name-server': 'dist/actors/node/global-dns/main.js' },
+  entryPoints: {
+    keeper,
+    'name-server': 'dist/actors/node/global-dns/main.js',
+    watchdog: 'dist/actors/peer/watchdog/main.js',
+  },
   format: 'cjs',
   outExtension: { '.js': '.cjs' },
   // `import.meta` occurs only in code that is left out of the keeper's bundle.

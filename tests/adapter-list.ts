@@ -15,6 +15,7 @@ export const adapters: readonly string[] = [
   'runtime/external-http.ts',
   'runtime/http-client.ts',
   'runtime/system-trust.ts',
+  'runtime/process-list.ts',
   'runtime/run-program.ts',
   // Keys and files of the mesh.
   'mesh/datagram/datagram-cipher.ts',
@@ -139,6 +140,8 @@ export const adapters: readonly string[] = [
   'actors/node/ingress/haproxy/',
   // Stored state from earlier runs, such as how pods are run on this machine.
   'actors/peer/safe-mode/crash-record.ts',
+  'actors/peer/watchdog/main.ts',
+  'actors/peer/watchdog/watchdog.ts',
   'actors/peer/containers/adapters.ts',
   // What a peer asks of its machine when it starts.
   'actors/peer/logs/adapters.ts',

@@ -47,7 +47,7 @@ const HOST = '127.0.0.1';
 
 type Faults = Readonly<Record<string, (directory: string) => Promise<void>>>;
 
-const untilThere = (holds: () => boolean): Promise<void> =>
+const untilThere = (holds: () => boolean | Promise<boolean>): Promise<void> =>
   until('another process has acted', holds);
 
 /** The output of a script run in an isolated network namespace. Undefined if none can be created. */
@@ -108,7 +108,7 @@ const pods: Faults = {
     await harness.crashPeer();
     const left = valueOf(await harness.driver().pods()).map(({ config }) => config.uid);
     assert.deepEqual(left, [whole.uid]);
-    await untilThere(() => markedProcesses(`${broken.uid}/`).length === 0);
+    await untilThere(async () => (await markedProcesses(`${broken.uid}/`)).length === 0);
     assert.equal(valueOf(await harness.driver().containers(whole.uid))[0]?.state, 'running');
     await start(broken);
     await harness.close();
@@ -505,6 +505,9 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/node/global-dns/main.ts': 'actors/node/global-dns/host-name-server.test.ts',
   'actors/peer/safe-mode/crash-record.ts': 'actors/peer/safe-mode/crash-record.test.ts',
   'actors/peer/containers/adapters.ts': files,
+  'actors/peer/watchdog/main.ts': 'actors/peer/watchdog/watchdog.test.ts',
+  'actors/peer/watchdog/watchdog.ts': 'actors/peer/watchdog/watchdog.test.ts',
+  'runtime/process-list.ts': 'actors/node/containers/keeper.test.ts',
   'runtime/heap-growth.ts': 'nothing of the outside fails here',
   'actors/peer/logs/adapters.ts': 'nothing of the outside fails here',
   'actors/peer/host/host-machine.ts': machine,

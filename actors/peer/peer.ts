@@ -29,6 +29,7 @@ import { spawnDuties } from './spawn-duties.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { PeerParts } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
+import { withTimeouts } from './port-timeouts.ts';
 import { waitForAdmission } from './witness.ts';
 import { createPeerWriteGuard } from './write-guard.ts';
 
@@ -54,7 +55,7 @@ export async function startPeer(options: PeerOptions, ports: PeerPorts): Promise
   const opened: (() => Promise<void>)[] = [];
   let peer: Peer | undefined;
   try {
-    peer = await compose(options, ports, opened);
+    peer = await compose(options, withTimeouts(ports), opened);
   } finally {
     if (peer === undefined) for (const close of opened) await close();
   }

@@ -13,7 +13,7 @@ import type { Command, Invocation } from '../shell/command.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
 import { asFailure, EXIT, refused, wrongUsage } from '../shell/failure.ts';
 import { hostFlags, hostOptions } from '../host/host-flags.ts';
-import { hostPeer, isMembershipOver, logUncaughtErrors } from '../host/peer-host.ts';
+import { hostPeer, isMembershipOver, superviseProcess } from '../host/peer-host.ts';
 import { restoreFlags, withRestoration } from '../backup/restore-choice.ts';
 import { MEMBERSHIP_OVER_EXIT, SERVICE_VARIABLE } from '../service/unit.ts';
 
@@ -66,7 +66,7 @@ async function host(invocation: Invocation, address: string | undefined): Promis
   const given = await hostOptions(invocation.args, address, terminal, log);
   const isService = terminal.environment[SERVICE_VARIABLE] === '1';
   const options = { ...(await withRestoration(invocation, given)), isService };
-  await logUncaughtErrors(log);
+  await superviseProcess(options);
   if (!isService) return hostUntilEnd(invocation, options);
   const code = await hostUntilEnd(invocation, options).catch((error: unknown) => {
     const { message, exitCode } = asFailure(error);

@@ -2,11 +2,14 @@
 
 import type { HostedPeer, HostOptions } from '../../actors/index.ts';
 import { limitHeapGrowth } from '../../runtime/index.ts';
-import type { Logger } from '../../runtime/index.ts';
 
-/** From now on, uncaught errors are logged and do not end the process, unless an invariant of the peer is broken. */
-export async function logUncaughtErrors(log: Logger): Promise<void> {
+/**
+ * From now on, a hang ends the process. Uncaught errors are logged and do not end it, unless an invariant of the peer
+ * is broken.
+ */
+export async function superviseProcess({ dataDirectory, log }: HostOptions): Promise<void> {
   const actors = await import('../../actors/index.ts');
+  actors.startWatchdog(dataDirectory, log);
   actors.logUncaughtErrors(({ message, stack }) =>
     log.error('uncaught error; the operation that caused it is abandoned', { why: message, stack }),
   );

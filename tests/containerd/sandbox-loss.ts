@@ -26,7 +26,7 @@ async function withSandboxes(
 
 /** Its first process is killed; the pod's containers run on. */
 export const killSandbox = (machine: Machine, uid: string): Promise<void> =>
-  withSandboxes(machine, uid, async (_engine, ids) => assert.ok(killContained(ids)));
+  withSandboxes(machine, uid, async (_engine, ids) => assert.ok(await killContained(ids)));
 
 /** As somebody does with `crictl stopp` and `crictl rmp`. */
 export const removeSandbox = (machine: Machine, uid: string): Promise<void> =>

@@ -1,6 +1,7 @@
 // The checkers of a run: invariants that must hold throughout, and conditions that must hold at the end.
 
 import type { Cluster, Member } from './cluster.ts';
+import { INJECTED } from './adapter-faults.ts';
 import { call } from './api-client.ts';
 import type { Workload } from './workload.ts';
 import type { History } from './history.ts';
@@ -43,8 +44,11 @@ export function watchLines(cluster: Cluster, wrong: Judge['wrong']): void {
   cluster.onLine((member, level, message, fields) => {
     // No simulated peer is malicious, so any write that the write guard rejects comes from Skein itself.
     const isRefusal = message === 'a write was refused by the leader';
-    const isFailure = level === 'error' || message.startsWith('actor failed') || isRefusal;
     const text = `${message} ${JSON.stringify(fields)}`;
+    // An adapter's fault may be logged as an error, but must not make an actor fail.
+    const isReported = text.includes(INJECTED) || / did not complete \w+ within /.test(text);
+    const isFailure =
+      (level === 'error' && !isReported) || message.includes('actor failed') || isRefusal;
     if (isFailure && !isWorldsFault(text)) wrong(`${member.name} says: ${text}`);
   });
 }

@@ -12,6 +12,7 @@ import type { Peer } from '../../actors/peer/peer.ts';
 import type { PeerPorts } from '../../actors/peer/peer-ports.ts';
 import {
   createRingLogger,
+  createSeededRandom,
   createSimulation,
   failed,
   ok,
@@ -28,6 +29,8 @@ import type {
   Simulation,
 } from '../../runtime/index.ts';
 import type { ContainerDriver } from '../../actors/node/containers/driver/container-driver.ts';
+import { createAdapterFaults } from './adapter-faults.ts';
+import type { AdapterFaults } from './adapter-faults.ts';
 import { watchedEngine } from './watched-engine.ts';
 import type { EngineWatch } from './watched-engine.ts';
 import { createSimulatedMachine, createSimulatedProber } from './machine.ts';
@@ -96,6 +99,8 @@ export interface Cluster {
   /** Drains the peer, ends its membership and stops it. Retries after failures until that is done. */
   readonly leave: (member: Member) => void;
   readonly log: RingLogger;
+  /** The faults of all peers' adapters. There are none until a chance is set. */
+  readonly adapters: AdapterFaults;
   /** Called for every line that a peer logs. */
   readonly onLine: (told: LineListener) => void;
   /** Actors that failed permanently, and starts that were refused. */
@@ -186,6 +191,7 @@ export function createCluster(options: ClusterOptions): Cluster {
   const { simulation, network, guests } = options.world ?? createWorld(options.seed);
   const world = simulation.peer(zone === undefined ? 'world' : `${zone}-world`);
   const log = createRingLogger(world.clock, ringLines);
+  const adapters = createAdapterFaults(createSeededRandom(`adapters ${options.seed} ${zone}`), log);
   const failures: PeerFailure[] = [];
   const lineListeners: LineListener[] = [];
   const listeners: ((member: Member, peer: Peer) => void)[] = [];
@@ -289,7 +295,8 @@ export function createCluster(options: ClusterOptions): Cluster {
         ...ports.zoneLog,
         ...(bytes !== undefined && { memory: { bytes, remedy: '' } }),
       };
-      startPeer({ ...peerOptions, signal: starting.signal }, { ...ports, zoneLog }).then(
+      const wrapped = adapters.wrap(ports, host);
+      startPeer({ ...peerOptions, signal: starting.signal }, { ...wrapped, zoneLog }).then(
         (peer) => {
           if (host.status() === 'crashed') return;
           life.peer = peer;
@@ -368,6 +375,7 @@ export function createCluster(options: ClusterOptions): Cluster {
     add,
     leave,
     log,
+    adapters,
     onLine: (told) => void lineListeners.push(told),
     failures,
     onContainer: (told) => void containerListeners.push(told),
@@ -484,7 +492,7 @@ function portsOf(
     },
     pods: {
       createDriver: () => {
-        const driver = machine.containers.driver();
+        const driver = machine.containers.driver(host.clock.monotonicMs);
         life.driver = driver;
         return watchedEngine(driver, { host, onEngine });
       },

@@ -4,10 +4,17 @@ import type { LogLine } from '../../runtime/index.ts';
 import type { Report } from './scenario.ts';
 
 /** The one line that runs this again. */
-export const commandOf = ({ seed, peers, witnesses, fullPeers, minutes }: Report): string =>
+export const commandOf = ({
+  seed,
+  peers,
+  witnesses,
+  fullPeers,
+  minutes,
+  hasAdapterFaults,
+}: Report): string =>
   `npm run simulate -- --seed ${seed} --peers ${peers}${
     witnesses > 0 ? ` --witnesses ${witnesses}` : ''
-  }${fullPeers === undefined ? '' : ` --full-peers ${fullPeers}`} --minutes ${minutes}`;
+  }${fullPeers === undefined ? '' : ` --full-peers ${fullPeers}`} --minutes ${minutes}${hasAdapterFaults ? ' --adapters' : ''}`;
 
 export function formatReport(report: Report): string {
   const { seed, peers, virtualMs, faults, writes, revisions, terms, wrongs, steps } = report;

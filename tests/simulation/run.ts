@@ -28,6 +28,7 @@ const { values } = parseArgs({
     witnesses: { type: 'string', default: '0' },
     'full-peers': { type: 'string' },
     minutes: { type: 'string', default: '1' },
+    adapters: { type: 'boolean', default: false },
     faults: { type: 'string' },
     verbose: { type: 'boolean', default: false },
   },
@@ -40,7 +41,7 @@ if (values.charter) {
   process.exitCode = isRight ? 0 : 1;
 } else if (values.seed === undefined) {
   console.error(`usage: npm run simulate -- --seed N [--count N] [--peers N] [--witnesses N] [--full-peers N] [--minutes M] [--verbose]
-       [--faults ${faultKinds.join(',')}]
+       [--adapters] [--faults ${faultKinds.join(',')}]
    or: npm run simulate -- --mesh --seed N [--peers N] [--wan] [--scenario NAME,NAME] [--verbose]
    or: npm run simulate -- --zones 3 --seed N [--count N] [--peers N] [--minutes M] [--verbose]
    or: npm run simulate -- --charter [--seed N] [--seeds N] [--without RULE]
@@ -80,6 +81,7 @@ if (values.charter) {
       witnesses: Number(values.witnesses),
       fullPeers: values['full-peers'] === undefined ? undefined : Number(values['full-peers']),
       minutes: Number(values.minutes),
+      hasAdapterFaults: values.adapters,
       ...(named === undefined
         ? {}
         : { faults: faultKinds.filter((k: FaultKind) => named.includes(k)) }),

@@ -5,6 +5,7 @@
 import { shuffled } from '../../runtime/index.ts';
 import type { LogLine } from '../../runtime/index.ts';
 import { leaseKeys } from '../../actors/kinds/pod/single-writer.ts';
+import { CHANGE_TIMEOUT_MS } from '../../actors/peer/port-timeouts.ts';
 import { call } from './api-client.ts';
 import type { ApiAnswer, ApiCall } from './api-client.ts';
 import {
@@ -45,6 +46,7 @@ const bootMs = 30_000;
 const convergeMs = 240_000;
 /** Containers of the storm crash within this of their start. */
 const crashWithinMs = 20_000;
+const ADAPTER_FAULT_CHANCE = 0.06;
 const quietMs = 15_000;
 const watchedPath = '/api/v1/namespaces/default/pods';
 const idleMs = 30_000;
@@ -61,6 +63,8 @@ export interface ScenarioOptions {
   readonly minutes?: number;
   /** The faults that can happen. By default the seed picks a subset. */
   readonly faults?: readonly FaultKind[];
+  /** Whether the adapters misbehave during the storm, too. Default: false. */
+  readonly hasAdapterFaults?: boolean;
 }
 
 export interface Report {
@@ -69,6 +73,7 @@ export interface Report {
   readonly witnesses: number;
   readonly fullPeers: number | undefined;
   readonly minutes: number;
+  readonly hasAdapterFaults: boolean;
   /** The violations found; empty if Skein behaved correctly. */
   readonly wrongs: readonly string[];
   readonly digest: string;
@@ -96,11 +101,18 @@ interface Run {
 
 /** Rejects only when the simulator itself is at fault, or an event of the world threw. */
 export async function runScenario(options: ScenarioOptions): Promise<Report> {
-  const { seed, peers = 10, witnesses = 0, minutes = 1, fullPeers } = options;
+  const {
+    seed,
+    peers = 10,
+    witnesses = 0,
+    minutes = 1,
+    fullPeers,
+    hasAdapterFaults = false,
+  } = options;
   const nodes = peers - witnesses;
   const weather: ContainerWeather = { ...noFaults };
   const cluster = createCluster({ seed, size: peers, witnesses, containerFaults: weather });
-  const { simulation } = cluster;
+  const { simulation, adapters } = cluster;
   const judge = createJudge(() => cluster);
   const history = createHistory(judge.wrong);
   cluster.onUp((member, { store }) => history.follow(member.name, store));
@@ -133,6 +145,10 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
     );
     const stopDisturbing = disturbWriters(cluster, random.fork('writers'));
     Object.assign(weather, { crashChance: 0.2, crashWithinMs, hangChance: 0.2 });
+    if (hasAdapterFaults) {
+      adapters.setChance(ADAPTER_FAULT_CHANCE);
+      Object.assign(weather, { startErrorChance: 0.1, zeroChance: 0.3 });
+    }
     storm = startStorm({
       cluster,
       random: random.fork('storm'),
@@ -143,10 +159,13 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
     });
     await simulation.run({ untilMs: simulation.nowMs() + minutes * 60_000 });
     storm.heal();
-    Object.assign(weather, noFaults);
+    adapters.setChance(0);
+    Object.assign(weather, noFaults, { startErrorChance: 0, zeroChance: 0 });
     workload.stop();
     stopDisturbing();
-    convergedMs = await settle(run, workload, watchers);
+    // A call that was never answered is repeated only after its timeout.
+    const limitMs = convergeMs + (hasAdapterFaults ? CHANGE_TIMEOUT_MS : 0);
+    convergedMs = await settle(run, workload, watchers, limitMs);
     judgeHarm();
   }
   return {
@@ -155,9 +174,10 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
     witnesses,
     fullPeers,
     minutes,
+    hasAdapterFaults,
     wrongs: judge.wrongs,
     digest: simulation.digest(),
-    faults: storm?.counts() ?? {},
+    faults: { ...storm?.counts(), ...adapters.counts() },
     writes: countFates(workload),
     revisions: history.newest(),
     terms: leadership.terms(),
@@ -228,6 +248,7 @@ async function settle(
   run: Run,
   workload: Workload,
   watchers: readonly ApiWatcher[],
+  limitMs: number,
 ): Promise<number | undefined> {
   const { cluster, judge, history, leadership } = run;
   const { simulation } = cluster;
@@ -246,11 +267,11 @@ async function settle(
       // What started in the storm may still crash by itself.
       return left.length === 0 && simulation.nowMs() > healedMs + crashWithinMs;
     },
-    limitMs: convergeMs,
+    limitMs,
   });
   const tookMs = (desiredAtMs ?? simulation.nowMs()) - healedMs;
   if (!isConverged) {
-    for (const what of left) judge.wrong(`not healed after ${convergeMs / 1_000} s: ${what}`);
+    for (const what of left) judge.wrong(`not healed after ${limitMs / 1_000} s: ${what}`);
   }
   judgeWrites(history, workload, judge.wrong);
   judgeStates(cluster, workload, judge.wrong);

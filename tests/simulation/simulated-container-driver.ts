@@ -27,6 +27,10 @@ export interface ContainerFaults {
   readonly crashWithinMs: number;
   /** Chance that a container ignores SIGTERM. */
   readonly hangChance: number;
+  /** Chance that a container cannot be started. */
+  readonly startErrorChance?: number;
+  /** Chance that the engine reports 0 for a time or a usage, as containerd does when it does not know. */
+  readonly zeroChance?: number;
   /** A planted bug, to test the checker: the engine accepts deadlines and ignores them. */
   readonly forgetsDeadlines?: boolean;
 }
@@ -40,8 +44,8 @@ export const noFaults: ContainerFaults = {
 
 /** The machine's side: lives on when a peer dies. */
 export interface SimulatedContainerHost {
-  /** The driver for one run of a peer. `crash` disconnects it silently. */
-  readonly driver: () => ContainerDriver & { readonly crash: () => void };
+  /** The driver for one run of a peer. `crash` disconnects it silently. Deadlines are times of `sinceBootMs`. */
+  readonly driver: (sinceBootMs?: () => number) => ContainerDriver & { readonly crash: () => void };
   /** A pod's sandbox ends unasked; its containers run on, as they do when only its first process is killed. */
   readonly loseSandbox: (uid: string) => void;
   readonly hasLostSandbox: (uid: string) => boolean;
@@ -57,7 +61,7 @@ export interface SimulatedContainerHost {
 }
 
 export interface SimulatedHostOptions {
-  readonly clock: Pick<Clock, 'wallMs' | 'setTimer'>;
+  readonly clock: Pick<Clock, 'wallMs' | 'monotonicMs' | 'setTimer'>;
   readonly random: Random;
   readonly faults?: ContainerFaults;
   /** First three numbers of the addresses of its pods: `127.70.3`. */
@@ -110,6 +114,9 @@ export function createSimulatedContainerHost(
   const lostSandboxes = new Set<string>();
   let lastAddress = 1;
 
+  /** Draws nothing without this fault, so that other seeds keep their runs. */
+  const orZero = (value: number): number =>
+    faults.zeroChance && random.float() < faults.zeroChance ? 0 : value;
   const change = (container: Container, status: ContainerStatus): void => {
     container.status = status;
     options.told?.(status, pods.get(status.podUid)!.sandbox.config);
@@ -126,10 +133,11 @@ export function createSimulatedContainerHost(
       signal: code > 128 ? code - 128 : 0,
       reason: reason ?? (code === 0 ? 'Completed' : 'Error'),
       message: '',
-      startedAtMs: status.startedAtMs === 0 ? now : status.startedAtMs,
-      finishedAtMs: now,
+      // As in containerd, 0 for a container that never ran.
+      startedAtMs: status.startedAtMs,
+      finishedAtMs: orZero(now),
     };
-    change(container, { ...status, state: 'exited', startedAtMs: exit.startedAtMs, exit });
+    change(container, { ...status, state: 'exited', exit });
     for (const tell of container.waiting.splice(0)) tell();
   };
   const start = (container: Container): Promise<void> => {
@@ -235,7 +243,9 @@ export function createSimulatedContainerHost(
     return containers.delete(id) ? ok(undefined) : notFound(id);
   };
 
-  const driver = (): ContainerDriver & { readonly crash: () => void } => {
+  const driver = (
+    sinceBootMs = clock.monotonicMs,
+  ): ContainerDriver & { readonly crash: () => void } => {
     /** Each ends one of its watches. */
     const own = new Set<() => void>();
     const listen = <W>(all: Set<W>, watcher: W): (() => void) => {
@@ -317,12 +327,14 @@ export function createSimulatedContainerHost(
           runningOf(containers).map(({ status, behaviour }) => ({
             podUid: status.podUid,
             name: status.name,
-            cpuMs: Math.round((clock.wallMs() - status.startedAtMs) / 100),
-            memoryBytes: behaviour.memoryBytes,
+            cpuMs: orZero(Math.round((clock.wallMs() - status.startedAtMs) / 100)),
+            memoryBytes: orZero(behaviour.memoryBytes),
           })),
         ),
       wildcardListeners: () => answer([]),
-      setDeadline: (uid, remainingMs, graceful) => {
+      setDeadline: (uid, killAtMs, graceful) => {
+        const remainingMs =
+          killAtMs === undefined ? undefined : Math.max(0, killAtMs - sinceBootMs());
         const pod = pods.get(uid);
         if (pod === undefined) return answer(notFound(uid));
         const withinMs = Math.min(graceful?.withinMs ?? 0, remainingMs ?? 0);
@@ -389,7 +401,7 @@ function behaviourOf(
   }
   return {
     startMs,
-    isMissing: false,
+    isMissing: 1 - crash <= (faults.startErrorChance ?? 0),
     isStubborn: hang < faults.hangChance,
     memoryBytes: USUAL_MEMORY_MIB * MIB,
     exit:

@@ -123,9 +123,13 @@ describe('a volume for a single machine of a simulated cluster', () => {
     deepEqual(wrongs, []);
   });
 
-  for (const seed of [3, 4]) {
-    it(`is never on two in the storm of seed ${seed}`, async () => {
+  for (const [seed, chance] of [
+    [3, 0],
+    [4, 0.1],
+  ] as const) {
+    it(`is never on two in the storm of seed ${seed}, with ${chance * 100} % of adapter calls failing`, async () => {
       const { cluster, disks, wrongs, ask, until, pass } = await raise(seed);
+      cluster.adapters.setChance(chance);
       const random = createSeededRandom(seed);
       const names = cluster.members().map(({ name }) => name);
       const faults: readonly ((member: Member) => void)[] = [
@@ -148,8 +152,9 @@ describe('a volume for a single machine of a simulated cluster', () => {
         await pass(random.integer(12_000));
         if (random.integer(2) === 0) heal();
       }
+      cluster.adapters.setChance(0);
       heal();
-      await until('it is mounted again', () => disks.mountedOn(VOLUME).length === 1, 240_000);
+      await until('it is mounted again', () => disks.mountedOn(VOLUME).length === 1, 400_000);
       deepEqual(wrongs, []);
       equal(cluster.failures.length, 0);
     });

@@ -41,18 +41,9 @@ function overhear(
     if (lateMs > 0) await pass(lateMs);
   };
   return async (...words) => {
-    const askedAtMs = host.clock.monotonicMs();
     await moment('asks');
-    const answer = await ask(...inTime(name, words, host.clock.monotonicMs() - askedAtMs));
+    const answer = await ask(...words);
     await moment('hears');
     return answer;
   };
 }
-
-/** A deadline is counted from the call, however late that arrives. */
-const inTime = (
-  name: (typeof engineCalls)[number],
-  words: readonly unknown[],
-  lateMs: number,
-): readonly unknown[] =>
-  name === 'setDeadline' && typeof words[1] === 'number' ? words.with(1, words[1] - lateMs) : words;

@@ -6,6 +6,7 @@ import { allocationKey, releaseTransaction } from '../../objects/scheduling/allo
 import type { Stored } from '../../kinds/kinds.ts';
 import { isStaticUid } from '../../kinds/pod/mirror-pod.ts';
 import { endPod } from './found-pods.ts';
+import { messageOfFailedStop } from './pod/event-messages.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
 import { graceMsOf } from './pod/pod-state.ts';
 import { releaseAllocation } from './containers-allocation.ts';
@@ -81,10 +82,11 @@ export function handlePodLeft(
   if (entry === undefined) return;
   entry.isLeaving = false;
   if (!outcome.ok && outcome.error.code !== 'not-found') {
-    ctx.log.debug('failed to release a terminated pod; retrying', {
-      pod: uid,
-      why: outcome.error.message,
-    });
+    const { code, message: why } = outcome.error;
+    ctx.log.debug('failed to release a terminated pod; retrying', { pod: uid, why });
+    if (code !== 'conflict') {
+      ctx.self.tell({ type: 'pod-news', uid, event: messageOfFailedStop(why) });
+    }
     return ctx.after(`leave ${uid}`, retryMs(state), { type: 'leave', uid });
   }
   state.pods.delete(uid);

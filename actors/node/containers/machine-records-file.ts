@@ -2,11 +2,21 @@
 
 import { mkdir, readFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { asSkeinError, failed, ok, SkeinError, writeFileAtomic } from '../../../runtime/index.ts';
+import {
+  asSkeinError,
+  createTurns,
+  failed,
+  ok,
+  SkeinError,
+  writeFileAtomic,
+} from '../../../runtime/index.ts';
 import type { Logger } from '../../../runtime/index.ts';
 import type { MachineRecords } from './machine-records.ts';
 
 const VERSION = 1;
+
+/** A write that has timed out must not overtake the next one. */
+const inTurn = createTurns();
 
 /** The records' name in the peer log, by the name of their list in the file. */
 const KINDS = { claims: 'prepared devices', volumes: 'attached volumes' } as const;
@@ -57,9 +67,11 @@ export const createMachineRecordsFile = <T>(
   },
   write: async (records) => {
     try {
-      await mkdir(dirname(path), { recursive: true });
       const text = JSON.stringify({ version: VERSION, [name]: records });
-      await writeFileAtomic(path, text, { flush: true });
+      await inTurn(path, async () => {
+        await mkdir(dirname(path), { recursive: true });
+        await writeFileAtomic(path, text, { flush: true });
+      });
       return ok(undefined);
     } catch (error) {
       return failed(asSkeinError(error));

@@ -1,7 +1,7 @@
 // Surveys the machine that this peer runs on: an adapter over node:fs and node:net.
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { open, statfs, unlink } from 'node:fs/promises';
+import { open, readdir, statfs, unlink } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { release } from 'node:os';
 import { join } from 'node:path';
@@ -56,7 +56,7 @@ export async function surveyMachine(
     ...(freeBytes !== undefined && { freeBytes }),
     ...(isTimeSet !== undefined && { isTimeSet }),
     ...firewall,
-    ...(process.platform === 'linux' && readKernel()),
+    ...(process.platform === 'linux' && (await readKernel())),
   };
 }
 
@@ -167,7 +167,7 @@ const hasModule = (name: string): boolean =>
     (file) => read(`/lib/modules/${release()}/${file}`)?.includes(`/${name}.ko`) === true,
   );
 
-function readKernel(): Partial<MachineSurvey> {
+async function readKernel(): Promise<Partial<MachineSurvey>> {
   const filesystems = read('/proc/filesystems');
   const forwards = read('/proc/sys/net/ipv4/ip_forward');
   const ports = read('/proc/sys/net/ipv4/ip_local_port_range')?.split(/\s+/).map(Number);
@@ -197,7 +197,10 @@ function readKernel(): Partial<MachineSurvey> {
     ...(forwards !== undefined && { forwards: forwards === '1' }),
     ...(ports?.length === 2 && { outgoingPorts: [ports[0]!, ports[1]!] }),
     ...(most !== undefined && {
-      openFiles: { used: list('/proc/self/fd').length, most: Number(most) },
+      openFiles: {
+        used: (await readdir('/proc/self/fd').catch(() => [])).length,
+        most: Number(most),
+      },
     }),
   };
 }

@@ -3,12 +3,15 @@
 import {
   appendFileSync,
   mkdirSync,
+  existsSync,
+  renameSync,
   readdirSync,
   readFileSync,
   rmSync,
   statSync,
   watch,
 } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeFileAtomicSync } from '../../../runtime/index.ts';
 import type { Logger } from '../../../runtime/index.ts';
@@ -74,7 +77,7 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
       ...(inbox === undefined ? Object.values(paths) : []),
       ...(inbox === undefined || !hasReplicas ? [replicasIn(directory)] : []),
     ];
-    for (const path of unwanted) rmSync(path, { recursive: true, force: true });
+    unwanted.forEach(deleteInBackground);
     prepare();
   } catch (error) {
     // A peer starts even if its disk is full, and tries again with the next record.
@@ -209,6 +212,16 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
       shrinker.close();
     },
   };
+}
+
+/** The directory is gone at once. Its files may be many; those that are left are deleted at the next start. */
+function deleteInBackground(path: string): void {
+  const aside = `${path}.deleted`;
+  try {
+    if (existsSync(path)) renameSync(path, aside);
+  } finally {
+    rm(aside, { recursive: true, force: true }).catch(() => undefined);
+  }
 }
 
 /** The number of logs that have lost lines since `sinceMs`. */

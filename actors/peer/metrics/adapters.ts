@@ -1,6 +1,7 @@
 // Chooses the directory and the disk budget for this machine's metrics.
 
-import { rmSync, statfsSync } from 'node:fs';
+import { statfsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { nodeDisk } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { directoryUsage } from '../../node/containers/volumes/disk/directory-usage.ts';
@@ -24,7 +25,8 @@ export function hostMetrics(
   clock: Clock,
 ): MetricsPorts | undefined {
   if (metricsBudgetBytes === 0) {
-    rmSync(directory, { recursive: true, force: true });
+    // What is left now is deleted at the next start.
+    rm(directory, { recursive: true, force: true }).catch(() => undefined);
     return undefined;
   }
   return {

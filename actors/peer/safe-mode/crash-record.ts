@@ -36,8 +36,11 @@ function attempt<T>(work: () => T): T | undefined {
   }
 }
 
+/** The file that says why the last run failed. `path` is that of the crash record. */
+export const errorPathOf = (path: string): string => `${path}.error`;
+
 export function openCrashRecord(path: string, clock: Clock): CrashRecord {
-  const [tracePath, errorPath, reportPath] = [`${path}.trace`, `${path}.error`, `${path}.report`];
+  const [tracePath, errorPath, reportPath] = [`${path}.trace`, errorPathOf(path), `${path}.report`];
   const read = (file: string): string | undefined => attempt(() => readFileSync(file, 'utf8'));
   const remove = (file: string): void => attempt(() => rmSync(file, { force: true }));
   const last = attempt(() => JSON.parse(read(path)!) as RunRecord | null) ?? undefined;

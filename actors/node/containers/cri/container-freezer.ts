@@ -28,23 +28,21 @@ export interface Freeze {
   readonly thaw: () => Promise<void>;
 }
 
-function cgroupsOf(ids: readonly string[], isUnified: boolean): readonly string[] {
+async function cgroupOf(id: string, isUnified: boolean): Promise<string> {
   const pattern = isUnified ? /^0::(.*)$/m : /^\d+:freezer:(.*)$/m;
-  return ids.map((id) => {
-    const [pid] = containedProcesses([id]);
-    const listed = pid === undefined ? '' : readFileSync(`/proc/${pid}/cgroup`, 'latin1');
-    // Only the container's own cgroup, never one that it shares.
-    const path = pattern.exec(listed)?.[1]?.match(new RegExp(`^.*?${id}[^/]*`))?.[0];
-    if (path !== undefined) return `${ROOT}${isUnified ? '' : '/freezer'}${path}`;
-    throw new SkeinError('unsupported', `container ${id} has no cgroup that can be frozen`);
-  });
+  const [pid] = await containedProcesses([id]);
+  const listed = pid === undefined ? '' : readFileSync(`/proc/${pid}/cgroup`, 'latin1');
+  // Only the container's own cgroup, never one that it shares.
+  const path = pattern.exec(listed)?.[1]?.match(new RegExp(`^.*?${id}[^/]*`))?.[0];
+  if (path !== undefined) return `${ROOT}${isUnified ? '' : '/freezer'}${path}`;
+  throw new SkeinError('unsupported', `container ${id} has no cgroup that can be frozen`);
 }
 
 /** Resolves when no process of these containers runs any more. */
 export async function freezeContainers(ids: readonly string[], timeoutMs: number): Promise<Freeze> {
   const isUnified = existsSync(`${ROOT}/cgroup.controllers`);
   const { file, on, off, state } = isUnified ? V2 : V1;
-  const cgroups = cgroupsOf(ids, isUnified);
+  const cgroups = await Promise.all(ids.map((id) => cgroupOf(id, isUnified)));
   const seconds = String(timeoutMs / 1_000);
   const files = cgroups.map((cgroup) => `${cgroup}/${file}`);
   const watchdog = spawn('sh', ['-c', WATCHDOG, 'sh', seconds, on, off, ...files], {

@@ -193,12 +193,18 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     },
     // Each pod has a network of its own, so it may listen on all addresses.
     wildcardListeners: () => Promise.resolve([]),
-    setDeadline: async (uid, remainingMs, stop) => {
+    setDeadline: async (uid, killAtMs, stop) => {
       const held = table.sandboxes.of(uid).at(-1);
       if (held === undefined) return notHere(`pod ${uid}`);
-      const isHere = (): Promise<boolean> => groups.isHere(held.sandbox.config.cgroupParent);
-      const graceful = stop && fencedStopOf(part, uid, stop, options.socket);
-      const set = await fences.set(uid, remainingMs, { ...idsOf(part, uid), graceful }, isHere);
+      const set = await fences.set(
+        uid,
+        killAtMs,
+        () => ({
+          ...idsOf(part, uid),
+          graceful: stop && fencedStopOf(part, uid, stop, options.socket),
+        }),
+        () => groups.directory(held.sandbox.config.cgroupParent),
+      );
       if (set.ok || set.error.code !== 'unsupported') return set;
       // If no processes are visible, either they are hidden from this peer or the sandbox has just ended. So the
       // sandbox's state is checked first.

@@ -91,7 +91,7 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
     notify(status);
     return next;
   };
-  const miss = (id: string): void => {
+  const miss = async (id: string): Promise<void> => {
     const known = containers.get(id);
     if (known === undefined) return;
     if (known.status.state === 'exited') {
@@ -100,7 +100,7 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
     }
     // If a running container was removed from the engine's records, its processes may remain. They must end before the
     // next instance starts.
-    if (known.status.state === 'running') killContained([id]);
+    if (known.status.state === 'running') await killContained([id]);
     enter({ ...known, status: vanished(known.status, Date.now()) });
   };
   /** Stops the container as at the end of its pod: with its signal, and by force after the pod's grace period. */
@@ -117,7 +117,7 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
     const response = await client.call('ContainerStatus', { containerId: id });
     if (!response.ok) {
       if (response.error.code !== 'not-found') return response;
-      miss(id);
+      await miss(id);
       return ok(undefined);
     }
     const { status } = response.value;
@@ -134,7 +134,7 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
     before: ReadonlySet<string>,
   ): Promise<Result<void>> => {
     const ids = new Set(listed.map(({ id }) => id));
-    for (const id of before) if (!ids.has(id)) miss(id);
+    for (const id of before) if (!ids.has(id)) await miss(id);
     const updates = listed.filter(({ id, state }) => {
       const known = containers.get(id);
       if (known === undefined || state === 'CONTAINER_UNKNOWN') return true;

@@ -2,7 +2,7 @@
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { failed, ok, packageProgram, SkeinError } from '../../../../runtime/index.ts';
+import { createTurns, failed, ok, packageProgram, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { ContainerExit } from '../driver/container-driver.ts';
 import { sinceBootMs } from '../keeper/deadline.ts';
@@ -33,14 +33,14 @@ export type PodIds = Pick<FencedPod, 'containerIds' | 'sandboxIds'>;
 
 export interface PodFences {
   /**
-   * Resolves once a running fence process has the deadline. Rejects with `unsupported` if the fence probably could not
-   * kill the pod; `isHere` is whether the pod's cgroup is on this machine.
+   * Resolves once a running fence process has the deadline. Fails with `unsupported` if the fence probably could not
+   * kill the pod; `findCgroup` gives the directory of the pod's cgroup, if that is on this machine.
    */
   readonly set: (
     uid: string,
-    remainingMs: number | undefined,
-    ids: PodIds & Pick<FencedPod, 'graceful'>,
-    isHere: () => Promise<boolean>,
+    untilMs: number | undefined,
+    ids: () => PodIds & Pick<FencedPod, 'graceful'>,
+    findCgroup: () => Promise<string | undefined>,
   ) => Promise<Result<void>>;
   /**
    * Call this around each start of a container, so that the fence process knows of the container in advance. Fails once
@@ -58,6 +58,7 @@ export function createPodFences(directory: string): PodFences {
   forgetEarlierBoots(directory);
   /** How many containers are being started, by pod. */
   const starts = new Map<string, number>();
+  const inTurn = createTurns();
   let launching: Promise<Result<void>> | undefined;
   const guard = async (): Promise<Result<void>> => {
     const claimed = readRecordIfWhole(join(directory, CLAIM)) as ProcessIdentity | undefined;
@@ -71,25 +72,22 @@ export function createPodFences(directory: string): PodFences {
     return launching;
   };
   return {
-    set: async (uid, remainingMs, ids, isHere) => {
-      if (remainingMs === undefined) {
-        liftFence(directory, uid);
-        return ok(undefined);
-      }
-      // Computed before the fence process starts, as that may take long.
-      const untilMs = sinceBootMs() + remainingMs;
-      const isNew = readFencedPod(directory, uid) === undefined;
-      // CRI-O's sandboxes have no process of their own.
-      const isSeen = async (): Promise<boolean> =>
-        containedProcesses(ids.sandboxIds).length > 0 || (seesAllProcesses() && (await isHere()));
-      if (isNew && !(await isSeen())) {
-        const why = `the processes of pod ${uid} are not visible to this peer, so the pod cannot be fenced without the container engine`;
-        return failed(new SkeinError('unsupported', why));
-      }
-      const isStarting = readFencedPod(directory, uid)?.isStarting ?? false;
-      writeFencedPod(directory, uid, { ...ids, untilMs, isStarting });
-      return guard();
-    },
+    // One after the other, so that a slow first call cannot overwrite what a later call has set or lifted.
+    set: (uid, untilMs, ids, findCgroup) =>
+      inTurn(uid, async () => {
+        if (untilMs === undefined) {
+          liftFence(directory, uid);
+          return ok(undefined);
+        }
+        const found = readFencedPod(directory, uid) ?? (await locate(ids(), await findCgroup()));
+        if (found === undefined) {
+          const why = `the processes of pod ${uid} are not visible to this peer, so the pod cannot be fenced without the container engine`;
+          return failed(new SkeinError('unsupported', why));
+        }
+        const isStarting = readFencedPod(directory, uid)?.isStarting ?? false;
+        writeFencedPod(directory, uid, { ...ids(), cgroup: found.cgroup, untilMs, isStarting });
+        return guard();
+      }),
     starting: (uid, ids) => {
       const known = readFencedPod(directory, uid);
       if (known === undefined) return ok(undefined);
@@ -112,13 +110,26 @@ export function createPodFences(directory: string): PodFences {
       const firedAtMs = readFired(directory, uid);
       if (firedAtMs === undefined || finishedAtMs < firedAtMs) return false;
       const wasStartedLate = signal === SIGKILL && finishedAtMs < firedAtMs + KILLING_MS;
-      return startedAtMs <= firedAtMs || wasStartedLate;
+      return (startedAtMs > 0 && startedAtMs <= firedAtMs) || wasStartedLate;
     },
     forget: (uid) => {
       liftFence(directory, uid);
       forgetFired(directory, uid);
     },
   };
+}
+
+/** Where the fence process can find the pod's processes. Undefined if it cannot. */
+async function locate(
+  { sandboxIds }: PodIds,
+  cgroup: string | undefined,
+): Promise<Pick<FencedPod, 'cgroup'> | undefined> {
+  if (cgroup !== undefined) {
+    if ((await containedProcesses(sandboxIds, cgroup)).length > 0) return { cgroup };
+    // CRI-O's sandboxes have no process of their own.
+    if (seesAllProcesses()) return {};
+  }
+  return (await containedProcesses(sandboxIds)).length > 0 ? {} : undefined;
 }
 
 /** Deletes files from before the last boot: their pods are gone, and their times belong to another clock. */

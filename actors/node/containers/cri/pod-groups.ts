@@ -4,7 +4,7 @@ import { createSingleFlight, ok, runProgram } from '../../../../runtime/index.ts
 import type { Result } from '../../../../runtime/index.ts';
 import {
   cpuWeightOf,
-  hasCgroup,
+  findCgroup,
   memoryKills,
   deleteCgroup,
   setCgroupWeight,
@@ -25,8 +25,8 @@ export interface PodCgroups {
   readonly name: (path: string | undefined) => Promise<Result<string | undefined>>;
   /** Sets the CPU weight of the pod's group, after the engine has created it. */
   readonly weigh: (path: string | undefined, cpuShares: number | undefined) => Promise<void>;
-  /** Whether the cgroup exists on this machine. It does not if the engine runs on another machine. */
-  readonly isHere: (path: string | undefined) => Promise<boolean>;
+  /** The cgroup's directory; undefined if there is none, as when the engine runs on another machine. */
+  readonly directory: (path: string | undefined) => Promise<string | undefined>;
   /**
    * Whether the kernel has OOM-killed a process of the cgroup since the last call. The pod's cgroup is used, because
    * the container's own may be deleted before the engine reads it, especially with systemd.
@@ -69,7 +69,7 @@ export function createPodCgroups(client: Pick<CriClient, 'call'>): PodCgroups {
         await systemctl('set-property', '--runtime', systemdSliceOf(path), weight);
       }
     },
-    isHere: async (path) => path !== undefined && hasCgroup(await directoryOf(path)),
+    directory: async (path) => path && findCgroup(await directoryOf(path)),
     ranOutOfMemory: async (path) => {
       if (path === undefined) return false;
       const kills = memoryKills(await directoryOf(path));

@@ -92,7 +92,7 @@ export function createPodSandboxes(
     const seen = await table.sandboxes.inspect(id);
     if (!seen.ok) return seen;
     // An engine that lost its records does not end the containers, so they are killed here.
-    if (seen.value === undefined) killContained(Object.values(idsOf(part, uid)).flat());
+    if (seen.value === undefined) await killContained(Object.values(idsOf(part, uid)).flat());
     table.sandboxes.end(id, 'stopped');
     return ok(undefined);
   };

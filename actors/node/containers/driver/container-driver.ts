@@ -53,7 +53,9 @@ export interface ContainerExit {
   /** One of Kubernetes' reasons: Completed, Error, StartError, OOMKilled, ContainerStatusUnknown, DeadlineExceeded. */
   readonly reason: string;
   readonly message: string;
+  /** 0 if the container never ran. */
   readonly startedAtMs: number;
+  /** 0 if the engine does not know. */
   readonly finishedAtMs: number;
 }
 
@@ -214,13 +216,13 @@ export interface ContainerDriver {
   readonly diskUsage?: (podUid: string) => Promise<number>;
   readonly wildcardListeners: () => Promise<readonly WildcardListener[]>;
   /**
-   * Kills the pod after this time, even if this peer is down; time in suspend counts. Once the `graceful` stop has
+   * Kills the pod at this time of the `sinceBootMs` clock, even if this peer is down. Once the `graceful` stop has
    * begun, `startContainer` fails until another deadline is set. Undefined removes the deadline. Must fail with
    * `unsupported` unless the kill is guaranteed.
    */
   readonly setDeadline: (
     uid: string,
-    remainingMs: number | undefined,
+    killAtMs: number | undefined,
     graceful?: GracefulStop,
   ) => Promise<Result<void>>;
   /** Disconnects from all pods without ending them. */

@@ -5,7 +5,7 @@
 //                                          +--------------------+
 
 import { hasLevelFeature } from '../../../../consensus/index.ts';
-import { failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { extensionKey, fenceKey, isUnfenced, leaseKeys } from '../../../kinds/pod/single-writer.ts';
 import { evictionPolicy } from '../../../objects/replication/eviction-policy.ts';
@@ -246,20 +246,23 @@ function isLocalWriter(args: FenceArgs, uid: string): boolean {
 /** Lets the waiting container starts proceed whose preconditions the zone has confirmed. */
 function admitStarts(state: FenceState, ctx: ActorContext): FenceState {
   const { args, held, hasCaughtUp, isRetired } = state;
-  const waiting = state.waiting.filter(({ uid, settle }) => {
-    const isLocal = isLocalWriter(args, uid);
-    if (isRetired || !(isLocal ? hasCaughtUp : isHeld(state))) return true;
-    const guarded = mayStart(args, isLocal ? undefined : held, uid, ctx.clock.wallMs());
+  const isConfirmed = (uid: string): boolean =>
+    !isRetired && (isLocalWriter(args, uid) ? hasCaughtUp : isHeld(state));
+  const admitted = state.waiting.filter(({ uid }) => isConfirmed(uid));
+  for (const { uid, settle } of admitted) {
+    const lease = isLocalWriter(args, uid) ? undefined : held;
     ctx.run(
       async () => {
-        settle(await guarded);
+        const guarded = await mayStart(args, lease, uid, ctx.clock.wallMs()).catch(
+          (error: unknown) => failed(asSkeinError(error)),
+        );
+        settle(guarded);
         return guarded;
       },
       (outcome) => ({ type: 'armed', uid, outcome }),
     );
-    return false;
-  });
-  return { ...state, waiting };
+  }
+  return { ...state, waiting: state.waiting.filter((one) => !admitted.includes(one)) };
 }
 
 /**

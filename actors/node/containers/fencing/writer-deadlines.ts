@@ -45,9 +45,6 @@ export interface FenceArgs extends LeaseSource {
   readonly extension?: HeldLease | undefined;
 }
 
-/** The longest delay allowed between computing the remaining time and the driver reading the clock. */
-const SLACK_MS = 50;
-
 export const uidOf = ({ metadata }: Readonly<Pod>): string => metadata?.uid ?? '';
 
 export const writersHere = ({ objects, node, peer }: FenceArgs): readonly Stored<'Pod'>[] =>
@@ -109,24 +106,16 @@ export async function liftDeadline(
   return isGoverned ? ok(undefined) : args.driver.setDeadline(uidOf(pod), undefined);
 }
 
-/**
- * Passes the remaining time of the lease to the engine, even if nothing is left. If this process was paused in
- * between, the engine got too much time, so the call is repeated.
- */
+/** Passes the end of the lease to the engine, even if it has passed. It is absolute, so no delay extends it. */
 export async function setDeadline(
   args: Pick<FenceArgs, 'driver' | 'sinceBootMs'>,
   { killAtMs, stopWithinMs }: Pick<HeldLease, 'killAtMs' | 'stopWithinMs'>,
   pod: Stored<'Pod'>,
 ): Promise<Result<void>> {
   const graceful = { withinMs: Math.min(stopWithinMs, graceMsOf(pod)), hooks: stopHooksOf(pod) };
-  for (;;) {
-    const nowMs = args.sinceBootMs();
-    const leftMs = killAtMs - nowMs;
-    const set = args.driver.setDeadline(uidOf(pod), Math.max(0, leftMs), graceful);
-    if (args.sinceBootMs() - nowMs > SLACK_MS) continue;
-    if (leftMs > 0) return set;
-    return failed(new SkeinError('unavailable', 'the lease was renewed too late'));
-  }
+  const set = await args.driver.setDeadline(uidOf(pod), killAtMs, graceful);
+  if (args.sinceBootMs() < killAtMs) return set;
+  return failed(new SkeinError('unavailable', 'the lease was renewed too late'));
 }
 
 const stopHooksOf = (pod: Readonly<Pod>): Readonly<Record<string, StopHook>> =>

@@ -68,7 +68,7 @@ interface Leases {
 }
 
 const STOP_WITHIN_MS = heldLease({ id: 0, ttlMs: WRITER_LEASE_MS }, '', 0).stopWithinMs;
-const NOW = { killAtMs: -Infinity, stopWithinMs: 0 };
+const NOW = { killAtMs: 0, stopWithinMs: 0 };
 
 export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
   const { store, objects, node, peer, sinceBootMs, clock, log } = deps;

@@ -147,7 +147,9 @@ function ownGroupIn(tree: string): string {
   return existsSync(path) ? path : tree;
 }
 
-export const hasCgroup = (path: string): boolean => existsSync(join(memoryTree(), path));
+/** The directory of a cgroup in one hierarchy; undefined if the cgroup does not exist. */
+export const findCgroup = (path: string): string | undefined =>
+  [join(memoryTree(), path)].find(existsSync);
 
 /** How many processes of the cgroup the kernel has OOM-killed. */
 export function memoryKills(path: string): number {

@@ -112,7 +112,7 @@ export function superviseContainerProcess(
       ending.exitCode !== 0 && config.group !== undefined && memoryKills(config.group.path) > 0;
     // As in any container, the exit of the first process ends all other processes.
     kill(-pid, 'SIGKILL');
-    killStrays(containerId(keeper.podUid, instance));
+    await killStrays(containerId(keeper.podUid, instance));
     await restOfOutput(pipes);
     closePipes(pipes);
     attachments.end();

@@ -24,8 +24,8 @@ import { kill, killStrays } from './stray-processes.ts';
 export const INSTANCES = 'instances';
 
 export interface Instances {
-  /** Adopts the containers that a dead keeper has left, or ends them. */
-  readonly inherit: (mayGoOn: boolean) => void;
+  /** Adopts the containers that a dead keeper has left, or ends them. Resolves once those have ended. */
+  readonly inherit: (mayGoOn: boolean) => Promise<void>;
   /** Starts the instance unless it was started before, by this keeper or an earlier one. */
   readonly start: (instance: string) => void;
   /** `ended` is called once the instance has exited. */
@@ -74,7 +74,8 @@ export function createInstances(
   };
 
   return {
-    inherit: (mayGoOn) => {
+    inherit: async (mayGoOn) => {
+      const abandoned: string[] = [];
       for (const instance of claimedInstances()) {
         const directory = directoryOf(instance);
         if (exitIn(directory) !== undefined) continue;
@@ -82,9 +83,12 @@ export function createInstances(
           | ProcessConfig
           | undefined;
         const first = mayGoOn && process !== undefined ? leftFirstProcess(directory) : undefined;
-        if (first === undefined) settleAbandoned(directory, containerId(config.podUid, instance));
+        if (first === undefined) abandoned.push(instance);
         else keep({ instance, directory, config: process! }, first);
       }
+      await Promise.all(
+        abandoned.map((one) => settleAbandoned(directoryOf(one), containerId(config.podUid, one))),
+      );
     },
     start: (instance) => {
       const directory = directoryOf(instance);
@@ -140,10 +144,10 @@ export function createInstances(
 }
 
 /** Ends what is left of a container that cannot be taken over, and stores its exit as unknown. */
-function settleAbandoned(directory: string, mark: string): void {
+async function settleAbandoned(directory: string, mark: string): Promise<void> {
   const started = startRecordIn(directory);
   if (started !== undefined && isAlive(started.process)) kill(-started.process.pid, 'SIGKILL');
-  killStrays(mark);
+  await killStrays(mark);
   const now = Date.now();
   writeRecord(join(directory, 'exit.json'), {
     ...UNKNOWN_ENDING,

@@ -58,7 +58,7 @@ const fuse = createWatchdog(instances.groups, [String(generation + 1)]);
 let idleTimer: NodeJS.Timeout | undefined;
 
 // Containers that had a deadline must not continue if the deadline is unknown.
-instances.inherit(inheritedMs !== undefined || !hadWatchdog());
+const inherited = instances.inherit(inheritedMs !== undefined || !hadWatchdog());
 setDeadline(inheritedMs);
 
 for (const name of readdirSync('.')) if (name === KEEPER_SOCKET) unlinkSync(name);
@@ -67,7 +67,9 @@ server.on('error', (error) => {
   // Once the server is listening, an error concerns only a single connection.
   if (!server.listening) throw error;
 });
-server.listen(KEEPER_SOCKET, () => {
+void inherited.then(() => server.listen(KEEPER_SOCKET, reportStart));
+
+function reportStart(): void {
   logUncaughtErrors(logToStandardError);
   // The process that launched the keeper waits for this byte. If that process has died meanwhile, the keeper continues.
   try {
@@ -76,7 +78,8 @@ server.listen(KEEPER_SOCKET, () => {
   } catch {
     // The reader of the pipe is gone.
   }
-});
+}
+
 process.on('SIGTERM', () => {
   const running = instances.list().filter(({ state }) => state === 'running');
   let left = running.length;

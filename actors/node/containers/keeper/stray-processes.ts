@@ -1,6 +1,7 @@
 // Finds processes that left their pod's process group, by a variable in their environment, and kills them.
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { listProcesses } from '../../../../runtime/index.ts';
 import { statFields } from './process-identity.ts';
 
 /** An environment variable of every process of an instance: `POD_UID/INSTANCE`. */
@@ -16,10 +17,10 @@ const ROUNDS = 8;
  * Kills every process whose SKEIN_INSTANCE variable starts with `mark`. Works only on Linux; elsewhere only the process
  * group is killed.
  */
-export function killStrays(mark: string): void {
+export async function killStrays(mark: string): Promise<void> {
   if (process.platform !== 'linux') return;
   for (let round = 0; round < ROUNDS; round++) {
-    const found = markedProcesses(mark);
+    const found = await markedProcesses(mark);
     if (found.length === 0) return;
     for (const pid of found) kill(pid, 'SIGKILL');
   }
@@ -29,18 +30,13 @@ export function killStrays(mark: string): void {
  * The pids of running processes whose SKEIN_INSTANCE variable is `mark` or a path below it: `POD_UID/` finds all
  * processes of a pod.
  */
-export function markedProcesses(mark: string): readonly number[] {
+export function markedProcesses(mark: string): Promise<readonly number[]> {
   const wanted = `${INSTANCE_VARIABLE}=${mark}`;
-  const found: number[] = [];
-  for (const name of readdirSync('/proc')) {
-    if (!/^\d+$/.test(name) || Number(name) === process.pid) continue;
-    const variables = environmentOf(name);
-    const isMarked = mark.endsWith('/')
-      ? variables.some((variable) => variable.startsWith(wanted))
-      : variables.includes(wanted);
-    if (isMarked) found.push(Number(name));
-  }
-  return found;
+  const isMark = (variable: string): boolean =>
+    mark.endsWith('/') ? variable.startsWith(wanted) : variable === wanted;
+  return listProcesses((pid) =>
+    pid !== process.pid && environmentOf(pid).some(isMark) ? pid : undefined,
+  );
 }
 
 /**
@@ -65,7 +61,7 @@ const READ_ATTEMPTS = 200;
 const READ_RETRY_MS = 1;
 const sleeper = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
 
-function environmentOf(pid: string): readonly string[] {
+function environmentOf(pid: number): readonly string[] {
   try {
     for (let attempt = 0; attempt < READ_ATTEMPTS; attempt++) {
       const text = readFileSync(`/proc/${pid}/environ`, 'latin1');
@@ -79,7 +75,7 @@ function environmentOf(pid: string): readonly string[] {
 }
 
 /** True for kernel threads, ended processes, and those that were started without an environment. */
-function hasNoEnvironment(pid: string): boolean {
+function hasNoEnvironment(pid: number): boolean {
   // Indexes into proc(5)'s fields, minus 3: size 23, end of the code 27, start and end of the environment 50 and 51.
   const fields = statFields(pid);
   const [size = '0', code, begin, end] = [20, 24, 47, 48].map((at) => fields?.[at]);

@@ -87,10 +87,7 @@ export function stepContainer(
       if (!isRestarted(pod, container, run.exit.exitCode)) return keep(container);
       const waitMs = waitToRestart(container, nowMs);
       if (waitMs > 0) return { ...keep(container), wakeInMs: waitMs };
-      const waitedMs = waitAfterEnd(
-        container.backoffMs,
-        run.exit.finishedAtMs - run.exit.startedAtMs,
-      );
+      const waitedMs = waitAfterEnd(container.backoffMs, run.exit);
       return begin(pod, { ...container, backoffMs: backoffAfterRestart(waitedMs) }, hasImages);
     }
     default:
@@ -101,8 +98,7 @@ export function stepContainer(
 /** The time until an ended container may be restarted; 0 for now. */
 export function waitToRestart({ run, backoffMs }: ContainerLifecycle, nowMs: number): number {
   if (run.type !== 'exited') return 0;
-  const { startedAtMs, finishedAtMs } = run.exit;
-  const waitMs = waitAfterEnd(backoffMs, finishedAtMs - startedAtMs);
+  const waitMs = waitAfterEnd(backoffMs, run.exit);
   return Math.max(0, Math.min(run.endedAtMs + waitMs - nowMs, waitMs));
 }
 

@@ -102,6 +102,10 @@ export function messagesOfAction(action: ContainerAction): readonly PodEventMess
   return [normal('Pulling', `Pulling image "${action.wanted.image}"`, action.name)];
 }
 
+/** Why a pod that should end is still there. */
+export const messageOfFailedStop = (why: string): PodEventMessage =>
+  warning('FailedKillPod', `error killing pod: ${why}`, '');
+
 /** Reports missing pull secrets, although the registry may not need them. */
 export function messagesOfSecrets(missing: readonly string[]): readonly PodEventMessage[] {
   if (missing.length === 0) return [];
@@ -152,8 +156,10 @@ function messagesOfStatus(
         ]
       : [];
   if (status.state === 'running') return started;
-  if (exit?.reason === 'StartError') return [warning('Failed', `Error: ${exit.message}`, name)];
-  return exit === undefined ? [] : [...started, ...messagesOfExit(pod, life, known, exit.exitCode)];
+  if (exit === undefined) return [];
+  const failure =
+    exit.reason === 'StartError' ? [warning('Failed', `Error: ${exit.message}`, name)] : [];
+  return [...started, ...failure, ...messagesOfExit(pod, life, known, exit.exitCode)];
 }
 
 /** An exit is reported only when a back-off follows; the first restart happens at once. */

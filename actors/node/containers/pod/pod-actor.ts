@@ -15,7 +15,12 @@ import { graceMsOf, specOf } from './pod-state.ts';
 import type { PodLifecycle } from './pod-state.ts';
 import { decide } from './pod-lifecycle.ts';
 import type { PodAction } from './pod-lifecycle.ts';
-import { messagesOfAction, messagesOfEvent, messagesOfSecrets } from './event-messages.ts';
+import {
+  messageOfFailedStop,
+  messagesOfAction,
+  messagesOfEvent,
+  messagesOfSecrets,
+} from './event-messages.ts';
 import type { PodEventMessage } from './event-messages.ts';
 import { probeTarget } from './prober.ts';
 import { missingPullSecrets } from './pull-credentials.ts';
@@ -72,7 +77,10 @@ export const podActor: Actor<PodMessage, PodState, PodArgs> = {
           const why = message.outcome.error.message;
           const { what, retry } = message;
           ctx.log.warn('a call to the container driver failed', { pod: state.uid, what, why });
-          if (retry !== undefined) ctx.after(`retry ${what}`, RETRY_MS, happened(retry));
+          if (retry === undefined) return state;
+          // Only stops are repeated, and a user who has deleted the pod waits for them.
+          reportEvents(state, messageOfFailedStop(why));
+          ctx.after(`retry ${what}`, RETRY_MS, happened(retry));
         }
         return state;
       case 'wake':

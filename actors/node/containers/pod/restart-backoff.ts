@@ -1,5 +1,7 @@
 // The back-off before a failed container or image pull is tried again. Pure.
 
+import type { ContainerExit } from '../driver/container-driver.ts';
+
 export const BACKOFF_FIRST_MS = 10_000;
 export const BACKOFF_LIMIT_MS = 300_000;
 
@@ -7,7 +9,11 @@ export const BACKOFF_LIMIT_MS = 300_000;
 export const BACKOFF_RESET_MS = 600_000;
 
 /** The wait after an exit. `backoffMs` comes from the last start; the first restart happens at once. */
-export function waitAfterEnd(backoffMs: number, ranMs: number): number {
+export function waitAfterEnd(
+  backoffMs: number,
+  { startedAtMs, finishedAtMs }: Pick<ContainerExit, 'startedAtMs' | 'finishedAtMs'>,
+): number {
+  const ranMs = startedAtMs === 0 ? 0 : finishedAtMs - startedAtMs;
   return ranMs >= BACKOFF_RESET_MS ? 0 : backoffMs;
 }
 

@@ -5,7 +5,7 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig, ContainerResources } from '../driver/container-config.ts';
 import { mayLowerScore } from '../../../objects/containers/processes/oom-score.ts';
-import { claimCgroup, hasCgroup, makeCgroup, setCgroupWeight } from '../keeper/cgroup.ts';
+import { claimCgroup, findCgroup, makeCgroup, setCgroupWeight } from '../keeper/cgroup.ts';
 import { PODS_CGROUP } from '../manifest/pod-cgroup.ts';
 import type { ProcessRights } from '../keeper/keeper-protocol.ts';
 import { idConflict, privilegedGroupsIn } from './id-conflicts.ts';
@@ -89,7 +89,7 @@ export function reconfine(
   podCpuShares: number,
 ): Result<void> {
   const path = `${parent}/${instance}`;
-  if (parent === undefined || !hasCgroup(path)) return ok(undefined);
+  if (parent === undefined || findCgroup(path) === undefined) return ok(undefined);
   try {
     makeCgroup(path, resources);
     setCgroupWeight(parent, podCpuShares);

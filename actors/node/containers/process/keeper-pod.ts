@@ -13,7 +13,6 @@ import type {
   KeeperCommand,
 } from '../keeper/keeper-protocol.ts';
 import type { GracefulStop } from '../driver/graceful-stop.ts';
-import { sinceBootMs } from '../keeper/deadline.ts';
 import { INSTANCES } from '../keeper/instances.ts';
 import { startRecordIn } from '../keeper/first-process.ts';
 import { connectKeeper } from './keeper-client.ts';
@@ -50,7 +49,7 @@ export interface KeeperPod {
   readonly stop: (instance: string, graceMs: number) => Promise<Result<void>>;
   readonly removeInstance: (instance: string) => Promise<Result<void>>;
   readonly setDeadline: (
-    remainingMs: number | undefined,
+    atMs: number | undefined,
     graceful?: GracefulStop,
   ) => Promise<Result<void>>;
   /** The configuration of a running instance. */
@@ -189,9 +188,7 @@ export function createKeeperPod(uid: string, options: KeeperPodOptions): KeeperP
       directory.removeInstance(instance);
       return ok(undefined);
     },
-    setDeadline: (remainingMs, stop) => {
-      // Computed now, since reaching the keeper may take long.
-      const atMs = remainingMs === undefined ? undefined : sinceBootMs() + remainingMs;
+    setDeadline: (atMs, stop) => {
       deadlineAtMs = atMs;
       graceful = stop;
       // Nothing runs and there is no keeper; the next start passes the deadline on.

@@ -7,6 +7,7 @@
 //   work/UID.mounts/   links to what is mounted in each instance, owned by the peer
 
 import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PodConfig } from '../driver/pod-config.ts';
 import type { ContainerExit, ContainerStatus, ServedPort } from '../driver/container-driver.ts';
@@ -45,7 +46,7 @@ export interface PodDirectory {
   /** The instances that were started and have no recorded exit. */
   readonly unsettled: () => readonly string[];
   readonly removeInstance: (instance: string) => void;
-  readonly remove: () => void;
+  readonly remove: () => Promise<void>;
 }
 
 /** The instance's part of a container id; the names of containers cannot contain underscores. */
@@ -114,13 +115,13 @@ export function podDirectory(
       rmSync(mountsPath(instance), { recursive: true, force: true });
       rmSync(join(instances, instance), { recursive: true, force: true });
     },
-    remove: () => {
+    remove: async () => {
       names().forEach(letLogGo);
       // pod.json is removed last, so that a restarted peer knows that the removal is incomplete.
-      rmSync(workPath, { recursive: true, force: true });
+      await rm(workPath, { recursive: true, force: true });
       rmSync(mountsRoot, { recursive: true, force: true });
       for (const name of existsSync(path) ? readdirSync(path) : []) {
-        if (name !== 'pod.json') rmSync(join(path, name), { recursive: true, force: true });
+        if (name !== 'pod.json') await rm(join(path, name), { recursive: true, force: true });
       }
       rmSync(path, { recursive: true, force: true });
     },

@@ -43,12 +43,12 @@ export async function findWildcardListeners(
   pods: readonly KeeperPod[],
 ): Promise<readonly WildcardListener[]> {
   if (pods.length === 0) return [];
-  const sockets = new Map(wildcardSockets('self').map(({ inode, port }) => [inode, port]));
+  const sockets = new Map((await wildcardSockets()).map(({ inode, port }) => [inode, port]));
   if (sockets.size === 0) return [];
   const owners = ownersByLeader(pods);
   const found: WildcardListener[] = [];
   for (const { pid, leader } of await processesOf(new Set(owners.keys()))) {
-    for (const inode of socketInodes(pid)) {
+    for (const inode of await socketInodes(pid)) {
       const port = sockets.get(inode);
       if (port !== undefined) found.push({ podUid: owners.get(leader)!.podUid, port, pid });
     }

@@ -91,7 +91,7 @@ export function createPodTable(
       });
     } catch (error) {
       addressing.release(config.uid);
-      directory.remove();
+      await directory.remove();
       return failed(asSkeinError(error));
     }
     const { pod } = enter(directory.record()!, directory);
@@ -104,8 +104,8 @@ export function createPodTable(
     const ended = await entry.pod.endKeeper();
     if (!ended.ok) return ended;
     entry.record = { ...entry.record, state: 'stopped', address: '' };
-    entry.directory.save(entry.record);
     addressing.release(uid);
+    entry.directory.save(entry.record);
     return ok(undefined);
   };
 
@@ -116,7 +116,7 @@ export function createPodTable(
         for (const uid of podUids(options.directory)) {
           const directory = directoryOf(uid);
           try {
-            adopt(directory);
+            await adopt(directory);
           } catch (error) {
             await discard(uid, directory, error);
           }
@@ -145,7 +145,7 @@ export function createPodTable(
       if (!stopped.ok) return stopped;
       const group = entries.get(uid)?.record.config.cgroupParent;
       if (group !== undefined) deleteCgroup(group);
-      entries.get(uid)?.directory.remove();
+      await entries.get(uid)?.directory.remove();
       entries.get(uid)?.pod.close();
       entries.delete(uid);
       return ok(undefined);
@@ -170,8 +170,8 @@ export function createPodTable(
         lost: () => undefined,
       });
       if (keeper.ok) await keeper.value.request({ type: 'end' });
-      killStrays(`${uid}/`);
-      directory.remove();
+      await killStrays(`${uid}/`);
+      await directory.remove();
     } catch (failure) {
       options.log.error('failed to remove the files of a corrupt pod', {
         uid,
@@ -180,7 +180,7 @@ export function createPodTable(
     }
   }
 
-  function adopt(directory: PodDirectory): void {
+  async function adopt(directory: PodDirectory): Promise<void> {
     const record = directory.record();
     // Without pod.json nothing was started: the peer died while it created or removed the directory.
     if (record === undefined) return directory.remove();

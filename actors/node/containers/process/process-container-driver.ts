@@ -156,9 +156,9 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
       return used.reduce((sum, { bytes }) => sum + bytes, 0);
     },
     wildcardListeners: () => findWildcardListeners(pods.all()),
-    setDeadline: async (uid, remainingMs, graceful) => {
+    setDeadline: async (uid, killAtMs, graceful) => {
       const pod = pods.get(uid);
-      return pod === undefined ? notFound(`pod ${uid}`) : pod.setDeadline(remainingMs, graceful);
+      return pod === undefined ? notFound(`pod ${uid}`) : pod.setDeadline(killAtMs, graceful);
     },
     close: async () => pods.close(),
   };

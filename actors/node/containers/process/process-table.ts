@@ -1,7 +1,7 @@
 // Reads this machine's processes, grouped by session: what they use and where they listen.
 
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { runProgram, unwrap } from '../../../../runtime/index.ts';
+import { readdir, readFile, readlink } from 'node:fs/promises';
+import { listProcesses, runProgram, unwrap } from '../../../../runtime/index.ts';
 import { statFields } from '../keeper/process-identity.ts';
 
 /** One process, with the use of those children that it has waited for. */
@@ -26,25 +26,21 @@ export interface WildcardSocket {
 /** All processes whose session leader (outside Linux, process group leader) is in `leaders`. */
 export async function processesOf(leaders: ReadonlySet<number>): Promise<readonly ProcessUsage[]> {
   if (leaders.size === 0) return [];
-  const all = process.platform === 'linux' ? linuxProcesses() : await psProcesses();
+  const all = await (process.platform === 'linux' ? listProcesses(linuxProcess) : psProcesses());
   return all.filter(({ leader }) => leaders.has(leader));
 }
 
-function linuxProcesses(): readonly ProcessUsage[] {
-  const processes: ProcessUsage[] = [];
-  for (const name of readdirSync('/proc')) {
-    const fields = /^\d+$/.test(name) ? statFields(name) : undefined;
-    if (fields === undefined) continue;
-    // Indexes into proc(5)'s fields, minus 3: session 6, utime stime cutime cstime 14 to 17, rss 24.
-    const ticks = [11, 12, 13, 14].reduce((sum, at) => sum + Number(fields[at]), 0);
-    processes.push({
-      pid: Number(name),
-      leader: Number(fields[3]),
-      cpuMs: ticks * MS_PER_TICK,
-      memoryBytes: Number(fields[21]) * PAGE_BYTES,
-    });
-  }
-  return processes;
+function linuxProcess(pid: number): ProcessUsage | undefined {
+  const fields = statFields(pid);
+  if (fields === undefined) return undefined;
+  // Indexes into proc(5)'s fields, minus 3: session 6, utime stime cutime cstime 14 to 17, rss 24.
+  const ticks = [11, 12, 13, 14].reduce((sum, at) => sum + Number(fields[at]), 0);
+  return {
+    pid,
+    leader: Number(fields[3]),
+    cpuMs: ticks * MS_PER_TICK,
+    memoryBytes: Number(fields[21]) * PAGE_BYTES,
+  };
 }
 
 async function psProcesses(): Promise<readonly ProcessUsage[]> {
@@ -67,23 +63,19 @@ function cpuMsOf(time: string): number {
   return time.split(':').reduce((sum, part) => sum * 60 + Number(part), 0) * 1_000;
 }
 
-/** The sockets in the network namespace of `pid` that listen on 0.0.0.0 or ::. Empty without /proc. */
-export function wildcardSockets(pid: number | 'self'): readonly WildcardSocket[] {
-  return ['tcp', 'tcp6'].flatMap((table) => {
-    try {
-      return parseSocketTable(readFileSync(`/proc/${pid}/net/${table}`, 'latin1'));
-    } catch {
-      // The process has ended, or this machine has no such table.
-      return [];
-    }
-  });
+/** The sockets that listen on 0.0.0.0 or ::. Empty without /proc. */
+export async function wildcardSockets(): Promise<readonly WildcardSocket[]> {
+  const tables = ['tcp', 'tcp6'].map((name) =>
+    readFile(`/proc/self/net/${name}`, 'latin1').catch(() => ''),
+  );
+  return (await Promise.all(tables)).flatMap(parseSocketTable);
 }
 
 /** Parses /proc/net/tcp or tcp6, and returns sockets that listen on all addresses. Pure. */
 export function parseSocketTable(text: string): readonly WildcardSocket[] {
   return text
     .split('\n')
-    .slice(1)
+    .filter((line) => line.includes(' 0A '))
     .map((line) => line.trim().split(/\s+/))
     .filter(([, local = '', , state]) => state === '0A' && /^0+:/.test(local))
     .map((fields) => ({
@@ -92,24 +84,12 @@ export function parseSocketTable(text: string): readonly WildcardSocket[] {
     }));
 }
 
-/** The inodes of the sockets that a process has open. */
-export function socketInodes(pid: number): readonly string[] {
-  try {
-    return readdirSync(`/proc/${pid}/fd`).flatMap((fd) => {
-      const match = /^socket:\[(\d+)\]$/.exec(linkTarget(`/proc/${pid}/fd/${fd}`));
-      return match === null ? [] : [match[1]!];
-    });
-  } catch {
-    // The process has ended meanwhile.
-    return [];
+/** The inodes of the sockets that a process has open. The process may end, or close a file, meanwhile. */
+export async function socketInodes(pid: number): Promise<readonly string[]> {
+  const inodes: string[] = [];
+  for (const fd of await readdir(`/proc/${pid}/fd`).catch(() => [])) {
+    const target = await readlink(`/proc/${pid}/fd/${fd}`).catch(() => '');
+    inodes.push(...(/^socket:\[(\d+)\]$/.exec(target)?.slice(1) ?? []));
   }
-}
-
-function linkTarget(path: string): string {
-  try {
-    return readlinkSync(path);
-  } catch {
-    // The file was closed meanwhile.
-    return '';
-  }
+  return inodes;
 }

@@ -1,6 +1,6 @@
 // Adapter over /proc/net and iptables: the networks that this machine uses and the addresses that it is connected to.
 
-import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { runProgram } from '../../../../runtime/index.ts';
 import { isPodLink } from '../../../../mesh/index.ts';
@@ -17,27 +17,22 @@ const PROGRAM_TIMEOUT_MS = 5_000;
 
 /** On systems other than Linux, only the machine's own addresses are known. */
 export async function networksInUse(): Promise<readonly UsedNetwork[]> {
-  const routes = networksIn(table('route'));
+  const routes = networksIn(await table('route'));
   // An address routed over a pod link is a pod, not a third-party server.
   const pods = routes.filter(({ at }) => isPodLink(at)).map(({ network }) => network);
-  const inside = [...localRangesIn(table('fib_trie')), ...pods];
-  const connected = outsideLocalRanges(inside, connectedIn(table('tcp')));
+  const inside = [...localRangesIn(await table('fib_trie')), ...pods];
+  const connected = outsideLocalRanges(inside, connectedIn(await table('tcp')));
   return [
     ...ownAddresses(),
     ...routes,
-    ...networks6In(table('ipv6_route')),
+    ...networks6In(await table('ipv6_route')),
     ...connected,
     ...(await proxiedAddresses()),
   ];
 }
 
-function table(name: string): string {
-  try {
-    return readFileSync(`/proc/net/${name}`, 'latin1');
-  } catch {
-    return '';
-  }
-}
+const table = (name: string): Promise<string> =>
+  readFile(`/proc/net/${name}`, 'latin1').catch(() => '');
 
 const ownAddresses = (): readonly UsedNetwork[] =>
   Object.entries(networkInterfaces()).flatMap(([at, addresses = []]) =>

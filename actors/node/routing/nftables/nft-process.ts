@@ -2,7 +2,8 @@
 
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { opendir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -31,7 +32,7 @@ export function createNftProcess(argv: readonly [string, ...string[]]): NftProgr
   let running: Running | undefined;
   let directory: string | undefined;
   let count = 0;
-  removeStaleDirectories();
+  void removeStaleDirectories();
 
   const start = (): Running => {
     const [program, ...args] = argv;
@@ -125,12 +126,13 @@ export function createNftProcess(argv: readonly [string, ...string[]]): NftProgr
 }
 
 /** Removes the directories of peers that were killed during a write. Each directory's name identifies its owner. */
-function removeStaleDirectories(): void {
+async function removeStaleDirectories(): Promise<void> {
+  const pattern = new RegExp(`^${FILES}(\\d+)-`);
   try {
-    for (const name of readdirSync(tmpdir())) {
-      const [, pid] = new RegExp(`^${FILES}(\\d+)-`).exec(name) ?? [];
+    for await (const { name } of await opendir(tmpdir())) {
+      const [, pid] = pattern.exec(name) ?? [];
       if (pid === undefined || isRunning(Number(pid))) continue;
-      rmSync(join(tmpdir(), name), { recursive: true, force: true });
+      await rm(join(tmpdir(), name), { recursive: true, force: true });
     }
   } catch {
     // Ignored: the error surfaces when a file must be created in the temporary directory.

@@ -99,6 +99,8 @@ function terminationProblem(owner: Subject, pod: Pod, { view }: Observations): P
   const node = view.get('Node', '', pod.spec?.nodeName ?? '');
   const isLost = node !== undefined && !isNodeReady(node);
   const isHeld = finalizers.length > 0 && !isLost;
+  const failure = eventsAbout(view, pod).find(({ reason }) => reason === 'FailedKillPod')?.message;
+  const cause = failure === undefined || isLost ? '' : `: ${shortened(failure)}`;
   const removal = { metadata: { finalizers: null } };
   return {
     rule: 'stuck-terminating',
@@ -106,7 +108,7 @@ function terminationProblem(owner: Subject, pod: Pod, { view }: Observations): P
     title: `${subjectText(owner)} has a pod that does not terminate`,
     why: isHeld
       ? `pod ${name} waits for the finalizer ${finalizers.join(', ')}`
-      : `the machine ${pod.spec?.nodeName ?? ''} has not confirmed that pod ${name} has stopped`,
+      : `the machine ${pod.spec?.nodeName ?? ''} has not confirmed that pod ${name} has stopped${cause}`,
     remedies: [
       isHeld
         ? patchRemedy(

@@ -132,7 +132,9 @@ export function describeContainers(
       const pod = podConfig();
       const cgroupParent = `/skein-test/pod${pod.uid}`;
       const id = await start({}, { ...pod, cgroupParent, cpuShares: 2_048 });
-      const groups = controlGroupsOf(containedProcesses([id])[0]!).map((group) => dirname(group));
+      const groups = controlGroupsOf((await containedProcesses([id]))[0]!).map((group) =>
+        dirname(group),
+      );
       const name = pod.uid.replaceAll('-', '[-_]');
       assert.notDeepEqual(groups, []);
       for (const group of groups) assert.match(group, new RegExp(`/[^/]*pod${name}[^/]*$`));

@@ -114,6 +114,16 @@ describe('the containers actor', () => {
     assert.equal(world.host.starts().size, 5);
   });
 
+  it('backs off in the same way if the container cannot be started, and so has no start time', async () => {
+    world.boot();
+    await world.bind('mistyped', { command: ['simulate', 'missing'] });
+    await world.pass(60_000);
+    const [container] = world.pod('mistyped')?.status?.containerStatuses ?? [];
+    assert.equal(container?.state?.waiting?.reason, 'CrashLoopBackOff');
+    assert.equal(container.lastState?.terminated?.reason, 'StartError');
+    assert.equal(container.restartCount, 3);
+  });
+
   it('lets a pod that is not to restart succeed or fail, and frees its address', async () => {
     world.boot();
     for (const code of [0, 3]) {

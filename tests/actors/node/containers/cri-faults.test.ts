@@ -4,12 +4,15 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { execFileSync } from 'node:child_process';
-import { readFileSync, statfsSync } from 'node:fs';
+import { readFileSync, statfsSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { sinceBootMs } from '../../../../actors/node/containers/keeper/deadline.ts';
 import type { CriDriverOptions } from '../../../../actors/node/containers/cri/cri-container-driver.ts';
+import { readFencedPod } from '../../../../actors/node/containers/cri/fence/fence-files.ts';
+import type { PodConfig } from '../../../../actors/node/containers/driver/pod-config.ts';
 import { containedProcesses } from '../../../../actors/node/containers/cri/fence/pod-processes.ts';
 import type {
   ContainerDriver,
@@ -42,8 +45,11 @@ describe('the cri driver with a failing engine', function () {
   beforeEach(() => begin());
   afterEach(() => harness.close());
 
-  const start = async (command: readonly string[]): Promise<{ uid: string; id: string }> => {
-    const pod = podConfig();
+  const start = async (
+    command: readonly string[],
+    changes: Partial<PodConfig> = {},
+  ): Promise<{ uid: string; id: string }> => {
+    const pod = podConfig(changes);
     valueOf(await driver.runPod(pod));
     const config = containerConfig(pod, command, { image: harness.image });
     const id = valueOf(await driver.createContainer(config));
@@ -63,7 +69,7 @@ describe('the cri driver with a failing engine', function () {
     assert.equal(refusal(await driver.stopContainer(lasting.id, 0)), 'unavailable');
     assert.equal((await statusOf(lasting.id)).state, 'running');
     const { startedAtMs } = await statusOf(lasting.id);
-    await harness.until(async () => containedProcesses([brief.id]).length === 0);
+    await harness.until(async () => (await containedProcesses([brief.id])).length === 0);
     await machine.engine.start();
     await harness.until(async () => (await statusOf(brief.id)).state === 'exited');
     assert.equal((await statusOf(brief.id)).exit?.exitCode, 9);
@@ -173,7 +179,7 @@ describe('the cri driver with a failing engine', function () {
     ]);
     await harness.until(async () => (await statusOf(id)).state === 'exited');
     assert.equal((await statusOf(id)).exit?.exitCode, 3);
-    await harness.until(async () => containedProcesses([id]).length === 0);
+    await harness.until(async () => (await containedProcesses([id])).length === 0);
   });
 
   it('says which runtime an engine does not have', async () => {
@@ -185,7 +191,7 @@ describe('the cri driver with a failing engine', function () {
 
   it('kills a single writer at its deadline in a sandbox that replaced a lost one', async () => {
     const { uid } = await start(harness.programs.runsUntilStopped);
-    valueOf(await driver.setDeadline(uid, LIMIT_MS));
+    valueOf(await driver.setDeadline(uid, sinceBootMs() + LIMIT_MS));
     const { config } = valueOf(await driver.pods()).find((pod) => pod.config.uid === uid)!;
     await harness.loseSandbox(uid);
     valueOf(await driver.stopPod(uid));
@@ -196,17 +202,39 @@ describe('the cri driver with a failing engine', function () {
     });
     const id = valueOf(await driver.createContainer(next));
     valueOf(await driver.startContainer(id));
-    valueOf(await driver.setDeadline(uid, 100));
+    valueOf(await driver.setDeadline(uid, sinceBootMs() + 100));
     await harness.until(async () => (await statusOf(id)).state === 'exited');
     assert.equal((await statusOf(id)).exit?.reason, 'DeadlineExceeded');
+  });
+
+  it("kills a single writer through its pod's cgroup, at a deadline that was set on a full disk", async () => {
+    const deadlines = join(harness.directory, 'deadlines');
+    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'skein-test', deadlines]);
+    try {
+      const cgroupParent = `/skein-test/pod${podConfig().uid}`;
+      const { uid, id } = await start(harness.programs.ignoresTerm, { cgroupParent });
+      valueOf(await driver.setDeadline(uid, sinceBootMs() + 10 * LIMIT_MS));
+      assert.notEqual(readFencedPod(deadlines, uid)?.cgroup, undefined);
+      const fill = (): void => writeFileSync(join(deadlines, 'ballast'), Buffer.alloc(1 << 20));
+      assert.throws(fill, { code: 'ENOSPC' });
+      valueOf(await driver.setDeadline(uid, sinceBootMs()));
+      await harness.until(async () => (await statusOf(id)).state === 'exited');
+    } finally {
+      execFileSync('umount', ['--lazy', deadlines]);
+    }
   });
 
   it('sends SIGTERM to a single writer before its deadline while its engine is dead', async () => {
     const { uid, id } = await start(harness.programs.runsUntilStopped);
     await harness.until(async () => harness.isReady(await statusOf(id)));
     await machine.engine.kill();
-    valueOf(await driver.setDeadline(uid, 10 * LIMIT_MS, { withinMs: 10 * LIMIT_MS, hooks: {} }));
-    await harness.until(async () => containedProcesses([id]).length === 0);
+    valueOf(
+      await driver.setDeadline(uid, sinceBootMs() + 10 * LIMIT_MS, {
+        withinMs: 10 * LIMIT_MS,
+        hooks: {},
+      }),
+    );
+    await harness.until(async () => (await containedProcesses([id])).length === 0);
     await machine.engine.start();
     await harness.until(async () => (await statusOf(id)).state === 'exited');
     const { exit } = await statusOf(id);
@@ -216,14 +244,14 @@ describe('the cri driver with a failing engine', function () {
   it('kills a single writer at its deadline while its engine is dead and its fence was killed', async () => {
     const { uid, id } = await start(harness.programs.ignoresTerm);
     // A fence may take long to start: it is there before time counts.
-    valueOf(await driver.setDeadline(uid, LIMIT_MS));
+    valueOf(await driver.setDeadline(uid, sinceBootMs() + LIMIT_MS));
     await machine.engine.kill();
-    valueOf(await driver.setDeadline(uid, 1_500));
+    valueOf(await driver.setDeadline(uid, sinceBootMs() + 1_500));
     process.kill(fencePid(harness.directory), 'SIGKILL');
     // Its processes are gone before anybody could ask the engine.
-    const running = (): boolean => containedProcesses([id]).length > 0;
-    assert.ok(running());
-    await harness.until(async () => !running());
+    const running = async (): Promise<boolean> => (await containedProcesses([id])).length > 0;
+    assert.ok(await running());
+    await harness.until(async () => !(await running()));
     await machine.engine.start();
     await harness.until(async () => (await statusOf(id)).state === 'exited');
     assert.equal((await statusOf(id)).exit?.reason, 'DeadlineExceeded');

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
+import { sinceBootMs } from '../../../../actors/node/containers/keeper/deadline.ts';
 import type { ContainerConfig } from '../../../../actors/node/containers/driver/container-config.ts';
 import type { PodConfig } from '../../../../actors/node/containers/driver/pod-config.ts';
 import type {
@@ -28,6 +29,8 @@ export interface DriverHarness {
   /** The id of an image that holds them; undefined where containers are programs of the machine. */
   readonly image?: string;
   readonly driver: () => ContainerDriver;
+  /** The clock of deadlines. Default: that of this machine. */
+  readonly sinceBootMs?: () => number;
   /** Whether a program that is to be stopped has begun to take signals in its own way; see `saysReady`. */
   readonly isReady: (status: ContainerStatus) => boolean;
   /** The peer crashes and restarts on the same machine, with a newly opened driver. */
@@ -328,19 +331,21 @@ export function describeDriver(
       await harness.until(async () => (await driver.usage())[0]!.memoryBytes > 0);
     });
 
+    const after = (ms: number): number => (harness.sinceBootMs ?? sinceBootMs)() + ms;
+
     it('kills a pod at its deadline although its peer is dead, and not one whose deadline was lifted', async () => {
       const doomed = await start(harness.programs.runsUntilStopped);
-      valueOf(await driver.setDeadline(doomed.pod.uid, 60_000));
+      valueOf(await driver.setDeadline(doomed.pod.uid, after(60_000)));
       /** On a stalled machine the deadline may pass before it is lifted. The next pod then gets a longer one. */
       const spare = async (deadlineMs: number): Promise<{ id: string; deadlineMs: number }> => {
         const { pod, id } = await start(harness.programs.runsUntilStopped);
         const passesAtMs = performance.now() + deadlineMs;
-        valueOf(await driver.setDeadline(pod.uid, deadlineMs));
+        valueOf(await driver.setDeadline(pod.uid, after(deadlineMs)));
         valueOf(await driver.setDeadline(pod.uid, undefined));
         return performance.now() < passesAtMs ? { id, deadlineMs } : spare(4 * deadlineMs);
       };
       const spared = await spare(400);
-      valueOf(await driver.setDeadline(doomed.pod.uid, spared.deadlineMs));
+      valueOf(await driver.setDeadline(doomed.pod.uid, after(spared.deadlineMs)));
       await harness.crashPeer();
       await untilState(doomed.id, 'exited');
       const { exit } = await statusOf(doomed.id);
@@ -352,11 +357,11 @@ export function describeDriver(
       const { pod, id } = await start(harness.programs.runsUntilStopped);
       const next = configOf(pod, harness.programs.runsUntilStopped, { attempt: 1 });
       const second = valueOf(await driver.createContainer(next));
-      valueOf(await driver.setDeadline(pod.uid, 50));
+      valueOf(await driver.setDeadline(pod.uid, after(50)));
       await untilState(id, 'exited');
       assert.equal((await harness.settle(driver.startContainer(second))).ok, false);
       assert.equal((await statusOf(second)).state, 'created');
-      valueOf(await driver.setDeadline(pod.uid, 60_000));
+      valueOf(await driver.setDeadline(pod.uid, after(60_000)));
       valueOf(await harness.settle(driver.startContainer(second)));
       assert.equal((await statusOf(second)).state, 'running');
     });
@@ -372,7 +377,7 @@ export function describeDriver(
         ]);
         await untilReady(id);
         const hooks = { main: { type: 'exec', command: ['sh', '-c', `: > ${marker}`] } } as const;
-        valueOf(await driver.setDeadline(pod.uid, 61_000, { withinMs: 60_000, hooks }));
+        valueOf(await driver.setDeadline(pod.uid, after(61_000), { withinMs: 60_000, hooks }));
         await harness.crashPeer();
         await untilState(id, 'exited');
         const { exit, logPath } = await statusOf(id);
@@ -384,7 +389,7 @@ export function describeDriver(
         const { pod, id } = await start(harness.programs.ignoresTerm);
         await untilReady(id);
         const hooks = { main: { type: 'exec', command: ['sleep', '1000'] } } as const;
-        valueOf(await driver.setDeadline(pod.uid, 2_000, { withinMs: 1_500, hooks }));
+        valueOf(await driver.setDeadline(pod.uid, after(2_000), { withinMs: 1_500, hooks }));
         await untilState(id, 'exited');
         const { exit } = await statusOf(id);
         assert.deepEqual([exit?.exitCode, exit?.reason], [137, 'DeadlineExceeded']);

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { sinceBootMs } from '../../../../actors/node/containers/keeper/deadline.ts';
 import type { ContainerConfig } from '../../../../actors/node/containers/driver/container-config.ts';
 import type { ContainerStatus } from '../../../../actors/node/containers/driver/container-driver.ts';
 import type { ProcessIdentity } from '../../../../actors/node/containers/keeper/keeper-protocol.ts';
@@ -42,8 +43,9 @@ describe('a keeper that is killed', function () {
   const inPod = (...names: string[]): string => join(harness.podPath(pod.uid), ...names);
   const keeper = (): ProcessIdentity | undefined => findKeeper(inPod()).living;
   const fuse = (): ProcessIdentity => readRecord(inPod(WATCHDOG_RECORD)) as ProcessIdentity;
-  const processes = (): readonly number[] => markedProcesses(`${pod.uid}/`);
-  const until = (holds: () => boolean): Promise<void> => harness.until(async () => holds());
+  const processes = (): Promise<readonly number[]> => markedProcesses(`${pod.uid}/`);
+  const until = (holds: () => boolean | Promise<boolean>): Promise<void> =>
+    harness.until(async () => holds());
   const status = async (): Promise<ContainerStatus> =>
     valueOf(await harness.driver().containers(pod.uid))[0]!;
   const log = async (): Promise<string> => {
@@ -65,7 +67,7 @@ describe('a keeper that is killed', function () {
   };
   const reasonOfEnd = async (): Promise<string | undefined> => {
     await harness.until(async () => (await status()).state === 'exited');
-    await until(() => processes().length === 0);
+    await until(async () => (await processes()).length === 0);
     return (await status()).exit?.reason;
   };
 
@@ -111,15 +113,15 @@ describe('a keeper that is killed', function () {
 
   describe('while its pod has a deadline and its peer is dead', () => {
     const startWriter = async (script: string, remainingMs: number): Promise<void> => {
-      valueOf(await harness.driver().setDeadline(pod.uid, NEVER_MS));
+      valueOf(await harness.driver().setDeadline(pod.uid, sinceBootMs() + NEVER_MS));
       await start(script);
-      valueOf(await harness.driver().setDeadline(pod.uid, remainingMs));
+      valueOf(await harness.driver().setDeadline(pod.uid, sinceBootMs() + remainingMs));
       await harness.driver().close();
     };
 
     it('is replaced by its watchdog, and the pod keeps running', async () => {
       await startWriter('exec sleep 1000', NEVER_MS);
-      const before = processes();
+      const before = await processes();
       // Killing the fuse first does not help, because the keeper starts another.
       await end(fuse());
       await until(() => isAlive(fuse()));
@@ -129,13 +131,13 @@ describe('a keeper that is killed', function () {
       assert.ok(isAlive(fuse()));
       await harness.crashPeer();
       assert.equal((await status()).state, 'running');
-      assert.deepEqual(processes(), before);
+      assert.deepEqual(await processes(), before);
     });
 
     it('has the pod killed at that deadline, including processes that left its group', async () => {
       await startWriter('setsid sleep 1000 & sleep 1000', SOON_MS);
       await end(keeper()!);
-      await until(() => processes().length === 0);
+      await until(async () => (await processes()).length === 0);
       await harness.crashPeer();
       assert.notEqual(await reasonOfEnd(), undefined);
     });
@@ -145,7 +147,7 @@ describe('a keeper that is killed', function () {
       const config = readFileSync(inPod(KEEPER_CONFIG));
       rmSync(inPod(KEEPER_CONFIG));
       await end(keeper()!);
-      await until(() => processes().length === 0);
+      await until(async () => (await processes()).length === 0);
       writeFileSync(inPod(KEEPER_CONFIG), config);
       await harness.crashPeer();
       assert.notEqual(await reasonOfEnd(), undefined);

@@ -89,7 +89,7 @@ describe('a keeper', function () {
       await harness.until(async () => (await logOf(uid)) === 'once\n');
       assert.equal((await statusOf(uid))?.state, 'running');
       // Its shell prints before it starts the other process.
-      await harness.until(async () => markedProcesses(`${uid}/`).length === 2);
+      await harness.until(async () => (await markedProcesses(`${uid}/`)).length === 2);
       assert.equal(await logOf(uid), 'once\n');
     });
   }
@@ -136,11 +136,11 @@ describe('a keeper', function () {
     const script = 'sleep 1001 & setsid sleep 1002 & exec sleep 1003';
     const id = valueOf(await driver.createContainer(containerConfig(pod, ['sh', '-c', script])));
     valueOf(await driver.startContainer(id));
-    await harness.until(async () => markedProcesses(`${pod.uid}/`).length === 3);
+    await harness.until(async () => (await markedProcesses(`${pod.uid}/`)).length === 3);
     valueOf(await driver.stopContainer(id, HANG_MS));
     assert.equal((await statusOf(pod.uid))?.exit?.exitCode, 143);
     // They were sent SIGKILL; on a busy machine dying takes a moment.
-    await harness.until(async () => markedProcesses(`${pod.uid}/`).length === 0);
+    await harness.until(async () => (await markedProcesses(`${pod.uid}/`)).length === 0);
   });
 
   it('recognises its processes even while they exec', async function () {
@@ -152,7 +152,7 @@ describe('a keeper', function () {
     const child = spawn('sh', [script], { env, stdio: 'ignore' });
     try {
       for (let look = 0; look < 50; look++) {
-        assert.deepEqual(markedProcesses(`${uid}/`), [child.pid]);
+        assert.deepEqual(await markedProcesses(`${uid}/`), [child.pid]);
       }
     } finally {
       child.kill('SIGKILL');

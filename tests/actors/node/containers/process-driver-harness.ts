@@ -80,8 +80,9 @@ export async function makeProcessHarness(
       await driver.close();
       assert.deepEqual(readdirSync(join(directory, 'pods')), []);
       assert.deepEqual(readdirSync(join(directory, 'work')), []);
-      const left = (): number => uids.flatMap((uid) => markedProcesses(`${uid}/`)).length;
-      while (left() > 0) await nextLook();
+      for (const uid of uids) {
+        while ((await markedProcesses(`${uid}/`)).length > 0) await nextLook();
+      }
       rmSync(directory, { recursive: true });
     },
   };

@@ -38,6 +38,11 @@ import {
   readFirstFrame,
 } from '../../../../actors/node/containers/streams/stream-frames.ts';
 
+const ranFor = (ms: number): Parameters<typeof waitAfterEnd>[1] => ({
+  startedAtMs: 1,
+  finishedAtMs: 1 + ms,
+});
+
 describe('an address range', () => {
   it('keeps the first address for the node and gives each pod another', () => {
     const range = parseAddressRange('127.70.3.0/24');
@@ -74,7 +79,7 @@ describe('the restart back-off', () => {
     const waits: number[] = [];
     let backoff = 0;
     for (let i = 0; i < 8; i++) {
-      const wait = waitAfterEnd(backoff, 100);
+      const wait = waitAfterEnd(backoff, ranFor(100));
       waits.push(wait / 1_000);
       backoff = backoffAfterRestart(wait);
     }
@@ -82,12 +87,14 @@ describe('the restart back-off', () => {
   });
 
   it('resets after a run of ten minutes, and never waits longer than five', () => {
-    assert.equal(waitAfterEnd(BACKOFF_LIMIT_MS, BACKOFF_RESET_MS), 0);
+    assert.equal(waitAfterEnd(BACKOFF_LIMIT_MS, ranFor(BACKOFF_RESET_MS)), 0);
+    const neverRan = { startedAtMs: 0, finishedAtMs: 1_800_000_000_000 };
+    assert.equal(waitAfterEnd(BACKOFF_LIMIT_MS, neverRan), BACKOFF_LIMIT_MS);
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 2 * BACKOFF_RESET_MS })), (runs) => {
         let backoff = 0;
         for (const ran of runs) {
-          const wait = waitAfterEnd(backoff, ran);
+          const wait = waitAfterEnd(backoff, ranFor(ran));
           assert.ok(wait >= 0 && wait <= BACKOFF_LIMIT_MS);
           assert.ok(ran < BACKOFF_RESET_MS || wait === 0);
           backoff = backoffAfterRestart(wait);

@@ -29,6 +29,7 @@ async function makeHarness(): Promise<DriverHarness> {
       execExitsWith: (code) => ['exit', `exit=${code}`],
     },
     driver: () => driver,
+    sinceBootMs: clock.monotonicMs,
     isReady: () => true,
     crashPeer: async () => {
       driver.crash();

@@ -27,6 +27,7 @@ import { createRingLogger, createSystemClock, packageProgram } from '../../../..
 import { HANG_MS } from '../../../timeouts.ts';
 // It is bundled, and must be as new as what starts it.
 import '../../../program.ts';
+import { until } from '../../../until.ts';
 
 const QUESTION: PeerLogQuery = {
   what: 'logs',
@@ -174,7 +175,7 @@ describe('the log worker', () => {
     const log = createRingLogger(createSystemClock());
     const none = openDiskLogArchive({ directory, budgetBytes: 0, log });
     none.close();
-    assert.deepEqual(readdirSync(directory), ['pods']);
+    await until('only an empty directory is left', () => readdirSync(directory).join() === 'pods');
     const path = join(directory, 'main_0.log');
     writeFileSync(path, 'a line');
     handOverAll(path, handOverTo(inboxOf(directory, 1e9), 'uid_main_0'));

@@ -3,29 +3,25 @@
 // The two calls are encoded by hand, because a gRPC library would be a hundred times the size of the fence.
 
 import { connect } from 'node:http2';
-import type { StopHook } from '../../driver/graceful-stop.ts';
 import { sinceBootMs } from '../../keeper/deadline.ts';
 import { runStopHook } from '../../keeper/stop-hook.ts';
+import type { FencedPod, FencedStop } from './fence-files.ts';
 import { killContained, terminateContained } from './pod-processes.ts';
 
-/**
- * `killAtMs` is on the `sinceBootMs` clock. If the engine is down, an exec hook is skipped and the stop signal is
- * SIGTERM.
- */
+/** If the engine is down, an exec hook is skipped and the stop signal is SIGTERM. */
 export async function stopGracefully(
-  socket: string,
   id: string,
-  hook: StopHook | undefined,
-  killAtMs: number,
+  { untilMs, cgroup }: FencedPod,
+  { socket, hooks }: FencedStop,
 ): Promise<void> {
-  const withinMs = killAtMs - sinceBootMs();
-  setTimeout(() => killContained([id]), withinMs);
+  const withinMs = untilMs - sinceBootMs();
+  setTimeout(() => void killContained([id], cgroup), withinMs);
   const timeout = Math.ceil(withinMs / 1_000);
-  await runStopHook(hook, withinMs, (command) =>
+  await runStopHook(hooks[id], withinMs, (command) =>
     call(socket, 'ExecSync', [text(1, id), ...command.map((arg) => text(2, arg)), int(3, timeout)]),
   );
   const isStopped = await call(socket, 'StopContainer', [text(1, id), int(2, timeout)]);
-  if (!isStopped) terminateContained(id);
+  if (!isStopped) await terminateContained(id, cgroup);
 }
 
 const varint = (value: number): readonly number[] =>

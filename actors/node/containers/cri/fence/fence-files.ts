@@ -5,7 +5,7 @@
 //   UID.fired    written by the fence: when it began to stop the pod
 //   claim        written by the fence: the identity of its process
 
-import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StopHook } from '../../driver/graceful-stop.ts';
 
@@ -16,6 +16,8 @@ export interface FencedPod {
   readonly sandboxIds: readonly string[];
   /** The engine was asked to start a container and may do so late. Only stopping the sandbox can prevent that start. */
   readonly isStarting: boolean;
+  /** The directory of the pod's cgroup, if its processes can be found there. */
+  readonly cgroup?: string | undefined;
   /** A fence process of release 0.2.0 ignores this field. */
   readonly graceful?: FencedStop | undefined;
 }
@@ -36,11 +38,28 @@ export const stopsAtMs = ({ untilMs, graceful }: FencedPod): number =>
 export const CLAIM = 'claim';
 const ENDING = { pod: '.json', fired: '.fired' } as const;
 
-/** Not synced to the disk, because a crash of the machine ends the pods as well. */
+const BLOCK_BYTES = 4_096;
+
+/**
+ * Not synced to the disk, because a crash of the machine ends the pods as well.
+ *
+ * A full disk must not end a pod whose lease is renewed. So a file fills one block, which is overwritten if no new file
+ * can be made. A write within one block does not fail halfway, and a read at the same moment is repeated.
+ */
 function write(path: string, value: unknown): void {
+  const text = JSON.stringify(value);
+  const bytes = Buffer.alloc(Math.max(BLOCK_BYTES, Buffer.byteLength(text)), ' ');
+  bytes.write(text);
   const temporary = `${path}.${process.pid}.tmp`;
-  writeFileSync(temporary, JSON.stringify(value), { mode: 0o600 });
-  renameSync(temporary, path);
+  try {
+    writeFileSync(temporary, bytes, { mode: 0o600 });
+    renameSync(temporary, path);
+  } catch (error) {
+    rmSync(temporary, { force: true });
+    const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+    if (bytes.length > BLOCK_BYTES || size === 0 || size > BLOCK_BYTES) throw error;
+    writeFileSync(path, bytes, { flag: 'r+' });
+  }
 }
 
 function read(path: string): unknown {

@@ -6,6 +6,7 @@
 // It is started in the directory of its files, and ends when no pod is left to guard. If it is killed, its standby starts another.
 
 import { existsSync, rmSync, watch } from 'node:fs';
+import { createSingleFlight } from '../../../../../runtime/index.ts';
 import { sinceBootMs } from '../../keeper/deadline.ts';
 import { identityOf } from '../../keeper/process-identity.ts';
 import { writeRecord } from '../../keeper/record-file.ts';
@@ -30,6 +31,7 @@ for (const signal of ['SIGHUP', 'SIGINT'] as const) process.on(signal, () => {})
 
 const directory = process.cwd();
 const fired = new Set<string>();
+const killing = createSingleFlight<boolean>();
 let timer: NodeJS.Timeout | undefined;
 let busyAtMs = sinceBootMs();
 
@@ -81,10 +83,11 @@ function enforce(uid: string, pod: FencedPod, nowMs: number): void {
     // The disk is full. The pod still ends, but the peer will not know why.
   }
   if (untilMs <= nowMs) {
-    killContained(isStarting ? [...sandboxIds, ...containerIds] : containerIds);
+    const ids = isStarting ? [...sandboxIds, ...containerIds] : containerIds;
+    killing(uid, () => killContained(ids, pod.cgroup)).catch(logToStandardError);
   } else if (isFirst && graceful !== undefined) {
     for (const id of containerIds) {
-      stopGracefully(graceful.socket, id, graceful.hooks[id], untilMs).catch(logToStandardError);
+      stopGracefully(id, pod, graceful).catch(logToStandardError);
     }
   }
 }

@@ -1,14 +1,17 @@
 // Finds and kills the processes of containers by their cgroups, without the engine.
 
 import { readdirSync, readFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { listProcesses } from '../../../../../runtime/index.ts';
+import { statFields } from '../../keeper/process-identity.ts';
 
 /** Each round finds processes that survived the last one or were started since. */
 const KILL_ROUNDS = 50;
 
-/** Kills all processes in the cgroups of these containers. Returns whether any process was found. */
-export function killContained(ids: readonly string[]): boolean {
+/** Kills all processes in the cgroups of these containers. Resolves with whether any process was found. */
+export async function killContained(ids: readonly string[], podCgroup?: string): Promise<boolean> {
   for (let round = 0; round < KILL_ROUNDS; round++) {
-    const left = containedProcesses(ids);
+    const left = await containedProcesses(ids, podCgroup);
     if (left.length === 0) return round > 0;
     for (const pid of left) kill(pid, 'SIGKILL');
   }
@@ -16,56 +19,69 @@ export function killContained(ids: readonly string[]): boolean {
 }
 
 /** Sends SIGTERM to the container's init process, that is, the process whose parent is outside the container. */
-export function terminateContained(id: string): void {
-  const pids = containedProcesses([id]);
-  for (const pid of pids)
-    if (!pids.includes(Number(statusOf(String(pid))?.[1]))) kill(pid, 'SIGTERM');
+export async function terminateContained(id: string, podCgroup?: string): Promise<void> {
+  const pids = await containedProcesses([id], podCgroup);
+  for (const pid of pids) if (!pids.includes(Number(statFields(pid)?.[1]))) kill(pid, 'SIGTERM');
 }
 
-export function containedProcesses(ids: readonly string[]): readonly number[] {
-  return readdirSync('/proc').flatMap((name) => {
-    if (!/^\d+$/.test(name)) return [];
-    const groups = cgroupsOf(name);
-    // CRI-O's container monitor (conmon) is in a cgroup with a similar name. It must survive to report how the
-    // container ended.
-    const isIn = (id: string): boolean => groups.includes(id) && !groups.includes(`conmon-${id}`);
-    return ids.some(isIn) && !isDead(name) ? [Number(name)] : [];
-  });
+/**
+ * With `podCgroup`, the directory of their pod's cgroup, only that is read. Without it, every process of the machine is
+ * checked, which takes about 50 ms for each thousand.
+ */
+export async function containedProcesses(
+  ids: readonly string[],
+  podCgroup?: string,
+): Promise<readonly number[]> {
+  // CRI-O's container monitor (conmon) is in a cgroup with a similar name. It must survive to report how the container
+  // ended.
+  const isNamedIn = (text: string): boolean =>
+    ids.some((id) => text.includes(id) && !text.includes(`conmon-${id}`));
+  const found =
+    podCgroup === undefined
+      ? await listProcesses((pid) => (isNamedIn(textOf(`/proc/${pid}/cgroup`)) ? pid : undefined))
+      : childrenOf(podCgroup)
+          .filter((child) => isNamedIn(basename(child)))
+          .flatMap(processesIn);
+  return found.filter((pid) => !isDead(pid));
 }
+
+function childrenOf(cgroup: string): readonly string[] {
+  try {
+    return readdirSync(cgroup, { withFileTypes: true })
+      .filter((entry) => entry.isDirectory())
+      .map(({ name }) => `${cgroup}/${name}`);
+  } catch {
+    // The cgroup was removed, which is possible only once it is empty.
+    return [];
+  }
+}
+
+/** Includes nested cgroups. A process of another pid namespace is listed as 0, and is left out. */
+const processesIn = (cgroup: string): readonly number[] => [
+  ...textOf(`${cgroup}/cgroup.procs`)
+    .split('\n')
+    .map(Number)
+    .filter((pid) => pid > 0),
+  ...childrenOf(cgroup).flatMap(processesIn),
+];
 
 /**
  * Whether this process can see the processes of all containers. That is the case in the root pid namespace, where
  * kernel threads are visible.
  */
-export function seesAllProcesses(): boolean {
-  try {
-    return readFileSync('/proc/2/comm', 'latin1').trim() === 'kthreadd';
-  } catch {
-    return false;
-  }
-}
+export const seesAllProcesses = (): boolean => textOf('/proc/2/comm').trim() === 'kthreadd';
 
-function cgroupsOf(pid: string): string {
+function textOf(path: string): string {
   try {
-    return readFileSync(`/proc/${pid}/cgroup`, 'latin1');
+    return readFileSync(path, 'latin1');
   } catch {
-    // The process has ended meanwhile.
+    // The process or the cgroup has ended meanwhile.
     return '';
   }
 }
 
-/** The fields of /proc/PID/stat from the state on; undefined when the process has ended. */
-function statusOf(pid: string): readonly string[] | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  } catch {
-    return undefined;
-  }
-}
-
 /** A zombie only waits for its parent. */
-const isDead = (pid: string): boolean => /^[ZX]/.test(statusOf(pid)?.[0] ?? 'X');
+const isDead = (pid: number): boolean => /^[ZX]/.test(statFields(pid)?.[0] ?? 'X');
 
 function kill(pid: number, signal: NodeJS.Signals): void {
   try {

@@ -7,7 +7,7 @@
 
 import { chmod, chown, mkdir, readdir, rm, rmdir, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { asSkeinError, failed, ok } from '../../../../../runtime/index.ts';
+import { asSkeinError, createTurns, failed, ok } from '../../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../../runtime/index.ts';
 import type { EmptyPlan } from '../empty-plan.ts';
 import type { VolumeDisk, VolumeLocation, WrittenFile } from '../volume-disk.ts';
@@ -50,6 +50,10 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
   const memory = options.memory ?? join(directory, 'memory');
   const claims = join(directory, 'claims');
   const workIn = createFileWorker(directory, timeoutMs);
+  const turns = createTurns();
+  /** A caller that has timed out repeats its call, which must not overlap with the first. */
+  const inTurn = <T>(name: string, act: () => Promise<T>): Promise<Result<T>> =>
+    attempt(() => turns(name, act));
   let memoryReady: Promise<boolean> | undefined;
 
   /**
@@ -86,7 +90,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
 
   return {
     makeEmpty: (location, plan) =>
-      attempt(async () => {
+      inTurn(location.podUid, async () => {
         const path = join(await podIn(pods, location.podUid), location.volume);
         // The volume's tmpfs is already mounted, or the pod has mounted another file system at this path, whose server
         // may hang.
@@ -100,7 +104,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
         return path;
       }),
     writeFiles: (location, files, isSecret) =>
-      attempt(async () => {
+      inTurn(location.podUid, async () => {
         await podIn(pods, location.podUid);
         const inMemory = isSecret && (await (memoryReady ??= openMemory()));
         const path = join(await podIn(isSecret ? memory : pods, location.podUid), location.volume);
@@ -119,7 +123,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
         if (wanted !== '') await workIn({ type: 'host-path', path, wanted });
       }),
     openClaim: (podUid, { path, isOwned }, access) =>
-      attempt(async () => {
+      inTurn(podUid, async () => {
         const { group, user, isShared, mayBeRecreated = false } = access;
         // The pod's directory is created first, so that this peer knows after a restart that the pod may use the
         // volume.
@@ -144,7 +148,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
         if (givesUser) await mark(userMarker);
       }),
     giveTo: (podUid, user) =>
-      attempt(async () => {
+      inTurn(podUid, async () => {
         if (process.getuid?.() !== 0) return;
         if ((await userOfPod(pods, podUid)).uid === user.uid) return;
         await podIn(pods, podUid);
@@ -152,7 +156,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
         await rememberUser(pods, podUid, user);
       }),
     subPath: (root, subPath, { podUid, name }) =>
-      attempt(async () => {
+      inTurn(podUid, async () => {
         const canMount = options.isMounted && mayMount();
         const target = canMount ? join(await podIn(pods, podUid), SUB_PATHS, name) : undefined;
         if (target !== undefined) await unmountBelow(target);
@@ -167,7 +171,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
         );
       }),
     remove: (podUid) =>
-      attempt(async () => {
+      inTurn(podUid, async () => {
         for (const top of [memory, pods]) {
           const path = join(top, podUid);
           await unmountBelow(path);
@@ -182,7 +186,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
         return path;
       }),
     removeClaim: (volume) =>
-      attempt(() => rm(join(claims, basename(volume)), { recursive: true, force: true })),
+      inTurn(volume, () => rm(join(claims, basename(volume)), { recursive: true, force: true })),
     removeEmptyClaims: (wanted) =>
       attempt(async () => {
         for (const name of await readdir(claims).catch(() => [])) {

@@ -1,6 +1,6 @@
 // The metrics of this process, under the names that Prometheus' own client libraries use.
 
-import { readdirSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import type { MetricFamily } from './metric-family.ts';
 import { single } from './metric-family.ts';
 
@@ -34,7 +34,8 @@ export function measureProcess(): readonly MetricFamily[] {
 /** Only available on Linux. */
 function openFiles(): readonly MetricFamily[] {
   try {
-    const { length } = readdirSync('/proc/self/fd');
+    // Since Linux 6.2, the size of this directory is the number of open files.
+    const length = statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length;
     return [single('gauge', 'process_open_fds', 'Open files and sockets.', length)];
   } catch {
     return [];

@@ -27,9 +27,11 @@ interface Stage {
   readonly driver: ContainerDriver;
   /** What an earlier release of the peer did to it, this one has not heard of. */
   readonly engine: ContainerDriver;
+  readonly sinceBootMs: () => number;
   readonly running: () => number;
   /** The machine sleeps while the next renewal is on its way: processes notice nothing, the boot clock does. */
   readonly sleepOnRenewal: (ms: number) => void;
+  readonly sleep: (ms: number) => void;
   readonly write: (pod: Pod, type?: 'create' | 'delete') => Promise<void>;
   /** Asks for a container of this pod; the answer once there is one. */
   readonly start: (pod: Pod) => { readonly answer: () => Result<void> | undefined };
@@ -45,7 +47,6 @@ function raise(peerId = node, engine: Partial<ContainerDriver> = {}): Stage {
     clock: machine.clock,
     random: simulation.random.fork('containers'),
   });
-  const raw = { ...host.driver(), ...engine };
   let sleptMs = 0;
   let nextSleepMs = 0;
   const { objects, system, simulated } = peer;
@@ -59,6 +60,7 @@ function raise(peerId = node, engine: Partial<ContainerDriver> = {}): Stage {
     },
   };
   const sinceBootMs = (): number => simulated.clock.monotonicMs() + sleptMs;
+  const raw = { ...host.driver(sinceBootMs), ...engine };
   const args = { store, objects, driver: raw, node, peer: peerId, sinceBootMs };
   const fence = system.spawn('fence', fenceActor, args);
   const driver = createFencedDriver(
@@ -79,7 +81,9 @@ function raise(peerId = node, engine: Partial<ContainerDriver> = {}): Stage {
     peer,
     driver,
     engine: raw,
+    sinceBootMs,
     running: () => host.running().length,
+    sleep: (ms) => void (sleptMs += ms),
     sleepOnRenewal: (ms) => void (nextSleepMs = ms),
     write,
     start: (pod) => {
@@ -149,11 +153,11 @@ describe('the lease of single writers', () => {
 
   it('is timed from before the request, on a clock that runs while the machine is suspended', async () => {
     const deadlinesMs: number[] = [];
-    const setDeadline: ContainerDriver['setDeadline'] = async (_uid, remainingMs) => {
-      deadlinesMs.push(remainingMs!);
+    const setDeadline: ContainerDriver['setDeadline'] = async (_uid, killAtMs) => {
+      deadlinesMs.push(killAtMs! - sinceBootMs());
       return ok(undefined);
     };
-    const { zone, start, write, pod, sleepOnRenewal } = raise(node, { setDeadline });
+    const { zone, start, write, pod, sleepOnRenewal, sinceBootMs } = raise(node, { setDeadline });
     const writer = pod(true);
     await write(writer);
     const started = start(writer);
@@ -167,6 +171,31 @@ describe('the lease of single writers', () => {
     const after = deadlinesMs.length;
     await zone.until('it was renewed twice', () => deadlinesMs.length > after);
     assert.ok(deadlinesMs.at(-1)! > 15_600, 'an answer that came too late is worth nothing');
+  });
+
+  it('gives a slow engine each deadline once', async () => {
+    let calls = 0;
+    const setDeadline = async (): Promise<Result<void>> => {
+      assert.ok(++calls < 100, 'the call is repeated without end');
+      sleep(60);
+      return ok(undefined);
+    };
+    const { zone, start, write, pod, sleep } = raise(node, { setDeadline });
+    const writer = pod(true);
+    await write(writer);
+    const started = start(writer);
+    await zone.until('it is answered', () => started.answer() !== undefined);
+    assert.deepEqual(started.answer(), ok(undefined));
+  });
+
+  it('refuses a start, and does not leave it waiting, if the engine throws', async () => {
+    const setDeadline = (): Promise<Result<void>> => Promise.reject(new Error('ENOSPC'));
+    const { zone, start, write, pod, running } = raise(node, { setDeadline });
+    const writer = pod(true);
+    await write(writer);
+    const started = start(writer);
+    await zone.until('it is refused', () => started.answer()?.ok === false);
+    assert.equal(running(), 0);
   });
 
   it('of another peer with the same name must expire first', async () => {

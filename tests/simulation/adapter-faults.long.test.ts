@@ -1,0 +1,46 @@
+// More seeds with misbehaving adapters, and planted bugs that such a storm must find.
+
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
+import { runAdapterStorm } from './geo/adapter-storm.ts';
+import { formatReport } from './report.ts';
+import { runScenario } from './scenario.ts';
+import { withSourceEdit } from './source-edit.ts';
+import type { SourceEdit } from './source-edit.ts';
+
+const PLANTED: Readonly<Record<string, SourceEdit>> = {
+  'no call has a timeout': ['port-guard.js', 'timeoutMs === undefined', 'true'],
+  'an exception stays one': ['port-guard.js', 'guard.isResult ?', 'false ?'],
+};
+
+describe('misbehaving adapters', () => {
+  for (let seed = 1; seed <= 10; seed++) {
+    it(`leave a cluster healed with seed ${seed}`, async () => {
+      const size = seed % 3 === 0 ? { peers: 5, fullPeers: 3 } : { peers: 3 };
+      const report = await runScenario({ seed, ...size, minutes: 1, hasAdapterFaults: true });
+      assert.deepEqual(report.wrongs, [], formatReport(report));
+    });
+
+    it(`leave a geo-replicated database protected with seed ${seed}`, async () => {
+      assert.deepEqual(await runAdapterStorm(seed), []);
+    });
+  }
+
+  for (const [bug, edit] of Object.entries(PLANTED)) {
+    it(`show that ${bug}`, async () => {
+      const flags = '--adapters --seed 1 --count 8 --peers 3 --minutes 0.5'.split(' ');
+      const child = spawn(process.execPath, ['dist/tests/simulation/run.js', ...flags], {
+        env: withSourceEdit(edit),
+      });
+      const [out, err, [code]] = await Promise.all([
+        text(child.stdout),
+        text(child.stderr),
+        once(child, 'exit'),
+      ]);
+      assert.equal(code, 1);
+      assert.match(out + err, /WRONG:|injected fault/);
+    });
+  }
+});
