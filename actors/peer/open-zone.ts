@@ -10,7 +10,7 @@ import type { Proposal, ProposalGuard, ZoneLog } from '../../consensus/index.ts'
 import { createMesh } from '../../mesh/index.ts';
 import type { Mesh } from '../../mesh/index.ts';
 import { SkeinError, createActorSystem } from '../../runtime/index.ts';
-import type { ActorSystem, Clock } from '../../runtime/index.ts';
+import type { ActorSystem, Logger, Clock } from '../../runtime/index.ts';
 import type { WebhookCall } from '../admission/webhooks/webhook-call.ts';
 import { createAuthorization } from '../api/authorization/authorizer.ts';
 import type { ApiOptions } from '../api/options.ts';
@@ -57,6 +57,12 @@ export interface OpenedZone
   readonly close: () => Promise<void>;
 }
 
+/** A part that fails to stop must not keep the others from stopping, least of all the Raft log. */
+export const logFailedStop =
+  (log: Logger) =>
+  ({ message }: Error): void =>
+    log.warn('a part of this peer did not stop cleanly', { why: message });
+
 /** Adds a close function for each component to `opened`, in case a later component fails to open. */
 export async function openZone(
   options: PeerOptions,
@@ -71,7 +77,7 @@ export async function openZone(
   opened.push(() => system.stop());
   const role = await readRole(ports);
   const mesh = await joinMesh(options, ports, system, role);
-  opened.push(() => mesh.stop());
+  opened.push(() => mesh.stop().catch(logFailedStop(log)));
   const light = role.isLight ? await openSlice(options, ports, { system, mesh }, role) : undefined;
   const zoneLog = light ?? (await openRaftLog(options, ports, { system, mesh }, known, role));
   const fullPeer = light?.fullPeer;
@@ -119,7 +125,7 @@ export async function openZone(
   };
   const close = async (): Promise<void> => {
     federation.stop();
-    await mesh.stop();
+    await mesh.stop().catch(logFailedStop(log));
     secretKeys?.stop();
     await zoneLog.close();
     await role.store();

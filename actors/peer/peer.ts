@@ -22,7 +22,7 @@ import { startMeasuring } from './metrics/measuring.ts';
 import type { Measuring } from './metrics/measuring.ts';
 import { openNode, runningNode } from './open-node.ts';
 import type { OpenedNode } from './open-node.ts';
-import { handOver, openZone, stillOpening } from './open-zone.ts';
+import { handOver, logFailedStop, openZone, stillOpening } from './open-zone.ts';
 import type { LateParts } from './open-zone.ts';
 import { ownDuties } from './own-duties.ts';
 import { spawnDuties } from './spawn-duties.ts';
@@ -175,7 +175,9 @@ async function stopPeer(
   await leaveLog();
   await system.stop();
   if (endPods && access !== undefined) await haltAllPods(access.driver);
-  for (const feature of features.toReversed()) await feature.stop?.({ endPods });
+  for (const feature of features.toReversed()) {
+    await Promise.resolve(feature.stop?.({ endPods })).catch(logFailedStop(ports.log));
+  }
   streams.close();
 }
 

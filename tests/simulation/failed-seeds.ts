@@ -6,6 +6,7 @@ export interface FailedSeed {
   readonly minutes: number;
   /** Of the peers; default none. */
   readonly witnesses?: number;
+  readonly hasAdapterFaults?: boolean;
   /** What was wrong then, in Skein or in its simulator. */
   readonly found: string;
 }
@@ -64,5 +65,12 @@ export const failedSeeds: readonly FailedSeed[] = [
     minutes: 0.25,
     found:
       'after a jump of the wall clock, a healthy pod was deleted before its node could report it',
+  },
+  {
+    seed: 2_002,
+    peers: 3,
+    minutes: 1,
+    hasAdapterFaults: true,
+    found: 'a peer that could not tell whether its machine shuts down never finished its stop',
   },
 ];

@@ -48,9 +48,9 @@ describe('a simulated cluster', function () {
     });
   }
 
-  for (const { seed, peers, minutes: lasted, witnesses = 0, found } of failedSeeds) {
-    it(`weathers seed ${seed}, which once found: ${found}`, async () => {
-      await weather({ seed, peers, witnesses, minutes: lasted });
+  for (const { found, ...options } of failedSeeds) {
+    it(`weathers seed ${options.seed}, which once found: ${found}`, async () => {
+      await weather(options);
     });
   }
 

@@ -68,7 +68,8 @@ export async function startFencing(
     zoneFence,
     guard: (uid) => new Promise((settle) => fence.tell({ type: 'guard', uid, settle })),
     depart: async () => {
-      const isShutdown = (await machine.isShuttingDown?.()) === true;
+      // If that is unknown, the writers keep running, as for a restart.
+      const isShutdown = (await machine.isShuttingDown?.().catch(() => false)) === true;
       await zoneFence.depart();
       const timeoutMs = LEASE_TIMEOUT_MS + (isShutdown ? SHUTDOWN_GRACE_MS : 0);
       const prepared = await within(timeoutMs, prepareWriters(isShutdown));
