@@ -16,7 +16,7 @@ export interface Threshold {
   readonly amount?: number;
   /** How long the shortage may last before pods are evicted; with 0 they are evicted at once. */
   readonly graceMs: number;
-  /** After a shortage, this much more than the minimum must be freed. */
+  /** After a shortage, this much more than the minimum must be freed; at most the minimum again, on a small disk. */
   readonly reclaim?: number;
 }
 
@@ -90,7 +90,7 @@ export function assess(
     if (reading === undefined) continue;
     const least = leastOf(threshold, reading);
     const sinceMs = before.passed.get(threshold);
-    const wanted = sinceMs === undefined ? least : least + (threshold.reclaim ?? 0);
+    const wanted = sinceMs === undefined ? least : least + Math.min(threshold.reclaim ?? 0, least);
     if (reading.available >= wanted) continue;
     passed.set(threshold, sinceMs ?? nowMs);
     if (nowMs - (sinceMs ?? nowMs) < threshold.graceMs) continue;

@@ -169,6 +169,17 @@ function waitingProblem(
       remedies,
     };
   }
+  const hooked = containers.find(
+    ({ spec, status }) =>
+      spec.lifecycle?.postStart !== undefined &&
+      status.state?.waiting !== undefined &&
+      // A container that has an instance and still waits is in its hook.
+      status.containerID !== status.lastState?.terminated?.containerID,
+  );
+  if (hooked !== undefined) {
+    const remedies = [editRemedy('Make the hook end, or run its work in the background', owner)];
+    return { ...slow, why: `${containerText(hooked)} waits for its postStart hook`, remedies };
+  }
   const gate = pod.spec?.readinessGates?.find(
     ({ conditionType }) => !isConditionTrue(pod.status?.conditions, conditionType),
   );

@@ -115,6 +115,19 @@ describe('the rule', () => {
     assert.deepEqual(told(HOUR + WELL), []);
   });
 
+  it('names a postStart hook that does not end', async () => {
+    const { put, at } = await watched();
+    const state = { waiting: { reason: 'ContainerCreating' } };
+    const containers = [{ name: 'main', lifecycle: { postStart: { sleep: { seconds: 9_999 } } } }];
+    const spec = { nodeName: 'one', containers };
+    await put('Pod', 'new', { ...pod({ state }), spec });
+    await put('Pod', 'web', { ...pod({ state, containerID: 'cri://1' }), spec });
+    assert.deepEqual(
+      at(HOUR).map(({ why }) => why),
+      ['pod new is starting', 'container main of pod web waits for its postStart hook'],
+    );
+  });
+
   it('no-room waits ten minutes, quotes the scheduler, and ignores a pod that is held back on purpose', async () => {
     const { put, at, told } = await watched();
     const refused = condition('PodScheduled', 'False', '0/3 nodes have the memory');

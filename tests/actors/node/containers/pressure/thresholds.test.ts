@@ -33,6 +33,16 @@ describe('thresholds', () => {
     assert.deepEqual([100, 99, 120, 149, 150, 120].map(at), [0, 1, 1, 1, 0, 0]);
   });
 
+  it('end on a disk that is smaller than the usual minimum reclaim', () => {
+    const disk = (availableMib: number): Readings =>
+      new Map([
+        ['nodefs.available', { available: availableMib * 2 ** 20, capacity: 400 * 2 ** 20 }],
+      ]);
+    const full = assess(DEFAULT_THRESHOLDS, NO_PRESSURE, disk(0), 0);
+    assert.equal(full.shortages.length, 1);
+    assert.deepEqual(assess(DEFAULT_THRESHOLDS, full.memory, disk(200), 0).shortages, []);
+  });
+
   it('with a grace period set the condition at once, and evict only when it is over', () => {
     const soft: Threshold = { signal: 'memory.available', share: 0.3, graceMs: 90_000 };
     const first = assess([soft], NO_PRESSURE, memory(299), 0);
