@@ -1,12 +1,16 @@
 // Finds the mesh member behind a Node: the member that the store names, not any member that claims the name.
 
-import type { Member, Mesh } from '../../mesh/index.ts';
+import type { Member, MemberEvent, Mesh } from '../../mesh/index.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
 import type { ObjectView } from './objects.ts';
 
 /** The peer that a Node belongs to, by its annotation. */
 export const peerOfNode = (node: KubernetesObject | undefined): string | undefined =>
   node?.metadata?.annotations?.['skein.dev/peer-id'];
+
+/** Whether a node's member may have another status now. A member's name is a fact, which arrives after its status. */
+export const changesNodeStatus = (event: MemberEvent): boolean =>
+  event.type === 'status' || event.keys.includes('name');
 
 /** Undefined while this peer knows no such member. If the Node names no peer, the member is found by name. */
 export function memberOfNode(

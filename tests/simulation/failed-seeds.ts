@@ -73,4 +73,12 @@ export const failedSeeds: readonly FailedSeed[] = [
     hasAdapterFaults: true,
     found: 'a peer that could not tell whether its machine shuts down never finished its stop',
   },
+  {
+    seed: 2_016,
+    peers: 3,
+    minutes: 1,
+    hasAdapterFaults: true,
+    found:
+      'a node stayed NotReady, because a restarted leader learned its name only after its status',
+  },
 ];

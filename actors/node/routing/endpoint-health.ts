@@ -43,7 +43,8 @@ export const topologyZoneOf = (view: ObjectView, node: string): string | undefin
 /** The peer id and the node name for `renew`, if this event may change where connections are routed. */
 export function namesAffectedBy(event: MemberEvent): readonly string[] {
   const isRelevant =
-    event.type === 'status' || event.keys.some((key) => key === 'unready' || key === 'isStarting');
+    event.type === 'status' ||
+    event.keys.some((key) => ['name', 'unready', 'isStarting'].includes(key));
   return isRelevant ? [event.member.peer, event.member.facts.name ?? ''] : [];
 }
 

@@ -7,7 +7,7 @@ import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { unreachable } from '../../../../runtime/index.ts';
 import { dutiesHeldBy } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
-import { peerOfNode } from '../../../objects/node-member.ts';
+import { changesNodeStatus, peerOfNode } from '../../../objects/node-member.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { AWAITED, evictedNode, lostNode, returnedNode } from './node-health.ts';
@@ -192,7 +192,7 @@ export const nodeLifecycleActor: Actor<
     const stops = [
       args.store.onStatus(wake),
       args.mesh.onMember((event) => {
-        if (event.type === 'status') wake();
+        if (changesNodeStatus(event)) wake();
       }),
       args.objects.view.watch(['Node'], ({ object, previous }) => {
         // A node may be registered after its peer was lost. Mere status updates need no check.

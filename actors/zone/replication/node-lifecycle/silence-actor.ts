@@ -11,6 +11,7 @@ import { unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { evictionPolicy } from '../../../objects/replication/eviction-policy.ts';
+import { changesNodeStatus } from '../../../objects/node-member.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
 import { isLost } from './node-health.ts';
 import { STALE_LIMIT_MS } from './node-lifecycle-actor.ts';
@@ -76,7 +77,7 @@ export const silenceActor: Actor<SilenceMessage, SilenceState, SilenceArguments>
     const stops = [
       args.store.onStatus(wake),
       args.mesh.onMember((event) => {
-        if (event.type === 'status') wake();
+        if (changesNodeStatus(event)) wake();
       }),
       args.objects.view.watch(['Node'], (change) => {
         const { object = {}, previous = {} } = change as ObjectChange<'Node'>;

@@ -49,6 +49,7 @@ export interface Zone {
   readonly setMember: (name: string, status: MemberStatus) => void;
   /** Replaces what a peer gossips of itself. */
   readonly setLoad: (name: string, load: { cpu: number; memory: number }) => void;
+  readonly setFacts: (name: string, facts: Member['facts']) => void;
   /** Which peer's store says that it leads; all others follow. */
   readonly setLeader: (name: string | undefined) => void;
   readonly run: (ms: number) => Promise<void>;
@@ -154,7 +155,7 @@ export function createZone(
       self: name,
       members: () => [...members.values()],
       member: (peer) => members.get(peer),
-      memberNamed: (peer) => members.get(peer),
+      memberNamed: (wanted) => [...members.values()].find(({ facts }) => facts.name === wanted),
       onMember: (changed) => {
         listeners.add(changed);
         return () => listeners.delete(changed);
@@ -198,6 +199,7 @@ export function createZone(
     memory,
     peers,
     setMember: (name, status) => update(name, { status }),
+    setFacts: (name, facts) => update(name, { facts }),
     setLoad: (name, load) => update(name, { facts: { ...members.get(name)!.facts, load } }),
     setLeader: (name) => {
       leader = name;

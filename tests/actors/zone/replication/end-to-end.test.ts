@@ -134,6 +134,18 @@ describe('replication, end to end', () => {
     assert.ok(cluster.readyPods().some(({ spec }) => spec?.nodeName === 'three'));
   });
 
+  it('makes a node ready again although its name is gossiped after its status', async () => {
+    const cluster = await createCluster(6, NAMES);
+    const taints = (): number =>
+      cluster.eye().objects.view.get('Node', '', 'three')!.spec?.taints?.length ?? 0;
+    cluster.setFacts('three', {});
+    cluster.setMember('three', 'alive');
+    await cluster.run(2 * UNKNOWN_GRACE_MS);
+    assert.notEqual(taints(), 0);
+    cluster.setFacts('three', { name: 'three' });
+    await cluster.until('it is not tainted', () => taints() === 0);
+  });
+
   it('does not evict from anywhere while the leader is out of touch with its quorum', async () => {
     const cluster = await createCluster(7, NAMES);
     await cluster.create('Deployment', testDeployment('web', 3));
