@@ -21,6 +21,7 @@ import {
   refreshFiles,
   refusePendingRestore,
   setUpVolume,
+  volumesInPlace,
 } from './pod-volume-setup.ts';
 import type { HeldPod, VolumeWork } from './pod-volume-setup.ts';
 import { createPodCertificates } from './pod-certificates.ts';
@@ -99,7 +100,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
   };
   const renewLater = (one: HeldPod, isWell: boolean): void => {
     one.timer?.cancel();
-    const isRenewed = [...one.volumes.values()].some((volume) => volume.isRenewed === true);
+    const isRenewed = [...volumesInPlace(one).values()].some((volume) => volume.isRenewed === true);
     const atMs = Math.min(
       one.tokens.renewAtMs() ?? Infinity,
       one.certificates.renewAtMs() ?? Infinity,
@@ -157,7 +158,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       const isMeant = isClaim
         ? isNear &&
           attached !== undefined &&
-          one.volumes.size > 0 &&
+          volumesInPlace(one).size > 0 &&
           claimNamesOf(one.pod).includes(key.name)
         : (isNear && key.name === ROOT_CERTIFICATES) || refersTo(one.pod, key, fileReferences);
       if (isMeant) refreshSoon(one);
@@ -233,11 +234,11 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       return isUnsure || usersOf(namespace, name).length > 0;
     },
     claimsInUse: () =>
-      [...held.values()].flatMap(({ pod, volumes }) =>
-        (pod.spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim }) => {
-          const ready = volumes.get(name);
+      [...held.values()].flatMap((one) =>
+        (one.pod.spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim }) => {
+          const ready = one.volumes.get(name) ?? one.found.get(name);
           if (persistentVolumeClaim === undefined || ready === undefined) return [];
-          const { namespace = '' } = pod.metadata ?? {};
+          const { namespace = '' } = one.pod.metadata ?? {};
           const { claimName: claim } = persistentVolumeClaim;
           return ready.isDevice === true ? [] : [{ namespace, claim, path: ready.path }];
         }),
@@ -265,6 +266,7 @@ const newlyHeld = (pod: Stored<'Pod'>, options: NodeVolumesOptions): HeldPod => 
   tokens: createPodTokens({ ...options, sign: options.signToken }),
   certificates: createPodCertificates(options),
   volumes: new Map(),
+  found: new Map(),
   turn: Promise.resolve(),
   timer: undefined,
   isReleased: false,

@@ -27,6 +27,8 @@ export interface HeldPod {
   readonly certificates: PodCertificates;
   /** The volumes that are set up, by name. */
   readonly volumes: Map<string, ReadyVolume>;
+  /** The claims and attached volumes that a refresh has found, by name. An earlier run of this peer may have set them up. */
+  readonly found: Map<string, Pick<ReadyVolume, 'path' | 'isDevice' | 'isRenewed'>>;
   /** The work for this pod runs one step after the other. */
   turn: Promise<unknown>;
   timer: Timer | undefined;
@@ -40,6 +42,10 @@ export interface VolumeWork extends VolumeSources {
   /** The pods on this node that may have files of the claim open. */
   readonly usersOf: (namespace: string, claim: string) => readonly Stored<'Pod'>[];
 }
+
+/** The volumes that the pod has on this machine, whichever run of the peer has set them up. */
+export const volumesInPlace = ({ found, volumes }: HeldPod): HeldPod['found'] =>
+  new Map([...found, ...volumes]);
 
 /** Errors are shown in a FailedMount event. */
 export async function setUpVolume(
@@ -225,7 +231,12 @@ async function refresh(
   plan: VolumePlan,
 ): Promise<Result<unknown> | false> {
   if (plan.type === 'files') return writeFiles(work, one, volume, plan);
-  return plan.type === 'brought' ? work.attached!.refresh(plan) : false;
+  if (plan.type === 'claim') one.found.set(volume.name, { path: plan.path });
+  if (plan.type !== 'brought') return false;
+  const opened = await work.attached!.open(plan);
+  if (!opened.ok) return opened;
+  one.found.set(volume.name, opened.value);
+  return work.attached!.refresh(plan);
 }
 
 /**

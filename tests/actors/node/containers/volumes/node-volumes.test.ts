@@ -46,7 +46,7 @@ const sandbox: PodSandbox = {
 };
 
 /** A server with one directory for pods, which the test lets fail. */
-function createServer() {
+function createServer({ isRenewed = false } = {}) {
   let kept: readonly AttachmentRecord[] = [];
   const server = {
     isUp: true,
@@ -54,6 +54,7 @@ function createServer() {
     silence: Promise.resolve(),
     /** What it was asked for. */
     asked: [] as string[],
+    refreshes: 0,
     isMounted: () => kept.length > 0,
     open: (): AttachedVolumes =>
       createAttachedVolumes([bringer], {
@@ -75,6 +76,13 @@ function createServer() {
       source.nfs === undefined ? undefined : ok({ id: 'a', details: {} }),
     attach: () => answer('bring', { path: '/a', isOwned: false }),
     takeAway: () => answer('take away', undefined),
+    ...(isRenewed && {
+      perPod: {
+        open: () => Promise.resolve(ok({ path: '/a', isOwned: false, isRenewed })),
+        close: () => Promise.resolve(ok(undefined)),
+        refresh: () => Promise.resolve(ok(void server.refreshes++)),
+      },
+    }),
   };
   return server;
 }
@@ -309,6 +317,45 @@ describe('the volumes of a node', () => {
       speak();
       await Promise.all([prepared, closed]);
     }
+  });
+
+  it('lists the claims of a running pod after the peer has restarted', async () => {
+    const sources = { local: { hostPath: { path: harness.outside } }, remote: { nfs: share.nfs } };
+    for (const [name, source] of Object.entries(sources)) {
+      const [metadata, claimRef] = [{ name }, { namespace: 'default', name }];
+      const status = { phase: 'Bound' };
+      await objects.put('PersistentVolumeClaim', { metadata, spec: { volumeName: name }, status });
+      await objects.put('PersistentVolume', { metadata, spec: { ...source, claimRef } });
+    }
+    const server = createServer();
+    await volumes.close();
+    volumes = open(harness.reopen(), server.open());
+    const claims = Object.keys(sources).map((name) => ({
+      name,
+      persistentVolumeClaim: { claimName: name },
+    }));
+    valueOf(await volumes.prepare(await bind(claims)));
+    const before = volumes.claimsInUse();
+    assert.equal(before.length, 2);
+    await volumes.close();
+    volumes = open(harness.reopen(), server.open());
+    await until(() => server.asked.length > 1);
+    await new Promise(setImmediate);
+    assert.deepEqual(volumes.claimsInUse(), before);
+  });
+
+  it('keeps republishing a volume whose driver requires it after the peer has restarted', async () => {
+    const server = createServer({ isRenewed: true });
+    await volumes.close();
+    volumes = open(harness.reopen(), server.open());
+    valueOf(await volumes.prepare(await bind([share])));
+    await volumes.close();
+    volumes = open(harness.reopen(), server.open());
+    await until(() => server.refreshes === 1);
+    await new Promise(setImmediate);
+    await simulation.run({ untilMs: simulation.nowMs() + 61_000 });
+    await new Promise(setImmediate);
+    assert.equal(server.refreshes, 2);
   });
 
   it('knows which claims may be in use, also by pods that are no longer in the store', async () => {
