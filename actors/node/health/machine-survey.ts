@@ -12,6 +12,8 @@ export const machineSchema = z.object({
   engines: z.array(z.string().max(64)).max(8),
   /** The container engine sockets that exist, and whether a process listens on each. */
   sockets: z.array(z.object({ path, answers: z.boolean() })).max(8),
+  /** Whether the peer's own requests to its engine fail. A hung engine still accepts connections. */
+  isEngineAway: z.boolean().optional(),
   /** Why the peer is in safe mode; absent when it is not. */
   safeMode: z.string().max(1_024).optional(),
   /** Why pods run as processes although that was not configured, and whether the peer runs as a system service. */

@@ -14,7 +14,6 @@ import type { MachineSurvey } from './machine-survey.ts';
 const NETWORKS = '/etc/cni/net.d';
 const NETWORK_PROGRAMS = ['/opt/cni/bin', '/usr/lib/cni', '/usr/libexec/cni'];
 const CGROUPS = '/sys/fs/cgroup';
-const CONNECT_TIMEOUT_MS = 500;
 /** The timeout for each program that the survey runs. */
 const PROGRAM_TIMEOUT_MS = 900;
 const SYNCS = 5;
@@ -97,6 +96,7 @@ async function readFirewall(
   };
 }
 
+/** The kernel accepts or refuses a connection to a Unix socket at once, so a timeout would only measure this process. */
 function answers(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);
@@ -106,7 +106,6 @@ function answers(path: string): Promise<boolean> {
     };
     socket.once('connect', settle(true));
     socket.once('error', settle(false));
-    socket.setTimeout(CONNECT_TIMEOUT_MS, settle(false));
   });
 }
 

@@ -40,7 +40,9 @@ export function diagnosisResources(
     | { readonly state: string; readonly atMs: number; readonly result: Promise<Diagnosis> }
     | undefined;
   const examined = (ttlMs: number): Promise<Diagnosis> => {
-    const state = `${store.status().staleMs > 0} ${sources.view.list('Node').map(isNodeReady).join()}`;
+    const nodes = sources.view.list('Node');
+    const taints = nodes.map(({ spec }) => spec?.taints?.length);
+    const state = `${store.status().staleMs > 0} ${nodes.map(isNodeReady).join()} ${taints.join()}`;
     const atMs = sources.clock.monotonicMs();
     if (last?.state !== state || atMs - last.atMs >= ttlMs)
       last = { state, atMs, result: examine(doctor).then(diagnose) };

@@ -1,5 +1,6 @@
-// A node's report to `skein doctor` about its last probe and its local volumes.
+// A node's report to `skein doctor` about its container engine, its last probe and its local volumes.
 
+import { ENGINE_UNAVAILABLE_TAINT } from '../../node/containers/node-status/node-report.ts';
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -13,10 +14,12 @@ export async function surveyNode(
   node: string,
   view: Pick<ObjectView, 'get' | 'list'>,
   work: NodeParts | undefined,
-): Promise<Pick<MachineSurvey, 'lastProbe' | 'missingVolumes'>> {
+): Promise<Pick<MachineSurvey, 'isEngineAway' | 'lastProbe' | 'missingVolumes'>> {
   if (work === undefined) return {};
+  const own = view.get('Node', '', node);
+  const isEngineAway = own?.spec?.taints?.some(({ key }) => key === ENGINE_UNAVAILABLE_TAINT);
   // Only a volume that is older than its Node can belong to an earlier machine of this name.
-  const joinedAt = view.get('Node', '', node)?.metadata?.creationTimestamp ?? '';
+  const joinedAt = own?.metadata?.creationTimestamp ?? '';
   const inherited = view
     .list('PersistentVolume')
     .filter((volume) => nodeOfLocalVolume(volume) === node)
@@ -28,6 +31,7 @@ export async function surveyNode(
   }
   const lastProbe = await work.probe?.lastResult();
   return {
+    ...(isEngineAway === true && { isEngineAway }),
     ...(lastProbe !== undefined && { lastProbe }),
     ...(missingVolumes.length > 0 && { missingVolumes }),
   };

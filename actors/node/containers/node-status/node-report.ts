@@ -101,8 +101,11 @@ export interface NodeReport {
   readonly images: readonly HeldImage[] | undefined;
   /** The engine's name and version; undefined when there is none, or when it is not known yet. */
   readonly engine?: string | undefined;
-  /** The engine does not answer: running containers continue, but new ones could not start. */
-  readonly isEngineAway?: boolean;
+  /**
+   * The engine does not answer: running containers continue, but new ones could not start. Undefined until the engine
+   * was asked.
+   */
+  readonly isEngineAway?: boolean | undefined;
   /**
    * Undefined until the ingress readiness is known. The inner `ingress` is undefined if this machine has no Ingress to
    * serve.
@@ -154,7 +157,7 @@ function withIngress(
 
 /** The updated Node; equal to `node` when nothing has changed. */
 export function reportedNode<N extends Node>(node: N, report: NodeReport, nowMs: number): N {
-  const { pressures, images, engine, isEngineAway = false } = report;
+  const { pressures, images, engine, isEngineAway } = report;
   const info = node.status?.nodeInfo;
   const pressing =
     pressures === undefined
@@ -164,7 +167,7 @@ export function reportedNode<N extends Node>(node: N, report: NodeReport, nowMs:
     report.ingress === undefined ? pressing : withIngress(pressing ?? [], report.ingress, nowMs);
   const { taints: known = [], ...spec } = node.spec ?? {};
   const pressed = pressures === undefined ? known : pressureTaints(known, pressures, nowMs);
-  const taints = engineTaints(pressed, isEngineAway, nowMs);
+  const taints = isEngineAway === undefined ? pressed : engineTaints(pressed, isEngineAway, nowMs);
   return {
     ...node,
     spec: { ...spec, ...(taints.length > 0 && { taints }) },

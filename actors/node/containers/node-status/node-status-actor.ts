@@ -44,8 +44,10 @@ export const nodeStatusActor: Actor<NodeStatusMessage, NodeStatusState, NodeStat
     const stop = objects.view.watch(['Node'], ({ key }) => {
       if (key.name === name) ctx.self.tell({ type: 'look' });
     });
-    if (options.driver.images !== undefined) ctx.self.tell({ type: 'ask-engine' });
-    const report = { pressures: undefined, images: undefined };
+    const hasEngine = options.driver.images !== undefined;
+    if (hasEngine) ctx.self.tell({ type: 'ask-engine' });
+    const isEngineAway = hasEngine ? undefined : false;
+    const report = { pressures: undefined, images: undefined, isEngineAway };
     return { ...options, report, isWriting: false, stop };
   },
   receive: (state, message, ctx) => {

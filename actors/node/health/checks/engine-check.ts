@@ -9,7 +9,7 @@ export const ENGINE_REMEDY =
 
 export const engineCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }): readonly Finding[] => {
-    const { engines = [], sockets = [], noEngine } = machine ?? {};
+    const { engines = [], sockets = [], noEngine, isEngineAway = false } = machine ?? {};
     if (noEngine !== undefined) {
       const sentence = `${name} cannot run images, because it has no container engine: ${noEngine.why}`;
       // A peer in a terminal is often meant to run only processes.
@@ -22,8 +22,8 @@ export const engineCheck: Check = ({ peers }) =>
       const remedy = 'start it with --driver cri to run images';
       return [{ ...told, severity: 'note', peers: [name], sentence, remedy }];
     }
-    if (!engines.includes('cri') || answering !== undefined) return [];
-    const [dead] = sockets;
+    if (!engines.includes('cri') || (answering !== undefined && !isEngineAway)) return [];
+    const dead = answering ?? sockets[0];
     const sentence =
       dead === undefined
         ? `${name} finds no container engine socket: its pods cannot be started or stopped`

@@ -132,6 +132,12 @@ describe('the status of a node', () => {
     isAway = true;
     await pass(20_000);
     assert.deepEqual(awayTaints(), [ENGINE_UNAVAILABLE_TAINT], 'new pods go elsewhere');
+    const unasked = reportedNode(node(), { pressures: short, images: undefined }, 0);
+    assert.deepEqual(
+      unasked.spec,
+      node().spec,
+      'a peer that restarts leaves the taint until it has asked',
+    );
     isAway = false;
     await pass(20_000);
     assert.deepEqual(awayTaints(), []);

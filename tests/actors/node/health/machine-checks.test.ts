@@ -4,12 +4,16 @@ import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ENGINE_UNAVAILABLE_TAINT } from '../../../../actors/node/containers/node-status/node-report.ts';
 import { diagnose } from '../../../../actors/node/health/diagnosis.ts';
 import type { Examination } from '../../../../actors/node/health/examination.ts';
 import { machineSchema } from '../../../../actors/node/health/machine-survey.ts';
 import type { MachineSurvey } from '../../../../actors/node/health/machine-survey.ts';
 import { surveyMachine } from '../../../../actors/node/health/node-machine-survey.ts';
 import type { SurveyOptions } from '../../../../actors/node/health/node-machine-survey.ts';
+import { surveyNode } from '../../../../actors/peer/health/node-survey.ts';
+import type { NodeParts } from '../../../../actors/peer/peer-parts.ts';
+import { viewOf } from '../../objects/view-of.ts';
 
 const socket = '/run/containerd/containerd.sock';
 
@@ -84,6 +88,15 @@ describe('a diagnosis of machines', () => {
     ]);
     match(findings({ ...good, sockets: [] })[0]!, /^fault: p1 finds no container engine socket/);
     match(findings({ ...good, engines: ['process'] })[0]!, /^note: p1 runs pods as processes/);
+  });
+
+  it('names a hung engine, which accepts connections but has its Node tainted', async () => {
+    const spec = { taints: [{ key: ENGINE_UNAVAILABLE_TAINT, effect: 'NoSchedule' }] };
+    const view = viewOf([{ kind: 'Node', object: { metadata: { name: 'p1' }, spec } }]);
+    const survey = await surveyNode('p1', view, {} as NodeParts);
+    deepEqual(findings(machineSchema.parse({ ...good, ...survey })), [
+      `fault: the container engine of p1 does not answer at ${socket}: its pods cannot be started or stopped`,
+    ]);
   });
 
   it('does not call a service healthy that runs processes for want of an engine', () => {
