@@ -12,12 +12,22 @@ import type { UsedNetwork } from '../../../objects/routing/range-choice.ts';
 /** The interface of routes that have none, such as Skein's own for pods that do not exist. */
 const NO_INTERFACE = '*';
 
-/** Networks and gateways in `route`, without the default route. */
-export const networksIn = (routes: string): readonly UsedNetwork[] =>
+/** The destinations of the unicast routes that `ip route` prints, in CIDR notation. */
+export const destinationsIn = (printed: string): readonly string[] =>
+  [...printed.matchAll(/^([\da-f.:]+)(\/\d+)? /gm)].map(
+    ([, address, bits]) => `${address}${bits ?? (address!.includes(':') ? '/128' : '/32')}`,
+  );
+
+/** Networks and gateways in `route`, without the default route, and without the routes to `omitted`. */
+export const networksIn = (
+  routes: string,
+  omitted: ReadonlySet<string> = new Set(),
+): readonly UsedNetwork[] =>
   linesOf(routes).flatMap(([at = '', destination, gateway, , , , , mask]) => {
     if (destination === undefined || gateway === undefined || mask === undefined) return [];
     if (at === NO_INTERFACE) return [];
     const network = `${addressOf(destination)}/${bitsOf(mask)}`;
+    if (omitted.has(network)) return [];
     const isDefault = Number.parseInt(mask, 16) === 0;
     const isDirect = Number.parseInt(gateway, 16) === 0;
     return [
@@ -27,13 +37,17 @@ export const networksIn = (routes: string): readonly UsedNetwork[] =>
   });
 
 /** The IPv6 networks in `ipv6_route`. Routes to `lo` are this machine's own addresses. */
-export const networks6In = (routes: string): readonly UsedNetwork[] =>
+export const networks6In = (
+  routes: string,
+  omitted: ReadonlySet<string> = new Set(),
+): readonly UsedNetwork[] =>
   routes.split('\n').flatMap((line) => {
     const [destination, bits, , , gateway, , , , , at] = line.trim().split(/\s+/);
     if (gateway === undefined || at === undefined || at === 'lo') return [];
     const network = formatCidr(
       parseCidr(`${address6Of(destination!)}/${Number.parseInt(bits!, 16)}`)!,
     );
+    if (omitted.has(network)) return [];
     const isDirect = /^0+$/.test(gateway);
     return [
       ...(bits === '00' ? [] : [{ network, at }]),

@@ -1,13 +1,15 @@
 // Adapter over /proc/net and iptables: the networks that this machine uses and the addresses that it is connected to.
 
-import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { runProgram } from '../../../../runtime/index.ts';
 import { isPodLink } from '../../../../mesh/index.ts';
 import type { UsedNetwork } from '../../../objects/routing/range-choice.ts';
+import { ROUTE_PROTOCOL } from '../pod-network/route-plan.ts';
 import {
   outsideLocalRanges,
   connectedIn,
+  destinationsIn,
   localRangesIn,
   networks6In,
   networksIn,
@@ -15,28 +17,35 @@ import {
 
 const PROGRAM_TIMEOUT_MS = 5_000;
 
-/** On systems other than Linux, only the machine's own addresses are known. */
+/** Omits the routes of the pod network, which outlive a peer. On systems other than Linux, only addresses are known. */
 export async function networksInUse(): Promise<readonly UsedNetwork[]> {
-  const routes = networksIn(table('route'));
+  const omitted = new Set(destinationsIn(await podNetworkRoutes()));
+  const routes = networksIn(await table('route'), omitted);
   // An address routed over a pod link is a pod, not a third-party server.
   const pods = routes.filter(({ at }) => isPodLink(at)).map(({ network }) => network);
-  const inside = [...localRangesIn(table('fib_trie')), ...pods];
-  const connected = outsideLocalRanges(inside, connectedIn(table('tcp')));
+  const inside = [...localRangesIn(await table('fib_trie')), ...pods, ...omitted];
+  const connected = outsideLocalRanges(inside, connectedIn(await table('tcp')));
   return [
     ...ownAddresses(),
     ...routes,
-    ...networks6In(table('ipv6_route')),
+    ...networks6In(await table('ipv6_route'), omitted),
     ...connected,
     ...(await proxiedAddresses()),
   ];
 }
 
-function table(name: string): string {
-  try {
-    return readFileSync(`/proc/net/${name}`, 'latin1');
-  } catch {
-    return '';
-  }
+const table = (name: string): Promise<string> =>
+  readFile(`/proc/net/${name}`, 'latin1').catch(() => '');
+
+/** The tables in /proc/net do not show who added a route. */
+async function podNetworkRoutes(): Promise<string> {
+  const listings = await Promise.all(
+    ['-4', '-6'].map((family) => {
+      const args = [family, 'route', 'show', 'proto', String(ROUTE_PROTOCOL)];
+      return runProgram('ip', args, { timeoutMs: PROGRAM_TIMEOUT_MS });
+    }),
+  );
+  return listings.map((listing) => (listing.ok ? listing.value : '')).join('\n');
 }
 
 const ownAddresses = (): readonly UsedNetwork[] =>

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import {
   outsideLocalRanges,
   connectedIn,
+  destinationsIn,
   localRangesIn,
   networks6In,
   networksIn,
@@ -37,6 +38,18 @@ const LOCAL = `Local:
 `;
 
 describe('the networks that a kernel knows', () => {
+  it("leave out the pod network's direct routes and their gateways", () => {
+    const own = new Set(
+      destinationsIn(`unreachable 10.244.0.0/16 metric 4278198272
+10.244.1.0/24 via 192.0.2.7 dev eth0 src 10.244.0.0 mtu 1500
+fd01:0:0:1:: via fd00::7 dev eth0 src fd01:: metric 1024 pref medium`),
+    );
+    const direct = 'eth0 0001F40A 070200C0 0003 0 0 0 00FFFFFF 0 0 0';
+    const direct6 = `fd010000000000010000000000000000 80 ${zero} 00 fd${'7'.padStart(30, '0')} 0 0 0 3 eth0`;
+    assert.deepEqual(networksIn(ROUTES + direct, own), networksIn(ROUTES));
+    assert.deepEqual(networks6In(ROUTES6 + direct6, own), networks6In(ROUTES6));
+  });
+
   it('are its routed networks and gateways, but not default or unreachable routes', () => {
     assert.deepEqual(networksIn(ROUTES), [
       { network: '192.0.2.1/32', at: 'eth0', isRouter: true },
