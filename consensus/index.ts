@@ -5,7 +5,7 @@ export { isDiskFull } from './log/disk.ts';
 export type { Disk, DiskFile } from './log/disk.ts';
 export { nodeDisk } from './log/node-disk.ts';
 export { recoverLog } from './recover/recover-log.ts';
-export { refoundLog } from './recover/refound-log.ts';
+export { holdsLog, refoundLog, setUnusedLogAside } from './recover/refound-log.ts';
 export { rejoinLog } from './recover/rejoin-log.ts';
 export { surveyLog } from './recover/survey-log.ts';
 export type { Member, Survey } from './recover/survey-log.ts';

@@ -10,6 +10,7 @@ import type { Disk } from '../log/disk.ts';
 import { defaultSegmentBytes, openLog, readLog, readNothing } from '../log/open-log.ts';
 import type { SnapshotChunks } from '../log/log-storage.ts';
 import { finishSuccession, succeedLog } from '../log/log-replacement.ts';
+import { markLog, setMarkedLogAside } from '../log/set-aside.ts';
 import { emptyConf } from '../raft/conf-change/changer.ts';
 import { epochKey, epochOf, nextEpoch } from '../replica/epoch.ts';
 import { REPLICA_ID_LIMIT } from '../replica/protocol.ts';
@@ -87,12 +88,29 @@ function applyRestoreChanges(
   return index;
 }
 
-/** Throws if the directory already has a Raft log. A blank log is accepted, since a crash may have left it. */
-async function assertNoLog(disk: Disk, directory: string): Promise<void> {
+/** Whether the directory has a Raft log. A blank log does not count, since a crash may have left it. */
+export async function holdsLog(disk: Disk, directory: string): Promise<boolean> {
   await disk.makeDirectory(directory);
   await finishSuccession(disk, directory);
   const found = await readLog(disk, directory, readNothing);
-  if (found === undefined || (found.snapshot === undefined && found.hardState.term === 0)) return;
+  return found !== undefined && (found.snapshot !== undefined || found.hardState.term > 0);
+}
+
+/** Sets aside the log of a restore that was interrupted before the peer became a member, if there is one. */
+export async function setUnusedLogAside(
+  disk: Disk,
+  directory: string,
+  random: Random,
+): Promise<void> {
+  await disk.makeDirectory(directory);
+  await setMarkedLogAside(disk, directory);
+  if (!(await holdsLog(disk, directory))) return;
+  await markLog(disk, directory, 'a restore was interrupted', random);
+  await setMarkedLogAside(disk, directory);
+}
+
+async function assertNoLog(disk: Disk, directory: string): Promise<void> {
+  if (!(await holdsLog(disk, directory))) return;
   throw new SkeinError(
     'conflict',
     `${directory} already holds a Raft log, which was not changed: restore into an empty directory`,

@@ -29,7 +29,7 @@ export async function loadIdentity(path: string): Promise<Identity> {
   } catch (error) {
     throw new SkeinError(
       'corrupt',
-      `the identity in ${path} is damaged: restore it from a copy, or remove it and join as a new peer`,
+      `the identity in ${path} is damaged: restore it from a copy, or join as a new peer with an empty data directory`,
       { path },
       error,
     );

@@ -1,11 +1,11 @@
 // Restores a zone from a backup, with this machine as its first peer.
 //
 //   backup, checked to its end --> log of the new zone --> credentials: from here on this is a member
-//                  any error or crash before: as if nothing had been done
+//                  any error or crash before: the restore can be run again
 
 import { existsSync } from 'node:fs';
 import { boxTo } from '../../zone/pki/secret-keys.ts';
-import { nodeDisk, refoundLog } from '../../../consensus/index.ts';
+import { nodeDisk, refoundLog, setUnusedLogAside } from '../../../consensus/index.ts';
 import type { Identity } from '../../../mesh/index.ts';
 import type { Clock, Logger, Random } from '../../../runtime/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
@@ -68,6 +68,7 @@ export async function restoreZone(
       issuer,
       apiAddress,
     );
+    await setUnusedLogAside(disk, request.logDirectory, random);
     const epoch = await refoundLog({
       disk,
       directory: request.logDirectory,

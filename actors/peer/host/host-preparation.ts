@@ -14,6 +14,7 @@ import type { CredentialPlugins } from '../../node/images/credential-providers.t
 import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
 import { openCrashRecord } from '../safe-mode/crash-record.ts';
 import type { CrashRecord } from '../safe-mode/crash-record.ts';
+import { checkDataDirectory } from './data-check.ts';
 import { lockData, dataPaths } from './host-data.ts';
 import { hostDrivers } from '../containers/adapters.ts';
 import type { HostDrivers } from '../containers/adapters.ts';
@@ -73,6 +74,7 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
   const paths = dataPaths(options.dataDirectory);
   const unlock = await lockData(options.dataDirectory);
   try {
+    await checkDataDirectory(options.dataDirectory, options.restore !== undefined);
     const audit =
       options.audit && openAudit(options.audit, clock, options.log.child({ part: 'audit' }));
     const credentialPlugins =

@@ -1,15 +1,26 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { hostPeer } from '../../../actors/index.ts';
 import type { HostedPeer, HostOptions } from '../../../actors/index.ts';
+import { prepare } from '../../../actors/peer/host/host-preparation.ts';
 import { createRequest } from '../../../actors/zone/pki/x509-authority.ts';
 import { quantityUnits } from '../../../actors/values/quantity.ts';
 import { createRingLogger, createSystemClock, SkeinError } from '../../../runtime/index.ts';
+import { skein } from '../../e2e/cluster.ts';
 import { somePorts } from '../../some-ports.ts';
 
 interface Kubeconfig {
@@ -313,6 +324,33 @@ describe('a peer on this machine', () => {
     assert.equal(again.peerId, bob.peerId);
     assert.equal(again.zone, 'default');
     assert.equal(again.nodeAddress, bob.nodeAddress);
+  });
+
+  it('refuses the directory of a member that has lost a file, and opens it once the file is back', async () => {
+    const first = await start('kim');
+    await first.stop();
+    for (const file of ['identity.json', 'membership.json']) {
+      const path = join(root, 'kim', file);
+      renameSync(path, join(root, file));
+      const { code, details } = await refused({}, 'kim');
+      assert.deepEqual([code, details['path'], existsSync(path)], ['corrupt', path, false]);
+      renameSync(join(root, file), path);
+    }
+    assert.equal((await start('kim')).peerId, first.peerId);
+  });
+
+  it('restores again after a restore that was interrupted before its membership was written', async () => {
+    const [file, passphrase] = [join(root, 'cluster.backup'), 'a passphrase for tests'];
+    const words = ['backup', file, '--passphrase-file=-', `--kubeconfig=${founder.kubeconfig}`];
+    const made = await skein(words, {}, passphrase);
+    assert.equal(made.code, 0, made.err);
+    const restore = { file, passphrase };
+    await (await prepare(optionsOf('lea', { restore }))).unlock();
+    const path = join(root, 'lea', 'membership.json');
+    rmSync(path);
+    assert.equal((await refused({}, 'lea')).details['path'], path, 'it founds no other cluster');
+    const lea = await start('lea', { restore });
+    assert.equal((await call(lea, 'GET', '/api/v1/namespaces/default')).status, 200);
   });
 
   it('founds no zone as a witness', async () => {
