@@ -1,7 +1,7 @@
 // Finds a kind that the cluster serves by any of its names: po, pod, pods, Pod, deployments.apps.
 
 import type { Client } from './client.ts';
-import { refused, wrongUsage } from '../shell/failure.ts';
+import { CommandFailure, refused, wrongUsage } from '../shell/failure.ts';
 
 export interface Resource {
   readonly group: string;
@@ -72,10 +72,32 @@ const resourcesOf = (list: DiscoveryList): Resource[] =>
 
 /** Reads the aggregated discovery documents. */
 export async function discoverResources(client: Client): Promise<Resources> {
-  const lists = await Promise.all(
-    ['/api', '/apis'].map((path) => client.json<DiscoveryList>({ path, accept: AGGREGATED })),
-  );
-  return indexResources(lists.flatMap(resourcesOf));
+  const read = async (path: string): Promise<readonly Resource[]> =>
+    resourcesOf(await client.json<DiscoveryList>({ path, accept: AGGREGATED }));
+  const [core, others] = await Promise.all([
+    read('/api'),
+    read('/apis').catch((error: unknown) => {
+      if (error instanceof CommandFailure && error.status?.code === 503) return error;
+      throw error;
+    }),
+  ]);
+  return others instanceof CommandFailure
+    ? onlyCore(core, others)
+    : indexResources([...core, ...others]);
+}
+
+/** A light peer without a full peer serves only the core group. Whatever needs another group fails with `failure`. */
+function onlyCore(core: readonly Resource[], failure: CommandFailure): Resources {
+  const fail = (): never => {
+    throw failure;
+  };
+  // A category, such as `all`, spans groups.
+  const { all, ofKind } = indexResources(core.map((one) => ({ ...one, categories: [] })));
+  return {
+    all,
+    named: (name) => all.find((one) => namesOf(one).includes(name.toLowerCase())) ?? fail(),
+    ofKind: (apiVersion, kind) => ofKind(apiVersion, kind) ?? fail(),
+  };
 }
 
 const namesOf = ({ plural, singular, kind, shortNames }: Resource): readonly string[] => [

@@ -31,7 +31,8 @@ export interface PeerStatus {
     readonly term: number;
     readonly revision: number;
     readonly appliedIndex: number;
-    readonly staleMs: number;
+    /** Null if the peer has not reached a quorum since it started. */
+    readonly staleMs: number | null;
     readonly voters: readonly string[];
     readonly learners: readonly string[];
     /** The voters and learners that run no pods; absent in answers of older versions. */
@@ -48,10 +49,11 @@ export const STATUS_PATH = '/apis/skein.dev/v1/peerstatuses/self';
 /** If the data is older than this, its age is shown. */
 const FRESH_MS = 2_000;
 
-const freshness = (staleMs: number): string =>
-  staleMs <= FRESH_MS
-    ? 'in contact with its zone'
-    : `no contact with a quorum for ${Math.round(staleMs / 1_000)} s: reads are stale, writes fail`;
+function freshness(staleMs: number | null): string {
+  if (staleMs !== null && staleMs <= FRESH_MS) return 'in contact with its zone';
+  const time = staleMs === null ? 'since it started' : `for ${Math.round(staleMs / 1_000)} s`;
+  return `no contact with a quorum ${time}: reads are stale, writes fail`;
+}
 
 /** Only the Raft leader knows all peers with full disks. Nothing is printed if no disk is full. */
 const fullDisksLine = (names: readonly string[]): readonly (readonly [string, string])[] =>

@@ -11,6 +11,7 @@ import type {
 import type { PeerObject } from '../../cli/commands/peers.ts';
 import { peersTable } from '../../cli/commands/peers.ts';
 import { statusText } from '../../cli/commands/status.ts';
+import type { PeerStatus } from '../../cli/commands/status.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import { pod } from '../actors/api/api-fixture.ts';
 import type { ApiServer } from './api-server.ts';
@@ -165,6 +166,14 @@ describe('commands about peers', function () {
     assert.equal(
       (await api.skein(['peers', '-o', 'name'])).out,
       'peer.skein.dev/peer-1\npeer.skein.dev/peer-2\n',
+    );
+  });
+
+  it('status does not take a peer that has never reached a quorum for one in contact', () => {
+    const never = JSON.stringify({ status: { ...status.status, staleMs: Infinity } });
+    assert.match(
+      statusText(JSON.parse(never) as PeerStatus),
+      /^Contact: +no contact with a quorum since it started/m,
     );
   });
 

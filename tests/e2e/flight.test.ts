@@ -104,7 +104,7 @@ describe('three peers on one machine', function () {
     for (const name of names) {
       const { role } = await eventually(
         () => cluster.status(name as PeerName),
-        ({ staleMs }) => staleMs < 2_000,
+        ({ staleMs }) => staleMs !== null && staleMs < 2_000,
       );
       assert.ok(['leader', 'follower', 'learner'].includes(role), role);
       const front = await frontendOf(cluster.at(name as PeerName), 'hello', 3, check);

@@ -30,6 +30,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 2_000;
 const API_SERVER = { name: 'system:apiserver', groups: ['system:masters'] };
 const OWN_PATHS = /^\/(healthz|livez|readyz|metrics|version)(\/|$)/;
+const CORE_DISCOVERY = /^\/api(\/v1)?\/?$/;
 
 const callerSchema = z.object({
   certificateUser: userSchema.optional(),
@@ -141,7 +142,13 @@ export function withFullPeer(
   const isOwn = (request: ApiRequest): boolean => {
     const route = validRoute(request);
     if (request.kubeletOf !== undefined || route === undefined) return true;
-    if (route.type === 'path') return OWN_PATHS.test(route.path);
+    if (route.type === 'path') {
+      // Clients discover pods before they read one. Other groups may have kinds that the slice lacks.
+      return (
+        OWN_PATHS.test(route.path) ||
+        (fullPeer.peer() === undefined && CORE_DISCOVERY.test(route.path))
+      );
+    }
     const { group, plural, namespace, name, subresource, verb } = route;
     if (
       extras.some(

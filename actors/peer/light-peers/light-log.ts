@@ -87,7 +87,8 @@ export async function openLightLog(options: LightLogOptions): Promise<LightLog> 
   });
 
   const store: Store = {
-    ...storeOver(slice, requests, options),
+    // Each update brings the slice as far as the full peer has come.
+    ...storeOver(slice, requests, options, () => heardAtMs - status.current().staleMs),
     status: () => {
       const silentMs = Math.max(0, clock.monotonicMs() - heardAtMs - HEARTBEAT_INTERVAL_MS);
       return { ...status.current(), staleMs: status.current().staleMs + silentMs };
@@ -121,6 +122,7 @@ function storeOver(
   slice: Slice,
   { ask }: LightRequests,
   { signer, mesh, clock }: LightLogOptions,
+  updatedAtMs: () => number,
 ): Omit<Store, 'onStatus' | 'status'> {
   const { view, watch } = slice;
   let freshAtMs = -Infinity;
@@ -150,7 +152,7 @@ function storeOver(
       return reached;
     },
     local: (maxAgeMs) => {
-      const ageMs = clock.monotonicMs() - freshAtMs;
+      const ageMs = clock.monotonicMs() - Math.max(freshAtMs, updatedAtMs());
       if (ageMs <= maxAgeMs) return ok({ view, ageMs });
       const sentence = `this peer's data may be older than ${maxAgeMs} ms: use a linearizable read, or try another peer`;
       return failed(new SkeinError('unavailable', sentence, { ageMs, maxAgeMs }));
