@@ -7,9 +7,10 @@ import type { LostMachines } from './lost-machines.ts';
 import { linksOf, machineEntries, portsOf } from './overlay-links.ts';
 import type { MachineLinks } from './overlay-links.ts';
 import type { LinkEntries } from './network-links.ts';
+import type { OpenPodNetwork } from './open-pod-network.ts';
 import { areOnLan } from './remote-machines.ts';
 import type { KnownMachine } from './remote-machines.ts';
-import { podRoutes } from './route-plan.ts';
+import { linkAddress, podRoutes } from './route-plan.ts';
 import { wireGuardPeers } from './wireguard-peers.ts';
 
 export interface NetworkPlanInputs {
@@ -45,6 +46,19 @@ export function ownStateOf({
       ...(lanAddress === undefined ? [] : [`ip lan-port ${lan}`, `ip6 lan-port ${lan}`]),
     ],
   };
+}
+
+/**
+ * A machine whose peer this run has not met keeps the routes of the previous run, since its pods may still be running.
+ * Its frames are accepted as before.
+ */
+export function undiscoveredStateOf(
+  { machine, earlierHosts }: Pick<OpenPodNetwork, 'machine' | 'earlierHosts'>,
+  ranges: readonly string[],
+): DesiredState {
+  const address = earlierHosts.get(linkAddress(ranges[0]!));
+  if (address === undefined || machine.lanAddress === undefined) return NO_STATE;
+  return { entries: new Map(), elements: elementsIn('members', [address]) };
 }
 
 export function remoteStateOf(

@@ -61,6 +61,15 @@ export const leftoverPaths = (
     }),
   );
 
+/** The LAN addresses of other machines, by their link address. */
+export const leftoverLanAddresses = (printed: string): ReadonlyMap<string, string> =>
+  new Map(
+    [...printed.matchAll(/^place skein-lan (\S+) dst (\S+)/gm)].map(([, mac, host]) => [
+      mac!,
+      host!,
+    ]),
+  );
+
 /**
  * The entries of the previous run to retain until all machines are known, since their pods may still be exchanging
  * traffic.

@@ -7,7 +7,13 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { Ruleset } from '../nftables/ruleset.ts';
-import { leftoverEntries, LIST_ENTRIES, REMOVE_ALL, leftoverPaths } from './leftover-entries.ts';
+import {
+  leftoverEntries,
+  leftoverLanAddresses,
+  LIST_ENTRIES,
+  REMOVE_ALL,
+  leftoverPaths,
+} from './leftover-entries.ts';
 import { openFrameCarrier } from './frame-carrier.ts';
 import type { FrameCarrier } from './frame-carrier.ts';
 import type { OpenFrameSocket } from './frame-socket.ts';
@@ -57,6 +63,8 @@ export interface OpenPodNetwork {
   readonly entries: LinkEntries;
   /** The paths that a previous run used, by pod range. */
   readonly earlier: ReadonlyMap<string, PodPath>;
+  /** The LAN addresses of the machines that a previous run knew, by link address. */
+  readonly earlierHosts: ReadonlyMap<string, string>;
   readonly close: () => void;
 }
 
@@ -112,7 +120,10 @@ export async function openPodNetwork(
   }
   const entries = new Map([...leftoverEntries(left.value), ...wanted]);
   const earlier = leftoverPaths(left.value, linksOf(machine));
-  return ok(together({ network, machine, entries, earlier }, carrier.value, probes.value));
+  const earlierHosts = leftoverLanAddresses(left.value);
+  return ok(
+    together({ network, machine, entries, earlier, earlierHosts }, carrier.value, probes.value),
+  );
 }
 
 /**
@@ -121,11 +132,11 @@ export async function openPodNetwork(
  */
 export async function adaptPodNetwork(
   options: OpeningOptions,
-  { machine: old, carrier, probes }: OpenPodNetwork,
+  { machine: old, carrier, probes, earlierHosts }: OpenPodNetwork,
   network: ZoneNetwork,
 ): Promise<Result<OpenPodNetwork>> {
   const machine = { ...old, ...linksFor(network, options.address) };
-  const initial = { network, machine, entries: new Map(), earlier: new Map() };
+  const initial = { network, machine, entries: new Map(), earlier: new Map(), earlierHosts };
   if (machine.podPort === old.podPort) return ok(together(initial, carrier, probes));
   const opened = await probesFor(options, machine);
   if (!opened.ok) return opened;
@@ -151,7 +162,7 @@ const probesFor = (
   );
 
 const together = (
-  initial: Pick<OpenPodNetwork, 'network' | 'machine' | 'entries' | 'earlier'>,
+  initial: Pick<OpenPodNetwork, 'network' | 'machine' | 'entries' | 'earlier' | 'earlierHosts'>,
   carrier: FrameCarrier,
   probes: PathProbes,
 ): OpenPodNetwork => ({

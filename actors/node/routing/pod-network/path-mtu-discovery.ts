@@ -136,6 +136,19 @@ export async function isPathOpen(
   return false;
 }
 
+/** Whether a small packet reaches an underlay address, and the refusal comes back over the underlay too. */
+export async function isUnderlayOpen(
+  probes: PathProbes,
+  host: string,
+  podPort: number,
+): Promise<boolean> {
+  for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+    if (await probes.isDelivered(host, portsOf(podPort).probes, SMALL_BYTES, PROBE_TIMEOUT_MS))
+      return true;
+  }
+  return false;
+}
+
 /** The path MTU that the kernel has learned for this address, or else the MTU of the interface that leads to it. */
 async function routeTo(
   links: NetworkLinks,

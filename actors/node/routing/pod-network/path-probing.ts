@@ -1,15 +1,33 @@
 // Sends the pod network's probes: searches for direct paths, tests of those in use, and probes of lost machines.
 
 import { endsOf } from './path-diagnosis.ts';
-import { discoverPathMtu, isPathOpen } from './path-mtu-discovery.ts';
+import { discoverPathMtu, isPathOpen, isUnderlayOpen } from './path-mtu-discovery.ts';
 import type { Ctx, PodNetworkState, Working } from './pod-network-state.ts';
 import { write } from './pod-network-writing.ts';
+import type { KnownMachine } from './remote-machines.ts';
 import { linkAddress, routeArguments } from './route-plan.ts';
+import type { PathLink } from './route-plan.ts';
 
 /** How long to wait for the kernel of a machine whose peer is dead to answer a probe. */
 const LIVENESS_PROBE_TIMEOUT_MS = 500;
 /** The minimum time between two checks for due work. */
 const MIN_CHECK_INTERVAL_MS = 20;
+
+/**
+ * Whether the LAN does not carry packets in both directions. A probe inside the pod network cannot tell: its reply may
+ * return through a relay of the mesh, while replies to masqueraded connections go to this machine's LAN address. The
+ * underlay is probed only if there is such a relay, because a firewall may drop that probe on a working LAN.
+ */
+async function isOneWay(
+  { mesh }: PodNetworkState,
+  { probes, machine: own }: Working,
+  { peer, address }: KnownMachine,
+  link: PathLink,
+): Promise<boolean> {
+  if (link === 'skein-wire' || address === undefined) return false;
+  const isRelayed = mesh.links().some((one) => one.peer === peer && one.path === 'relayed');
+  return isRelayed && !(await isUnderlayOpen(probes, address, own.podPort));
+}
 
 /** Starts the path searches and liveness probes that are due, and plans the next check. */
 export function startSearches(state: PodNetworkState, working: Working, ctx: Ctx): void {
@@ -25,7 +43,10 @@ export function startSearches(state: PodNetworkState, working: Working, ctx: Ctx
     const words = routeArguments(range, linkAddress(ranges[0]!), candidate.link, candidate.host);
     const searched = { ...candidate, ...ends, words, key, podPort: own.podPort };
     ctx.run(
-      (signal) => discoverPathMtu(state.links, probes, searched, signal),
+      async (signal) =>
+        (await isOneWay(state, working, machine, candidate.link))
+          ? undefined
+          : discoverPathMtu(state.links, probes, searched, signal),
       (outcome) => {
         const mtu = outcome.ok ? outcome.value : undefined;
         const path = mtu === undefined ? undefined : { link: candidate.link, mtu };
@@ -65,7 +86,9 @@ export function probePaths(state: PodNetworkState, ctx: Ctx): void {
       continue;
     }
     ctx.run(
-      () => isPathOpen(probes, endsOf(working.machine, machine.ranges).to, path.mtu),
+      async () =>
+        (await isPathOpen(probes, endsOf(working.machine, machine.ranges).to, path.mtu)) &&
+        !(await isOneWay(state, working, machine, path.link)),
       (outcome) => {
         const isOpen = outcome.ok && outcome.value;
         return { type: 'found', known, machine, path: isOpen ? path : undefined };

@@ -26,7 +26,14 @@ export interface PodNetworkOptions extends OpeningOptions {
   readonly view: ObjectView;
   readonly mesh: Pick<
     Mesh,
-    'self' | 'member' | 'memberNamed' | 'onMember' | 'setFacts' | 'openStream' | 'handleStream'
+    | 'self'
+    | 'member'
+    | 'memberNamed'
+    | 'onMember'
+    | 'setFacts'
+    | 'links'
+    | 'openStream'
+    | 'handleStream'
   >;
   /** Undefined if nftables is unusable, or another peer on this machine owns the rules. */
   readonly rules: Ruleset | undefined;

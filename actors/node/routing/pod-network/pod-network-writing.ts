@@ -1,7 +1,7 @@
 // Applies the changed parts of the pod network to the kernel's links and routes, to nftables, and to the frame carrier.
 
 import type { Result } from '../../../../runtime/index.ts';
-import { NO_STATE, ownStateOf, remoteStateOf } from './desired-entries.ts';
+import { NO_STATE, ownStateOf, remoteStateOf, undiscoveredStateOf } from './desired-entries.ts';
 import type { DesiredState } from './desired-entries.ts';
 import { driftedEntries } from './kernel-drift.ts';
 import { entriesOfUnknownMachines } from './leftover-entries.ts';
@@ -77,14 +77,18 @@ function updateNode(
   const { known, losses, carrier } = working;
   const old = state.machines.get(node);
   const wasExpecting = state.machines.expectsMore();
-  const machine = state.machines.update(node, working.machine.zone);
+  const wasRouted = (range: string): boolean => working.entries.has(`route ${range}`);
+  const machine = state.machines.update(node, working.machine.zone, wasRouted);
   if (wasExpecting && !state.machines.expectsMore()) state.isSweepDue = true;
   if (old !== undefined && old.peer !== machine?.peer) {
     known.forget(old.peer);
     losses.forget(old.peer);
     carrier.remove(old.peer);
   }
-  if (machine === undefined) return NO_STATE;
+  if (machine === undefined) {
+    const ranges = state.machines.undiscovered(node);
+    return ranges === undefined ? NO_STATE : undiscoveredStateOf(working, ranges);
+  }
   const { peer, ranges } = machine;
   known.take(machine, nowMs);
   losses.take(machine, known.to(peer).link !== 'skein-mesh', nowMs);
@@ -131,8 +135,11 @@ function publishPaths(state: PodNetworkState): void {
   const lasting = new Set<string>();
   for (const node of unpublished) {
     const machine = machines.get(node);
-    ranges.set(node, machine?.ranges);
-    if (machine === undefined) memory.published.delete(node);
+    // The previous run's direct route to an undiscovered machine is still in the kernel.
+    const retained =
+      machines.undiscovered(node)?.filter((range) => working.earlier.has(range)) ?? [];
+    ranges.set(node, machine?.ranges ?? (retained.length > 0 ? retained : undefined));
+    if (ranges.get(node) === undefined) memory.published.delete(node);
     else memory.published.add(node);
     // A path over the mesh does not outlast this peer, because this peer forwards its frames.
     if (machine?.isAlive && working.known.to(machine.peer).link !== 'skein-mesh') lasting.add(node);

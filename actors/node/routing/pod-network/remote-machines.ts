@@ -47,14 +47,26 @@ export function podRangesOf(
 
 /** All other machines whose engine uses the zone's pod network. */
 export interface RemoteMachines {
-  /** Reads a node again, and returns its machine. `zone` are the zone's pod ranges. */
-  readonly update: (node: string, zone: readonly string[]) => KnownMachine | undefined;
+  /**
+   * Reads a node again, and returns its machine. `zone` are the zone's pod ranges, and `wasRouted` says whether this
+   * peer's previous run left a route to a range.
+   */
+  readonly update: (
+    node: string,
+    zone: readonly string[],
+    wasRouted: (range: string) => boolean,
+  ) => KnownMachine | undefined;
   readonly get: (node: string) => KnownMachine | undefined;
   readonly all: () => readonly KnownMachine[];
   /** The nodes that a change of this member may affect. */
   readonly nodesOf: (member: Member) => readonly string[];
-  /** The pod ranges of the nodes whose peers are not in the membership list yet, as after this peer has started. */
+  /**
+   * The pod ranges of the nodes whose peers are not in the membership list yet, as after this peer has started, or have
+   * restarted too and not advertised their network again yet.
+   */
   readonly undiscoveredRanges: () => ReadonlySet<string>;
+  /** The same for one node; undefined for any other node. */
+  readonly undiscovered: (node: string) => readonly string[] | undefined;
   /** Whether more machines will be known soon. Nodes that the zone has lost do not count: they may be off for weeks. */
   readonly expectsMore: () => boolean;
 }
@@ -69,7 +81,7 @@ export function createRemoteMachines(
   const peerOf = new Map<string, PeerId>();
   const nodeOf = new Map<PeerId, string>();
   return {
-    update: (node, zone) => {
+    update: (node, zone, wasRouted) => {
       const object = view.get('Node', '', node);
       const ranges = podRangesOf(object, zone);
       const member = memberOfNode(view, mesh, node);
@@ -89,12 +101,14 @@ export function createRemoteMachines(
       }
       const machine = member && machineOf(node, ranges, member, before);
       if (machine !== undefined) machines.set(node, machine);
+      else if (member?.status !== 'left' && ranges.some(wasRouted)) undiscovered.set(node, ranges);
       return machine;
     },
     get: (node) => machines.get(node),
     all: () => [...machines.values()],
     nodesOf: ({ peer, facts }) => [nodeOf.get(peer) ?? [], facts.name ?? []].flat(),
     undiscoveredRanges: () => new Set([...undiscovered.values()].flat()),
+    undiscovered: (node) => undiscovered.get(node),
     expectsMore: () => expected.size > 0,
   };
 }

@@ -87,6 +87,7 @@ export function createPodNetworkZone(size: number): PodNetworkZone {
         return () => listeners.delete(listener);
       },
       setFacts: () => undefined,
+      links: () => [],
       openStream: () => Promise.resolve(failed(new SkeinError('unavailable', 'no streams'))),
       handleStream: () => () => undefined,
     },

@@ -128,6 +128,7 @@ system.spawn('pod-network', podNetworkActor, {
       return () => void listeners.delete(changed);
     },
     setFacts: () => undefined,
+    links: () => [],
     openStream: async (to) => {
       const { address } = machines[Number(to.split('-')[1])]!;
       const socket = connect({

@@ -6,7 +6,7 @@ import { podNetworkActor } from '../../../../../actors/node/routing/pod-network/
 import { createPodNetworkMemory } from '../../../../../actors/node/routing/pod-network/pod-network-state.ts';
 import type { PodNetworkOptions } from '../../../../../actors/node/routing/pod-network/pod-network-state.ts';
 import { createPodPathTable } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
-import type { Member, MemberEvent, MemberStatus } from '../../../../../mesh/index.ts';
+import type { LinkReport, Member, MemberEvent, MemberStatus } from '../../../../../mesh/index.ts';
 import {
   createActorSystem,
   createRingLogger,
@@ -47,6 +47,7 @@ describe('pods on a machine', () => {
         memberNamed: () => undefined,
         onMember: () => () => undefined,
         setFacts: () => undefined,
+        links: () => [],
         openStream: refuse,
         handleStream: () => () => undefined,
       },
@@ -104,6 +105,7 @@ describe('pods on a machine', () => {
     }));
     const listeners = new Set<(event: MemberEvent) => void>();
     const elements = new Set<string>();
+    const lan = { isDelivered: true, path: 'direct' as LinkReport['path'] };
     const options: PodNetworkOptions & { readonly store: MemoryStore } = {
       node: 'a',
       address: '10.0.0.1',
@@ -118,6 +120,7 @@ describe('pods on a machine', () => {
           return () => listeners.delete(tell);
         },
         setFacts: () => undefined,
+        links: () => [{ peer: 'b', path: lan.path } as LinkReport],
         openStream: () => Promise.resolve(failed(new SkeinError('unavailable', 'none'))),
         handleStream: () => () => undefined,
       },
@@ -128,7 +131,7 @@ describe('pods on a machine', () => {
           ok({
             ask: () => Promise.resolve(true),
             isUp: () => Promise.resolve(true),
-            isDelivered: () => Promise.resolve(true),
+            isDelivered: () => Promise.resolve(lan.isDelivered),
             lookUp: () => Promise.resolve([]),
             close: () => undefined,
           }),
@@ -167,7 +170,7 @@ describe('pods on a machine', () => {
         compare: [],
         success: [{ type: 'put', key: networkKey, value: JSON.stringify(network) }],
       });
-    return { start, tell, until, elements, set, ways: options.podPaths };
+    return { start, tell, until, elements, set, lan, ways: options.podPaths };
   }
   const memberWith = (peer: string, status: MemberStatus): Member => ({
     peer,
@@ -230,6 +233,51 @@ describe('pods on a machine', () => {
     await until(30_000);
     assert.equal(routes.length, 1);
     assert.ok(!elements.has(gone));
+  });
+
+  const starting = { ...memberWith('b', 'alive'), facts: { name: 'b' } };
+  for (const [how, member] of [
+    ['is unknown', undefined],
+    ['is starting too', starting],
+  ] as const) {
+    it(`are reached and accepted as before when this peer starts while that of their machine ${how}`, async () => {
+      const { start, until, elements, set, ways } = keeper((peer) =>
+        peer === 'b' ? member : undefined,
+      );
+      const left = [
+        '10.244.1.0/24 via 10.244.1.0 dev skein-lan src 10.244.0.0 onlink mtu 1430',
+        'place skein-lan 0a:58:0a:f4:01:00 dst 10.0.0.2 self permanent',
+      ].join('\n');
+      const removals: string[] = [];
+      const run = (commands: readonly string[]) => {
+        removals.push(...commands.filter((command) => /^(ip route|bridge fdb) del/.test(command)));
+        return Promise.resolve(ok(undefined));
+      };
+      set({ trustsLan: true });
+      start({ links: { run, ask: () => Promise.resolve(ok(left)), close: () => undefined } });
+      await until(60_000);
+      assert.deepEqual(removals, []);
+      assert.ok(elements.has('members 10.0.0.2'), [...elements].join());
+      assert.ok(ways.isDirect('b', '10.244.1.5'));
+    });
+  }
+
+  it('are reached over the mesh while the LAN carries packets in only one direction', async () => {
+    const { start, until, set, ways, lan } = keeper((peer) => memberWith(peer, 'alive'));
+    const isDirectAt = async (ms: number): Promise<boolean> => {
+      await until(ms);
+      return ways.lasting().has('b');
+    };
+    set({ trustsLan: true });
+    start();
+    lan.isDelivered = false;
+    assert.equal(await isDirectAt(60_000), true, 'a firewall drops only the probe of the underlay');
+    // Probes inside the pod network still come back, through the relay.
+    lan.path = 'relayed';
+    assert.equal(await isDirectAt(95_000), false);
+    assert.equal(await isDirectAt(200_000), false);
+    lan.isDelivered = true;
+    assert.equal(await isDirectAt(500_000), true);
   });
 
   it('are reached as before when their peer restarts and has not advertised its network yet', async () => {
