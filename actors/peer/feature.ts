@@ -42,6 +42,11 @@ export interface StartedFeature {
   readonly onApi?: (api: ApiHandler) => void;
   /** Called first when the peer stops, while its actors still run. */
   readonly prepareStop?: () => void;
+  /**
+   * Called last before the actors stop, if the pods stay: prepares what keeps running on the machine for the time
+   * without a peer. The peer waits for it only briefly.
+   */
+  readonly depart?: () => Promise<void>;
   /** Called after the actors have stopped. With `endPods` the peer leaves nothing running on the machine. */
   readonly stop?: (options: { readonly endPods: boolean }) => Promise<unknown> | void;
 }

@@ -1,10 +1,12 @@
 // Composes one peer: the same parts over real adapters in production and over simulated ones in tests.
 //
 //   start: mesh -> Raft log -> write guard -> node -> features, in the order of features.ts -> duties -> API server
-//   stop:  features are warned -> leadership is transferred -> actors -> features, in reverse -> mesh -> Raft log
+//   stop:  features are warned -> leadership is transferred -> features depart -> actors -> features, in reverse
+//          -> mesh -> Raft log
 
 import type { ExtraResources } from '../api/extra-resources.ts';
 import { failed } from '../../runtime/index.ts';
+import type { Clock } from '../../runtime/index.ts';
 import type { ApiHandler } from '../api/api-server.ts';
 import type { ApiCounters } from '../api/options.ts';
 import { haltAllPods } from '../node/containers/found-pods.ts';
@@ -31,6 +33,9 @@ import type { PeerParts } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
 import { waitForAdmission } from './witness.ts';
 import { createPeerWriteGuard } from './write-guard.ts';
+
+/** A hanging `nft` or proxy must not keep a peer from stopping. */
+const DEPARTURE_TIMEOUT_MS = 5_000;
 
 export interface Peer extends PeerParts {
   readonly gateway: ApiHandler;
@@ -172,11 +177,21 @@ async function stopPeer(
   else await fencing?.depart();
   await handOver(zoneLog, ports.clock);
   await leaveLog();
+  if (!endPods) await departFeatures(features, ports.clock);
   await system.stop();
   if (endPods && access !== undefined) await haltAllPods(access.driver);
   for (const feature of features.toReversed()) await feature.stop?.({ endPods });
   streams.close();
 }
+
+const departFeatures = (features: readonly StartedFeature[], clock: Clock): Promise<void> =>
+  new Promise((done) => {
+    const timer = clock.setTimer(DEPARTURE_TIMEOUT_MS, done);
+    void Promise.all(features.flatMap((feature) => feature.depart?.() ?? [])).then(() => {
+      timer.cancel();
+      done();
+    });
+  });
 
 const nodeNameOf = (view: Pick<ObjectView, 'list'>, peer: string): string | undefined =>
   view.list('Node').find(({ metadata }) => metadata?.annotations?.['skein.dev/peer-id'] === peer)

@@ -55,6 +55,8 @@ export type IngressMessage =
   | { readonly type: 'settled' }
   | { readonly type: 'look' }
   | { readonly type: 'ended' }
+  /** The peer stops. `done` is called when the proxy has only servers that it reaches without the peer. */
+  | { readonly type: 'depart'; readonly done: () => void }
   | { readonly type: 'resolve' }
   | { readonly type: 'resolved'; readonly outcome: Result<HostAddresses> }
   | { readonly type: 'served'; readonly outcome: Result<void> };
@@ -93,6 +95,8 @@ interface IngressState extends IngressOptions {
   failures: number;
   /** When the proxy last exited unexpectedly, on the monotonic clock. */
   endedAtMs: number;
+  /** Set once the peer stops. */
+  departed: (() => void) | undefined;
 }
 
 type Ctx = Context<IngressMessage>;
@@ -130,6 +134,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       mayRun: true,
       failures: 0,
       endedAtMs: -Infinity,
+      departed: undefined,
     };
     noted();
     return state;
@@ -153,6 +158,12 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       case 'ended':
         handleProxyExit(state, ctx);
         break;
+      case 'depart':
+        state.departed = message.done;
+        state.endpointHealth.depart(state.podPaths);
+        state.changes.ofServers = true;
+        reconcile(state, ctx);
+        break;
       case 'resolve':
         resolve(state, ctx);
         break;
@@ -172,6 +183,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       default:
         unreachable(message);
     }
+    if (!state.isServing) state.departed?.();
     return state;
   },
   // The proxy keeps running when this actor stops.

@@ -4,6 +4,7 @@ import type { Mesh, MemberEvent } from '../../../mesh/index.ts';
 import { memberOfNode, peerOfNode } from '../../objects/node-member.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { RoutingTarget } from '../../objects/store/selection-index.ts';
+import type { PodPaths } from './pod-network/pod-paths.ts';
 import type { EndpointHealth } from './route-table.ts';
 
 /** What this peer knows about one node. */
@@ -50,6 +51,8 @@ export function namesAffectedBy(event: MemberEvent): readonly string[] {
 export interface EndpointHealthTracker extends EndpointHealth {
   /** Checks the nodes with these names or peer ids again, and returns the nodes and pods whose state has changed. */
   readonly renew: (names: readonly string[]) => readonly RoutingTarget[];
+  /** For a peer that stops: from now on, pods that this machine reaches only through its peer are cut off. */
+  readonly depart: (podPaths: PodPaths | undefined) => void;
 }
 
 /** `node` is the name of this peer's Node, and `zone` is the topology zone in its labels. */
@@ -72,6 +75,7 @@ export function createEndpointHealthTracker(
   // This machine's rules stay in place while its own peer starts, so its own pods stay endpoints too.
   const isRoutable = (at: string, { isReachable, isStarting }: NodeHealth): boolean =>
     isReachable && (at === node || !isStarting);
+  let isCutOff: NonNullable<EndpointHealth['isCutOff']> = () => false;
   return {
     ...more,
     node,
@@ -80,6 +84,12 @@ export function createEndpointHealthTracker(
     },
     isReachable: (at) => isRoutable(at, healthAt(at)),
     isDoubted: (at, podUid) => healthAt(at).unready.includes(podUid),
+    isCutOff: (at, address) => isCutOff(at, address),
+    depart: (podPaths) => {
+      const lasting = podPaths?.lasting();
+      isCutOff = (at, address) =>
+        at !== node && !(lasting?.has(at) === true && podPaths?.isDirect(at, address) === true);
+    },
     renew: (names) =>
       names.flatMap(nodesNamed).flatMap((at): readonly RoutingTarget[] => {
         const old = known.get(at);

@@ -96,6 +96,8 @@ export interface EndpointHealth extends NodeLocation {
   readonly isDoubted: (node: string, podUid: string) => boolean;
   /** Whether this machine's kernel reaches a pod by its address. Absent where it reaches none. */
   readonly isDirect?: (node: string, address: string) => boolean;
+  /** Whether this peer is stopping, and this machine cannot reach the pod without it. */
+  readonly isCutOff?: (node: string, address: string) => boolean;
 }
 
 /**
@@ -204,7 +206,7 @@ function candidatesOf(
     }
     // Terminating pods are reported as not ready too, so the report is ignored for them.
     const isServing = isAlwaysReady || isEnding || !health.isDoubted(node ?? '', podUid);
-    if (node === undefined || !isServing) return [];
+    if (node === undefined || !isServing || health.isCutOff?.(node, address) === true) return [];
     const isDirect = ip !== undefined && health.isDirect?.(node, ip) === true;
     return candidate({ node, podUid, port, ...(isDirect && { addresses: [address] }) });
   });

@@ -67,6 +67,8 @@ export type RoutingMessage =
   | { readonly type: 'settled' }
   | { readonly type: 'retry' }
   | { readonly type: 'ports' }
+  /** The peer stops. `done` is called when the kernel routes only to pods that it reaches without the peer. */
+  | { readonly type: 'depart'; readonly done: () => void }
   | {
       readonly type: 'opened';
       readonly slot: string;
@@ -101,6 +103,8 @@ interface RoutingState extends RoutingOptions {
   /** The ports that had several claimants at the last update of the kernel. */
   contested: readonly number[];
   isSettling: boolean;
+  /** Set while the routes are updated for the stop of the peer. */
+  departed: (() => void) | undefined;
 }
 
 export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> = {
@@ -140,6 +144,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
       first: new Set(),
       notifyFirst: markSynced,
       isSettling: false,
+      departed: undefined,
     };
     options.listeners.show(() =>
       listenerStatusesOf(state, kernel && ((route) => ownedFrontends(state, route))),
@@ -169,6 +174,12 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
         break;
       case 'ports':
         reassignPorts(state);
+        break;
+      case 'depart':
+        state.departed = message.done;
+        state.endpointHealth.depart(state.podPaths);
+        for (const service of allServices(state.view)) state.changes.services.add(service);
+        refresh(state, ctx);
         break;
       case 'opened':
         state.opening--;
@@ -219,8 +230,11 @@ function refresh(state: RoutingState, ctx: Ctx): void {
   }
   for (const socket of wanted) if (!slots.has(socket.name)) open(state, ctx, socket);
   for (const { old, next } of changes) syncKernelRoute(state, (next ?? old)!.key);
-  if (news.services.size > 0) ctx.after('settled', 0, { type: 'settled' });
-  else if (state.isLoading) finishLoading(state);
+  if (news.services.size > 0) return ctx.after('settled', 0, { type: 'settled' });
+  if (state.isLoading) finishLoading(state);
+  if (state.departed !== undefined)
+    void Promise.resolve(state.kernel?.settled()).then(state.departed);
+  state.departed = undefined;
 }
 
 /** The first nftables write replaces the rules of the previous run, so it waits for all routes and their sockets. */

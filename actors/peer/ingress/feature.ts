@@ -1,7 +1,8 @@
 // The ingress feature: Ingresses and Gateways, their certificates, and the HTTP proxy of this machine.
 
+import type { ActorRef } from '../../../runtime/index.ts';
 import { ingressActor } from '../../node/ingress/ingress-actor.ts';
-import type { IngressOptions } from '../../node/ingress/ingress-actor.ts';
+import type { IngressMessage, IngressOptions } from '../../node/ingress/ingress-actor.ts';
 import { policyProblems } from '../../node/ingress/policy-problems.ts';
 import { remoteEnd } from '../../node/routing/federation/remote-policies.ts';
 import { createRemoteZones } from '../../node/routing/federation/remote-zones.ts';
@@ -52,9 +53,12 @@ export const ingressFeature: Feature = {
     ingressConfigRule,
   ],
   start: ({ options, parts, node }) => {
-    if (node !== undefined) spawnIngress(options.name, parts, node);
+    const ingress = node && spawnIngress(options.name, parts, node);
     return {
       resources: [ingressSettings(parts.store)],
+      ...(ingress !== undefined && {
+        depart: () => new Promise((done) => ingress.tell({ type: 'depart', done })),
+      }),
       stop: ({ endPods }) => (endPods ? node?.proxy?.end() : undefined),
     };
   },
@@ -64,8 +68,8 @@ function spawnIngress(
   nodeName: string,
   { system, mesh, objects, store, federation }: OpenedParts,
   { proxy, listeners, hasClusterAddresses, podNetwork, nftables, status }: RunningNode,
-): void {
-  if (proxy === undefined) return;
+): ActorRef<IngressMessage> | undefined {
+  if (proxy === undefined) return undefined;
   const identifyProxy = (): void => {
     const uid = proxy.workerUid?.();
     if (uid === undefined) return;
@@ -103,5 +107,5 @@ function spawnIngress(
     remoteZones: createRemoteZones(store, federation),
     podPaths: podNetwork?.podPaths,
   };
-  system.spawn('ingress', ingressActor, options, supervision);
+  return system.spawn('ingress', ingressActor, options, supervision);
 }

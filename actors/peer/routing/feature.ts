@@ -51,7 +51,7 @@ export const routingFeature: Feature = {
     const { nftables, podNetwork, serviceRangeProblem, podRangeProblem } = node;
     // Until the zone has answered, this peer's replica may be stale, so the kernel keeps its old rules.
     void node.registered.then(nftables?.rules.expect('the zone'));
-    spawnRouting(options, ports, parts, node);
+    const routing = spawnRouting(options, ports, parts, node);
     spawnPodNetwork(options, parts, node);
     return {
       resources,
@@ -60,6 +60,7 @@ export const routingFeature: Feature = {
         ...(podRangeProblem !== undefined && { podRange: podRangeProblem }),
         ...(await surveyPodNetwork(podNetwork)),
       }),
+      depart: () => new Promise((done) => routing.tell({ type: 'depart', done })),
       stop: async ({ endPods }) => {
         nftables?.close();
         // If this peer has no nftables rules, the pod network belongs to another peer of the machine.

@@ -1,5 +1,6 @@
 // Starts the actors that route to Services on this machine, and its DNS server.
 
+import type { ActorRef } from '../../../runtime/index.ts';
 import { dialDatagrams } from '../../node/containers/streams/dial-datagrams.ts';
 import { dial } from '../../node/containers/streams/local-pod-streams.ts';
 import { addedRangesActor } from '../../node/routing/added-ranges-actor.ts';
@@ -15,6 +16,7 @@ import { createForwarder } from '../../node/routing/forwarder.ts';
 import { createRangeTest, podRangesOf } from '../../node/routing/pod-network/remote-machines.ts';
 import { tunnelAddress } from '../../node/routing/pod-network/route-plan.ts';
 import { routingActor } from '../../node/routing/routing-actor.ts';
+import type { RoutingMessage } from '../../node/routing/routing-actor.ts';
 import { createKernelServices } from '../../node/routing/services/kernel-services.ts';
 import { isProxiedByOthers } from '../../node/routing/services/proxied-services.ts';
 import { routedVirtualIps } from '../../node/routing/services/virtual-ip-routes.ts';
@@ -28,6 +30,7 @@ import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 
+/** Returns the actor that routes to Services. */
 export function spawnRouting(
   { name: node }: PeerOptions,
   ports: PeerPorts,
@@ -42,7 +45,7 @@ export function spawnRouting(
     policyEvaluator,
     runningPods,
   }: NodeParts,
-): void {
+): ActorRef<RoutingMessage> {
   const network = networkOf(store.view);
   const ranges = createServiceRanges(store.view);
   const balancer = createBalancer();
@@ -53,7 +56,7 @@ export function spawnRouting(
   const { isProxy } = clients;
   const reach = { streams, dial, dialDatagrams, dialZone, isProxy, policyEvaluator };
   const { listener, datagramListener, ownPorts = [] } = ports.services;
-  system.spawn(
+  const routing = system.spawn(
     'routing',
     routingActor,
     {
@@ -85,7 +88,7 @@ export function spawnRouting(
     },
     supervision,
   );
-  if (!hasClusterAddresses) return;
+  if (!hasClusterAddresses) return routing;
   const { sockets, resolvers, announcer, openServiceRange } = ports.services.clusterNetwork!;
   const added = {
     store,
@@ -116,7 +119,7 @@ export function spawnRouting(
     resolvers,
   };
   system.spawn('dns', dnsActor, names, supervision);
-  if (nftables === undefined || podNetwork === undefined) return;
+  if (nftables === undefined || podNetwork === undefined) return routing;
   // While a peer is down, other peers answer its pods' DNS queries at their addresses in the pod network.
   const address = dnsAddressOf(network);
   const relief = { node, address, podPaths: podNetwork.podPaths, rules: nftables.rules };
@@ -126,4 +129,5 @@ export function spawnRouting(
       .map(tunnelAddress)
       .find((own) => own.includes(':') === address.includes(':'));
   system.spawn('dns-for-others', dnsActor, { ...names, reliefAddress }, supervision);
+  return routing;
 }

@@ -35,7 +35,7 @@ export const podPathCheck: Check = ({ peers }) => {
     check: 'pod ways',
     severity: 'note',
     peers: [name, node],
-    sentence: `packets between pods of ${name} and ${node} are tunnelled through their peer processes, which is slow`,
+    sentence: `packets between pods of ${name} and ${node} are tunnelled through their peer processes, which is slow and stops while either peer restarts`,
     remedy: hasWire
       ? `allow UDP on both: ${openPorts(port)}`
       : 'install wireguard-tools on both, and restart their peers',

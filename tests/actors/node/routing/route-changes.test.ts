@@ -5,6 +5,7 @@ import * as fc from 'fast-check';
 import { createBalancer } from '../../../../actors/node/routing/balancer.ts';
 import { createRouteTable, routesOf } from '../../../../actors/node/routing/route-table.ts';
 import type { Route } from '../../../../actors/node/routing/route-table.ts';
+import { createPodPathTable } from '../../../../actors/node/routing/pod-network/pod-paths.ts';
 import { createListenerRegistry } from '../../../../actors/node/routing/listener-status.ts';
 import { routingActor } from '../../../../actors/node/routing/routing-actor.ts';
 import type { RoutingOptions } from '../../../../actors/node/routing/routing-actor.ts';
@@ -144,7 +145,7 @@ function scene(options: Partial<RoutingOptions> = {}) {
   let led: Route | undefined;
   const board = createListenerRegistry();
   let port = 1_000;
-  system.spawn('routing', routingActor, {
+  const routing = system.spawn('routing', routingActor, {
     view,
     mesh: {
       member,
@@ -182,6 +183,7 @@ function scene(options: Partial<RoutingOptions> = {}) {
     view,
     members,
     counts,
+    routing,
     routes: () =>
       [...sockets.values()]
         .map((connect) => {
@@ -246,6 +248,52 @@ describe('the routes of a peer', () => {
     }
     await settle();
     assert.deepEqual(synced, [450]);
+  });
+
+  it('lead only to pods that the kernel reaches without the peer, once the peer stops', async () => {
+    let targets: readonly string[] = [];
+    const kernel: KernelServices = {
+      put: (_owner, [frontend]) => {
+        targets =
+          frontend?.endpoints.flatMap((one) => ('node' in one ? one.podUid : one.address)) ?? [];
+      },
+      putPod: () => undefined,
+      begin: () => () => undefined,
+      isOwnAddress: () => Promise.resolve(true),
+      settled: () => Promise.resolve(),
+    };
+    const podPaths = createPodPathTable();
+    const ranges = { n2: ['10.244.2.0/24'], n3: ['10.244.3.0/24'] };
+    podPaths.show(new Map(Object.entries(ranges)), new Set(['n2']));
+    const { take, settle, routing } = scene({ kernel, podPaths });
+    const metadata = { name: 'a', namespace: 'default' };
+    const podAt = (uid: string, nodeName: string, address: string): object => ({
+      addresses: [address],
+      nodeName,
+      targetRef: { uid },
+    });
+    take(
+      write('Service', 'a', { metadata, spec: { clusterIP: '10.96.0.9', ports: [{ port: 80 }] } }),
+    );
+    take(
+      write('EndpointSlice', 'a', {
+        metadata: { ...metadata, labels: { 'kubernetes.io/service-name': 'a' } },
+        ports: [{ port: 8080 }],
+        endpoints: [
+          podAt('local', 'n1', '10.244.1.2'),
+          podAt('direct', 'n2', '10.244.2.2'),
+          podAt('proxied', 'n2', '192.0.2.2'),
+          podAt('tunnelled', 'n3', '10.244.3.2'),
+          { addresses: ['192.0.2.3'], nodeName: 'n3' },
+        ],
+      }),
+    );
+    await settle();
+    assert.equal(targets.length, 5);
+    const left: (readonly string[])[] = [];
+    routing.tell({ type: 'depart', done: () => void left.push(targets) });
+    await settle();
+    assert.deepEqual(left, [['local', 'direct', '192.0.2.3']]);
   });
 
   it('equal those of a full recomputation, after any changes', async () => {
