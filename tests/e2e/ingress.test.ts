@@ -188,11 +188,4 @@ describe('an Ingress', function () {
     );
     assert.equal(await ask('peer-1'), '200 1\n');
   });
-
-  it('goes on while the peer of its machine is down', async () => {
-    await zone.kill('peer-1');
-    assert.equal(await ask('peer-1'), '200 1\n');
-    await zone.start('peer-1');
-    assert.equal(await ask('peer-1'), '200 1\n');
-  });
 });

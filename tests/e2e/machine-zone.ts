@@ -1,9 +1,12 @@
 // A zone of whole peers, each on a machine with a network and a container engine of its own, for tests.
 
+import { rmSync } from 'node:fs';
+import { RUNTIME_ROOT } from '../../actors/peer/host/runtime-directory.ts';
 import { createRelay } from '../containerd/relay.ts';
 import { startMachines } from '../containerd/machine.ts';
 import type { Machine } from '../containerd/machine.ts';
-import { createSmallZone } from './small-zone.ts';
+import { PROGRAM } from '../program.ts';
+import { createSmallZone, fullPeerSettings, insist } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
 
 export interface MachineZone extends SmallZone {
@@ -14,13 +17,20 @@ export interface MachineZone extends SmallZone {
   readonly reach: (host: string, port: number) => Promise<string>;
 }
 
+interface MachineZoneOptions extends NonNullable<Parameters<typeof startMachines>[1]> {
+  /** Peers beyond this number join as light peers. */
+  readonly fullPeers?: number;
+  /** Whether pods outlive a peer that stops. */
+  readonly keepsPods?: boolean;
+}
+
 const MESH_PORT = 7460;
 const API_PORT = 6443;
 
 /** Machines and peers, all ready. */
 export async function startMachineZone(
   count: number,
-  options?: Parameters<typeof startMachines>[1],
+  options: MachineZoneOptions = {},
   founderWords: readonly string[] = [],
 ): Promise<MachineZone> {
   const machines = await startMachines(count, options);
@@ -40,18 +50,30 @@ export async function startMachineZone(
       reach: async () => `https://${await relay.to(address, API_PORT)}`,
     });
   });
+  /** What peers that leave their pods running keep in memory. */
+  const leftovers: string[] = [];
   const end = async (): Promise<void> => {
     try {
       await zone.end();
     } finally {
       await relay.close();
       await Promise.all(machines.map((machine) => machine.close()));
+      for (const path of leftovers) rmSync(path, { recursive: true, force: true });
     }
   };
   try {
     const [first, ...others] = names;
+    if (options.keepsPods === true) for (const name of names) zone.install(name, PROGRAM);
     await zone.start(first!, founderWords);
+    if (options.fullPeers !== undefined) {
+      const settings = fullPeerSettings(options.fullPeers);
+      await insist(() => zone.skein(first!, ['create', '-f', '-'], settings));
+    }
     await Promise.all(others.map((name) => zone.start(name)));
+    for (const name of options.keepsPods === true ? names : []) {
+      const { peer } = await zone.status(name);
+      leftovers.push(`${RUNTIME_ROOT}/${peer}`, `/dev/shm/skein/${peer}`);
+    }
   } catch (error) {
     await end();
     throw error;

@@ -17,6 +17,7 @@ import { somePorts } from '../some-ports.ts';
 import { createNamespace, run, temporaryDirectory, untilLed } from './cluster.ts';
 import { PROGRAM } from '../program.ts';
 import type { Ran } from './cluster.ts';
+import { unmountBelow } from '../../actors/node/containers/volumes/disk/mount-table.ts';
 import { eventually } from '../until.ts';
 
 /** The polling interval. */
@@ -209,6 +210,7 @@ export function createSmallZone(
       const ended = await Promise.all([...peers.values()].map(({ child }) => child.stop()));
       for (const name of peers.keys()) removeVarLogs(join(path, name, 'engine', 'logs'));
       assert.ok(ended.every(Boolean), 'a peer had to be killed');
+      await unmountBelow(path);
       remove();
     },
   };
