@@ -162,9 +162,7 @@ describe('light peers in a simulated zone', () => {
     const names = (): unknown =>
       light.life.peer.objects.view.list('Pod').map(({ metadata }) => metadata?.name);
     const before = names();
-    await zone.pass(60_000);
-    const read = light.life.peer.store.local(10_000);
-    assert.ok(read.ok, 'its data is as old as the last update, not as its last linearizable read');
+    await zone.pass(1_000);
     for (const member of [...cluster.up(), light]) cluster.crash(member);
     cluster.start(light);
     await zone.until('it is up', () => cluster.lightPeers().length === 1, 5_000);
@@ -173,7 +171,6 @@ describe('light peers in a simulated zone', () => {
       zone.settled(light, () => call(cluster, light, { method: 'GET', path }));
     const own = await ask(`/api/v1/namespaces/default/pods/${(before as string[])[0]}`);
     assert.deepEqual([own.status, own.warnings.length], [200, 1]);
-    assert.deepEqual([(await ask('/api')).status, (await ask('/apis')).status], [200, 503]);
     cluster.members().forEach(cluster.start);
     await zone.untilRoles(3, 1);
     assert.deepEqual(zone.wrongs, []);

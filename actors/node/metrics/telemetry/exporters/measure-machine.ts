@@ -55,7 +55,7 @@ export function createClaimMeter(
   const sizesOf = createDirectoryMeter(measureDirectory, clock);
   return async (claims) => {
     const local = claims.length === 0 ? [] : claimsOnLocalDisks(await read('self/mounts'), claims);
-    const sizes = sizesOf(
+    const sizes = await sizesOf(
       local.flatMap(({ path, mountpoint }) => (path === mountpoint ? [] : path)),
     );
     const spaces = await withSpace(local, ({ mountpoint }) => mountpoint);

@@ -10,7 +10,7 @@ import { createDirectoryMeter } from '../../../../../actors/node/metrics/telemet
 import { claimSeries } from '../../../../../actors/node/metrics/telemetry/exporters/machine-text.ts';
 import { createClaimMeter } from '../../../../../actors/node/metrics/telemetry/exporters/measure-machine.ts';
 import type { MetricFamily } from '../../../../../actors/node/metrics/telemetry/peer/metric-family.ts';
-import { createSystemClock } from '../../../../../runtime/index.ts';
+import { createSimulation, createSystemClock, wait } from '../../../../../runtime/index.ts';
 import { eventually } from '../../../../until.ts';
 
 const MIB = 1024 ** 2;
@@ -47,6 +47,19 @@ describe('the usage of a claim', () => {
     assert.deepEqual(bytesOf(claimSeries([{ ...claim, mountpoint: '/data' }])), [100, 94, 5]);
   });
 
+  it('is known at the first request if counting is quick, and holds up no request for long', async () => {
+    const simulation = createSimulation('claims');
+    const { clock } = simulation.peer('a');
+    const meter = createDirectoryMeter(async (path) => {
+      await wait(clock, path === 'large' ? 60_000 : 100);
+      return { bytes: 1, inodes: 1 };
+    }, clock);
+    const known: string[] = [];
+    void meter(['small', 'large']).then((sizes) => known.push(...sizes.keys()));
+    await simulation.run({ untilMs: 2_000 });
+    assert.deepEqual(known, ['small']);
+  });
+
   it('is measured less often where counting takes long', async () => {
     let nowMs = 0;
     const measured: string[] = [];
@@ -56,14 +69,14 @@ describe('the usage of a claim', () => {
         if (path === 'large') nowMs += 10_000;
         return { bytes: 1, inodes: 1 };
       },
-      { monotonicMs: () => nowMs },
+      { ...createSystemClock(), monotonicMs: () => nowMs },
     );
     for (const atMs of [0, 30_000, 100_000, 600_000]) {
       nowMs = atMs;
-      meter(['small', 'large']);
+      await meter(['small', 'large']);
       await nextTurn();
     }
     assert.deepEqual(measured, ['small', 'large', 'small', 'small', 'large']);
-    assert.deepEqual([...meter(['small']).keys()], ['small']);
+    assert.deepEqual([...(await meter(['small'])).keys()], ['small']);
   });
 });
