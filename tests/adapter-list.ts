@@ -142,6 +142,7 @@ export const adapters: readonly string[] = [
   'actors/peer/containers/adapters.ts',
   // What a peer asks of its machine when it starts.
   'actors/peer/logs/adapters.ts',
+  'actors/peer/host/data-check.ts',
   'actors/peer/host/host-machine.ts',
   'actors/peer/metrics/adapters.ts',
   'actors/peer/health/probe/adapters.ts',

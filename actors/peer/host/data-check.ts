@@ -5,17 +5,23 @@
 //   identity --> drivers --> (a restore: the Raft log) --> membership --> Raft log, address book, kubeconfig
 
 import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { holdsLog, nodeDisk } from '../../../consensus/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
-import { hasLeft } from '../../zone/pki/file-credentials.ts';
+import { hasLeft, readCredentials } from '../../zone/pki/file-credentials.ts';
 import { dataPaths } from './host-data.ts';
+import type { HostOptions } from './host-options.ts';
 
 const REMEDY =
   'restore it from a copy; or run `skein peers remove` for this peer on another member, and join again with an empty data directory';
 
-/** Rejects with corrupt if the directory is a member's and lacks its identity or membership. Creates no file. */
-export async function checkDataDirectory(directory: string, isRestoring: boolean): Promise<void> {
-  const paths = dataPaths(directory);
+/** Rejects with corrupt if the directory is a member's and lacks its identity, its membership or the only Raft log. */
+export async function checkDataDirectory({
+  dataDirectory,
+  join,
+  restore,
+}: Pick<HostOptions, 'dataDirectory' | 'join' | 'restore'>): Promise<void> {
+  const paths = dataPaths(dataDirectory);
   if (await hasLeft(paths.credentials)) return;
   const missing = (path: string, remedy = REMEDY): SkeinError =>
     new SkeinError('corrupt', `${path} is missing from the data directory of a member: ${remedy}`, {
@@ -23,18 +29,29 @@ export async function checkDataDirectory(directory: string, isRestoring: boolean
     });
   const hasIdentity = existsSync(paths.identity);
   if (existsSync(paths.credentials)) {
-    if (hasIdentity) return;
-    throw missing(paths.identity);
+    if (!hasIdentity) throw missing(paths.identity);
+    if (join !== undefined || !(await hasLostOnlyLog(paths))) return;
+    const remedy =
+      'this peer knows no other to replicate it from: restore it from a copy, or restore a backup into an empty data directory';
+    throw missing(paths.log, remedy);
   }
   const hasLogDirectory = existsSync(paths.log);
   const hasRun = existsSync(paths.addressBook) || (hasLogDirectory && existsSync(paths.kubeconfig));
   if (hasRun) throw missing(paths.credentials);
   // A restore that was interrupted has written only the log, and starts again.
-  if (!hasLogDirectory || (isRestoring && hasIdentity)) return;
+  if (!hasLogDirectory || (restore !== undefined && hasIdentity)) return;
   if (await holdsLog(nodeDisk(), paths.log)) {
     throw missing(
       paths.credentials,
       `if \`--restore\` was interrupted, run it again; otherwise ${REMEDY}`,
     );
   }
+}
+
+/** Any other peer that has lost its Raft log replicates it again. */
+async function hasLostOnlyLog(paths: ReturnType<typeof dataPaths>): Promise<boolean> {
+  if (existsSync(paths.addressBook)) return false;
+  if (existsSync(paths.log) && (await readdir(paths.log)).length > 0) return false;
+  const credentials = await readCredentials(paths.credentials);
+  return credentials?.introductions.length === 0 && credentials.founding === undefined;
 }

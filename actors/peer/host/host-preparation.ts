@@ -74,7 +74,7 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
   const paths = dataPaths(options.dataDirectory);
   const unlock = await lockData(options.dataDirectory);
   try {
-    await checkDataDirectory(options.dataDirectory, options.restore !== undefined);
+    await checkDataDirectory(options);
     const audit =
       options.audit && openAudit(options.audit, clock, options.log.child({ part: 'audit' }));
     const credentialPlugins =

@@ -329,7 +329,7 @@ describe('a peer on this machine', () => {
   it('refuses the directory of a member that has lost a file, and opens it once the file is back', async () => {
     const first = await start('kim');
     await first.stop();
-    for (const file of ['identity.json', 'membership.json']) {
+    for (const file of ['identity.json', 'membership.json', 'log']) {
       const path = join(root, 'kim', file);
       renameSync(path, join(root, file));
       const { code, details } = await refused({}, 'kim');
@@ -337,6 +337,15 @@ describe('a peer on this machine', () => {
       renameSync(join(root, file), path);
     }
     assert.equal((await start('kim')).peerId, first.peerId);
+  });
+
+  it('continues a first start that was interrupted before or after its membership was written', async () => {
+    for (const name of ['max', 'mia']) {
+      const { identity, paths, unlock } = await prepare(optionsOf(name));
+      await unlock();
+      if (name === 'max') rmSync(paths.credentials);
+      assert.equal((await start(name)).peerId, identity.peer);
+    }
   });
 
   it('restores again after a restore that was interrupted before its membership was written', async () => {
