@@ -43,6 +43,8 @@ const VOLATILE: readonly RegExp[] = [
   /^finding (disk|slow writes|clocks|room):/,
   // Counters of requests begin with the first request of their kind.
   /^series .*"apiserver_(request|response)_/,
+  // A probe cannot run while the engine is down.
+  /^warning Unhealthy: \w+ probe errored/,
   // The engine chooses a port for its streams at each start.
   /^socket tcp 127\.0\.0\.1:\d{5}$/,
 ];
@@ -138,11 +140,9 @@ async function seriesLines(
     query: `last_over_time({node="${name}"}[${nowMs - sinceMs}ms])`,
     time: String(nowMs / 1_000),
   });
-  const { data } = await zone
-    .at(name)
-    .json<{ data: { result: readonly { metric: object }[] } }>({
-      path: `/prometheus/api/v1/query?${String(query)}`,
-    });
+  const { data } = await zone.at(name).json<{ data: { result: readonly { metric: object }[] } }>({
+    path: `/prometheus/api/v1/query?${String(query)}`,
+  });
   return data.result.map(({ metric }) => `series ${JSON.stringify(metric)}`);
 }
 

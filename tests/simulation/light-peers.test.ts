@@ -176,6 +176,21 @@ describe('light peers in a simulated zone', () => {
     assert.deepEqual(zone.wrongs, []);
   });
 
+  it('serve the discovery of pods without any full peer, and know the age of their data', async () => {
+    const zone = await withLightPeers(4);
+    const { cluster } = zone;
+    const light = cluster.lightPeers()[0]!;
+    await zone.pass(60_000);
+    for (const member of cluster.up()) cluster.crash(member);
+    await zone.pass(10_000);
+    const ask = (path: string) =>
+      zone.settled(light, () => call(cluster, light, { method: 'GET', path }));
+    const [own] = light.life.peer.objects.view.podsOnNode(light.name);
+    const { warnings } = await ask(`/api/v1/namespaces/default/pods/${own?.metadata?.name}`);
+    assert.match(warnings.join(), /may be 1\ds old/);
+    assert.deepEqual([(await ask('/api')).status, (await ask('/apis')).status], [200, 503]);
+  });
+
   it('replace a full peer that stays dead', async () => {
     const zone = await withLightPeers(4);
     zone.cluster.crash(zone.cluster.up()[2]!, 'power');
