@@ -209,8 +209,8 @@ export function createSmallZone(
       for (const { client } of peers.values()) client.close();
       const ended = await Promise.all([...peers.values()].map(({ child }) => child.stop()));
       for (const name of peers.keys()) removeVarLogs(join(path, name, 'engine', 'logs'));
-      assert.ok(ended.every(Boolean), 'a peer had to be killed');
       await unmountBelow(path);
+      assert.ok(ended.every(Boolean), 'a peer had to be killed');
       remove();
     },
   };
