@@ -42,7 +42,7 @@ const VOLATILE: readonly RegExp[] = [
   /^peers\/.*\.status\.(load\.|factsTime)/,
   /^finding (disk|slow writes|clocks|room):/,
   // Counters of requests begin with the first request of their kind.
-  /^series .*"apiserver_(request|response)_/,
+  /^series .*"(apiserver|skein_ingress)_(request|response)/,
   // A probe cannot run while the engine is down.
   /^warning Unhealthy: \w+ probe errored/,
   // The engine chooses a port for its streams at each start.
