@@ -164,8 +164,7 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
     workload.stop();
     stopDisturbing();
     // A call that was never answered is repeated only after its timeout.
-    const limitMs = convergeMs + (hasAdapterFaults ? CHANGE_TIMEOUT_MS : 0);
-    convergedMs = await settle(run, workload, watchers, limitMs);
+    convergedMs = await settle(run, workload, watchers, hasAdapterFaults ? CHANGE_TIMEOUT_MS : 0);
     judgeHarm();
   }
   return {
@@ -243,17 +242,21 @@ async function must(cluster: Cluster, judge: Judge, asked: ApiCall): Promise<voi
   }
 }
 
-/** Waits for convergence, then checks that nothing changes any more. Returns the time to converge. */
+/**
+ * Waits for convergence, then checks that nothing changes any more. Returns the time to converge. Calls from the storm
+ * may still time out for `pendingMs`.
+ */
 async function settle(
   run: Run,
   workload: Workload,
   watchers: readonly ApiWatcher[],
-  limitMs: number,
+  pendingMs: number,
 ): Promise<number | undefined> {
   const { cluster, judge, history, leadership } = run;
   const { simulation } = cluster;
   await simulation.run({ until: workload.isIdle, limitMs: idleMs });
   const healedMs = simulation.nowMs();
+  const limitMs = convergeMs + pendingMs;
   let lookAtMs = 0;
   let left: readonly string[] = [];
   let desiredAtMs: number | undefined;
@@ -287,10 +290,15 @@ async function settle(
   // Duties may still be spreading over the healed zone. The zone is idle once that has ended.
   const spreadByMs = simulation.nowMs() + SPREADING_MS;
   const isHandover = (write: string): boolean => write.includes(` ${DUTY_PREFIX}`);
+  let mayBeTimeout: boolean;
   do {
     written.clear();
+    mayBeTimeout = simulation.nowMs() < healedMs + pendingMs;
     await simulation.run({ untilMs: simulation.nowMs() + quietMs });
-  } while ([...written].some(isHandover) && simulation.nowMs() < spreadByMs);
+  } while (
+    (mayBeTimeout && written.size > 0) ||
+    ([...written].some(isHandover) && simulation.nowMs() < spreadByMs)
+  );
   stop();
   // A lease that no single writer needs any more expires up to minutes later.
   const isExpiry = (write: string): boolean =>
