@@ -82,15 +82,26 @@ function signedCertificates(objects: UpkeepPorts['objects']): readonly Certifica
 }
 
 /** Resolves with the delay until the next sweep. */
-async function sweep({ store, objects, clock }: UpkeepPorts): Promise<number | undefined> {
+async function listCertificates({
+  store,
+  objects,
+  clock,
+}: UpkeepPorts): Promise<number | undefined> {
   const { view } = store;
-  const nowMs = clock.wallMs();
   for (const { hash, record } of signedCertificates(objects)) {
-    if (record.expiresAtMs < nowMs || credentialIn(view, idOf(hash)) !== undefined) continue;
+    if (record.expiresAtMs < clock.wallMs() || credentialIn(view, idOf(hash)) !== undefined)
+      continue;
     if (!(await recordCredential(store, idOf(hash), record)).ok) return RETRY_MS;
   }
-  const keys = obsoleteKeys(view, objects, nowMs).slice(0, DELETED_AT_ONCE);
-  if (keys.length === 0) return credentialsIn(view).length > 0 ? SWEEP_INTERVAL_MS : undefined;
+  return credentialsIn(view).length > 0 ? SWEEP_INTERVAL_MS : undefined;
+}
+
+/** Resolves with the delay until the next sweep. It deletes first, because a full list has no space for a certificate. */
+async function sweep(ports: UpkeepPorts): Promise<number | undefined> {
+  const { store, objects, clock } = ports;
+  const { view } = store;
+  const keys = obsoleteKeys(view, objects, clock.wallMs()).slice(0, DELETED_AT_ONCE);
+  if (keys.length === 0) return listCertificates(ports);
   const compare = keys.map(
     (key) => ({ target: 'mod', key, is: '=', to: view.get(key)!.modRevision }) as const,
   );

@@ -1,8 +1,9 @@
-// The view of a few objects, as a peer has it, for tests that change none of them.
+// The view of a few objects or records, as a peer has it, for tests that change none of them.
 
 import type { KindAndObject, ObjectView } from '../../../actors/objects/objects.ts';
 import { objectKey, storeKey } from '../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
+import type { StoreView } from '../../../consensus/index.ts';
 import { createMemoryStore } from './memory-store.ts';
 
 export function viewOf(objects: readonly KindAndObject[]): ObjectView {
@@ -12,4 +13,14 @@ export function viewOf(objects: readonly KindAndObject[]): ObjectView {
     store.apply({ compare: [], success: [{ type: 'put', key, value: JSON.stringify(object) }] });
   }
   return createObjects(store).view;
+}
+
+/** By key. A value that is not a string is stored as JSON. */
+export function recordsOf(records: Readonly<Record<string, unknown>>): StoreView {
+  const store = createMemoryStore();
+  for (const [key, record] of Object.entries(records)) {
+    const value = typeof record === 'string' ? record : JSON.stringify(record);
+    store.apply({ compare: [], success: [{ type: 'put', key, value }] });
+  }
+  return store.view;
 }
