@@ -1,7 +1,13 @@
 // The duty that creates the front-proxy Secret, and renews it before its certificate expires.
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts';
+import {
+  createReconcileLoop,
+  failed,
+  ok,
+  randomUuid,
+  SkeinError,
+} from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
@@ -28,15 +34,6 @@ interface FrontProxyArguments {
   readonly fence: Fence;
 }
 
-type FrontProxyMessage =
-  | { readonly type: 'look' }
-  | { readonly type: 'done'; readonly outcome: Result<unknown> };
-
-interface FrontProxyState extends FrontProxyArguments {
-  readonly isBusy: boolean;
-  readonly stop: () => void;
-}
-
 async function ensureSecret(
   { objects, make, fence }: FrontProxyArguments,
   ctx: Pick<Context<never>, 'clock' | 'random'>,
@@ -61,34 +58,28 @@ async function ensureSecret(
   return objects.write([write], also, { type: 'duty', duty: NAME });
 }
 
-const frontProxyActor: Actor<FrontProxyMessage, FrontProxyState, FrontProxyArguments> = {
+const frontProxyActor: Actor<never, () => void, FrontProxyArguments> = {
   start: (args, ctx) => {
-    const check = (): void => ctx.self.tell({ type: 'look' });
-    const stop = args.objects.view.watch(['Secret'], ({ key }) => {
-      if (key.name === FRONT_PROXY.name && key.namespace === FRONT_PROXY.namespace) check();
-    });
-    ctx.after('look', START_DELAY_MS, { type: 'look' });
-    return { ...args, isBusy: false, stop };
-  },
-  receive: (state, message, ctx) => {
-    if (message.type === 'look') {
-      if (state.isBusy) return state;
-      ctx.run(
-        () => ensureSecret(state, ctx),
-        (outcome) => ({ type: 'done', outcome }),
-      );
-      return { ...state, isBusy: true };
-    }
-    const { outcome } = message;
-    if (!outcome.ok) {
+    const loop = createReconcileLoop(ctx, async () => {
+      const outcome = await ensureSecret(args, ctx);
+      if (outcome.ok) return DAY_MS;
       ctx.log.debug('failed to write the front-proxy Secret; retrying', {
         why: outcome.error.message,
       });
-    }
-    ctx.after('look', outcome.ok ? DAY_MS : RETRY_MS, { type: 'look' });
-    return { ...state, isBusy: false };
+      return RETRY_MS;
+    });
+    const stopWatching = args.objects.view.watch(['Secret'], ({ key }) => {
+      if (key.name === FRONT_PROXY.name && key.namespace === FRONT_PROXY.namespace) loop.wake();
+    });
+    const first = ctx.clock.setTimer(START_DELAY_MS, loop.wake);
+    return () => {
+      first.cancel();
+      stopWatching();
+      loop.stop();
+    };
   },
-  stopped: ({ stop }) => stop(),
+  receive: (stop) => stop,
+  stopped: (stop) => stop(),
 };
 
 export const frontProxyDuty = (objects: Objects, make: MakeFrontProxyKeys): DutyDefinition => ({
