@@ -1,5 +1,6 @@
 // Finds the mesh member behind a Node: the member that the store names, not any member that claims the name.
 
+import type { StoreView } from '../../consensus/index.ts';
 import type { Member, Mesh } from '../../mesh/index.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
 import type { ObjectView } from './objects.ts';
@@ -7,6 +8,16 @@ import type { ObjectView } from './objects.ts';
 /** The peer that a Node belongs to, by its annotation. */
 export const peerOfNode = (node: KubernetesObject | undefined): string | undefined =>
   node?.metadata?.annotations?.['skein.dev/peer-id'];
+
+/** The key that contains the id of the peer with this name. */
+export const nameKey = (name: string): string => `/skein/peer-names/${name}`;
+
+/** Whether a node's peer has left the zone or was removed. A missing Node is no proof: its peer may create it again. */
+export const hasLeftZone = (
+  view: Pick<ObjectView, 'get'>,
+  records: Pick<StoreView, 'get'>,
+  node: string,
+): boolean => view.get('Node', '', node) === undefined && records.get(nameKey(node)) === undefined;
 
 /** Undefined while this peer knows no such member. If the Node names no peer, the member is found by name. */
 export function memberOfNode(

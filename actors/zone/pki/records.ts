@@ -3,6 +3,8 @@
 import { withoutWildcards } from '../../../mesh/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
 
+export { nameKey } from '../../objects/node-member.ts';
+
 /** The public part of an authority. */
 export interface PublicAuthority {
   /** The Ed25519 public key that verifies memberships, in base64. */
@@ -87,8 +89,6 @@ export const tokenKey = (id: string): string => `${tokensPrefix}${id}`;
 export const peersPrefix = '/skein/peers/';
 export const peersEnd = prefixEnd(peersPrefix);
 export const peerKey = (peer: string): string => `${peersPrefix}${peer}`;
-/** The key that contains the id of the peer with this name. */
-export const nameKey = (name: string): string => `/skein/peer-names/${name}`;
 export const authorityPrefix = '/skein/authority/';
 export const authorityEnd = prefixEnd(authorityPrefix);
 /** The key with the cluster's authority, encrypted for one peer, in base64. */

@@ -16,6 +16,7 @@ import { compareCharters, stampOf } from './lineage.ts';
 import type { NextCharter } from './next-charter.ts';
 import { electorateAfter, isQuorum } from '../../../objects/federation/quorum.ts';
 import type { Electorate } from '../../../objects/federation/quorum.ts';
+import { isNotFenced, NOT_FENCED } from './takeover-rule.ts';
 import { isAfter } from './vote.ts';
 import type { Accepted, Ballot, Proposal, VoteAnswer, VoteRequest } from './vote.ts';
 
@@ -167,5 +168,8 @@ function refusalOf({ answers }: CharterRound, voters: readonly string[]): SkeinE
     return response?.type === 'unable' ? [`${zone} (${response.why})`] : [];
   });
   const sentence = `no quorum of voting zones; missing ${causes.join(' and ')}: try again when they are available. If most of them are permanently lost, run: skein zones recover`;
-  return new SkeinError('unavailable', sentence);
+  const needsEvidence = [...answers.values()].some(
+    (one) => one.type === 'unable' && isNotFenced(one),
+  );
+  return new SkeinError('unavailable', sentence, needsEvidence ? { reason: NOT_FENCED } : {});
 }

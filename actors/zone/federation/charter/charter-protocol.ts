@@ -40,7 +40,11 @@ const question = z.discriminatedUnion('type', [
   z.object({ type: z.literal('writer-lease'), request: writerLeaseRequest }),
 ]);
 
-const unable = z.object({ type: z.literal('unable'), why: z.string() });
+const unable = z.object({
+  type: z.literal('unable'),
+  why: z.string(),
+  reason: z.string().optional(),
+});
 const voteAnswer = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('promised'),

@@ -8,8 +8,15 @@ import { writersIn } from '../../../objects/federation/writers.ts';
 
 export const WRITER_RECORDS_PREFIX = `${zonesPrefix}writers/`;
 
-/** The end of a voter's refusal. A proposer that gets it needs new evidence. */
-export const NOT_FENCED = 'may still be running';
+/** The reason of a voter's refusal, and of the proposer's error, after which the proposer needs new evidence. */
+export const NOT_FENCED = 'not-fenced';
+/** Zones of release 0.3.0 send no reason, and recognise the refusal by these words. Do not change them. */
+const NOT_FENCED_TEXT = 'may still be running';
+
+export const isNotFenced = (refusal: {
+  readonly why: string;
+  readonly reason?: string | undefined;
+}): boolean => refusal.reason === NOT_FENCED || refusal.why.endsWith(NOT_FENCED_TEXT);
 
 /** Each key below this prefix expires with one writer lease. */
 export const writerLeasesPrefix = (namespace: string): string =>
@@ -43,7 +50,7 @@ export function takeoverConditions(
     const key = writerGrantKey(namespace);
     const grantedAt = view.get(key)?.modRevision ?? 0;
     if (freeAt === undefined || grantedAt > freeAt) {
-      return `the writers of namespace ${namespace} in zone ${before.zone} ${NOT_FENCED}`;
+      return `the writers of namespace ${namespace} in zone ${before.zone} ${NOT_FENCED_TEXT}`;
     }
     compares.push({ target: 'mod', key, is: '=', to: grantedAt });
   }

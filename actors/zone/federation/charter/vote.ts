@@ -28,7 +28,7 @@ import {
 } from '../../../objects/federation/home-zone.ts';
 import { compareCharters } from './lineage.ts';
 import type { CharterStamp } from './lineage.ts';
-import { takeoverConditions } from './takeover-rule.ts';
+import { NOT_FENCED, takeoverConditions } from './takeover-rule.ts';
 
 export const voteKey = `${zonesPrefix}vote`;
 
@@ -77,7 +77,7 @@ export type VoteAnswer =
   | { readonly type: 'behind'; readonly known: Charter }
   /** The proposal would replace a home zone whose lease in this zone has not expired. */
   | { readonly type: 'heard'; readonly zones: readonly string[] }
-  | { readonly type: 'unable'; readonly why: string };
+  | { readonly type: 'unable'; readonly why: string; readonly reason?: string | undefined };
 
 /** The response is valid once the transaction commits. If the transaction fails, the request is evaluated again. */
 export interface VoteDecision {
@@ -229,7 +229,8 @@ function accept(view: Records, known: Charter, base: Charter, accepted: Accepted
   );
   if (reachable.length > 0) return { answer: { type: 'heard', zones: reachable } };
   const fenced = takeoverConditions(view, base, charter);
-  if (typeof fenced === 'string') return unable(fenced);
+  if (typeof fenced === 'string')
+    return { answer: { type: 'unable', why: fenced, reason: NOT_FENCED } };
   const also = isBehind ? learnTransaction(view, known, base) : undefined;
   return {
     answer: { type: 'accepted' },

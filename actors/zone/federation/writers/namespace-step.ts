@@ -183,7 +183,7 @@ export function createNamespaceStep(
     if (why !== '' && why !== failure)
       log.info('failed to update the primary zone of volumes; retrying', { namespace, why });
     failure = why;
-    return changed.ok;
+    return changed;
   }
 
   async function asPrimary(charter: Charter, known: Writers | undefined): Promise<void> {
@@ -228,9 +228,9 @@ export function createNamespaceStep(
     const observed = { ...seen, askedMs: wallTimeOf(clock, seen.askedMs) };
     const next = (base: Charter): Writers => nextWriters(base, known, self, observed, dated);
     if (next(charter) === known) return isWatching;
-    const isDecided = await propose(known, next);
+    const decided = await propose(known, next);
     const writers = writersOf(records, namespace);
-    if (isDecided && writers?.zone === self) {
+    if (decided.ok && writers?.zone === self) {
       log[writers.takeover?.type === 'move' ? 'info' : 'warn'](
         takeoverText(self, writers.takeover!),
         { namespace },
@@ -242,7 +242,7 @@ export function createNamespaceStep(
       );
     }
     // A voter refuses old evidence if it has granted a lease since.
-    if (isDecided || failure.includes(NOT_FENCED)) evidence = undefined;
+    if (decided.ok || decided.error.details['reason'] === NOT_FENCED) evidence = undefined;
     return true;
   }
 
@@ -250,7 +250,8 @@ export function createNamespaceStep(
     const seen = await observeVolumes(deps, clock, namespace);
     const [charter, self] = [charterOf(records), ownZone(records)];
     if (charter === undefined || self === undefined) return CHECK_INTERVAL_MS;
-    const facts = { view: objects.view, records, namespace, volumes: seen.volumes };
+    const reachable = federation.zones().flatMap(({ name, isHeard }) => (isHeard ? name : []));
+    const facts = { view: objects.view, records, namespace, volumes: seen.volumes, reachable };
     const writes = nextObjectWrites(facts, { nowMs: clock.wallMs(), random });
     const content = sharingOf(records, namespace) && reportOf(deps, namespace, seen);
     const report = updateRecord(records, writersReport.key(self, namespace), content);

@@ -26,6 +26,7 @@ import {
   withFinalizer,
   withoutFinalizer,
 } from '../../../objects/finalizers.ts';
+import { hasLeftZone } from '../../../objects/node-member.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
 import {
@@ -57,6 +58,8 @@ export interface VolumeFacts {
   readonly records: Pick<StoreView, 'get'>;
   readonly namespace: string;
   readonly volumes: ReadonlyMap<string, VolumeStatus>;
+  /** The other zones that this zone reaches now. */
+  readonly reachable: readonly string[];
 }
 
 export const geoVolumesOf = (
@@ -137,12 +140,28 @@ function removal(view: ObjectView, volume: Volume, { nowMs }: Moment): readonly 
   );
 }
 
+/** Whether a standby volume has no further use. While the primary zone is unreachable, it may be all the data there is. */
+function isObsoleteStandby(
+  { view, records, namespace, volumes, reachable }: VolumeFacts,
+  volume: Volume,
+  isListed: boolean,
+): boolean {
+  const self = ownZone(records) ?? '';
+  const writers = writersOf(records, namespace);
+  if (writers !== undefined && ![self, ...reachable].includes(writers.zone)) return false;
+  if (hasLeftZone(view, records, nodeOfGeoVolume(volume) ?? '')) return true;
+  if (isListed && standbysOf(writers!).includes(self)) return false;
+  // A zone that has left the federation keeps its data, and so does a volume with unreplicated writes.
+  const isFederated = Object.hasOwn(charterOf(records)?.zones ?? {}, self);
+  return isFederated && volumes.get(volume.metadata?.name ?? '')?.terms.length === 0;
+}
+
 function existingVolume(
   facts: VolumeFacts,
   volume: Volume,
   moment: Moment,
 ): readonly ObjectWrite[] {
-  const { view, records, namespace, volumes } = facts;
+  const { view, records, namespace } = facts;
   const [id, self] = [volume.metadata?.name ?? '', ownZone(records) ?? ''];
   const writers = writersOf(records, namespace);
   const listed = replicatedClaim(writers, volume.spec?.claimRef?.name ?? '');
@@ -156,12 +175,7 @@ function existingVolume(
       ];
   }
   if (isStandby(volume)) {
-    const isNeeded = claim !== undefined && standbysOf(writers!).includes(self);
-    // A zone that has left the federation keeps its data, and so does a volume with unreplicated writes.
-    const isDisposable =
-      Object.hasOwn(charterOf(records)?.zones ?? {}, self) && volumes.get(id)?.terms.length === 0;
-    const isLost = view.get('Node', '', nodeOfGeoVolume(volume) ?? '') === undefined;
-    return isLost || isEnding(volume) || (!isNeeded && isDisposable)
+    return isEnding(volume) || isObsoleteStandby(facts, volume, claim !== undefined)
       ? removal(view, volume, moment)
       : [];
   }

@@ -5,6 +5,7 @@ import type { Random } from '../../../../runtime/index.ts';
 import { isNodeReady } from '../../../kinds/core/node-status.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
+import { hasLeftZone } from '../../../objects/node-member.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
   volumeReplicasKey,
@@ -38,7 +39,7 @@ export function replaceLost(
   replicas: VolumeReplicas,
   { nowMs, random }: Moment,
 ): { readonly replicas: VolumeReplicas; readonly requeueAfterMs?: number } {
-  const lost = lostReplica(view, replicas, nowMs);
+  const lost = lostReplica(view, records, replicas, nowMs);
   if (lost === undefined) return { replicas };
   if (lost.inMs > 0) return { replicas, requeueAfterMs: lost.inMs };
   const moved = elsewhere(view, records, replicas, lost.node, random);
@@ -65,15 +66,18 @@ export const recording = (
  */
 function lostReplica(
   view: ObjectView,
+  records: StoreView,
   { copies, current, isFormatted }: VolumeReplicas,
   nowMs: number,
 ): { readonly node: string; readonly inMs: number } | undefined {
   const limitMs = isFormatted ? LOSS_MS : EMPTY_LOSS_MS;
   const lost = copies.flatMap(({ node }) => {
     const machine = view.get('Node', '', node);
-    if (machine !== undefined && isNodeReady(machine)) return [];
-    const since = findCondition(machine?.status?.conditions, 'Ready')?.lastTransitionTime;
-    const goneMs = machine === undefined ? limitMs : nowMs - (parseTimestamp(since) ?? nowMs);
+    if (machine === undefined)
+      return [{ node, inMs: hasLeftZone(view, records, node) ? 0 : RETRY_MS }];
+    if (isNodeReady(machine)) return [];
+    const since = findCondition(machine.status?.conditions, 'Ready')?.lastTransitionTime;
+    const goneMs = nowMs - (parseTimestamp(since) ?? nowMs);
     return [{ node, inMs: Math.max(0, limitMs - goneMs) }];
   });
   const [one] = lost;

@@ -1,0 +1,85 @@
+// When a zone deletes a standby volume, and the pods that may not write.
+
+import { deepEqual } from 'node:assert/strict';
+import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
+import type { Writers } from '../../../../../actors/objects/federation/charter.ts';
+import { nameKey } from '../../../../../actors/objects/node-member.ts';
+import type { KindAndObject } from '../../../../../actors/objects/objects.ts';
+import { geoVolume } from '../../../../../actors/objects/storage/geo-volumes.ts';
+import { nextObjectWrites } from '../../../../../actors/zone/federation/writers/volume-plan.ts';
+import { createSeededRandom } from '../../../../../runtime/index.ts';
+import { recordsOf, viewOf } from '../../../objects/view-of.ts';
+
+const claim = { id: 'v', storage: '1Gi', className: '', accessModes: [], reclaimPolicy: 'Delete' };
+const WRITERS: Writers = { zone: 'a', standby: 'b', claims: { data: claim }, statefulSets: ['db'] };
+const volume = geoVolume({ ...claim, node: 'one', claimRef: { namespace: 'shop', name: 'data' } });
+const NODE: KindAndObject = { kind: 'Node', object: { metadata: { name: 'one' } } };
+
+interface Situation {
+  readonly writers?: Partial<Writers>;
+  readonly objects?: readonly KindAndObject[];
+  readonly isMember?: boolean;
+  readonly reachable?: readonly string[];
+  readonly terms?: readonly number[];
+}
+
+/** The kinds that zone b deletes. Its standby volume is on the node `one`. */
+function deleted(situation: Situation): readonly string[] {
+  const { objects = [NODE], isMember = true, reachable = ['a', 'c'], terms = [] } = situation;
+  const annotations = { ...volume.metadata?.annotations, 'skein.dev/standby': 'true' };
+  const metadata = { ...volume.metadata, annotations };
+  const shop = { home: 'a', term: 1, writers: { ...WRITERS, ...situation.writers } };
+  const records = recordsOf({
+    [ownZoneKey]: 'b',
+    [charterKey]: { voters: ['a'], zones: { a: {}, b: {}, c: {} }, namespaces: { shop } },
+    ...(isMember && { [nameKey('one')]: 'peer' }),
+  });
+  const view = viewOf([{ kind: 'PersistentVolume', object: { ...volume, metadata } }, ...objects]);
+  const volumes = new Map([['v', { id: 'v', terms }]]);
+  return nextObjectWrites(
+    { view, records, namespace: 'shop', volumes, reachable },
+    { nowMs: 0, random: createSeededRandom(1) },
+  ).flatMap(({ type, kind, object }) =>
+    type === 'delete' || object.metadata?.deletionTimestamp !== undefined ? kind : [],
+  );
+}
+
+describe('a standby volume', () => {
+  it('stays when its Node is deleted, and goes once its peer is removed', () => {
+    deepEqual(deleted({ objects: [] }), []);
+    deepEqual(deleted({ objects: [], isMember: false }), ['PersistentVolume']);
+  });
+
+  it('goes once another zone is the standby, unless it has unreplicated writes', () => {
+    deepEqual(deleted({}), []);
+    deepEqual(deleted({ writers: { standby: 'c' } }), ['PersistentVolume']);
+    deepEqual(deleted({ writers: { standby: 'c' }, terms: [0] }), []);
+  });
+
+  it('stays in any case while the primary zone is unreachable', () => {
+    deepEqual(deleted({ reachable: ['c'], objects: [], isMember: false }), []);
+    deepEqual(deleted({ reachable: ['c'], writers: { standby: 'c' } }), []);
+  });
+});
+
+describe('a pod with a geo-replicated claim', () => {
+  const using = (claimName: string): KindAndObject => {
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }];
+    const spec = { nodeName: 'one', containers: [], volumes };
+    return { kind: 'Pod', object: { metadata: { namespace: 'shop', name: 'web' }, spec } };
+  };
+
+  it('is deleted in a standby zone, unlike other pods', () => {
+    deepEqual(deleted({ objects: [NODE, using('data')] }), ['Pod']);
+    deepEqual(deleted({ objects: [NODE, using('other')] }), []);
+  });
+
+  it('is deleted in the primary zone only for the last step of a move', () => {
+    const whileMoving = (stoppedAt?: number) =>
+      deleted({
+        objects: [NODE, using('data')],
+        writers: { zone: 'b', standby: 'a', move: { to: 'a', stoppedAt } },
+      });
+    deepEqual([whileMoving(), whileMoving(7)], [[], ['Pod']]);
+  });
+});
