@@ -22,7 +22,9 @@ export interface Move {
     readonly standbys: readonly {
       readonly zone: string;
       readonly lagSeconds?: number;
+      readonly isLagUnknown?: true;
       readonly problem?: string;
+      readonly transferError?: string;
     }[];
     readonly maxDataLossSeconds?: number;
     readonly protection?: { readonly status: string; readonly message: string };
@@ -46,6 +48,14 @@ function progressText({ spec: { to, failover }, status }: Move): string | undefi
     : `Sending snapshots to ${to}. The writers keep running meanwhile.`;
 }
 
+function standbyText(standby: Move['status']['standbys'][number]): string {
+  const { zone, lagSeconds, isLagUnknown, problem } = standby;
+  if (lagSeconds === undefined) return `The standby ${zone} has no usable snapshot: ${problem}.`;
+  return isLagUnknown
+    ? `The standby ${zone} is behind by an unknown time: ${problem}.`
+    : `The standby ${zone} is ${lagSeconds} s behind.`;
+}
+
 export function moveText(move: Move): string {
   const { primary, claims, standbys, maxDataLossSeconds, protection, takeover, unreplicated } =
     move.status;
@@ -55,11 +65,7 @@ export function moveText(move: Move): string {
       : `Failover is automatic if it loses at most ${maxDataLossSeconds} s of writes.`;
   const lines = [
     `${move.metadata.name}: ${primary} is the primary zone of ${claims.join(', ') || 'no claim yet'}.`,
-    ...standbys.map(({ zone, lagSeconds, problem }) =>
-      lagSeconds === undefined
-        ? `The standby ${zone} has no usable snapshot: ${problem}.`
-        : `The standby ${zone} is ${lagSeconds} s behind.`,
-    ),
+    ...standbys.map(standbyText),
     protection?.status === 'False' ? sentence(protection.message) : failover,
     progressText(move),
     takeover && `Last takeover: ${takeover.message}.`,
@@ -76,11 +82,17 @@ async function confirmFailover(
   to: string,
 ): Promise<void> {
   const { primary, standbys, maxDataLossSeconds } = status;
-  const lagSeconds = standbys.find(({ zone }) => zone === to)?.lagSeconds;
+  const standby = standbys.find(({ zone }) => zone === to);
   // The server explains why such a failover is impossible.
-  if (lagSeconds === undefined) return;
+  if (standby === undefined) return;
+  // A standby without a usable snapshot may have one by the time of the request.
+  const isBounded = standby.lagSeconds !== undefined && standby.isLagUnknown !== true;
+  if (!isBounded) terminal.err(`${standbyText(standby)}\n`);
+  const lost = isBounded
+    ? `the writes of up to the last ${standby.lagSeconds} s`
+    : 'all writes since the last snapshot';
   terminal.err(
-    `If ${primary} does not respond, the writes of up to the last ${lagSeconds} s are lost. It keeps them, should it return.\n` +
+    `If ${primary} does not respond, ${lost} are lost. It keeps them, should it return.\n` +
       (maxDataLossSeconds === undefined
         ? `Nothing fences the writers in ${primary}: make sure that their machines are off.\n`
         : `${to} takes over once the writers in ${primary} are fenced.\n`),
@@ -101,9 +113,12 @@ async function follow(
   const printed = new Set<string | undefined>([undefined]);
   for (let move = started; ; move = await client.json<Move>({ path })) {
     if (move.status.phase === 'Replicating' || move.spec.to !== started.spec.to) return move;
-    const { problem } = move.status.standbys.find(({ zone }) => zone === move.spec.to) ?? {};
-    const isFailure = !move.spec.failover && problem?.endsWith(')') === true;
-    for (const line of [progressText(move), isFailure ? `Retrying: ${problem}.` : undefined]) {
+    const { transferError } = move.status.standbys.find(({ zone }) => zone === move.spec.to) ?? {};
+    const isFailure = !move.spec.failover && transferError !== undefined;
+    for (const line of [
+      progressText(move),
+      isFailure ? `Retrying: ${transferError}.` : undefined,
+    ]) {
       if (!printed.has(line)) terminal.err(`${line}\n`);
       printed.add(line);
     }

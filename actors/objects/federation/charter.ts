@@ -83,7 +83,7 @@ export interface Takeover {
   readonly type: 'move' | 'automatic' | 'forced';
   /** The old writers had stopped by this time. */
   readonly fencedMs: number;
-  /** Writes since this time may be lost. Absent if nothing was lost. */
+  /** Writes since this time may be lost. Absent if nothing was lost; `UNKNOWN_SINCE_MS` if there is no bound. */
   readonly lostSinceMs?: number | undefined;
   /** By voting zone: a revision of its store at which it had granted no writer lease. */
   readonly freeAt?: Readonly<Record<string, number>> | undefined;

@@ -43,6 +43,9 @@ const USEFUL_LIMIT_MS = DETECTION_MS + 12_000;
 export const failoverCommand = (namespace: string, zone: string): string =>
   `skein move ${namespace} --to ${zone} --failover`;
 
+/** The start of a loss without a known bound. It is the Unix epoch, which release 0.3.0 also reads as "any write". */
+export const UNKNOWN_SINCE_MS = 0;
+
 export function takeoverText(
   zone: string,
   { from, type, lostSinceMs, fencedMs }: Takeover,
@@ -52,6 +55,8 @@ export function takeoverText(
   const seconds = Math.ceil((fencedMs - lostSinceMs) / 1_000);
   const how = type === 'forced' ? "at an administrator's request" : 'automatically';
   const until = timestamp(Math.ceil(fencedMs / 1_000) * 1_000);
+  if (lostSinceMs === UNKNOWN_SINCE_MS)
+    return `${zone} took over from ${from} ${how}; the writes from its last snapshot, whose age is unknown, to ${until} are lost`;
   return `${zone} took over from ${from} ${how}; at most ${seconds} s of writes are lost, from ${timestamp(lostSinceMs)} to ${until}`;
 }
 

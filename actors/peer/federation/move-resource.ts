@@ -9,6 +9,7 @@ import type { Charter, Writers } from '../../objects/federation/charter.ts';
 import {
   protectionOf,
   takeoverText,
+  UNKNOWN_SINCE_MS,
   unreplicatedClaims,
 } from '../../objects/federation/writer-status.ts';
 import { geoWorkloads, moveObstacle } from '../../objects/federation/writer-workloads.ts';
@@ -24,7 +25,14 @@ type Dependencies = Pick<
   'system' | 'mesh' | 'store' | 'objects' | 'federation' | 'charter'
 >;
 
-const standbyLag = z.object({ lagMs: z.number().optional(), problem: z.string().optional() });
+const standbyLag = z.object({
+  /** An upper bound. If the lag is unknown it reaches back to the Unix epoch, for clients that lack `isLagUnknown`. */
+  lagMs: z.number().optional(),
+  isLagUnknown: z.literal(true).optional(),
+  problem: z.string().optional(),
+  /** Why the last transfer of a snapshot failed. */
+  transferError: z.string().optional(),
+});
 type StandbyLag = z.infer<typeof standbyLag>;
 
 /** The age of this zone's snapshots; absent unless each volume has one. */
@@ -37,8 +45,12 @@ export async function lagHere(
   const writers = writersOf(deps.store.view, namespace);
   if (writers === undefined) return {};
   const untilMs = replicatedUntilMs(writers, { ...seen, askedMs: wallTimeOf(clock, seen.askedMs) });
-  const lagMs = untilMs === undefined ? undefined : clock.wallMs() - untilMs;
-  return { lagMs, problem: standbyReport(writers, seen).problem };
+  return {
+    lagMs: untilMs === undefined ? undefined : clock.wallMs() - untilMs,
+    isLagUnknown: untilMs === UNKNOWN_SINCE_MS || undefined,
+    problem: standbyReport(writers, seen).problem,
+    transferError: [...seen.volumes.values()].find(({ problem }) => problem)?.problem,
+  };
 }
 
 const moveSpec = z.object({
@@ -93,11 +105,11 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
   const object = async (namespace: string, writers: Writers) => {
     const { zone, claims, move, fence, takeover } = writers;
     const standbys = standbysOf(writers).map(async (standby) => {
-      const { lagMs, problem } = await lagIn(standby, namespace);
+      const { lagMs, ...details } = await lagIn(standby, namespace);
       return {
         zone: standby,
         lagSeconds: lagMs === undefined ? undefined : Math.ceil(lagMs / 1_000),
-        problem,
+        ...details,
       };
     });
     return {

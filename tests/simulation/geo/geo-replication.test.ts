@@ -165,6 +165,26 @@ describe('a database on a geo-replicated volume', () => {
     deepEqual(shop.checker.violations, []);
   });
 
+  it("reports an unknown loss after a restart of the standby, whatever the primary's clock says", async () => {
+    const shop = await openGeoShop(4, false);
+    const { checker, zones } = shop;
+    checker.setClock('aws', 3_600_000);
+    await zones.pass(15_000);
+    shop.powerOff('office');
+    await zones.pass(10_000);
+    shop.powerOff('aws');
+    shop.powerOn('office');
+    await zones.pass(15_000);
+    const [standby] = (await shop.moveStatus('paris')).standbys;
+    equal(standby?.isLagUnknown, true);
+    checker.noteLag('office', standby.lagSeconds! * 1_000);
+    await shop.move('office', true, 'paris');
+    await shop.writesIn('office');
+    ok(checker.lost.size > 0);
+    deepEqual(checker.violations, []);
+    match((await shop.moveStatus('office')).takeover?.message ?? '', /whose age is unknown/);
+  });
+
   it('moves to a third zone, leaves an evacuated zone, grows, and goes with its claim', async () => {
     const shop = await openGeoShop(5, false);
     const { checker, until, view, send } = shop;

@@ -7,7 +7,9 @@ import { protectionOf } from '../../../actors/objects/federation/writer-status.t
 import { writersIn } from '../../../actors/objects/federation/writers.ts';
 import { GEO_CLASS } from '../../../actors/objects/storage/geo-volumes.ts';
 import { moveResource } from '../../../actors/peer/federation/move-resource.ts';
-import type { ExtraRequest } from '../../../actors/api/extra-resources.ts';
+import type { ExtraReply, ExtraRequest } from '../../../actors/api/extra-resources.ts';
+import type { Move } from '../../../cli/commands/move.ts';
+import { unwrap } from '../../../runtime/index.ts';
 import { APPS, claimSpec, PLACEMENTS, workload } from '../zones/shop.ts';
 import { openThreeZones, ZONES } from '../zones/three-zones.ts';
 import { checkWrites } from './write-checker.ts';
@@ -60,6 +62,9 @@ export async function openEmptyShop(seed: number, spec: object, officePeers = 1)
     protection,
     upZones,
     ask,
+    /** The status that `skein move` shows in this zone. */
+    moveStatus: async (zone: string): Promise<Move['status']> =>
+      ((unwrap(await settle(ask(zone, 'get'))) as ExtraReply).body as Move).status,
     isolate: (zone: string) =>
       ZONES.filter((one) => one !== zone).forEach((one) => zones.cut(zone, one)),
     setPlacement: (change: object) =>

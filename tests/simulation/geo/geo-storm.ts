@@ -26,6 +26,17 @@ const tryMove = (shop: GeoShop, to: string, failover = false): void => {
   if (shop.upZones().includes(to)) void shop.ask(to, 'create', { to, failover });
 };
 
+/** Up to an hour in either direction. */
+const someOffsetMs = (random: Random): number => random.integer(7_200_000) - 3_600_000;
+
+/** An administrator reads the standby's lag, and accepts that loss. */
+async function failOverAsReported({ shop, standby }: Stage): Promise<void> {
+  const { standbys } = await shop.moveStatus(standby);
+  const { lagSeconds } = standbys.find(({ zone }) => zone === standby) ?? {};
+  if (lagSeconds !== undefined) shop.checker.noteLag(standby, lagSeconds * 1_000);
+  tryMove(shop, standby, true);
+}
+
 const EPISODES = {
   'power cut': async ({ shop, primary, pass }) => {
     shop.powerOff(primary);
@@ -113,6 +124,35 @@ const EPISODES = {
     tryMove(shop, standby, true);
     await pass(10, 40);
   },
+  /** The clocks disagree, and the standby's is set again while it waits for the leases to expire. */
+  'set clocks': async (stage) => {
+    const { shop, random, primary, standby, pass } = stage;
+    for (const zone of ZONES) shop.checker.setClock(zone, someOffsetMs(random));
+    await pass(12, 25);
+    pick(random, [shop.powerOff, shop.isolate])(primary);
+    await pass(1, 15);
+    shop.checker.setClock(standby, someOffsetMs(random));
+    if (random.integer(2) === 0) await failOverAsReported(stage);
+    await pass(1, 20);
+    shop.checker.setClock(standby, someOffsetMs(random));
+    await pass(25, 35);
+  },
+  /** The standby forgets when it pulled its snapshot, which the primary has dated by a clock that is ahead. */
+  'restarted standby': async (stage) => {
+    const { shop, random, primary, standby, pass } = stage;
+    shop.checker.setClock(primary, 60_000 + random.integer(3_600_000));
+    await pass(12, 25);
+    if (random.integer(2) === 0) shop.checker.setClock(primary, 0);
+    await pass(0, 15);
+    shop.zones.of(standby).crash(memberOf(shop, standby), pick(random, ['process', 'power']));
+    await pass(5, 15);
+    shop.powerOff(primary);
+    shop.powerOn(standby);
+    await pass(15, 25);
+    shop.checker.setClock(standby, pick(random, [0, someOffsetMs(random)]));
+    await failOverAsReported(stage);
+    await pass(35, 45);
+  },
 } satisfies Record<string, (stage: Stage) => Promise<void>>;
 
 export type Episode = keyof typeof EPISODES;
@@ -158,6 +198,7 @@ export async function runGeoStorm(
       Object.assign(member.machine.snapshots.faults, { brokenSends: 0, delayMs: 10 });
       zones.of(zone).resume(member);
       shop.powerOn(zone);
+      checker.setClock(zone, 0);
     }
     await zones.pass(15_000);
     await shop.until('all is well', isWell, 180_000).catch(() => {

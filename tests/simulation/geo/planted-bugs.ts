@@ -75,6 +75,14 @@ export const plantedBugs: readonly PlantedBug[] = [
     seed: 1,
   },
   {
+    rule: 'undated',
+    says: "the primary's clock does not date the snapshot of a restarted standby",
+    edit: ['takeover-plan.js', 'return UNKNOWN_SINCE_MS', 'return takenMsOf(statuses[0].snapshot)'],
+    episode: 'restarted standby',
+    breaks: 'understated',
+    seed: 1,
+  },
+  {
     rule: 'complete',
     says: 'a snapshot counts only once all of it has arrived',
     edit: ['standby-volume.js', 'unwrap(received);', 'if (!received.ok) return offer;'],

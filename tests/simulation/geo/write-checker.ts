@@ -18,6 +18,10 @@ export interface WriteChecker {
   readonly longestPauseMs: () => number;
   /** The lost writes that are in no claim for unreplicated data. */
   readonly unkept: () => readonly number[];
+  /** Sets the wall clocks of a zone's running peers. A peer that starts has the true time. */
+  readonly setClock: (zone: string, offsetMs: number) => void;
+  /** A standby has just reported this lag. No older write may be missing when the database next starts there. */
+  readonly noteLag: (zone: string, lagMs: number) => void;
 }
 
 export function checkWrites(
@@ -34,6 +38,9 @@ export function checkWrites(
     cluster.members().map(({ machine }) => machine.snapshots.history),
   );
   const running = new Map<Member, { readonly zone: string; readonly path: string }>();
+  /** By zone: how far its wall clock has ever been from the true time. A takeover is dated by one of these offsets. */
+  const offsets = new Map([...zones.zones.keys()].map((zone) => [zone, new Set([0])]));
+  let promised: { readonly zone: string; readonly untilMs: number } | undefined;
   let last:
     | { readonly member: Member; readonly path: string; content: readonly number[] }
     | undefined;
@@ -61,13 +68,20 @@ export function checkWrites(
       const present = new Set(content);
       const missing = last.content.filter((one) => !present.has(one));
       for (const one of missing) lost.set(one, writtenMs.get(one)!);
-      const isReported = (one: number): boolean =>
+      const isReported = (one: number, offsetMs: number): boolean =>
         [...takeovers.values()].some(
           ({ lostSinceMs = Infinity, fencedMs }) =>
-            lostSinceMs <= lost.get(one)! && lost.get(one)! <= fencedMs,
+            lostSinceMs <= lost.get(one)! + offsetMs && lost.get(one)! + offsetMs <= fencedMs,
         );
-      if (!missing.every(isReported))
+      if (
+        ![...offsets.get(zone)!].some((offsetMs) =>
+          missing.every((one) => isReported(one, offsetMs)),
+        )
+      )
         violations.push(`understated: ${member.name} lacks writes outside the reported interval`);
+      if (promised?.zone === zone && missing.some((one) => lost.get(one)! < promised!.untilMs))
+        violations.push(`understated: ${member.name} lacks writes from before its reported lag`);
+      promised = undefined;
     }
     last = { member, path, content };
   };
@@ -108,6 +122,13 @@ export function checkWrites(
       const longest = Math.max(pauseMs, simulation.nowMs() - lastWriteMs);
       pauseMs = 0;
       return longest;
+    },
+    setClock: (zone, offsetMs) => {
+      offsets.get(zone)!.add(offsetMs);
+      for (const { life } of zones.of(zone).up()) life.host.clock.setWallOffset(offsetMs);
+    },
+    noteLag: (zone, lagMs) => {
+      promised = { zone, untilMs: clock.wallMs() - lagMs };
     },
     unkept: () => {
       const kept = new Set([

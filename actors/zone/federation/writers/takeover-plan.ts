@@ -6,7 +6,12 @@ import type {
   Takeover,
   Writers,
 } from '../../../objects/federation/charter.ts';
-import { DETECTION_MS, protectionKey } from '../../../objects/federation/writer-status.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
+import {
+  DETECTION_MS,
+  protectionKey,
+  UNKNOWN_SINCE_MS,
+} from '../../../objects/federation/writer-status.ts';
 import type { WritersReport } from '../../../objects/federation/writer-status.ts';
 import { takenMsOf, termOf } from '../../../objects/storage/geo-protocol.ts';
 import type { VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
@@ -34,16 +39,16 @@ export interface FenceEvidence {
 const statusesOf = ({ claims }: Writers, { volumes }: StandbyObservation) =>
   Object.values(claims).map(({ id }) => volumes.get(id));
 
-/** All writes before this time are in the snapshots. Undefined if a volume has no snapshot. */
+/**
+ * All writes before this time are in the snapshots. Undefined if a volume has no snapshot. Only a pull in this run of the
+ * peer dates a snapshot: the time in its name is from the primary's clock, and a wall clock may have been set since.
+ */
 export function replicatedUntilMs(writers: Writers, seen: StandbyObservation): number | undefined {
-  const times = statusesOf(writers, seen).map((status) => {
-    if (status?.snapshot === undefined) return NaN;
-    return status.synced === undefined
-      ? takenMsOf(status.snapshot)
-      : seen.askedMs - status.synced.ageMs;
-  });
-  const oldest = Math.min(seen.askedMs, ...times);
-  return Number.isNaN(oldest) ? undefined : Math.floor(oldest);
+  const statuses = statusesOf(writers, seen);
+  if (statuses.some((status) => status?.snapshot === undefined)) return undefined;
+  const ages = statuses.flatMap((status) => status?.synced?.ageMs ?? []);
+  if (ages.length < statuses.length) return UNKNOWN_SINCE_MS;
+  return Math.floor(seen.askedMs - Math.max(0, ...ages));
 }
 
 const isFinal = (status: VolumeStatus | undefined, { move }: Writers): boolean =>
@@ -141,10 +146,14 @@ export function standbyReport(
   for (const [name, { id }] of Object.entries(writers.claims)) {
     const status = volumes.get(id);
     if (status === undefined) return { problem: `no node has responded for the claim ${name}` };
-    const { synced, problem } = status;
+    const { snapshot, synced, problem } = status;
     const cause = problem === undefined ? '' : ` (${problem})`;
-    if (synced === undefined)
+    if (snapshot === undefined)
       return { problem: `the claim ${name} has not been transferred yet${cause}` };
+    if (synced === undefined) {
+      const dated = `the primary's clock dated it ${timestamp(takenMsOf(snapshot))}`;
+      return { problem: `the age of its snapshot of ${name} is unknown: ${dated}${cause}` };
+    }
     if (synced.ageMs > limitMs)
       return { problem: `its snapshot of ${name} is more than ${limitMs / 1_000} s old${cause}` };
     if (fence !== undefined && synced.fence !== fence.version)

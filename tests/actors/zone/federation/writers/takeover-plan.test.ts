@@ -2,6 +2,7 @@
 
 import { deepEqual, equal } from 'node:assert/strict';
 import type { Charter, Writers } from '../../../../../actors/objects/federation/charter.ts';
+import { UNKNOWN_SINCE_MS } from '../../../../../actors/objects/federation/writer-status.ts';
 import {
   unreplicatedTerms,
   withWriters,
@@ -77,11 +78,18 @@ describe('a standby whose primary is fenced', () => {
     const forced: Writers = { ...writers, move: { to: 'b', stoppedAt: 8, isForced: true } };
     const unknown = { ...status('two', 90_000), synced: undefined };
     const { claims, takeover } = next(forced, status('one', 100, { finalAt: 8 }), unknown);
-    deepEqual([takeover?.type, takeover?.lostSinceMs], ['forced', 500_000]);
+    deepEqual([takeover?.type, takeover?.lostSinceMs], ['forced', UNKNOWN_SINCE_MS]);
     deepEqual(
       Object.values(claims).map((one) => unreplicatedTerms(one, [0, 1])),
       [[], [0]],
     );
+  });
+
+  it("takes no bound from the primary's clock after its own restart, which may be ahead", () => {
+    const forced: Writers = { ...writers, move: { to: 'b', stoppedAt: 8, isForced: true } };
+    const ahead = snapshotName(0, NOW_MS + 3_600_000);
+    const restarted = { ...status('two', 90_000), snapshot: ahead, synced: undefined };
+    equal(next(forced, status('one', 35_000), restarted).takeover?.lostSinceMs, UNKNOWN_SINCE_MS);
   });
 
   it('does not take the final snapshot of a cancelled move for that of the current one', () => {
