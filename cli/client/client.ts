@@ -196,7 +196,13 @@ function refusal(code: number, text: string, peer: PeerAccess): CommandFailure {
   const budget = details?.causes?.find((cause) => cause.reason === 'DisruptionBudget');
   const message = [status['message'], budget?.message].filter(Boolean).join(' ');
   const fields = details?.causes?.flatMap(({ field }) => field ?? []) ?? [];
-  const known = { code, reason, ...(fields.length > 0 && { fields }) };
+  const hasZoneRemedy = details?.causes?.some((cause) => cause.reason === 'ZoneRefused') === true;
+  const known = {
+    code,
+    reason,
+    ...(fields.length > 0 && { fields }),
+    ...(hasZoneRemedy && { hasZoneRemedy }),
+  };
   if (code === 401) {
     // The message for a credential that has expired or was revoked has its own remedy.
     if (message.includes(': ') && !message.startsWith('Unauthorized'))

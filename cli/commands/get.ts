@@ -47,11 +47,16 @@ const clientOf = ({ client }: Part): Client => {
 };
 
 /** If one of several targets or zones fails, the others are still shown. */
-function softFailure(error: unknown, all: readonly Asked[], { zone }: Part): CommandFailure {
+function softFailure(
+  error: unknown,
+  all: readonly Asked[],
+  { zone, client }: Part,
+): CommandFailure {
   const failure = withZoneRemedy(asFailure(error));
   const { exitCode, message, status } = failure;
   if (zone === undefined && (exitCode === EXIT.unreachable || all.length === 1)) throw failure;
-  if (zone === undefined || isNotFound(failure) || message.startsWith('Zone ')) return failure;
+  // The failure that stands in for the client of an unreachable zone already names that zone.
+  if (zone === undefined || isNotFound(failure) || error === client) return failure;
   return new CommandFailure(exitCode, `Zone ${zone}: ${message}`, status);
 }
 

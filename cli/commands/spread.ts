@@ -113,10 +113,10 @@ async function answered(client: Client, path: string, placed: Placement): Promis
   return found;
 }
 
-export function spreadText(namespace: string, { spec, status }: Placement): string {
+function spreadText(namespace: string, { spec, status }: Placement, hasMirrors: boolean): string {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready === undefined) return `${namespace}: the zones have not agreed on it yet\n`;
-  if (ready.status !== 'True' || !ready.message.includes('followed by')) {
+  if (ready.status !== 'True' || !hasMirrors) {
     return `${namespace}: ${ready.message}\n`;
   }
   const { prefer = 'cheapest', atLeast = 2 } = spec;
@@ -220,8 +220,11 @@ export const spreadCommand: Command = {
       );
       return EXIT.done;
     }
+    const hasMirrors = items.some(
+      ({ metadata, spec }) => others.includes(metadata?.name ?? '') && spec?.['witness'] !== true,
+    );
     const placement = await answered(client, path, placed);
-    terminal.out(spreadText(namespace, placement));
+    terminal.out(spreadText(namespace, placement, hasMirrors));
     for (const [field, value] of Object.entries(settings)) {
       if (value !== undefined && !(field in placed.spec))
         terminal.err(

@@ -66,11 +66,12 @@ export function silence({ metadata, status }: KnownZone): CommandFailure | undef
 /** Adds the remedy if another zone has refused a user of this one. */
 export function withZoneRemedy(failure: CommandFailure): CommandFailure {
   const [, origin, verb] = /User "zone:([^:"]+):[^"]*" cannot (\w+)/.exec(failure.message) ?? [];
-  if (!isForbidden(failure) || origin === undefined || failure.message.includes('zones allow')) {
-    return failure;
-  }
+  // A peer of release 0.3.0 gives the remedy in its message only.
+  const hasRemedy = failure.status?.hasZoneRemedy ?? failure.message.includes('zones allow');
+  if (!isForbidden(failure) || origin === undefined || hasRemedy) return failure;
   const isRead = ['get', 'list', 'watch'].includes(verb!) && !failure.message.includes('"secrets"');
   const command = `skein zones allow ${origin}${isRead ? '' : ' --admin'}`;
   const remedy = `To give the administrators of ${origin} access, run in the zone that refused: \`${command}\``;
-  return new CommandFailure(failure.exitCode, `${failure.message}\n  ${remedy}`, failure.status);
+  const status = { ...failure.status!, hasZoneRemedy: true } as const;
+  return new CommandFailure(failure.exitCode, `${failure.message}\n  ${remedy}`, status);
 }

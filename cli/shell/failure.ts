@@ -25,6 +25,8 @@ export interface ApiStatus {
   readonly reason: string;
   /** The fields that the Status names as causes. */
   readonly fields?: readonly string[];
+  /** Another zone has refused the user, and the message says how to get access. */
+  readonly hasZoneRemedy?: true;
 }
 
 /** A refusal by the API, or by a check in this program. */

@@ -15,7 +15,12 @@ export function refusalOf(client: ZoneClient, answer: ZoneAnswer): StatusError {
   const remedy = status === 403 ? missingText(missingOf(answer), client) : `in zone ${zone}`;
   const message = `${textIn(body['message']) || status}${isOwn ? '' : ` (${remedy})`}`;
   const { causes, ...details } = isObject(body['details']) ? body['details'] : {};
-  const listed = Array.isArray(causes) && { causes: causes.filter(isObject) };
+  const all = [
+    ...(Array.isArray(causes) ? causes.filter(isObject) : []),
+    // This cause shows clients that the message already has a remedy.
+    ...(status === 403 && !isOwn ? [{ reason: 'ZoneRefused', message: remedy }] : []),
+  ];
+  const listed = all.length > 0 && { causes: all };
   // A 401 of another zone would make the client discard credentials that are valid here.
   const isError = status >= 400 && status < 600 && (isOwn || status !== 401);
   const reason = textIn(body['reason']);

@@ -11,8 +11,8 @@ import {
   releaseReservation,
   reserveEviction,
   shortageOf,
-  UNKNOWN_SUM,
 } from '../../objects/replication/spread-budget.ts';
+import type { BudgetRefusal } from '../../objects/replication/spread-budget.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
 import { soleReplicaRefusal } from '../../objects/storage/replicated-volumes.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
@@ -32,10 +32,10 @@ const UNCOUNTED_RETRY_SECONDS = 10;
 
 const COPY_RETRY_SECONDS = 5;
 
-function refuse(why: string, retryAfterSeconds?: number): StatusError {
+function refuse({ why, isSumUnknown }: BudgetRefusal, retryAfterSeconds?: number): StatusError {
   const usual = "Cannot evict pod as it would violate the pod's disruption budget.";
   // kubectl prints only the message, and the cause is not obvious if it lies in another zone.
-  const text = why.includes(UNKNOWN_SUM) ? `${usual} ${why}` : usual;
+  const text = isSumUnknown === true ? `${usual} ${why}` : usual;
   return new StatusError(429, 'TooManyRequests', text, {
     causes: [{ reason: 'DisruptionBudget', message: why }],
     ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }),
@@ -50,7 +50,7 @@ function allowedBy(view: ObjectView, pod: Pod): Extract<BudgetVerdict, { type: '
   const verdict = checkBudget(view, pod);
   if (verdict.type === 'allowed') return verdict;
   if (verdict.type === 'refused') {
-    throw refuse(verdict.why, verdict.isCounted ? undefined : UNCOUNTED_RETRY_SECONDS);
+    throw refuse(verdict, verdict.isCounted ? undefined : UNCOUNTED_RETRY_SECONDS);
   }
   const text =
     'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.';
@@ -100,16 +100,16 @@ async function clearWithZones(
     if (counted === undefined) return undefined;
     const { uid } = pod.metadata ?? {};
     if (isDryRun) {
-      const why = await shortageOf(ports, counted, 1);
-      if (why !== undefined) throw refuse(why);
+      const shortage = await shortageOf(ports, counted, 1);
+      if (shortage !== undefined) throw refuse(shortage);
       return { uid, release: () => Promise.resolve() };
     }
     const reservation = await reserveEviction(ports, counted, route.name);
-    if (reservation.type === 'refused') throw refuse(reservation.why);
+    if (reservation.type === 'refused') throw refuse(reservation);
     if (reservation.type === 'granted')
       return { uid, release: () => releaseReservation(ports, counted, route.name) };
   }
-  throw refuse('The disruption budget keeps changing.', 1);
+  throw refuse({ why: 'The disruption budget keeps changing.' }, 1);
 }
 
 /** The change to the budget that goes with the pod's deletion. A reservation has already counted the budget down. */
@@ -119,7 +119,7 @@ function budgetWrites({ gateway, route }: Exchange, pod: Pod, cleared: Clearance
   const isSpread =
     gateway.federation !== undefined && needsReservation(gateway.store.view, route.namespace);
   if (isSpread && writes.length > 0)
-    throw refuse('The pod or its disruption budget has just changed.', 1);
+    throw refuse({ why: 'The pod or its disruption budget has just changed.' }, 1);
   return writes;
 }
 

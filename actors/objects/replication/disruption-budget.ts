@@ -7,6 +7,7 @@ import { findCondition } from '../../kinds/meta/conditions.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isPodReady, isPodTerminal, isPodTerminating } from '../../kinds/pod/pod-status.ts';
 import type { ObjectView, ObjectWrite } from '../objects.ts';
+import type { BudgetRefusal } from './spread-budget.ts';
 
 export type BudgetVerdict =
   /** The writes are empty if no PodDisruptionBudget selects the pod. */
@@ -17,7 +18,7 @@ export type BudgetVerdict =
       readonly counted?: Stored<'PodDisruptionBudget'>;
     }
   /** `isCounted` is false if the budget has not been reconciled since its last change. */
-  | { readonly type: 'refused'; readonly why: string; readonly isCounted: boolean }
+  | ({ readonly type: 'refused'; readonly isCounted: boolean } & BudgetRefusal)
   /** More than one budget selects the pod. */
   | { readonly type: 'ambiguous' };
 
@@ -60,7 +61,12 @@ function askOne(budget: Stored<'PodDisruptionBudget'>): BudgetVerdict {
         : known?.reason === 'ZoneUnreachable'
           ? `The disruption budget ${name} allows no eviction now: ${known.message}`
           : `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`;
-    return { type: 'refused', why, isCounted: true };
+    return {
+      type: 'refused',
+      why,
+      isCounted: true,
+      isSumUnknown: known?.reason === 'ZoneUnreachable',
+    };
   }
   const object = {
     ...budget,

@@ -75,9 +75,8 @@ export function otherZonesOf(records: Records, namespace: string): readonly stri
 export const needsReservation = (records: Records, namespace: string): boolean =>
   hasLevelFeature(records, 'zone-reports') && otherZonesOf(records, namespace).length > 0;
 
-export const UNKNOWN_SUM = 'the number of healthy pods in all zones is unknown';
 export const unknownSumText = (zones: readonly string[]): string =>
-  `${UNKNOWN_SUM} until zone ${zones.join(', ')} responds again, or is removed with skein zones remove`;
+  `the number of healthy pods in all zones is unknown until zone ${zones.join(', ')} responds again, or is removed with skein zones remove`;
 
 export const isReserved = ({ status }: Budget, pod: string): boolean =>
   Object.hasOwn(status?.disruptedPods ?? {}, pod);
@@ -100,12 +99,18 @@ export interface ReservationPorts extends ZoneQueryPorts {
   readonly write: (write: ObjectWrite) => Promise<boolean>;
 }
 
+export interface BudgetRefusal {
+  readonly why: string;
+  /** A zone that counts for the budget does not respond. */
+  readonly isSumUnknown?: boolean;
+}
+
 /** Why the zones together cannot spare `needed` more pods; undefined if they can. */
 export async function shortageOf(
   ports: Omit<ReservationPorts, 'write'>,
   budget: Budget,
   needed: number,
-): Promise<string | undefined> {
+): Promise<BudgetRefusal | undefined> {
   const { view, records, clock } = ports;
   const { namespace = '', name = '' } = budget.metadata ?? {};
   const { self = '' } = sharingOf(records, namespace) ?? {};
@@ -113,8 +118,10 @@ export async function shortageOf(
     const zones = otherZonesOf(records, namespace);
     const query = { query: 'budget', namespace, name } as const;
     const { responses, outdated, missing } = await queryZones(ports, zones, query, budgetCount);
-    if (missing.length > 0)
-      return `The disruption budget ${name} allows no eviction now: ${unknownSumText(missing)}`;
+    if (missing.length > 0) {
+      const why = `The disruption budget ${name} allows no eviction now: ${unknownSumText(missing)}`;
+      return { why, isSumUnknown: true };
+    }
     const pods = podsOfBudget(view, budget);
     const spare =
       [countBudget(view, budget), ...responses.values()].reduce(
@@ -126,7 +133,9 @@ export async function shortageOf(
     if (spare >= needed) return undefined;
     const mayGiveWay = [...responses].some(([zone, { reserved }]) => zone > self && reserved > 0);
     if (!mayGiveWay || counts === COUNTS_LIMIT)
-      return `The disruption budget ${name} needs ${budget.status!.desiredHealthy} healthy pods, and all zones together would have fewer after this eviction`;
+      return {
+        why: `The disruption budget ${name} needs ${budget.status!.desiredHealthy} healthy pods, and all zones together would have fewer after this eviction`,
+      };
     await wait(clock, RECOUNT_INTERVAL_MS);
   }
 }
@@ -152,7 +161,7 @@ export async function releaseReservation(
 
 export type Reservation =
   | { readonly type: 'granted' | 'conflict' }
-  | { readonly type: 'refused'; readonly why: string };
+  | ({ readonly type: 'refused' } & BudgetRefusal);
 
 /** Reserves the pod's eviction. `budget` is the budget after this zone has counted it down. */
 export async function reserveEviction(
@@ -164,8 +173,8 @@ export async function reserveEviction(
     return { type: 'refused', why: `Another eviction of the pod ${pod} is in progress` };
   const reserved = withReservation(budget, pod, timestamp(ports.clock.wallMs()));
   if (!(await ports.write(update(reserved)))) return { type: 'conflict' };
-  const why = await shortageOf(ports, reserved, 0);
-  if (why === undefined) return { type: 'granted' };
+  const shortage = await shortageOf(ports, reserved, 0);
+  if (shortage === undefined) return { type: 'granted' };
   await releaseReservation(ports, budget, pod);
-  return { type: 'refused', why };
+  return { type: 'refused', ...shortage };
 }

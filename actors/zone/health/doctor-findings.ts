@@ -66,9 +66,9 @@ export function withChecks(
   const left = new Set(results);
   const merged = findings.map(({ symptom, ...status }): ListedFinding => {
     const { kind, name } = status.subject;
-    const own = [...left].filter(({ check, peers, sentence }) =>
+    const own = [...left].filter(({ check, peers, about }) =>
       kind === 'Zone'
-        ? check === 'zone unreachable' && sentence.startsWith(`zone ${name} `)
+        ? check === 'zone unreachable' && about === name
         : status.rule === MACHINE_LOST && check !== 'quorum' && peers.includes(name),
     );
     for (const result of own) left.delete(result);
