@@ -34,9 +34,8 @@ describe('a failover from the command line', () => {
         },
       };
       const api = await startApiServer({ extras: [moves] });
-      const { code, err } = await api
-        .skein(['move', 'shop', '--to', 'b', '--failover'])
-        .finally(api.close);
+      const { code, err } = await api.skein(['move', 'shop', '--to', 'b', '--failover']);
+      await api.close();
       deepEqual([code, verbs], [EXIT.usage, ['get']]);
       match(err, loss);
     });

@@ -19,9 +19,11 @@ describe('a peer that is stopped', () => {
     const { cluster, until, areAllReady, uids } = await settledCluster(11);
     const before = uids();
     for (const member of cluster.members()) {
+      const running = member.machine.containers.running().length;
       let hasStopped = false;
       void cluster.stop(member).then(() => (hasStopped = true));
       await until('stopped', () => hasStopped);
+      equal(member.machine.containers.running().length, running);
       // Longer than the time after which a peer counts as dead.
       await until('held for lost', () => isNodeLost(cluster, member));
       await cluster.simulation.run({ untilMs: cluster.simulation.nowMs() + 10_000 });

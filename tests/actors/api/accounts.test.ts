@@ -64,6 +64,16 @@ describe('a token of a ServiceAccount', () => {
     assert.equal(await who(fixture, token), 401);
   });
 
+  it('dies with the node that it is bound to', async () => {
+    const fixture = await withRobot();
+    await fixture.json('POST', '/api/v1/nodes', { metadata: { name: 'one' } });
+    const boundObjectRef = { kind: 'Node', apiVersion: 'v1', name: 'one' };
+    const token = tokenOf(await ask(fixture, { boundObjectRef }));
+    assert.notEqual(await who(fixture, token), 401);
+    await fixture.json('DELETE', '/api/v1/nodes/one');
+    assert.equal(await who(fixture, token), 401);
+  });
+
   it('dies with the pod that it is bound to', async () => {
     const fixture = await withRobot();
     const { json } = fixture;

@@ -18,7 +18,10 @@ import type { MeshNetwork } from './network.ts';
 import { addressOf, peerIdsOf } from './peer-names.ts';
 
 /** What a mesh is made of; a planted bug changes some of it. */
-export type MeshParts = Pick<MeshOptions, 'transport' | 'signer' | 'timing' | 'isRevoked'>;
+export type MeshParts = Pick<
+  MeshOptions,
+  'transport' | 'signer' | 'timing' | 'isRevoked' | 'onRevoked'
+>;
 
 export interface Flaw {
   /** Changes what the mesh of peer number `index` is made of. */

@@ -106,6 +106,16 @@ describe("containerd's registry configuration", () => {
     assert.equal(await engineOf({ mirrors, configs }).registryHosts('quay.io'), undefined);
   });
 
+  it("leaves the settings that an administrator has made for the peer's address", async () => {
+    const address = '127.0.0.1:7478';
+    hosts('127.0.0.1_7478_', 'server = "http://company.test"');
+    const { withoutMirror } = engineOf({ configPath: root });
+    assert.deepEqual(
+      await withoutMirror(address, async () => ok(readdirSync(root))),
+      ok(['127.0.0.1_7478_']),
+    );
+  });
+
   it("exempts the peer's address from _default for as long as pulls last", async () => {
     const { withoutMirror } = engineOf({ configPath: root });
     const address = '127.0.0.1:7478';

@@ -1,7 +1,10 @@
-// What the table of routes says of a Service with several ports.
+// What the table of routes says of a Service: its health check port, and which pods get its connections.
 
 import assert from 'node:assert/strict';
+import { nodeHealthOf } from '../../../../actors/node/routing/endpoint-health.ts';
 import { routesOf } from '../../../../actors/node/routing/route-table.ts';
+import type { Member } from '../../../../mesh/index.ts';
+import { viewOf } from '../../objects/view-of.ts';
 
 describe('the routes of a Service', () => {
   it('have one health check port, whatever the number of its ports', () => {
@@ -22,5 +25,32 @@ describe('the routes of a Service', () => {
       routesOf(service, [], outlook).map(({ outside }) => outside.healthPort),
       [undefined, 30_100, undefined],
     );
+  });
+
+  it('lead only to ready pods on nodes whose peer is not suspected', () => {
+    const service = {
+      metadata: { name: 'web', namespace: 'default' },
+      spec: { clusterIP: '10.96.0.20', ports: [{ port: 80 }] },
+    };
+    const endpoint = (uid: string, nodeName: string, ready: boolean) => ({
+      addresses: ['10.244.0.1'],
+      nodeName,
+      conditions: { ready },
+      targetRef: { uid },
+    });
+    const endpoints = [
+      endpoint('ready', 'alive', true),
+      endpoint('unready', 'alive', false),
+      endpoint('away', 'suspect', true),
+    ];
+    // Each node is named after the status of its peer.
+    const member = (status: string) => ({ peer: status, status, facts: {} }) as Member;
+    const sources = { view: viewOf([]), mesh: { member, memberNamed: member } };
+    const [route] = routesOf(service, [{ addressType: 'IPv4', ports: [{ port: 80 }], endpoints }], {
+      node: 'here',
+      isReachable: (node) => nodeHealthOf(sources, node).isReachable,
+      isDoubted: () => false,
+    });
+    assert.deepEqual(route?.endpoints, [{ node: 'alive', podUid: 'ready', port: 80 }]);
   });
 });

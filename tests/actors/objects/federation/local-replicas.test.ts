@@ -157,4 +157,11 @@ describe('replicas of a shared workload', () => {
       }),
     );
   });
+
+  it('do not start for an unreachable zone if they have claims', () => {
+    const distribution = { generation: 1, copies: { aws: 2, paris: 0 }, standIns: {} };
+    const inParis = (more: object): number =>
+      localReplicas({ ...distribution, ...more }, 'paris', new Map([['aws', silent]]), nothing);
+    deepEqual([inParis({}), inParis({ claims: ['data'] })], [2, 0]);
+  });
 });

@@ -277,6 +277,33 @@ describe('an annotation that narrows what is served', () => {
     }
   });
 
+  it('sends no requests to the canary of another namespace', () => {
+    const backendsWithCanaryIn = (namespace: string): readonly string[] => {
+      const canary = ingress('canary', rules('x.org / Prefix b'), {
+        [`${N}canary`]: 'true',
+        [`${N}canary-weight`]: '50',
+      });
+      const moved = [canary, service('b')].map(({ kind, object }) => ({
+        kind,
+        object: { ...object, metadata: { ...object.metadata, namespace } },
+      }));
+      const { hosts } = routesOf(ingress('main', rules('x.org / Prefix a')), ...moved);
+      const backends = hosts.flatMap(({ routes }) => routes.flatMap((route) => route.backends));
+      return [...new Set(backends.map((one) => one.service))];
+    };
+    assert.deepEqual(backendsWithCanaryIn('default'), ['b', 'a']);
+    assert.deepEqual(backendsWithCanaryIn('other'), ['a']);
+  });
+
+  it('redirects from `www.` only if the Ingress asks for that', () => {
+    const redirectWith = (value: string): string | undefined => {
+      const annotations = { [`${N}from-to-www-redirect`]: value };
+      const routes = routesOf(ingress('main', rules('x.org / Prefix a'), annotations));
+      return routeOf(routes, 'www.x.org', '/')?.settings.redirect?.host;
+    };
+    assert.deepEqual(['true', 'false'].map(redirectWith), ['x.org', undefined]);
+  });
+
   it('closes the Ingress if it is unsupported or invalid', () => {
     for (const [name, value] of [
       [`${N}configuration-snippet`, 'allow 10.0.0.0/8;\ndeny all;'],

@@ -1,8 +1,16 @@
 // Invited users and revocation at the API: links, roles, expiry, who may invite, and other zones.
 
 import assert from 'node:assert/strict';
+import { remoteUser } from '../../../../actors/api/federation/remote-user.ts';
 import type { ApiRequest } from '../../../../actors/api/request/api-request.ts';
-import { DAY_MS, recordsUnder, usersRoot } from '../../../../actors/objects/users/records.ts';
+import { recordCredential } from '../../../../actors/objects/users/record-changes.ts';
+import {
+  DAY_MS,
+  hashOf,
+  idOf,
+  recordsUnder,
+  usersRoot,
+} from '../../../../actors/objects/users/records.ts';
 import { clusterIdentityOf } from '../../../../actors/peer/health/alerts.ts';
 import { ADMIN_TOKEN as ADMIN } from '../../api/api-fixture.ts';
 import { until } from '../../../until.ts';
@@ -197,6 +205,22 @@ describe('invited users', () => {
     assert.equal(await codeOf(padded, '/api'), 200);
     await paris.call(ADMIN, 'DELETE', `${SKEIN}/bearertokens/${String(status['id'])}`);
     assert.match((await paris.call(padded, 'GET', '/api')).message, /was revoked on/);
+  });
+
+  it('are refused with a revoked client certificate, which every zone learns of', async () => {
+    const holder = { name: 'ada', groups: ['system:masters'] };
+    const times = { createdAtMs: 0, expiresAtMs: zones.clock.wallMs() + DAY_MS };
+    const record = { type: 'certificate', user: 'ada', groups: holder.groups, ...times } as const;
+    const hash = hashOf('certificate');
+    await recordCredential(paris.store, idOf(hash), record);
+    const certificate = { hash, record };
+    const codes = async (): Promise<readonly number[]> => [
+      await codeOf({ certificateUser: holder, certificate }, '/api'),
+      await codeOf({ certificateUser: remoteUser('paris', holder), certificate }, '/api', office),
+    ];
+    assert.deepEqual(await codes(), [200, 200]);
+    await paris.call(ADMIN, 'DELETE', `${SKEIN}/clientcertificates/${idOf(hash)}`);
+    assert.deepEqual(await codes(), [401, 401]);
   });
 
   it("may do in another zone what both their role and their zone's administrators may", async () => {

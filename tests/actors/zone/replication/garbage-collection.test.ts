@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import type { Pod, Toleration } from 'kubernetes-types/core/v1.d.ts';
 import { allocationKey } from '../../../../actors/objects/scheduling/allocation.ts';
+import { reconcileNamespace } from '../../../../actors/zone/replication/garbage-collection/namespace-collector.ts';
 import { evictionDueMs } from '../../../../actors/zone/replication/node-lifecycle/tolerance.ts';
 import {
   evaluateNode,
@@ -17,6 +18,7 @@ import type { ObjectView } from '../../../../actors/objects/objects.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import { viewOf } from '../../objects/view-of.ts';
 import type { Cluster } from './cluster.ts';
 import { createCluster, testDeployment, testNode } from './cluster.ts';
 
@@ -109,6 +111,20 @@ describe('replication/garbage-collection', () => {
     );
     await make('late', owner);
     await cluster.until('it is gone', () => view.get('ConfigMap', 'default', 'late') === undefined);
+    await make('late-shared', owner, unknown);
+    await cluster.run(1_000);
+    assert.deepEqual(view.get('ConfigMap', 'default', 'late-shared')?.metadata?.ownerReferences, [
+      unknown,
+    ]);
+  });
+
+  it('leaves the objects of a namespace that is not being deleted', () => {
+    const view = viewOf([
+      { kind: 'Namespace', object: { metadata: { name: 'shop' } } },
+      { kind: 'ConfigMap', object: { metadata: { namespace: 'shop', name: 'settings' } } },
+    ]);
+    const moment = { nowMs: 0, random: createSeededRandom(1) };
+    assert.deepEqual(reconcileNamespace(view, 'shop', moment).writes, []);
   });
 
   it('keeps in the foreground what somebody else owns as well', async () => {

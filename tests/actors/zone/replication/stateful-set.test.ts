@@ -355,7 +355,7 @@ describe('replication/stateful-set', () => {
     ]);
     await kept.change({ replicas: 1 });
     assert.deepEqual(await kept.live(), ['web-2', 'web-1']);
-    assert.equal(kept.claims().length, 3);
+    assert.deepEqual(kept.claims(), ['data-web-0 free', 'data-web-1 free', 'data-web-2 free']);
     const gone = await stageWith({
       volumeClaimTemplates: [claim],
       persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete', whenDeleted: 'Delete' },

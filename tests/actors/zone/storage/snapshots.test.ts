@@ -112,6 +112,21 @@ describe('volume snapshots', () => {
     );
   });
 
+  it('leave their data behind under the policy Retain', async () => {
+    const cluster = await createDisks(1);
+    const { view } = cluster.eye().objects;
+    const content = () => getContent(view, 'snapcontent-uid-monday');
+    await addClass(cluster, 'Retain');
+    await cluster.create(SNAPSHOT, snapshotOf('monday', 'data'));
+    await cluster.until('the driver is asked', () => content() !== undefined);
+    await cluster.change(SNAPSHOT, 'monday', (snapshot) => ({
+      ...snapshot,
+      metadata: { ...snapshot.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
+    }));
+    await cluster.until('it has gone', () => getSnapshot(view, 'default', 'monday') === undefined);
+    assert.equal(content()!.metadata?.deletionTimestamp, undefined);
+  });
+
   it('of volumes without a driver say why there are none', async () => {
     const cluster = await createDisks(2);
     await addClass(cluster, 'Retain');

@@ -176,6 +176,7 @@ describe('local storage limits', () => {
       storageExcess(half, [written('c0', 11), written('c1', 99)], none),
       'Container c0 exceeded its local ephemeral storage limit "10Mi". ',
     );
+    assert.equal(storageExcess(both, [written('c0', 10), written('c1', 10)], none), undefined);
     assert.equal(storageExcess(half, [written('c0', 10), written('c1', 99)], none), undefined);
     assert.equal(storageExcess(half, [], { volumes: [cache(999)], otherBytes: 0 }), undefined);
   });

@@ -263,6 +263,25 @@ describe('the volumes of a node', () => {
     await until(() => !existsSync(config!.hostPath));
   });
 
+  it('keeps the volumes of a failed pod while one of its containers runs', async () => {
+    await volumes.close();
+    const disk = harness.reopen();
+    const removed: string[] = [];
+    const remove: VolumeDisk['remove'] = (uid) => {
+      removed.push(uid);
+      return disk.remove(uid);
+    };
+    volumes = open({ ...disk, remove });
+    const pod = await bind([{ name: 'config', configMap: { name: 'settings' } }]);
+    valueOf(await volumes.prepare(pod));
+    const main = { name: 'main', image: '', imageID: '', ready: false, restartCount: 0 };
+    const containerStatuses = [{ ...main, state: { running: {} } }];
+    await objects.put('Pod', { ...pod, status: { phase: 'Failed', containerStatuses } });
+    // The calls for one pod take turns, so a release would have begun by the end of this one.
+    await mountsOf(pod);
+    assert.deepEqual(removed, []);
+  });
+
   it('retries until the volume of a terminated pod is detached', async () => {
     const server = createServer();
     await volumes.close();

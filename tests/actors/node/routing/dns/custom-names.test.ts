@@ -6,8 +6,10 @@ import { createCustomNames } from '../../../../../actors/node/routing/dns/custom
 import { createDnsServer } from '../../../../../actors/node/routing/dns/dns-server.ts';
 import {
   changedDnsSettings,
+  DNS_SETTINGS,
   dnsSettings,
   dnsSettingsKey,
+  dnsSettingsRule,
   parseResolver,
 } from '../../../../../actors/objects/routing/dns-settings.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
@@ -45,6 +47,14 @@ function createZone() {
 }
 
 describe('custom names', () => {
+  it('are stored only for a user who may change the DNS settings', () => {
+    const isAllowed = (resource: string): boolean => {
+      const behalf = { type: 'user', deed: { verb: 'create', resource } };
+      return dnsSettingsRule.refuse({} as never, { behalf } as never) === undefined;
+    };
+    assert.deepEqual([DNS_SETTINGS, 'configmaps'].map(isAllowed), [true, false]);
+  });
+
   it('are answered by the most specific entry, until it is removed', async () => {
     const { set, ask } = createZone();
     set({ hosts: { 'NAS.example.': ['192.0.2.1', '2001:db8::1'], '*.example': ['192.0.2.2'] } });

@@ -1,0 +1,101 @@
+// Which snapshots and files of a geo-replicated volume a node deletes.
+
+import { deepEqual } from 'node:assert/strict';
+import { Duplex, PassThrough } from 'node:stream';
+import { createVolumeLoop } from '../../../../../actors/node/storage/geo/volume-loop.ts';
+import type { GeoDependencies } from '../../../../../actors/node/storage/geo/volume-replication.ts';
+import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
+import type { ReplicatedClaim } from '../../../../../actors/objects/federation/charter.ts';
+import { snapshotName } from '../../../../../actors/objects/storage/geo-protocol.ts';
+import type { PullRequest } from '../../../../../actors/objects/storage/geo-protocol.ts';
+import { createRingLogger, createSimulation, ok, unwrap } from '../../../../../runtime/index.ts';
+import { createSimulatedSnapshotHost } from '../../../../simulation/simulated-snapshot-store.ts';
+import { createMemoryStore } from '../../../objects/memory-store.ts';
+import { viewOf } from '../../../objects/view-of.ts';
+
+const VOLUME = { id: 'v', namespace: 'shop', claim: 'data' };
+
+/** Zone a is the primary, and b the standby. Both begin with a tree of term 0. */
+async function openPair(promoted?: ReplicatedClaim['promoted']) {
+  const simulation = createSimulation(1);
+  const pass = (ms: number) => simulation.run({ untilMs: simulation.nowMs() + ms });
+  const claims = { data: { id: 'v', storage: '1Mi', promoted } };
+  const charter = {
+    zones: { a: {}, b: {} },
+    namespaces: { shop: { writers: { zone: 'a', standby: 'b', claims } } },
+  };
+  const open = (_zone: string, _service: string, request: unknown) => {
+    const [there, back] = [new PassThrough(), new PassThrough()];
+    void primary.loop.serve(
+      'b',
+      request as PullRequest,
+      Duplex.from({ readable: there, writable: back }).on('error', () => undefined),
+    );
+    return Promise.resolve(
+      ok(Duplex.from({ readable: back, writable: there }).on('error', () => undefined)),
+    );
+  };
+  const nodeIn = (zone: string) => {
+    const { clock } = simulation.peer(zone);
+    const [host, store] = [createSimulatedSnapshotHost(zone), createMemoryStore()];
+    const records = Object.entries({ [ownZoneKey]: zone, [charterKey]: JSON.stringify(charter) });
+    store.apply({
+      compare: [],
+      success: records.map(([key, value]) => ({ type: 'put', key, value })),
+    });
+    const volumes = host.store(clock);
+    const deps: GeoDependencies = {
+      node: zone,
+      volumes,
+      store,
+      view: viewOf([]),
+      federation: { open },
+      isClaimUsed: () => Promise.resolve(false),
+      proof: () => ({ fence: undefined, isLeaseHeld: false }),
+      sinceBootMs: clock.monotonicMs,
+      clock,
+      log: createRingLogger(clock, 10),
+    };
+    const loop = createVolumeLoop(deps, VOLUME);
+    void volumes
+      .create('v', 2 ** 20)
+      .then(() => volumes.createLive('v', 0))
+      .then(loop.wake);
+    const stored = async () => unwrap((await Promise.all([volumes.inspect('v'), pass(100)]))[0]);
+    return { host, volumes, loop, stored };
+  };
+  const primary = nodeIn('a');
+  const standby = nodeIn('b');
+  await pass(5_000);
+  return { primary, standby, pass };
+}
+
+describe('the snapshot that a standby has', () => {
+  it('stays on both sides until a newer one is complete', async () => {
+    const { primary, standby, pass } = await openPair();
+    const [first] = (await standby.stored()).snapshots;
+    const haveFirst = async (): Promise<readonly boolean[]> => [
+      (await primary.stored()).snapshots.includes(first!),
+      (await standby.stored()).snapshots.includes(first!),
+    ];
+    primary.host.write(primary.volumes.livePath('v', 0), 1);
+    primary.host.faults.brokenSends = 1_000;
+    await pass(30_000);
+    deepEqual(await haveFirst(), [true, true]);
+    primary.host.faults.brokenSends = 0;
+    await pass(30_000);
+    deepEqual(await haveFirst(), [false, false]);
+  });
+});
+
+describe('the files of a former primary', () => {
+  it('are deleted without a copy only if the takeover has lost nothing', async () => {
+    for (const [isLossless, terms] of [
+      [true, []],
+      [false, [0]],
+    ] as const) {
+      const { standby } = await openPair({ term: 1, snapshot: snapshotName(0, 1), isLossless });
+      deepEqual((await standby.stored()).terms, terms);
+    }
+  });
+});

@@ -1,0 +1,38 @@
+// When a node deletes the data of a local volume.
+
+import { deepEqual } from 'node:assert/strict';
+import { timestamp } from '../../../../../actors/kinds/meta/meta.ts';
+import { stepForVolume } from '../../../../../actors/node/storage/local/local-provisioning.ts';
+import { GEO_PROVISIONER, geoVolume } from '../../../../../actors/objects/storage/geo-volumes.ts';
+import { viewOf } from '../../../objects/view-of.ts';
+
+const claimRef = { namespace: 'shop', name: 'data', uid: 'claim' };
+
+function deletesData({ hasClaim = false, reclaimPolicy = 'Delete', isEnding = false }): boolean {
+  const volume = geoVolume({
+    id: 'v',
+    node: 'one',
+    storage: '1Gi',
+    className: '',
+    accessModes: [],
+    reclaimPolicy,
+    claimRef,
+  });
+  const metadata = { ...volume.metadata, ...(isEnding && { deletionTimestamp: timestamp(0) }) };
+  const claim = { metadata: claimRef, spec: { volumeName: 'v' } };
+  const view = viewOf(hasClaim ? [{ kind: 'PersistentVolumeClaim', object: claim }] : []);
+  const step = stepForVolume(view, { ...volume, metadata }, 'one', GEO_PROVISIONER);
+  return step?.type === 'remove' && !step.keepsData;
+}
+
+describe('the data of a local volume', () => {
+  it('is deleted only once its claim is gone', () => {
+    const cases = [{}, { hasClaim: true }, { hasClaim: true, isEnding: true }];
+    deepEqual(cases.map(deletesData), [true, false, false]);
+  });
+
+  it('is never deleted under the policy Retain', () => {
+    const cases = [{ reclaimPolicy: 'Retain' }, { reclaimPolicy: 'Retain', isEnding: true }];
+    deepEqual(cases.map(deletesData), [false, false]);
+  });
+});
