@@ -7,6 +7,7 @@ import { basename, join, resolve } from 'node:path';
 import { createCgroup, removeCgroup } from './machine-cgroup.ts';
 import { shell, tryShell } from './shell.ts';
 import type { CommandResult } from './shell.ts';
+import { checkLogText } from '../uncaught-errors.ts';
 import { eventually } from '../until.ts';
 
 const BOOT = resolve('tests/acceptance/boot.sh');
@@ -41,6 +42,8 @@ export interface Machine {
   readonly run: (script: string) => Promise<string>;
   /** Runs a script with the test's own programs in the machine's network, for what the machine lacks. */
   readonly runInNetwork: (script: string) => Promise<string>;
+  /** The peer's log from all boots. The machine may be off. */
+  readonly readPeerLog: () => Promise<string>;
   readonly boot: () => Promise<void>;
   /** Cuts the power. */
   readonly powerOff: () => Promise<void>;
@@ -97,6 +100,8 @@ export function createMachine(plan: MachinePlan): Machine {
     tryRun: (script) => tryShell(script, { inside: inside() }),
     run: (script) => shell(script, { inside: inside() }),
     runInNetwork: (script) => shell(script, { inside: enter('--net') }),
+    readPeerLog: async () =>
+      (await tryShell(`journalctl --directory=${root}/var/log/journal -u skein -o cat`)).output,
     boot: async () => {
       running = await start(plan, root);
       await plan.plugIn(running.pid);
@@ -114,6 +119,7 @@ export function createMachine(plan: MachinePlan): Machine {
       const stopped = running?.stop();
       running = undefined;
       await stopped;
+      checkLogText(plan.name, await machine.readPeerLog());
     },
     reinstall: async () => {
       await machine.powerOff();

@@ -55,10 +55,6 @@ describe('a shop in containers', function () {
       () => other.tryRun('skein get pod worker-0 -o wide'),
       ({ output }) => output.includes('Running') && !output.includes(host),
     );
-    const journal = `journalctl --directory=${machine.root}/var/log/journal -u skein -o cat`;
-    assert.match(
-      (await site().onLaptop(journal)).output,
-      /stopped the single writers for the shutdown/,
-    );
+    assert.match(await machine.readPeerLog(), /stopped the single writers for the shutdown/);
   });
 });

@@ -25,8 +25,9 @@ export function useSite(
   afterEach(async function () {
     if (this.currentTest?.state !== 'failed') return;
     for (const name of names) {
-      const journal = `journalctl --directory=${site!.machine(name).root}/var/log/journal -u skein -o cat | grep -v 'duty taken' | tail -n ${JOURNAL_LINES_LIMIT}`;
-      process.stdout.write(`--- ${name}\n${(await site!.onLaptop(journal)).output}`);
+      const lines = (await site!.machine(name).readPeerLog()).split('\n');
+      const last = lines.filter((line) => !line.includes('duty taken')).slice(-JOURNAL_LINES_LIMIT);
+      process.stdout.write(`--- ${name}\n${last.join('\n')}`);
     }
   });
   after(() => site?.close());

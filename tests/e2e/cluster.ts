@@ -16,6 +16,7 @@ import { watchFrom } from '../../cli/client/watch.ts';
 import { PROGRAM } from '../program.ts';
 import { HANG_MS } from '../timeouts.ts';
 import { somePorts } from '../some-ports.ts';
+import { watchLog } from '../uncaught-errors.ts';
 
 export const EXAMPLE = resolve('examples/hello.yaml');
 /** The polling interval. */
@@ -81,7 +82,7 @@ export interface Cluster {
 export async function startCluster(): Promise<Cluster> {
   const { path, remove } = temporaryDirectory();
   const [mesh, , , api] = await somePorts(6);
-  const flock = createDemoCluster({
+  const demo = createDemoCluster({
     directory: path,
     program: PROGRAM,
     pinned: { mesh, api },
@@ -89,6 +90,19 @@ export async function startCluster(): Promise<Cluster> {
     died: () => undefined,
     interrupted: new AbortController().signal,
   });
+  /** Each of these steps may start peers. */
+  const withWatchedLogs =
+    <T>(step: () => T) =>
+    (): T => {
+      for (const name of PEER_NAMES) watchLog(join(path, `${name}.log`));
+      return step();
+    };
+  const flock: DemoCluster = {
+    ...demo,
+    start: withWatchedLogs(demo.start),
+    restartDead: withWatchedLogs(demo.restartDead),
+    end: withWatchedLogs(demo.end),
+  };
   const clients = new Map<string, Client>();
   const end = async (): Promise<void> => {
     for (const client of clients.values()) client.close();

@@ -5,7 +5,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import type { PeerStatus } from '../../cli/commands/status.ts';
 import type { ChildPeer, Ready } from '../../cli/demo/child-peer.ts';
-import { startChild } from '../../cli/demo/child-peer.ts';
+import { startPeerProcess } from './peer-process.ts';
 import type { Ran } from './cluster.ts';
 import { somePorts } from '../some-ports.ts';
 import { skein, temporaryDirectory } from './cluster.ts';
@@ -49,7 +49,7 @@ describe('a zone that lost its quorum for good', function () {
     ];
   };
   const launch = async (name: Name, verb: readonly string[], input = ''): Promise<void> => {
-    const peer = startChild({
+    const peer = startPeerProcess({
       name,
       program: PROGRAM,
       args: [...verb, ...flagsOf(name)],

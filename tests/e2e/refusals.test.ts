@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { join } from 'node:path';
 import type { ChildPeer, Ready } from '../../cli/demo/child-peer.ts';
-import { startChild } from '../../cli/demo/child-peer.ts';
+import { startPeerProcess } from './peer-process.ts';
 import type { Ran } from './cluster.ts';
 import { somePorts } from '../some-ports.ts';
 import { run, skein, temporaryDirectory } from './cluster.ts';
@@ -65,7 +65,7 @@ describe('one peer on this machine', function () {
     const [first, second] = await somePorts(2);
     mesh = first!;
     api = second!;
-    peer = startChild({
+    peer = startPeerProcess({
       name: 'alone',
       program: PROGRAM,
       args: upWords(join(directory, 'data'), [mesh, api]),
@@ -241,7 +241,7 @@ describe('one peer on this machine', function () {
   it('ends with code 0 when it is told to, and starts again with what it knew', async () => {
     assert.ok(await peer.stop());
     assert.deepEqual(await peer.exited, { code: 0, signal: null });
-    peer = startChild({
+    peer = startPeerProcess({
       name: 'alone',
       program: PROGRAM,
       args: upWords(join(directory, 'data'), [mesh, api]),

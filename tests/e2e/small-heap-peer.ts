@@ -7,7 +7,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parse } from 'yaml';
-import { startChild } from '../../cli/demo/child-peer.ts';
+import { startPeerProcess } from './peer-process.ts';
 import { PROGRAM } from '../program.ts';
 import { somePorts } from '../some-ports.ts';
 import { temporaryDirectory } from './cluster.ts';
@@ -56,7 +56,7 @@ function credentialsIn(path: string): Credentials {
 export async function startSmallHeapPeer(): Promise<SmallHeapPeer> {
   const { path: directory, remove } = temporaryDirectory();
   const [meshPort, apiPort] = await somePorts(2);
-  const peer = startChild({
+  const peer = startPeerProcess({
     name: 'small',
     inside: ['env', 'NODE_OPTIONS=--max-old-space-size=256'],
     program: PROGRAM,

@@ -9,7 +9,7 @@ import type { Client } from '../../cli/client/client.ts';
 import type { PeerStatus } from '../../cli/commands/status.ts';
 import { STATUS_PATH } from '../../cli/commands/status.ts';
 import type { ChildPeer, Exit, Ready } from '../../cli/demo/child-peer.ts';
-import { startChild } from '../../cli/demo/child-peer.ts';
+import { startPeerProcess } from './peer-process.ts';
 import { clientOf } from '../../cli/demo/demo-cluster.ts';
 import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
 import { HANG_MS } from '../timeouts.ts';
@@ -156,7 +156,7 @@ export function createSmallZone(
     const verb = isJoining ? ['join', known.get(member)!.mesh, '--token=-'] : ['up'];
     const place = places.get(name) ?? (await placeOf(name));
     places.set(name, place);
-    const child = startChild({
+    const child = startPeerProcess({
       name,
       inside: place.inside,
       program: programs.get(name) ?? PROGRAM,

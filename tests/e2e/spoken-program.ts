@@ -2,7 +2,11 @@
 
 import type { ChildProcess } from 'node:child_process';
 import { spawn } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
 import { PROGRAM } from '../program.ts';
+import { checkLogText } from '../uncaught-errors.ts';
 
 export interface Spoken {
   readonly child: ChildProcess;
@@ -11,6 +15,10 @@ export interface Spoken {
   readonly exited: Promise<number | null>;
   readonly text: () => string;
 }
+
+/** The logs of the peers that `skein first-flight` has started in this directory. */
+const demoLogsIn = (directory: string): readonly string[] =>
+  PEER_NAMES.map((name) => join(directory, '.skein', `${name}.log`)).filter(existsSync);
 
 export function startSpoken(
   directory: string,
@@ -32,6 +40,11 @@ export function startSpoken(
       for (const listener of hear) listener();
     });
   }
+  child.on('close', () => {
+    checkLogText(words.join(' '), text);
+    if (!words.includes('first-flight')) return;
+    for (const log of demoLogsIn(directory)) checkLogText(log, readFileSync(log, 'utf8'));
+  });
   // The last output may arrive after the exit event.
   const exited = new Promise<number | null>((done) => child.on('close', done));
   return {

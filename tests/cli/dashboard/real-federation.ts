@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { ChildPeer, Ready } from '../../../cli/demo/child-peer.ts';
-import { startChild } from '../../../cli/demo/child-peer.ts';
+import { startPeerProcess } from '../../e2e/peer-process.ts';
 import { skein, temporaryDirectory } from '../../e2e/cluster.ts';
 import { PROGRAM } from '../../program.ts';
 import { somePorts } from '../../some-ports.ts';
@@ -60,7 +60,13 @@ export async function startRealFederation(): Promise<RealFederation> {
   ) => {
     const logFile = join(directory.path, `${name}.log`);
     const args = [...verb, ...flags];
-    const child = startChild({ name, program: PROGRAM, args, logFile, ...(input && { input }) });
+    const child = startPeerProcess({
+      name,
+      program: PROGRAM,
+      args,
+      logFile,
+      ...(input && { input }),
+    });
     peers.set(name, { child, flags });
     return child.ready;
   };

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseReady } from '../../../cli/demo/child-peer.ts';
 import { HANG_MS } from '../../timeouts.ts';
+import { watchLog } from '../../uncaught-errors.ts';
 import { PROGRAM } from '../../program.ts';
 import type { Ran } from '../cluster.ts';
 import { inside } from './network.ts';
@@ -51,6 +52,7 @@ export async function startNatPeer(
   build = PROGRAM,
 ): Promise<NatPeer> {
   const logFile = join(directory, `${place}.log`);
+  watchLog(logFile);
   const log = openSync(logFile, 'a', 0o600);
   const own = [
     'up',

@@ -1,0 +1,55 @@
+// Plain mocha, with the project's .mocharc.json, on tests whose peer logs an uncaught error.
+
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { run, temporaryDirectory } from './e2e/cluster.ts';
+
+const urlOf = (module: string): string => new URL(module, import.meta.url).href;
+
+/** Handles errors as `skein up` does, and throws its argument. */
+const PEER = `
+  import { logUncaughtErrors } from '${urlOf('../cli/host/peer-host.js')}';
+  import { createStreamLogger, createSystemClock } from '${urlOf('../runtime/index.js')}';
+  await logUncaughtErrors(createStreamLogger({ stream: process.stderr, clock: createSystemClock() }));
+  setImmediate(() => { throw new Error(process.argv[2]); });`;
+
+const TESTS = `
+  import assert from 'node:assert/strict';
+  import { rmSync } from 'node:fs';
+  import { startPeerProcess } from '${urlOf('./e2e/peer-process.js')}';
+  import { takeUncaughtErrors } from '${urlOf('./uncaught-errors.js')}';
+  const [program, logFile] = ['peer.mjs', 'log'].map((name) => import.meta.dirname + '/' + name);
+  const runPeer = (error) => startPeerProcess({ name: 'a', program, args: [error], logFile }).exited;
+  it('restarts', () => runPeer('before-restart').then(() => runPeer('after-restart')));
+  it('expects', () => runPeer('expected').then(() => assert.equal(takeUncaughtErrors().length, 1)));
+  describe('cleans up', () => {
+    it('passes', () => {});
+    after(() => runPeer('in-deleted-log').then(() => rmSync(logFile)));
+  });`;
+
+interface MochaReport {
+  readonly failures: readonly { title: string; err: { message: string } }[];
+}
+
+describe('an uncaught error in the log of a peer', () => {
+  let directory: ReturnType<typeof temporaryDirectory>;
+  before(() => (directory = temporaryDirectory()));
+  after(() => directory.remove());
+
+  it('fails its test or the run, unless the test takes it', async () => {
+    const file = join(directory.path, 'tests.mjs');
+    writeFileSync(join(directory.path, 'peer.mjs'), PEER);
+    writeFileSync(file, TESTS);
+    const mocha = ['node_modules/mocha/bin/mocha.js', '--reporter=json', file];
+    const { out } = await run(process.execPath, mocha);
+    const failures = (JSON.parse(out) as MochaReport).failures.map(({ title, err }) => [
+      title.includes('after all') ? 'the run' : title,
+      ...[...err.message.matchAll(/"why":"(.*?)"/g)].map(([, why]) => why),
+    ]);
+    assert.deepEqual(failures, [
+      ['restarts', 'before-restart', 'after-restart'],
+      ['the run', 'in-deleted-log'],
+    ]);
+  });
+});
