@@ -1,4 +1,4 @@
-// Runs a suite of tests/suites.ts, and ends with one line of counts.
+// Runs a suite of tests/suites.ts, and ends with the slowest batches and one line of counts.
 //
 //   node scripts/test.mjs SUITE [PART…] [MOCHA'S FLAGS]     as in `npm run test:system -- acceptance --grep HTTPS`
 //
@@ -6,7 +6,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,6 +24,23 @@ const flags = args.slice(names.length);
 const total = { passing: 0, failing: 0, pending: 0 };
 /** The reports of failures, which are repeated together at the end. */
 const failures = [];
+/** @type {{ name: string, wallSeconds: number, cpuSeconds: number }[]} */
+const costs = [];
+const SLOWEST_BATCHES_LIMIT = 15;
+
+/** Runs its arguments, then writes the CPU time of all descendants that were waited for to the file `$0`. */
+const TIMED = '"$@"; status=$?; times > "$0"; exit $status';
+
+/** @param {string} times the output of the shell's `times` @returns {number} the sum of its durations in seconds */
+const sumTimes = (times) =>
+  [...times.matchAll(/(\d+)m([\d.]+)/g)].reduce(
+    (sum, [, minutes, seconds]) => sum + 60 * Number(minutes) + Number(seconds),
+    0,
+  );
+
+/** @param {{ wallSeconds: number, cpuSeconds: number }} cost @returns {string} */
+const formatCost = ({ wallSeconds, cpuSeconds }) =>
+  `${Math.round(wallSeconds)} s, CPU ${Math.round(cpuSeconds)} s`;
 
 /** Runs one mocha process. Its output is printed when it has ended, so that outputs do not interleave. */
 async function runBatch({ name, files }) {
@@ -33,12 +50,13 @@ async function runBatch({ name, files }) {
   // Output goes to a file, because a process that a test left behind would hold a pipe open.
   const directory = mkdtempSync(join(tmpdir(), 'skein-mocha-'));
   const log = openSync(join(directory, 'log'), 'a');
-  const child = spawn(process.execPath, [mocha, reporter, '--no-color', ...compiled, ...flags], {
-    stdio: ['ignore', log, log],
-  });
+  const times = join(directory, 'times');
+  const command = [process.execPath, mocha, reporter, '--no-color', ...compiled, ...flags];
+  const child = spawn('sh', ['-c', TIMED, times, ...command], { stdio: ['ignore', log, log] });
   closeSync(log);
   const [code] = await once(child, 'exit');
   const output = readFileSync(join(directory, 'log'), 'utf8');
+  const cpuSeconds = existsSync(times) ? sumTimes(readFileSync(times, 'utf8')) : 0;
   rmSync(directory, { recursive: true });
   const summary = /^ {2}(\d+) passing.*\n(?: {2}(\d+) pending\n)?(?: {2}(\d+) failing\n)?/m.exec(
     output,
@@ -49,8 +67,9 @@ async function runBatch({ name, files }) {
   total.pending += Number(pending);
   // A process that crashed counts as a failure too.
   total.failing += Math.max(Number(failing), Number(isFailed));
-  const seconds = Math.round((performance.now() - startMs) / 1_000);
-  const heading = `=== ${name}: ${isFailed ? 'FAILED' : 'ok'} in ${seconds} s`;
+  const cost = { name, wallSeconds: (performance.now() - startMs) / 1_000, cpuSeconds };
+  costs.push(cost);
+  const heading = `=== ${name}: ${isFailed ? 'FAILED' : 'ok'} in ${formatCost(cost)}`;
   console.log(`${heading}\n${output.trimEnd()}\n`);
   if (isFailed) failures.push(`${heading}\n${output.slice(summary?.index)}`);
 }
@@ -69,6 +88,18 @@ async function runParts(parts) {
   await Promise.all(running);
 }
 
+function reportCosts() {
+  const slowest = costs.toSorted((a, b) => b.wallSeconds - a.wallSeconds);
+  const cpuSeconds = costs.reduce((sum, cost) => sum + cost.cpuSeconds, 0);
+  console.log(
+    `All batches: ${formatCost({ wallSeconds: process.uptime(), cpuSeconds })}. The slowest:`,
+  );
+  for (const cost of slowest.slice(0, SLOWEST_BATCHES_LIMIT)) {
+    console.log(`  ${formatCost(cost).padEnd(20)}${cost.name}`);
+  }
+  console.log();
+}
+
 function askedParts() {
   const parts = PARTS.filter((part) => part.suite === (suite === 'unit' ? 'default' : suite));
   const asked = suite === 'unit' ? ['unit'] : names;
@@ -84,6 +115,7 @@ if (suite === 'quick') {
 } else {
   await runParts(askedParts());
 }
+reportCosts();
 for (const failure of failures) console.log(failure);
 console.log(`${total.passing} passed, ${total.failing} failed, ${total.pending} skipped`);
 process.exitCode = total.failing === 0 && total.passing > 0 ? 0 : 1;
