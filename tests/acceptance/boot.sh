@@ -1,9 +1,11 @@
 #!/bin/sh
 # The first process of a test machine: mounts what a kernel would provide in the root directory $1, and starts systemd.
+# $2 is the machine's image.
 set -eu
 cd "$1"
 mount --make-rprivate /
-mount --bind . .
+mount -t overlay -o "lowerdir=$2/usr,upperdir=$1/usr,workdir=$1.overlay,index=off" none usr
+mount --rbind . .
 cd "$1"
 
 # The kernel is shared, so only the settings of the machine's own network are writable.

@@ -11,7 +11,10 @@ const MACHINES = ['m1', 'm2', 'm3'];
 const BACKUP = 'cluster.backup cluster.backup.volumes passphrase';
 
 describe('the tutorial of a database', function () {
-  const site = useSite(this, MACHINES, async () => [await releasedArchive('0.2.0')]);
+  const site = useSite(this, MACHINES, {
+    isBare: true,
+    moreFiles: async () => [await releasedArchive('0.2.0')],
+  });
   const acknowledged = new Set<string>();
 
   const idsPrintedBy = async (command: string): Promise<readonly string[]> =>

@@ -13,7 +13,7 @@ const commandsOf = (page: string): readonly string[] =>
   stepsOf(page).flatMap((step) => ('command' in step ? step.command : []));
 
 describe('the tutorial of a first cluster', function () {
-  const site = useSite(this, ['m1', 'm2', 'm3']);
+  const site = useSite(this, ['m1', 'm2', 'm3'], { isBare: true });
 
   async function onLaptop(script: string): Promise<string> {
     const { code, output } = await site().onLaptop(script);

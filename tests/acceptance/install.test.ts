@@ -20,7 +20,7 @@ iptables -P FORWARD DROP; iptables -t nat -A OUTPUT -d 198.51.100.1 -j RETURN`;
 
 /** Everything that Skein could leave behind. Logs, and the state of systemd and the shims' shared directory, may differ. */
 const MACHINE_STATE = `
-find / -xdev \\( -path /var/log -o -path /var/lib/systemd -o -path /tmp \\) -prune -o -print | sort
+find / /usr -xdev \\( -path /var/log -o -path /var/lib/systemd -o -path /tmp \\) -prune -o -print | sort
 find /run /dev/shm /sys/fs/cgroup -path /run/systemd -prune -o -ipath '*skein*' -print -o -path '/run/netns/*' -print
 cat /etc/containerd/config.toml; systemctl show --property=MainPID containerd
 ip -brief link; ip route show table all | grep -v fe80
@@ -54,7 +54,7 @@ async function assertRefused(machine: Machine, script: string, pattern: RegExp):
 }
 
 describe('the installation of Skein', function () {
-  const site = useSite(this, ['bare', 'docker']);
+  const site = useSite(this, ['bare', 'docker'], { isBare: true });
   this.bail(true);
   let bare: Machine;
   let docker: Machine;

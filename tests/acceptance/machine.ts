@@ -24,17 +24,23 @@ const ENVIRONMENT = [
 const SHUT_DOWN_VOLUMES = `findmnt -rn -t btrfs -o SOURCE,TARGET | sed -n 's|^/dev/loop[0-9]* ||p' |
   xargs -r perl -e 'for (@ARGV) { open(my $mount, "<", $_); ioctl($mount, 0x8004587d, my $flags = pack("L", 2)) or die $! }'`;
 
+/** Copies the image without /usr, which is most of it: boot.sh mounts that as an overlay. */
+const COPY_IMAGE = `rm -rf "$ROOT" "$ROOT.overlay"; mkdir -p "$ROOT/usr" "$ROOT.overlay"
+  find "$IMAGE" -mindepth 1 -maxdepth 1 ! -name usr -exec cp -a -t "$ROOT" {} +`;
+
 export interface MachinePlan {
   readonly name: string;
   readonly directory: string;
-  /** Fills the root directory with a new installation. */
-  readonly installSystem: (root: string) => Promise<void>;
+  /** The root directory that a new installation starts from. The machine never changes it. */
+  readonly image: string;
+  /** Changes the root directory of a new installation before its first boot. */
+  readonly adaptSystem: (root: string) => Promise<void>;
   /** Connects the network namespace of this process. */
   readonly plugIn: (pid: number) => Promise<void>;
 }
 
 export interface Machine {
-  /** Its root directory, as the test sees it. */
+  /** Its root directory, as the test sees it. Its `usr` holds only the files that differ from the image. */
   readonly root: string;
   /** Runs a script as root in /root. */
   readonly tryRun: (script: string) => Promise<CommandResult>;
@@ -57,10 +63,10 @@ interface Running {
   readonly stop: () => Promise<void>;
 }
 
-async function start({ name, directory }: MachinePlan, root: string): Promise<Running> {
+async function start({ name, directory, image }: MachinePlan, root: string): Promise<Running> {
   const cgroup = createCgroup(`${basename(directory)}-${name}`);
   const enter = cgroup.map((one) => `echo $$ > ${one}/cgroup.procs`).join('; ');
-  const words = [...NAMESPACES, '--fork', '--kill-child', 'sh', BOOT, root];
+  const words = [...NAMESPACES, '--fork', '--kill-child', 'sh', BOOT, root, image];
   // The machine ends with the test's process, however that ends.
   const script = `${enter}; exec setpriv --pdeathsig KILL unshare "$@"`;
   const parent = spawn('sh', ['-ec', script, 'sh', ...words], {
@@ -123,8 +129,8 @@ export function createMachine(plan: MachinePlan): Machine {
     },
     reinstall: async () => {
       await machine.powerOff();
-      await shell('rm -rf "$ROOT"', { env: { ROOT: root } });
-      await plan.installSystem(root);
+      await shell(COPY_IMAGE, { env: { ROOT: root, IMAGE: plan.image } });
+      await plan.adaptSystem(root);
       await machine.boot();
     },
   };

@@ -3,24 +3,29 @@
 import { currentArchive } from '../e2e/released-build.ts';
 import { needsLinux, needsRoot } from '../skip-because.ts';
 import { startSite } from './site.ts';
-import type { Site } from './site.ts';
+import type { Site, SiteOptions } from './site.ts';
 
 /** The first suite also builds the Debian image and the release. */
 const SUITE_TIMEOUT_MS = 30 * 60_000;
 const JOURNAL_LINES_LIMIT = 25;
 
+interface FixtureOptions extends SiteOptions {
+  /** Further files for /root of each machine. */
+  readonly moreFiles?: () => Promise<readonly string[]>;
+}
+
 /** Call it inside `describe`. After a failed test, it prints the end of each peer's log. */
 export function useSite(
   suite: Mocha.Suite,
   names: readonly string[],
-  moreFiles: () => Promise<readonly string[]> = () => Promise.resolve([]),
+  { moreFiles = () => Promise.resolve([]), ...options }: FixtureOptions = {},
 ): () => Site {
   let site: Site | undefined;
   suite.timeout(SUITE_TIMEOUT_MS);
   before(async function () {
     needsLinux(this);
     needsRoot(this);
-    site = await startSite(names, [await currentArchive(), ...(await moreFiles())]);
+    site = await startSite(names, [await currentArchive(), ...(await moreFiles())], options);
   });
   afterEach(async function () {
     if (this.currentTest?.state !== 'failed') return;

@@ -3,12 +3,12 @@
 //   192.0.2.11, .12, …   the machines
 //   192.0.2.254          the laptop, which also runs the servers and forwards nothing
 
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createService } from '../containerd/service-process.ts';
 import type { Service } from '../containerd/service-process.ts';
-import { debianImage } from './debian-image.ts';
+import { debianImage, rootWithPackages } from './debian-image.ts';
 import { hubImages } from './hub-images.ts';
 import { createMachine } from './machine.ts';
 import type { Machine } from './machine.ts';
@@ -65,9 +65,19 @@ export interface Site {
   readonly close: () => Promise<void>;
 }
 
+export interface SiteOptions {
+  /** The machines lack the packages that `skein install` installs. For tests of the installation itself. */
+  readonly isBare?: boolean;
+}
+
 /** Boots the machines, each with these files in /root. */
-export async function startSite(names: readonly string[], files: readonly string[]): Promise<Site> {
+export async function startSite(
+  names: readonly string[],
+  files: readonly string[],
+  { isBare = false }: SiteOptions = {},
+): Promise<Site> {
   const debian = await debianImage();
+  const image = isBare ? debian.root : await rootWithPackages(debian);
   const images = await hubImages(debian.root, PACKAGE_SOURCE);
   const directory = mkdtempSync(join(tmpdir(), 'skein-site-'));
   const laptopHome = join(directory, 'laptop');
@@ -81,8 +91,7 @@ export async function startSite(names: readonly string[], files: readonly string
   await shell(MAKE_CERTIFICATE, onLaptop);
   const servers = createServers(network.inside, laptopHome, debian.repository, images);
 
-  const installSystem = async (name: string, root: string): Promise<void> => {
-    await shell('cp -a "$FROM" "$TO"', { env: { FROM: debian.root, TO: root } });
+  const adaptSystem = async (name: string, root: string): Promise<void> => {
     for (const [path, text] of Object.entries(adaptations(name))) {
       mkdirSync(dirname(join(root, path)), { recursive: true });
       writeFileSync(join(root, path), text, { mode: path.includes('bin/') ? 0o755 : 0o644 });
@@ -105,7 +114,8 @@ export async function startSite(names: readonly string[], files: readonly string
       createMachine({
         name,
         directory,
-        installSystem: (root) => installSystem(name, root),
+        image,
+        adaptSystem: (root) => adaptSystem(name, root),
         plugIn: (pid) => plugIn(index, pid),
       }),
     ]),
@@ -128,7 +138,7 @@ export async function startSite(names: readonly string[], files: readonly string
     close: async () => {
       await Promise.all([...machines.values()].map(({ powerOff }) => powerOff()));
       await Promise.all([...Object.values(servers), ...added, network].map(({ kill }) => kill()));
-      rmSync(directory, { recursive: true });
+      await shell('rm -r "$SITE"', { env: { SITE: directory } });
     },
   };
   try {
