@@ -5,6 +5,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { HANG_MS } from './timeouts.ts';
 
 const POLL_INTERVAL_MS = 25;
+const PAUSE_LIMIT_MS = 1_000;
+
+/**
+ * A poll that starts a program, repeated without a pause, takes a whole core from the peers that it waits for. So the
+ * pause grows with the wait, up to four times the duration of the poll.
+ */
+const pauseAfter = (pollMs: number, waitedMs: number): number =>
+  Math.min(4 * pollMs, waitedMs / 4, PAUSE_LIMIT_MS);
 
 /** Polls until the condition holds. An error ends the wait, and a timeout names `what`. */
 export async function until(
@@ -12,12 +20,15 @@ export async function until(
   holds: () => boolean | Promise<boolean>,
   intervalMs = POLL_INTERVAL_MS,
 ): Promise<void> {
-  const deadlineMs = performance.now() + HANG_MS;
-  while (!(await holds())) {
-    if (performance.now() > deadlineMs) {
+  const startMs = performance.now();
+  for (;;) {
+    const pollStartMs = performance.now();
+    if (await holds()) return;
+    const nowMs = performance.now();
+    if (nowMs - startMs > HANG_MS) {
       assert.fail(`timed out after ${HANG_MS} ms: ${typeof what === 'string' ? what : what()}`);
     }
-    await delay(intervalMs);
+    await delay(Math.max(intervalMs, pauseAfter(nowMs - pollStartMs, nowMs - startMs)));
   }
 }
 
