@@ -8,7 +8,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { sealedWith } from '../../actors/objects/store/sealing/secret-cipher.ts';
 import { SECRETS_END, SECRETS_PREFIX } from '../../actors/objects/store/sealing/sealing-store.ts';
 import type { ApiList, ApiObject } from '../../cli/client/watch.ts';
-import { nodeDisk, surveyLog } from '../../consensus/index.ts';
+import { PEERS_PATH } from '../../cli/commands/peers.ts';
+import type { PeerStatus } from '../../cli/commands/status.ts';
+import { NEWEST_LEVEL, nodeDisk, surveyLog } from '../../consensus/index.ts';
 import { HANG_MS } from '../timeouts.ts';
 import { PROGRAM } from '../program.ts';
 import { isReady, PODS_PATH } from './cluster.ts';
@@ -19,6 +21,11 @@ import type { SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const NAMES = ['ada', 'bob', 'eve'] as const;
+const FORMAT_LEVELS: Readonly<Record<ReleasedVersion, number>> = {
+  '0.1.0': 1,
+  '0.2.0': 2,
+  '0.3.0': 3,
+};
 /** Between an answer and the next request. */
 const REST_MS = 100;
 const MAPS_PATH = '/api/v1/namespaces/default/configmaps';
@@ -191,12 +198,33 @@ async function sealedAt(zone: SmallZone, name: string): Promise<Readonly<Record<
   }
 }
 
-/** The first release exits if a stream arrives while it starts. A service manager would restart it. */
+/** The first release exits with this message when it gets a stream of a protocol that it does not serve. */
+const STREAM_CRASH = /Unhandled 'error' event[^]*no streams of/;
+
+/** Whether the other running peers have learned which version this peer runs. */
+async function isVersionKnown(zone: SmallZone, name: string): Promise<boolean> {
+  const running = NAMES.filter((one) => !zone.stopped().includes(one));
+  const versions = await Promise.all(
+    running.map(async (asked) => {
+      const { items } = await zone.at(asked).json<ApiList>({ path: PEERS_PATH });
+      return items.find((peer) => nameOf(peer) === name)?.status?.['version'];
+    }),
+  );
+  return new Set(versions).size === 1;
+}
+
+/**
+ * Restarts a peer after STREAM_CRASH, as a service manager would. After a downgrade, the other peers send such streams
+ * until gossip tells them the version, which may be after the `ready` line.
+ */
 async function startAsService(zone: SmallZone, name: string): Promise<void> {
+  const hasExited = (): boolean => zone.stopped().includes(name);
   try {
     await zone.start(name);
+    await eventually(async () => hasExited() || (await isVersionKnown(zone, name)), Boolean);
+    assert.ok(!hasExited(), `${name} exited after it was ready`);
   } catch (error) {
-    if (!/Unhandled 'error' event[^]*no streams of/.test(zone.logOf(name))) throw error;
+    if (!STREAM_CRASH.test(zone.logOf(name))) throw error;
     await startAsService(zone, name);
   }
 }
@@ -248,13 +276,17 @@ async function raiseFormatLevel(
   );
 }
 
-/** Resolves when a peer has given up the Raft log that its earlier release began, and follows a full peer. */
-async function makeLightPeer(zone: SmallZone): Promise<void> {
+const isLight = ({ role, leader }: PeerStatus['status']): boolean =>
+  role === 'light' && leader !== undefined;
+
+/** Resolves with the name of a peer that has given up the Raft log that its earlier release began, and follows a full peer. */
+async function makeLightPeer(zone: SmallZone): Promise<string> {
   await insist(() => zone.skein('ada', ['create', '-f', '-'], fullPeerSettings(2)));
-  await eventually(
-    () => Promise.all(NAMES.map(zone.status)),
-    (all) => all.some(({ role, leader }) => role === 'light' && leader !== undefined),
+  const index = await eventually(
+    async () => (await Promise.all(NAMES.map(zone.status))).findIndex(isLight),
+    (found) => found >= 0,
   );
+  return NAMES[index]!;
 }
 
 async function upgradeFrom(version: ReleasedVersion): Promise<void> {
@@ -338,8 +370,15 @@ async function upgradeFrom(version: ReleasedVersion): Promise<void> {
     });
     await replaceAll(old, false, scaleUnder);
     await replaceAll(PROGRAM, false);
-    await raiseFormatLevel(zone, old, () => Promise.all([writer.next(), reader.next()]));
-    await makeLightPeer(zone);
+    if (FORMAT_LEVELS[version] < NEWEST_LEVEL) {
+      await raiseFormatLevel(zone, old, () => Promise.all([writer.next(), reader.next()]));
+      await makeLightPeer(zone);
+    } else {
+      // The release still fits the zone, also as a light peer of this build's full peers.
+      const light = await makeLightPeer(zone);
+      await replace(light, old);
+      await eventually(() => zone.status(light), isLight);
+    }
     await Promise.all([writer.next(), reader.next()]);
     await Promise.all([writer.stop(), reader.stop()]);
 
@@ -369,10 +408,10 @@ async function upgradeFrom(version: ReleasedVersion): Promise<void> {
 }
 
 describe('an upgrade', function () {
-  // Up to nine peers are replaced, one after the other.
+  // Up to ten peers are replaced, one after the other.
   this.timeout(25 * 60_000);
 
-  for (const version of ['0.1.0', '0.2.0'] as const) {
+  for (const version of Object.keys(FORMAT_LEVELS) as ReleasedVersion[]) {
     it(`from ${version} goes one by one, back and finally through, and nobody notices`, () =>
       upgradeFrom(version));
   }
