@@ -11,12 +11,13 @@ import type { ContainerDriver } from '../../../../actors/node/containers/driver/
 import type { Machine } from '../../../containerd/machine.ts';
 import { killSandbox } from '../../../containerd/sandbox-loss.ts';
 import { saysReady, valueOf } from './driver-compliance.ts';
+import { until } from '../../../until.ts';
 import type { DriverHarness } from './driver-compliance.ts';
 // The program that guards pods is bundled, and the bundle must be as new as the driver.
 import '../../../program.ts';
 
-/** The engine sends no change notifications here, so this polls. If the change never comes, the test times out. */
-const nextLook = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
+/** The engine sends no change notifications here, so the tests poll. */
+const POLL_INTERVAL_MS = 5;
 
 /** A container's first process must install signal handlers, or the kernel does not deliver signals to it. */
 const script = (text: string): readonly string[] => ['sh', '-c', text];
@@ -78,9 +79,7 @@ export async function makeCriHarness(
       driver = await make();
     },
     loseSandbox: (uid) => killSandbox(machine, uid),
-    until: async (holds) => {
-      while (!(await holds())) await nextLook();
-    },
+    until: (holds) => until(String(holds), holds, POLL_INTERVAL_MS),
     settle: (call) => call,
     close: async () => {
       for (const { config } of valueOf(await driver.pods())) {

@@ -10,6 +10,7 @@ import { markedProcesses } from '../../../../actors/node/containers/keeper/stray
 import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
 import type { ContainerDriver } from '../../../../actors/node/containers/driver/container-driver.ts';
 import { saysReady, valueOf } from './driver-compliance.ts';
+import { until } from '../../../until.ts';
 import type { DriverHarness } from './driver-compliance.ts';
 // The program that guards pods is bundled, and the bundle must be as new as the driver.
 import '../../../program.ts';
@@ -24,8 +25,8 @@ const isLinux = process.platform === 'linux';
 /** Other tests may run on this machine, and peers, which have 127.64.0.0/10: programs of pods must find their ports free. */
 export const ownAddressRange = `127.${128 + ((process.pid >> 8) % 127)}.${process.pid & 255}.0/24`;
 
-/** Other processes send no change notifications, so this polls. If the change never comes, the test times out. */
-const nextLook = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
+/** Other processes send no change notifications, so the tests poll. */
+const POLL_INTERVAL_MS = 5;
 
 const server = (
   port: number,
@@ -69,10 +70,7 @@ export async function makeProcessHarness(
       await driver.close();
       driver = await make();
     },
-    until: async (holds) => {
-      // Events come from other processes, so the condition is checked again after each of them and on each turn.
-      while (!(await holds())) await nextLook();
-    },
+    until: (holds) => until(String(holds), holds, POLL_INTERVAL_MS),
     settle: (call) => call,
     close: async () => {
       const uids = valueOf(await driver.pods()).map(({ config }) => config.uid);
@@ -81,7 +79,7 @@ export async function makeProcessHarness(
       assert.deepEqual(readdirSync(join(directory, 'pods')), []);
       assert.deepEqual(readdirSync(join(directory, 'work')), []);
       const left = (): number => uids.flatMap((uid) => markedProcesses(`${uid}/`)).length;
-      while (left() > 0) await nextLook();
+      await until('the end of all processes of pods', () => left() === 0, POLL_INTERVAL_MS);
       rmSync(directory, { recursive: true });
     },
   };
