@@ -158,8 +158,20 @@ export const PARTS: readonly Part[] = [
       'external/*',
     ],
   },
-  // These assert that no request times out, which a machine that `features` saturates cannot promise.
-  { suite: 'system', name: 'acceptance', jobs: 2, patterns: ['acceptance/*'] },
+  {
+    // These assert that no request times out, which a machine that `features` saturates cannot promise. Each of them
+    // mostly waits, and uses about half a core.
+    suite: 'system',
+    name: 'acceptance',
+    jobs: 3,
+    patterns: [
+      'acceptance/database',
+      'acceptance/install',
+      'acceptance/failover',
+      'acceptance/compose',
+      'acceptance/*',
+    ],
+  },
   {
     // These need no root, but would take `npm test` over its ten minutes. Each uses one thread.
     suite: 'system',
