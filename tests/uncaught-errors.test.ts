@@ -7,12 +7,17 @@ import { run, temporaryDirectory } from './e2e/cluster.ts';
 
 const urlOf = (module: string): string => new URL(module, import.meta.url).href;
 
-/** Handles errors as `skein up` does, and throws its argument. */
+/** Logs its argument as an uncaught error. `real` uses the handler of `skein up`, which takes seconds to load. */
 const PEER = `
-  import { logUncaughtErrors } from '${urlOf('../cli/host/peer-host.js')}';
-  import { createStreamLogger, createSystemClock } from '${urlOf('../runtime/index.js')}';
-  await logUncaughtErrors(createStreamLogger({ stream: process.stderr, clock: createSystemClock() }));
-  setImmediate(() => { throw new Error(process.argv[2]); });`;
+  const why = process.argv[2];
+  if (why === 'real') {
+    const { logUncaughtErrors } = await import('${urlOf('../cli/host/peer-host.js')}');
+    const { createStreamLogger, createSystemClock } = await import('${urlOf('../runtime/index.js')}');
+    await logUncaughtErrors(createStreamLogger({ stream: process.stderr, clock: createSystemClock() }));
+    setImmediate(() => { throw new Error(why); });
+  } else {
+    console.error(JSON.stringify({ message: 'uncaught error', why }));
+  }`;
 
 const TESTS = `
   import assert from 'node:assert/strict';
@@ -21,7 +26,7 @@ const TESTS = `
   import { takeUncaughtErrors } from '${urlOf('./uncaught-errors.js')}';
   const [program, logFile] = ['peer.mjs', 'log'].map((name) => import.meta.dirname + '/' + name);
   const runPeer = (error) => startPeerProcess({ name: 'a', program, args: [error], logFile }).exited;
-  it('restarts', () => runPeer('before-restart').then(() => runPeer('after-restart')));
+  it('restarts', () => runPeer('before-restart').then(() => runPeer('real')));
   it('expects', () => runPeer('expected').then(() => assert.equal(takeUncaughtErrors().length, 1)));
   describe('cleans up', () => {
     it('passes', () => {});
@@ -48,7 +53,7 @@ describe('an uncaught error in the log of a peer', () => {
       ...[...err.message.matchAll(/"why":"(.*?)"/g)].map(([, why]) => why),
     ]);
     assert.deepEqual(failures, [
-      ['restarts', 'before-restart', 'after-restart'],
+      ['restarts', 'before-restart', 'real'],
       ['the run', 'in-deleted-log'],
     ]);
   });
