@@ -79,7 +79,8 @@ export async function makeProcessHarness(
       assert.deepEqual(readdirSync(join(directory, 'pods')), []);
       assert.deepEqual(readdirSync(join(directory, 'work')), []);
       for (const uid of uids) {
-        const isGone = async (): Promise<boolean> => (await markedProcesses(`${uid}/`)).length === 0;
+        const isGone = async (): Promise<boolean> =>
+          (await markedProcesses(`${uid}/`)).length === 0;
         await until(`the end of all processes of pod ${uid}`, isGone, POLL_INTERVAL_MS);
       }
       rmSync(directory, { recursive: true });
