@@ -46,7 +46,7 @@ export interface FullPeerLinkOptions {
 interface Attempt {
   readonly peer: string;
   /** Whether to move on if that peer turns out to be the leader. */
-  readonly avoidsLeader: boolean;
+  readonly avoidsLeader: () => boolean;
   readonly openTimeoutMs: number;
   /** Aborted with the reason for the end. */
   readonly ending: AbortController;
@@ -85,15 +85,18 @@ export function followFullPeers(options: FullPeerLinkOptions): () => void {
     const tried = new Set<string>();
     let leader: string | undefined;
     let openTimeoutMs = OPEN_TIMEOUT_MS;
+    const fullPeers = (): readonly string[] =>
+      fullPeersFor(mesh.member(mesh.self)!, mesh.members(), leader);
     for (let pauseMs = RETRY_MS; !stopping.signal.aborted; await wait(clock, pauseMs)) {
-      const peers = fullPeersFor(mesh.member(mesh.self)!, mesh.members(), leader);
+      const peers = fullPeers();
       if (peers.every((peer) => tried.has(peer))) {
         tried.clear();
         pauseMs = Math.min(2 * pauseMs, peers.length > 0 ? RETRY_LIMIT_MS : WAITING_INTERVAL_MS);
       }
       const peer = peers.find((one) => !tried.has(one));
       if (peer === undefined) continue;
-      const avoidsLeader = peer !== leader && peers.length > 1;
+      // A peer that has just started may learn of the other full peers only later.
+      const avoidsLeader = (): boolean => peer !== leader && fullPeers().length > 1;
       const ending = new AbortController();
       attempt = { peer, avoidsLeader, openTimeoutMs, ending, leader: undefined };
       await followOne(options, attempt);
@@ -175,7 +178,7 @@ async function receive(
     attempt.leader = status?.leader ?? attempt.leader;
     parts.push(message);
     if (end === undefined) continue;
-    const movesOn = avoidsLeader && attempt.leader === peer;
+    const movesOn = attempt.leader === peer && avoidsLeader();
     if (isFirst && !movesOn) connected({ peer, send });
     updated(parts, message);
     if (movesOn) return 'it is the leader';
