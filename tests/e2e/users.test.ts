@@ -129,7 +129,8 @@ describe('access for people', function () {
     const refused = await as('anna', 'get nodes --context office');
     assert.match(refused.err, /this login of anna has ended/);
     await Promise.all(watches.map(({ ended }) => ended));
-    await page.getByRole('alert').getByText('This login of anna has ended').waitFor();
+    for (const open of [page, tab])
+      await open.getByRole('alert').getByText('This login of anna has ended').waitFor();
     await page.goto(outOf(invited));
     await page.getByRole('heading', { name: 'This link does not work' }).waitFor();
     await page.context().close();

@@ -46,6 +46,12 @@ export const credential = computed(() => {
 /** Why the last credential or sign-in was refused. */
 export const refusal = signal('');
 
+/** The first tab whose login is refused signs all tabs out, and tells them why. */
+const refusals = new BroadcastChannel(LOGIN_KEY);
+refusals.addEventListener('message', ({ data }: MessageEvent<string>) => {
+  if (sessionStorage.getItem(TOKEN_KEY) === null) refusal.value = data;
+});
+
 addEventListener('hashchange', () => SIGN_IN_LINK.test(location.hash) && location.reload());
 addEventListener('storage', () => invitation.value === '' && (token.value = storedToken()));
 
@@ -78,8 +84,12 @@ function forgetLogin(): void {
 /** Keeps a token for this tab. The empty token signs out. */
 export function keepToken(next: string): void {
   if (next !== '') sessionStorage.setItem(TOKEN_KEY, next);
-  else if (sessionStorage.getItem(TOKEN_KEY) === null) forgetLogin();
-  else sessionStorage.removeItem(TOKEN_KEY);
+  else if (sessionStorage.getItem(TOKEN_KEY) !== null) sessionStorage.removeItem(TOKEN_KEY);
+  else {
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a channel has no target origin
+    if (refusal.value !== '') refusals.postMessage(refusal.value);
+    forgetLogin();
+  }
   token.value = storedToken();
 }
 
