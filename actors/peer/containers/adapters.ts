@@ -53,7 +53,7 @@ export interface DriverSettings {
   readonly logInbox?: LogInbox | undefined;
 }
 
-const DRIVER_REMEDY =
+export const DRIVER_REMEDY =
   'start with --driver process or --driver cri, whichever this peer used before';
 
 type Asked = Pick<HostOptions, 'drivers' | 'criSocket' | 'isService' | 'log'>;
@@ -61,16 +61,6 @@ type Asked = Pick<HostOptions, 'drivers' | 'criSocket' | 'isService' | 'log'>;
 /** Throws `unavailable` when an engine is asked for and none answers. */
 export async function hostDrivers(asked: Asked, location: DriverSettings): Promise<HostDrivers> {
   const { log } = asked;
-  const { drivers: file, engine } = location.paths;
-  // Only the engine's driver creates its directory, after the choice is stored.
-  if (
-    asked.drivers === undefined &&
-    asked.criSocket === undefined &&
-    existsSync(engine) &&
-    !existsSync(file)
-  ) {
-    throw new SkeinError('corrupt', `${file} is missing: ${DRIVER_REMEDY}`, { path: file });
-  }
   const before = await readChoice(location.paths);
   const choice = await choose(asked, before, location);
   for (const name of before?.drivers ?? []) {

@@ -9,18 +9,24 @@ import { readdir } from 'node:fs/promises';
 import { holdsLog, nodeDisk } from '../../../consensus/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import { hasLeft, readCredentials } from '../../zone/pki/file-credentials.ts';
+import { DRIVER_REMEDY } from '../containers/adapters.ts';
 import { dataPaths } from './host-data.ts';
 import type { HostOptions } from './host-options.ts';
 
 const REMEDY =
   'restore it from a copy; or run `skein peers remove` for this peer on another member, and join again with an empty data directory';
 
-/** Rejects with corrupt if the directory is a member's and lacks its identity, its membership or the only Raft log. */
+/** Rejects with corrupt if the directory is a member's and lacks a file that the peer cannot recreate. */
 export async function checkDataDirectory({
   dataDirectory,
   join,
   restore,
-}: Pick<HostOptions, 'dataDirectory' | 'join' | 'restore'>): Promise<void> {
+  drivers,
+  criSocket,
+}: Pick<
+  HostOptions,
+  'dataDirectory' | 'join' | 'restore' | 'drivers' | 'criSocket'
+>): Promise<void> {
   const paths = dataPaths(dataDirectory);
   if (await hasLeft(paths.credentials)) return;
   const missing = (path: string, remedy = REMEDY): SkeinError =>
@@ -30,6 +36,10 @@ export async function checkDataDirectory({
   const hasIdentity = existsSync(paths.identity);
   if (existsSync(paths.credentials)) {
     if (!hasIdentity) throw missing(paths.identity);
+    // With the other driver, the pods in the engine would keep running while other peers start them again.
+    const hasLostDriver = existsSync(paths.engine) && !existsSync(paths.drivers);
+    if (hasLostDriver && drivers === undefined && criSocket === undefined)
+      throw missing(paths.drivers, DRIVER_REMEDY);
     if (join !== undefined || !(await hasLostOnlyLog(paths))) return;
     const remedy =
       'this peer knows no other to replicate it from: restore it from a copy, or restore a backup into an empty data directory';

@@ -16,6 +16,8 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { hostPeer } from '../../../actors/index.ts';
 import type { HostedPeer, HostOptions } from '../../../actors/index.ts';
+import { checkDataDirectory } from '../../../actors/peer/host/data-check.ts';
+import { dataPaths } from '../../../actors/peer/host/host-data.ts';
 import { prepare } from '../../../actors/peer/host/host-preparation.ts';
 import { createRequest } from '../../../actors/zone/pki/x509-authority.ts';
 import { quantityUnits } from '../../../actors/values/quantity.ts';
@@ -337,6 +339,20 @@ describe('a peer on this machine', () => {
       renameSync(join(root, file), path);
     }
     assert.equal((await start('kim')).peerId, first.peerId);
+  });
+
+  it('does not guess the driver of a member that has used an engine, but chooses one at a first start', async () => {
+    const paths = dataPaths(join(root, 'eva'));
+    // Removing the pods of an earlier peer leaves this directory.
+    mkdirSync(paths.engine, { recursive: true });
+    await checkDataDirectory({ dataDirectory: join(root, 'eva') });
+    await (await start('eva')).stop();
+    rmSync(paths.drivers);
+    await assert.rejects(checkDataDirectory({ dataDirectory: join(root, 'eva') }), {
+      code: 'corrupt',
+      details: { path: paths.drivers },
+    });
+    await start('eva', { drivers: ['process'] });
   });
 
   it('continues a first start that was interrupted before or after its membership was written', async () => {

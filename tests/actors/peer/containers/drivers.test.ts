@@ -1,7 +1,7 @@
 // How a peer chooses its container driver, and what happens to its pods when the driver changes.
 
 import assert from 'node:assert/strict';
-import { mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerDriver } from '../../../../actors/node/containers/driver/container-driver.ts';
 import { removeLeftPods } from '../../../../actors/node/containers/found-pods.ts';
@@ -27,21 +27,6 @@ describe('a peer that starts again', () => {
       return statSync(paths.drivers).ino;
     };
     assert.equal(await begin(), await begin());
-    remove();
-  });
-
-  it('does not guess its driver if it has used an engine and lost the record of that', async () => {
-    const { path, remove } = temporaryDirectory();
-    const at = (name: string): string => join(path, name);
-    const paths = { pods: at('pods'), engine: at('engine'), drivers: at('drivers.json') };
-    const place = { peer: 'p', paths, address: '127.0.0.1', sockets: [] };
-    const log = createRingLogger(createSystemClock());
-    mkdirSync(paths.engine);
-    await assert.rejects(hostDrivers({ log }, place), {
-      code: 'corrupt',
-      details: { path: paths.drivers },
-    });
-    assert.deepEqual((await hostDrivers({ drivers: ['process'], log }, place)).names, ['process']);
     remove();
   });
 });
