@@ -10,6 +10,7 @@ import type { NftProgram } from '../../../../../actors/node/routing/nftables/nft
 import { ruleSections } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
 import { createTableState } from '../../../../../actors/node/routing/nftables/table-state.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
+import { until } from '../../../../until.ts';
 
 describe('the nft process', function () {
   let program: NftProgram;
@@ -64,6 +65,7 @@ describe('the nft process', function () {
       mkdirSync(join(own, `skein-packets-${pid}-a`));
       mkdirSync(join(own, `skein-packets-${process.pid}-a`));
       createNftProcess(['nft', '-i']).close();
+      await until('the stale directory is removed', () => readdirSync(own).length < 2);
       assert.deepEqual(readdirSync(own), [`skein-packets-${process.pid}-a`]);
       assert.equal(await refused(long), '');
       for (const name of readdirSync(own)) rmSync(join(own, name), { recursive: true });
