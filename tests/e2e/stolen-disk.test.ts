@@ -76,8 +76,8 @@ describe('a copied data directory', function () {
     await zone.stop(node);
     for (const name of ['ada', node]) {
       const copy = join(path, name);
-      // A thief ignores locks.
-      const filter = (file: string): boolean => !basename(file).startsWith('lock.');
+      // A thief ignores locks. The running peer may rename a temporary file while it is copied.
+      const filter = (file: string): boolean => !/^lock\.|\.[\da-f]{8}$/.test(basename(file));
       cpSync(zone.directoryOf(name), copy, { recursive: true, filter });
       for (const file of filesIn(copy)) {
         const bytes = readFileSync(file);
