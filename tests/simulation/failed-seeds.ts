@@ -81,4 +81,11 @@ export const failedSeeds: readonly FailedSeed[] = [
     found:
       'a node stayed NotReady, because a restarted leader learned its name only after its status',
   },
+  {
+    seed: 70_016,
+    peers: 3,
+    minutes: 0.5,
+    hasAdapterFaults: true,
+    found: 'a container that exited while a restarted peer listed its pods stayed Running for ever',
+  },
 ];

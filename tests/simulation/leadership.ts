@@ -43,8 +43,11 @@ export function watchLeadership(cluster: Cluster, wrong: (what: string) => void)
     store.onStatus((status) => look(member, status));
   });
 
+  // A peer whose actors have stopped may still wait for a slow disk.
   const isWorking = ({ member, life }: Tenure): boolean =>
-    member.life === life && life.host.status() === 'running';
+    member.life === life &&
+    life.host.status() === 'running' &&
+    life.peer?.system.counters().living !== 0;
 
   let hasLagged = false;
   cluster.onLine((member, _level, message, { duty, fence, lagMs }) => {

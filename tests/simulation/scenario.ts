@@ -163,8 +163,9 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
     Object.assign(weather, noFaults, { startErrorChance: 0, zeroChance: 0 });
     workload.stop();
     stopDisturbing();
-    // A call that was never answered is repeated only after its timeout.
-    convergedMs = await settle(run, workload, watchers, hasAdapterFaults ? CHANGE_TIMEOUT_MS : 0);
+    // A call that was never answered is repeated only after its timeout, and the container that it starts may crash.
+    const pendingMs = hasAdapterFaults ? CHANGE_TIMEOUT_MS + crashWithinMs + quietMs : 0;
+    convergedMs = await settle(run, workload, watchers, pendingMs);
     judgeHarm();
   }
   return {

@@ -56,7 +56,8 @@ import {
   readStatics,
   staticsRead,
 } from './containers-statics.ts';
-import { findPods } from './found-pods.ts';
+import { findPods, podUidOf, withChange } from './found-pods.ts';
+import type { DriverChange } from './found-pods.ts';
 import { refusalOf } from './pod-admission.ts';
 import { podActor } from './pod/pod-actor.ts';
 import { initialLifecycle } from './pod/pod-adoption.ts';
@@ -106,6 +107,7 @@ export const containersActor: Actor<ContainersMessage, ContainersState, Containe
       starts: createStartQueue(ctx.clock, args.cpus),
       isOpen: false,
       found: new Map(),
+      missed: undefined,
       pods: new Map(),
       dirty: new Set(),
       isWriting: false,
@@ -141,6 +143,7 @@ export const containersActor: Actor<ContainersMessage, ContainersState, Containe
 function handle(state: ContainersState, message: ContainersMessage, ctx: ActorContext): void {
   switch (message.type) {
     case 'open':
+      state.missed ??= [];
       return ctx.run(
         () => findPods(state.driver, state.isOpen),
         (outcome) => ({ type: 'opened', outcome }),
@@ -158,16 +161,12 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: ActorCo
       if (pod === undefined || state.pods.has(message.uid)) return;
       return isHere(state, pod, message.uid) ? adopt(state, pod, ctx, true) : undefined;
     }
-    case 'container-changed': {
-      const { status } = message;
-      if (status.state === 'running') ctx.after('inspect', INSPECT_SOON_MS, { type: 'inspect' });
-      const event = { type: 'container-changed', status } as const;
-      return state.pods.get(status.podUid)?.ref.tell({ type: 'happened', event });
-    }
+    case 'container-changed':
+      if (message.status.state === 'running')
+        ctx.after('inspect', INSPECT_SOON_MS, { type: 'inspect' });
+      return driverChanged(state, message);
     case 'sandbox-lost':
-      return state.pods
-        .get(message.sandbox.config.uid)
-        ?.ref.tell({ type: 'happened', event: message });
+      return driverChanged(state, message);
     case 'life-changed':
       return lifecycleChanged(state, message.uid, message.lifecycle, ctx);
     case 'evict':
@@ -232,17 +231,30 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: ActorCo
   }
 }
 
+/** The driver reports a change only once, so it is kept for a pod that has no actor yet. */
+function driverChanged(state: ContainersState, change: DriverChange): void {
+  const uid = podUidOf(change);
+  const entry = state.pods.get(uid);
+  if (entry !== undefined) return entry.ref.tell({ type: 'happened', event: change });
+  state.missed?.push(change);
+  const found = state.found.get(uid);
+  if (found !== undefined) state.found.set(uid, withChange(found, change));
+}
+
 function handleOpened(
   state: ContainersState,
   outcome: Result<ReadonlyMap<string, FoundPod>>,
   ctx: ActorContext,
 ): void {
+  const { missed = [] } = state;
+  state.missed = undefined;
   if (!outcome.ok) {
     ctx.log.error('the container driver does not open', { why: outcome.error.message });
     return ctx.after('open', RETRY_LIMIT_MS, { type: 'open' });
   }
   state.isOpen = true;
   state.found = new Map([...outcome.value].filter(([uid]) => !state.pods.has(uid)));
+  for (const change of missed) driverChanged(state, change);
   for (const pod of state.objects.view.podsOnNode(state.nodeName)) {
     const uid = pod.metadata?.uid ?? '';
     if (!state.pods.has(uid) && !isMirror(pod) && isHere(state, pod, uid)) adopt(state, pod, ctx);

@@ -13,6 +13,7 @@ import type {
 } from './driver/container-driver.ts';
 import type { PodMessage } from './pod/pod-actor.ts';
 import type { PodReport } from './pod/pod-args.ts';
+import type { DriverChange } from './found-pods.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
 import type { DnsConfig } from './driver/pod-config.ts';
 import type { ClusterDns } from './manifest/pod-dns.ts';
@@ -131,6 +132,8 @@ export interface ContainersState extends ContainersArgs {
   readonly starts: StartQueue;
   isOpen: boolean;
   found: Map<string, FoundPod>;
+  /** While the driver's pods are being listed: the changes that the list may miss. */
+  missed: DriverChange[] | undefined;
   readonly pods: Map<string, PodEntry>;
   /** Pods whose status may differ from the one in the store. */
   readonly dirty: Set<string>;

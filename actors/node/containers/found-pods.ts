@@ -2,8 +2,26 @@
 
 import { ok } from '../../../runtime/index.ts';
 import type { Logger, Result } from '../../../runtime/index.ts';
-import type { ContainerDriver } from './driver/container-driver.ts';
+import type { ContainerDriver, ContainerStatus, PodSandbox } from './driver/container-driver.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
+
+export type DriverChange =
+  | { readonly type: 'container-changed'; readonly status: ContainerStatus }
+  | { readonly type: 'sandbox-lost'; readonly sandbox: PodSandbox };
+
+export const podUidOf = (change: DriverChange): string =>
+  change.type === 'sandbox-lost' ? change.sandbox.config.uid : change.status.podUid;
+
+/** The list that found the pod may be older or newer than the change, so a container never goes back from `exited`. */
+export function withChange(pod: FoundPod, change: DriverChange): FoundPod {
+  if (change.type === 'sandbox-lost')
+    return pod.sandbox?.state === 'ready' ? { ...pod, sandbox: change.sandbox } : pod;
+  const { status } = change;
+  const containers = pod.containers.map((known) =>
+    known.id === status.id && known.state !== 'exited' ? status : known,
+  );
+  return { ...pod, containers };
+}
 
 /** Opens the driver if necessary, and lists its pods by uid. */
 export async function findPods(
