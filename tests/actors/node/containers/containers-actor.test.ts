@@ -285,6 +285,17 @@ describe('the containers actor', () => {
     assert.equal(container?.state?.terminated?.exitCode, 7);
   });
 
+  it('notices a container that exits while the restarted peer lists its pods', async () => {
+    world.boot();
+    const command = ['simulate', 'exit=3', 'after=5000'];
+    await world.bind('job', { command, restartPolicy: 'Never' });
+    await world.until(() => isRunning(world.pod('job')));
+    world.crash();
+    world.listingMs = 10_000;
+    world.boot();
+    assert.ok(await world.until(() => world.pod('job')?.status?.phase === 'Failed'));
+  });
+
   it('starts containers again after the machine itself was restarted', async () => {
     world.boot();
     await world.bind('web', {});

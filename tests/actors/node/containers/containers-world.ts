@@ -5,6 +5,7 @@ import {
   createRingLogger,
   createSimulation,
   ok,
+  wait,
 } from '../../../../runtime/index.ts';
 import type { ActorSystem, Result, RingLogger, Simulation } from '../../../../runtime/index.ts';
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
@@ -41,6 +42,8 @@ export interface World {
   manifests: readonly StaticFile[] | undefined;
   /** What keeps the volumes of pods; undefined: they have none. */
   volumes: PodVolumes | undefined;
+  /** How long the engine's list of all containers takes to arrive. */
+  listingMs: number;
   /** What the barrier of the store answers. */
   barrier: () => Promise<Result<number>>;
   readonly crash: () => void;
@@ -82,6 +85,11 @@ export function createWorld(seed: string, faults: ContainerFaults = noFaults): W
     await simulation.run({ until: () => isDone, limitMs: 600_000 });
     return done;
   };
+  const listSlowly: typeof driver.containers = async (uid) => {
+    const listed = await driver.containers(uid);
+    if (uid === undefined) await wait(peer.clock, world.listingMs);
+    return listed;
+  };
   const find = (name: string): Stored<'Pod'> | undefined =>
     objects.view.get('Pod', 'default', name);
 
@@ -93,6 +101,7 @@ export function createWorld(seed: string, faults: ContainerFaults = noFaults): W
     problem: () => undefined,
     manifests: undefined,
     volumes: undefined,
+    listingMs: 0,
     barrier: async () => ok(0),
     reportServing: () => undefined,
     settle,
@@ -120,7 +129,7 @@ export function createWorld(seed: string, faults: ContainerFaults = noFaults): W
         hostIP: '127.70.3.1',
         memoryBytes: 16 * 1_024 ** 3,
         cpus: 2,
-        driver,
+        driver: world.listingMs === 0 ? driver : { ...driver, containers: listSlowly },
         prober,
         objects: own,
         store: { view: store.view, barrier: () => world.barrier() },
