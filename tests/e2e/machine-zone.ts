@@ -5,6 +5,7 @@ import { RUNTIME_ROOT } from '../../actors/peer/host/runtime-directory.ts';
 import { createRelay } from '../containerd/relay.ts';
 import { startMachines } from '../containerd/machine.ts';
 import type { Machine } from '../containerd/machine.ts';
+import { addWireGuard } from '../containerd/userspace-wireguard.ts';
 import { PROGRAM } from '../program.ts';
 import { createSmallZone, fullPeerSettings, insist } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
@@ -22,7 +23,12 @@ interface MachineZoneOptions extends NonNullable<Parameters<typeof startMachines
   readonly fullPeers?: number;
   /** Whether pods outlive a peer that stops. */
   readonly keepsPods?: boolean;
+  readonly hasWireGuard?: boolean;
+  /** Whether CSI and DRA drivers can register, in `pluginRegistryOf` each machine. */
+  readonly hasPlugins?: boolean;
 }
+
+export const pluginRegistryOf = ({ directory }: Machine): string => `${directory}/plugins_registry`;
 
 const MESH_PORT = 7460;
 const API_PORT = 6443;
@@ -33,7 +39,9 @@ export async function startMachineZone(
   options: MachineZoneOptions = {},
   founderWords: readonly string[] = [],
 ): Promise<MachineZone> {
-  const machines = await startMachines(count, options);
+  const plain = await startMachines(count, options);
+  const machines =
+    options.hasWireGuard === true ? await Promise.all(plain.map(addWireGuard)) : plain;
   const names = machines.map((_, index) => `peer-${index + 1}`);
   const machineOf = (name: string): Machine => machines[names.indexOf(name)]!;
   const relay = createRelay(machines[0]!);
@@ -46,6 +54,9 @@ export async function startMachineZone(
         `--api-listen=${address}:${API_PORT}`,
         '--driver=cri',
         `--cri-socket=${socket}`,
+        ...(options.hasPlugins === true
+          ? [`--device-drivers=${pluginRegistryOf(machineOf(name))}`]
+          : []),
       ],
       reach: async () => `https://${await relay.to(address, API_PORT)}`,
     });

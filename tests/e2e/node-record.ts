@@ -4,6 +4,7 @@
 // between two records of the same node is listed in VOLATILE.
 
 import { readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { text } from 'node:stream/consumers';
 import type { EventList } from 'kubernetes-types/core/v1.d.ts';
 import { RUNTIME_ROOT } from '../../actors/peer/host/runtime-directory.ts';
@@ -13,6 +14,9 @@ import { keptBy } from '../containerd/machine-traces.ts';
 import { run } from './cluster.ts';
 import type { MachineZone } from './machine-zone.ts';
 
+/** The address for a pool of load balancer addresses. */
+export const POOL_ADDRESS = '10.90.0.200';
+
 const COLLECTIONS = [
   '/api/v1/nodes',
   '/api/v1/pods',
@@ -21,6 +25,8 @@ const COLLECTIONS = [
   '/api/v1/persistentvolumeclaims',
   '/apis/discovery.k8s.io/v1/endpointslices',
   '/apis/networking.k8s.io/v1/ingresses',
+  '/apis/resource.k8s.io/v1/resourceclaims',
+  '/apis/storage.k8s.io/v1/csinodes',
   '/apis/skein.dev/v1/peers',
 ];
 
@@ -32,6 +38,8 @@ const KERNEL_TABLES = {
   link: 'ip -o link',
   address: 'ip -o -4 address',
   neighbour: 'ip neigh show nud permanent; bridge fdb show | grep dst',
+  wireguard:
+    'for what in public-key listen-port allowed-ips endpoints; do wg show skein-wire $what; done',
   socket: "ss -Hlntu | awk '{ print $1, $5 }'",
 };
 
@@ -45,6 +53,8 @@ const VOLATILE: readonly RegExp[] = [
   /^series .*"(apiserver|skein_ingress)_(request|response)/,
   // A probe cannot run while the engine is down.
   /^warning Unhealthy: \w+ probe errored/,
+  // It fails over to another machine when its peer stops.
+  new RegExp(`^(address|route) .*${POOL_ADDRESS}`),
   // The engine chooses a port for its streams at each start.
   /^socket tcp 127\.0\.0\.1:\d{5}$/,
 ];
@@ -129,6 +139,8 @@ async function pageLines(zone: MachineZone, name: string): Promise<readonly stri
   return pages.flat();
 }
 
+type Labels = Readonly<Record<string, string>>;
+
 /** The stored series that have a sample from `sinceMs` or later. */
 async function seriesLines(
   zone: MachineZone,
@@ -140,10 +152,13 @@ async function seriesLines(
     query: `last_over_time({node="${name}"}[${nowMs - sinceMs}ms])`,
     time: String(nowMs / 1_000),
   });
-  const { data } = await zone.at(name).json<{ data: { result: readonly { metric: object }[] } }>({
+  const { data } = await zone.at(name).json<{ data: { result: readonly { metric: Labels }[] } }>({
     path: `/prometheus/api/v1/query?${String(query)}`,
   });
-  return data.result.map(({ metric }) => `series ${JSON.stringify(metric)}`);
+  // Test machines also see the mounts of tests that run beside this one. Their own are recorded with the machine.
+  return data.result
+    .filter(({ metric }) => metric['mountpoint']?.startsWith(`${tmpdir()}/`) !== true)
+    .map(({ metric }) => `series ${JSON.stringify(metric)}`);
 }
 
 async function zoneLines(zone: MachineZone): Promise<readonly string[]> {
@@ -187,11 +202,21 @@ export async function recordNodes(
   return new Set([...ofZone.filter(isStable), ...ofPeers.flat()]);
 }
 
+/** A Node and its pods are not ready while its peer is down. After a quick restart, the zone has not noticed. */
+const HAS_RETURNED = /^nodes\/.*\[Ready\]\.reason = "PeerAlive"/;
+const READINESS_HISTORY =
+  /^nodes\/.*(\.lastTransitionTime|\[Ready\]\.(reason|message)) = |^pods\/.*\[Ready\]\.lastTransitionTime = /;
+
 /** The lines that only one of two records has, as in a diff. */
-export const differences = (
+export function differences(
   before: ReadonlySet<string>,
   after: ReadonlySet<string>,
-): readonly string[] => [
-  ...[...before].filter((line) => !after.has(line)).map((line) => `- ${line}`),
-  ...[...after].filter((line) => !before.has(line)).map((line) => `+ ${line}`),
-];
+): readonly string[] {
+  const hasReturned = [...after].some((line) => HAS_RETURNED.test(line));
+  const onlyIn = (one: ReadonlySet<string>, other: ReadonlySet<string>): readonly string[] =>
+    [...one].filter((line) => !other.has(line) && !(hasReturned && READINESS_HISTORY.test(line)));
+  return [
+    ...onlyIn(before, after).map((line) => `- ${line}`),
+    ...onlyIn(after, before).map((line) => `+ ${line}`),
+  ];
+}
