@@ -7,6 +7,7 @@ import { UNIT_FILE } from '../../cli/service/systemd.ts';
 import { skipBecause } from '../skip-because.ts';
 import { run } from './cluster.ts';
 import { startSkein } from './spoken-program.ts';
+import { checkLogText } from '../uncaught-errors.ts';
 import { eventually } from '../until.ts';
 
 const DATA = '/var/lib/skein';
@@ -20,6 +21,9 @@ describe('a machine with the service', function () {
   this.timeout(20 * 60_000);
   before(function () {
     skipBecause(this, 'machine for a service', isForgotten ? undefined : 'it would stay installed');
+  });
+  afterEach(async () => {
+    checkLogText('skein.service', (await run('journalctl', ['-u', 'skein', '-o', 'cat'])).out);
   });
 
   /** `skein WORDS`, for as long as it takes. */
@@ -59,6 +63,7 @@ describe('a machine with the service', function () {
     assert.match(said, /systemctl status skein/);
     const node = await done('get', 'node', 'one', '-o', 'jsonpath={.metadata.labels.place}');
     assert.equal(node.trim(), 'rack-1');
+    assert.match((await run('journalctl', ['-u', 'skein', '-o', 'cat'])).out, /\bone\b/);
   });
 
   it('protects the peer in a cgroup beside those of pods', async () => {
