@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { clientsOf } from '../clients/clients.ts';
 import { eventually } from '../until.ts';
 import { shell } from './shell.ts';
+import type { CommandResult } from './shell.ts';
 import { addressOf, SITE_NAME } from './site.ts';
 import type { Site } from './site.ts';
 
@@ -108,6 +109,21 @@ async function checkDiagnosis({ site, zone, off }: Viewpoint): Promise<void> {
   );
 }
 
+/** Helm numbers a revision by the Secrets that it reads, and a zone's mirror of them may lag behind the home zone. */
+export async function untilReleaseIsMirrored(
+  site: Site,
+  zones: readonly Zone[] = ZONES,
+): Promise<void> {
+  const revisionsIn = (zone: Zone): Promise<CommandResult> =>
+    site.onLaptop(
+      `kubectl --context ${zone} -n shop get secrets -l owner=helm -o jsonpath='{.items[*].metadata.labels}'`,
+    );
+  await eventually(
+    () => Promise.all(zones.map(revisionsIn)),
+    (results) => results.every(({ code, output }) => code === 0 && output === results[0]!.output),
+  );
+}
+
 let lastDiscount = 50;
 
 /** The chart's hook needs the database. */
@@ -120,6 +136,7 @@ async function checkUpgrade(from: Viewpoint, zones: readonly Zone[]): Promise<vo
     'k annotate placement placement --overwrite --dry-run=server checked=yes',
     /annotated/,
   );
+  await untilReleaseIsMirrored(site, zones);
   const upgrade = `helm upgrade shop examples/shop -n shop --kube-context ${zone} --set discount=${discount} ${hooks}`;
   const { code, output } = await site.onLaptop(upgrade);
   assert.equal(code, 0, `${upgrade}\n${output}`);

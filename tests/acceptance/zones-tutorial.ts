@@ -1,6 +1,12 @@
 // Follows docs/tutorials/zones.md, and checks the whole shop before, during and after the outage of its home zone.
 
-import { checkShop, equipLaptop, startProbes, ZONES } from './shop-checks.ts';
+import {
+  checkShop,
+  equipLaptop,
+  startProbes,
+  untilReleaseIsMirrored,
+  ZONES,
+} from './shop-checks.ts';
 import type { Zone } from './shop-checks.ts';
 import type { Site } from './site.ts';
 import { followTutorial } from './tutorial-run.ts';
@@ -14,6 +20,9 @@ export function followZonesTutorial(site: Site, upgrading: readonly Zone[] = ZON
     'check the shop': () => checkShop(site, undefined, upgrading),
     'check the shop without paris': () => checkShop(site, 'paris', upgrading),
     'switch paris off': powerOff,
-    'switch paris on': boot,
+    'switch paris on': async () => {
+      await boot();
+      await untilReleaseIsMirrored(site);
+    },
   });
 }
