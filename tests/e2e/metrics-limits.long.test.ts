@@ -167,20 +167,26 @@ describe('limits on metrics and logs, with a heap of 256 MB', () => {
     assert.ok(body.split('\n').length > 45_000);
   });
 
-  it('searches a log line of 20 MiB, and stops a search that takes too long', async () => {
+  it('searches 16 MiB of a log line of 20 MiB, and stops a search that takes too long', async () => {
     const writer = `const bit = (_, at) => 'ab'[Math.imul(at * at, 2654435761) >>> 31];
-      console.log(Array.from({ length: ${MIB} }, bit).join('').repeat(20) + 'needle'); setInterval(() => {}, 1e6);`;
+      const text = Array.from({ length: ${MIB} }, bit).join('');
+      console.log(text.repeat(15) + 'needle' + text.repeat(5) + 'beyond');
+      console.log('last');
+      setInterval(() => {}, 1e6);`;
     await apply(pod('default', 'writer', [writer]));
     const search = (query: string): ReturnType<typeof get> =>
       get(`/apis/skein.dev/v1/logs?pod=writer&${query}`);
+    const linesWith = async (text: string): Promise<number> =>
+      (await search(`contains=${text}`)).body.split('"text":').length - 1;
     await eventually(
-      () => delay(1_000).then(() => search('contains=needle')),
-      ({ body }) => body.includes('needle'),
+      () => delay(1_000).then(() => linesWith('last')),
+      (count) => count === 1,
     );
-    const all = await search('limit=1000&context=20');
-    assert.ok(all.body.length > MIB && all.body.length < 9 * MIB, `${all.body.length} bytes`);
+    assert.deepEqual([await linesWith('needle'), await linesWith('beyond')], [1, 0]);
+    const { body } = await search('limit=1000&context=20');
+    assert.ok(body.length > 128 * 1024 && body.length < 132 * 1024, `${body.length} bytes`);
     const slow = await search(`regexp=${encodeURIComponent(`[a]${'[ab]{1000}'.repeat(4)}[cd]`)}`);
     assert.match(slow.body, /limit of 14 s|"late":\[\{/);
-    assert.match((await search('contains=needle')).body, /needle/);
+    assert.equal(await linesWith('needle'), 1);
   });
 });
