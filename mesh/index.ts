@@ -43,6 +43,7 @@ export {
   checkCertificate,
   issueCertificate,
   readCertificate,
+  readUnproven,
 } from './identity/membership-certificate.ts';
 export type { Member, MemberEvent, MemberStatus, Mesh, NodeFacts } from './mesh.ts';
 export type { PeerSigner } from './identity/peer-signer.ts';

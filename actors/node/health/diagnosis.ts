@@ -8,7 +8,7 @@ import { datagramCheck } from './checks/datagram-check.ts';
 import { volumeReplicaCheck } from './checks/volume-replica-check.ts';
 import { cgroupCheck } from './checks/cgroup-check.ts';
 import { diskCheck, slowWriteCheck } from './checks/disk-check.ts';
-import { engineCheck } from './checks/engine-check.ts';
+import { engineCheck, orphanedPodsCheck } from './checks/engine-check.ts';
 import { firewallCheck, forwardingCheck } from './checks/firewall-check.ts';
 import { ingressCheck } from './checks/ingress-check.ts';
 import { kernelCheck } from './checks/kernel-check.ts';
@@ -44,6 +44,7 @@ const machineChecks: readonly Check[] = [
   forwardingCheck,
   kernelCheck,
   engineCheck,
+  orphanedPodsCheck,
   podNetworkCheck,
   cgroupCheck,
   portCheck,

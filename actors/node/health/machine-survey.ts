@@ -14,6 +14,8 @@ export const machineSchema = z.object({
   sockets: z.array(z.object({ path, answers: z.boolean() })).max(8),
   /** Whether the peer's own requests to its engine fail. A hung engine still accepts connections. */
   isEngineAway: z.boolean().optional(),
+  /** The ids of the peers whose pods run in this peer's engine. */
+  podOwners: z.array(z.string().max(128)).max(8).optional(),
   /** Why the peer is in safe mode; absent when it is not. */
   safeMode: z.string().max(1_024).optional(),
   /** Why pods run as processes although that was not configured, and whether the peer runs as a system service. */

@@ -7,6 +7,7 @@
 import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { holdsLog, nodeDisk } from '../../../consensus/index.ts';
+import { loadIdentity, readUnproven } from '../../../mesh/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import { hasLeft, readCredentials } from '../../zone/pki/file-credentials.ts';
 import { DRIVER_REMEDY } from '../containers/adapters.ts';
@@ -14,9 +15,9 @@ import { dataPaths } from './host-data.ts';
 import type { HostOptions } from './host-options.ts';
 
 const REMEDY =
-  'restore it from a copy; or run `skein peers remove` for this peer on another member, and join again with an empty data directory';
+  'restore it from a copy of this directory; or run `skein peers remove` for this peer on another member, move the directory aside (it holds the data of local claims), reboot the machine to end its pods, and join again';
 
-/** Rejects with corrupt if the directory is a member's and lacks a file that the peer cannot recreate. */
+/** Rejects with corrupt if a member's directory lacks a file that the peer cannot recreate, or has another peer's. */
 export async function checkDataDirectory({
   dataDirectory,
   join,
@@ -36,6 +37,7 @@ export async function checkDataDirectory({
   const hasIdentity = existsSync(paths.identity);
   if (existsSync(paths.credentials)) {
     if (!hasIdentity) throw missing(paths.identity);
+    await checkSamePeer(paths);
     // With the other driver, the pods in the engine would keep running while other peers start them again.
     const hasLostDriver = existsSync(paths.engine) && !existsSync(paths.drivers);
     if (hasLostDriver && drivers === undefined && criSocket === undefined)
@@ -56,6 +58,19 @@ export async function checkDataDirectory({
       `if \`--restore\` was interrupted, run it again; otherwise ${REMEDY}`,
     );
   }
+}
+
+/** A lost file may have been replaced by that of another machine. */
+async function checkSamePeer(paths: ReturnType<typeof dataPaths>): Promise<void> {
+  const { membership = '', name = '' } = (await readCredentials(paths.credentials)) ?? {};
+  const certificate = readUnproven(Buffer.from(membership, 'base64'));
+  const { peer } = await loadIdentity(paths.identity);
+  if (!certificate.ok || certificate.value.claims.peer === peer) return;
+  throw new SkeinError(
+    'corrupt',
+    `${paths.identity} does not belong to the peer ${name} in ${paths.credentials}, so one of them is another peer's file: ${REMEDY}`,
+    { path: paths.identity },
+  );
 }
 
 /** Any other peer that has lost its Raft log replicates it again. */

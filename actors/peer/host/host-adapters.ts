@@ -31,6 +31,7 @@ import {
   readZoneMemory,
   surveyHost,
 } from './host-machine.ts';
+import { runningPodOwners } from '../../node/containers/cri/engine-contents.ts';
 import { KUBELET_PORT } from '../../objects/metrics/kubelet-api.ts';
 import type { HostDrivers } from '../containers/adapters.ts';
 import type { HostOptions } from './host-options.ts';
@@ -213,6 +214,8 @@ export function machinePorts({
   };
 }
 
+const ENGINE_SURVEY_TIMEOUT_MS = 1_000;
+
 /**
  * Surveys only the engine that the peer uses: another engine that answers, such as Docker's, does not help the peer's
  * pods.
@@ -222,11 +225,11 @@ async function surveyWithEngine(
   options: HostOptions,
   { socket, engineProblem }: HostDrivers,
 ): Promise<MachineSurvey> {
-  const survey = await surveyHost(
-    driver,
-    socket === undefined ? options : { ...options, criSocket: socket },
-  );
-  if (engineProblem === undefined) return survey;
+  const [survey, owners] = await Promise.all([
+    surveyHost(driver, socket === undefined ? options : { ...options, criSocket: socket }),
+    socket === undefined ? [] : runningPodOwners(socket, ENGINE_SURVEY_TIMEOUT_MS),
+  ]);
+  if (engineProblem === undefined) return { ...survey, podOwners: owners.slice(0, 8) };
   const noEngine = { why: engineProblem.slice(0, 1_024), isService: options.isService === true };
   return { ...survey, noEngine };
 }

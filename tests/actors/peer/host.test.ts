@@ -9,6 +9,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  writeFileSync,
 } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -339,6 +340,19 @@ describe('a peer on this machine', () => {
       renameSync(join(root, file), path);
     }
     assert.equal((await start('kim')).peerId, first.peerId);
+  });
+
+  it('refuses a directory with the identity or the membership of another peer', async () => {
+    await (await start('noa')).stop();
+    for (const file of ['identity.json', 'membership.json']) {
+      const path = join(root, 'noa', file);
+      const own = readFileSync(path);
+      writeFileSync(path, readFileSync(join(root, 'ada', file)));
+      const { code, details } = await refused({}, 'noa');
+      assert.deepEqual([code, details['path']], ['corrupt', join(root, 'noa', 'identity.json')]);
+      writeFileSync(path, own);
+    }
+    await start('noa');
   });
 
   it('does not guess the driver of a member that has used an engine, but chooses one at a first start', async () => {

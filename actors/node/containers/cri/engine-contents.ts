@@ -1,4 +1,4 @@
-// Inspects everything in a container engine, whichever peer created it, for uninstalling Skein from a machine.
+// Inspects everything in a container engine, whichever peer created it.
 
 import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
@@ -22,6 +22,16 @@ export const podOwners = (socket: string): Promise<Result<readonly string[]>> =>
     const pods = await call('ListPodSandbox', {});
     if (!pods.ok) return pods;
     return ok([...new Set(pods.value.items.flatMap(({ labels }) => labels[LABEL.owner] ?? []))]);
+  });
+
+/** The same for running pods, and empty if the engine does not answer in time. */
+export const runningPodOwners = (socket: string, timeoutMs: number): Promise<readonly string[]> =>
+  withClient(socket, async ({ call }) => {
+    const pods = await call('ListPodSandbox', {}, timeoutMs);
+    const running = pods.ok
+      ? pods.value.items.filter(({ state }) => state === 'SANDBOX_READY')
+      : [];
+    return [...new Set(running.flatMap(({ labels }) => labels[LABEL.owner] ?? []))];
   });
 
 /**

@@ -1,4 +1,4 @@
-// Finds machines that cannot run images: their container engine is missing, unused or does not answer.
+// Finds machines whose container engine is missing, unused, does not answer, or runs pods of an unknown peer.
 
 import type { Check, Finding } from '../finding.ts';
 
@@ -33,3 +33,17 @@ export const engineCheck: Check = ({ peers }) =>
     const remedy = `check on that machine: systemctl status ${unit}; journalctl -u ${unit}`;
     return [{ ...told, severity: 'fault', peers: [name], sentence, remedy }];
   });
+
+/** Only a note, because peers of different clusters may share an engine. */
+export const orphanedPodsCheck: Check = ({ peers }) => {
+  const known = new Set(peers.map(({ peer }) => peer));
+  return peers
+    .filter(({ machine }) => machine?.podOwners?.some((owner) => !known.has(owner)))
+    .map(({ name }) => ({
+      ...told,
+      severity: 'note',
+      peers: [name],
+      sentence: `the container engine of ${name} also runs pods of another peer, such as one that was removed from this machine: this cluster neither shows nor stops them`,
+      remedy: `unless that peer still runs, end its pods: skein drain ${name}, and reboot the machine`,
+    }));
+};

@@ -99,6 +99,14 @@ describe('a diagnosis of machines', () => {
     ]);
   });
 
+  it('names a machine whose engine runs pods of an unknown peer', () => {
+    deepEqual(findings({ ...good, podOwners: ['a'] }), []);
+    match(
+      findings({ ...good, podOwners: ['a', 'b'] })[0]!,
+      /^note: .* p1 also runs pods of another peer/,
+    );
+  });
+
   it('does not call a service healthy that runs processes for want of an engine', () => {
     const without = (isService: boolean): readonly string[] =>
       findings({ engines: ['process'], sockets: [], noEngine: { why: 'none runs', isService } });
