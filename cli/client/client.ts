@@ -211,7 +211,9 @@ function refusal(code: number, text: string, peer: PeerAccess): CommandFailure {
     details?: { causes?: readonly { reason?: string; message?: string; field?: string }[] };
   };
   const budget = details?.causes?.find((cause) => cause.reason === 'DisruptionBudget');
-  const message = [status['message'], budget?.message].filter(Boolean).join(' ');
+  const summary = typeof status['message'] === 'string' ? status['message'] : '';
+  const cause = budget?.message ?? '';
+  const message = summary.includes(cause) ? summary : `${summary} ${cause}`.trim();
   const fields = details?.causes?.flatMap(({ field }) => field ?? []) ?? [];
   const hasZoneRemedy = details?.causes?.some((cause) => cause.reason === 'ZoneRefused') === true;
   const known = {

@@ -53,6 +53,9 @@ const RETRY_MS = 300;
 /** How often a long wait says what holds it up, if that has changed. */
 const NOTE_INTERVAL_MS = 5_000;
 
+/** How often a watch checks that its peer still responds, and how long that may take. */
+const PROBE_INTERVAL_MS = 15_000;
+
 /** What the finalizers of Kubernetes wait for. */
 const AWAITED: Readonly<Record<string, string>> = {
   'kubernetes.io/pvc-protection': 'a pod still uses the claim',
@@ -87,14 +90,39 @@ export async function* linesOf(response: IncomingMessage): AsyncGenerator<string
   }
 }
 
+/** A paused peer or a lost machine keeps the connection open and sends nothing, just as when nothing changes. */
+async function endIfUnreachable(
+  client: Client,
+  response: IncomingMessage,
+  intervalMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const peer = client.peer();
+  try {
+    while (client.peer() === peer) {
+      await delay(intervalMs, undefined, { signal });
+      const probe = { path: '/version', timeoutMs: intervalMs, isOfOwnZone: true };
+      (await client.answer(probe, signal)).resume();
+    }
+  } catch (error) {
+    if (signal.aborted) return;
+    client.note(`${asFailure(error).message} Still trying.`);
+  }
+  response.socket?.destroy();
+}
+
 /** The events of one stream, until the server ends it. Throws errors of the request, and the server's ERROR event. */
 export async function* watchOnce(
   client: Client,
   path: string,
   accept: string,
   signal: AbortSignal,
+  probeIntervalMs = PROBE_INTERVAL_MS,
 ): AsyncGenerator<WatchEvent> {
   const response = await client.stream({ path, accept }, signal);
+  const ended = new AbortController();
+  response.once('close', () => ended.abort());
+  void endIfUnreachable(client, response, probeIntervalMs, ended.signal);
   for await (const line of linesOf(response)) {
     const event = JSON.parse(line) as WatchEvent;
     if (event.type === 'ERROR') {

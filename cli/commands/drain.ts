@@ -81,8 +81,11 @@ async function evict(invocation: Invocation, pod: ApiObject, untilMs: number): P
     } catch (error) {
       if (isNotFound(error)) return;
       const isForbidden = error instanceof CommandFailure && error.status?.code === 429;
-      if (!isForbidden || performance.now() > untilMs) throw error;
-      terminal.err(`pod ${label(pod)}: ${(error as Error).message}; retrying\n`);
+      if (!isForbidden) throw error;
+      const obstacle = `pod ${label(pod)}: ${error.message}`;
+      if (performance.now() > untilMs)
+        throw refused(`Timed out, and the node stays cordoned: ${obstacle}`, error.status);
+      client.note(`${obstacle}; retrying`);
       await delay(RETRY_MS, undefined, { signal: terminal.interrupted });
     }
   }

@@ -108,7 +108,7 @@ export const asCheckResults = (findings: readonly Diagnosed[]): readonly CheckRe
         severity: impact === 'note' ? 'note' : 'fault',
         peers: symptom.machines ?? [],
         about: `${symptom.kind}/${symptom.namespace}/${symptom.name}`,
-        sentence: `${title}${cause === undefined ? '' : `: ${cause}`}${quoted === undefined ? '' : ` (${quoted})`}${effects.length === 0 ? '' : `; as a result: ${effects.join('; ')}`}`,
+        sentence: `${title}${cause === undefined ? '' : `: ${cause.replace(/\.$/, '')}`}${quoted === undefined ? '' : ` (${quoted})`}${effects.length === 0 ? '' : `; as a result: ${effects.join('; ')}`}`,
         ...(remedy !== undefined && { remedy: remedyText(remedy) }),
       };
     });

@@ -8,6 +8,7 @@ import { serviceOfSlice } from '../../../objects/routing/service-slices.ts';
 import { certificateProblems, secretsOf } from './certificate-symptoms.ts';
 import { claimProblems } from './claim-symptoms.ts';
 import { autoscalerProblems, namespaceProblems } from './controller-symptoms.ts';
+import { deletionProblems } from './deletion-symptoms.ts';
 import { cronJobProblems, jobProblems } from './job-symptoms.ts';
 import { machineProblems, zoneProblem } from './machine-symptoms.ts';
 import { isWorkload, ownerOf, ownerOfPod, WORKLOADS } from './owners.ts';
@@ -76,7 +77,10 @@ export function symptomsOf(subject: Subject, seen: Observations): readonly Sympt
           .outages()
           .filter(({ zone }) => zone === name)
           .map(zoneProblem)
-      : object && EXAMINERS[kind]!(object as never, seen);
+      : object && [
+          ...EXAMINERS[kind]!(object as never, seen),
+          ...deletionProblems(kind, object, seen),
+        ];
   return (problems ?? []).map((problem) => ({ ...problem, kind, namespace, name }));
 }
 

@@ -7,6 +7,9 @@ import type { FindingStatus } from '../../../../actors/objects/health/finding.ts
 import { diagnoseObjects } from '../../../../actors/zone/health/diagnoser.ts';
 import type { DiagnosisQuery } from '../../../../actors/zone/health/diagnoser.ts';
 import { withChecks } from '../../../../actors/zone/health/doctor-findings.ts';
+import { deletionProblems } from '../../../../actors/zone/health/symptoms/deletion-symptoms.ts';
+import type { Observations } from '../../../../actors/zone/health/symptoms/symptom.ts';
+import { viewOf } from '../../objects/view-of.ts';
 import { closestTo } from '../../../../actors/zone/health/symptoms/spelling.ts';
 import { createCluster, testDeployment, testService } from '../replication/cluster.ts';
 import { testSources } from './sources.ts';
@@ -60,6 +63,27 @@ describe('the diagnoser', () => {
         await cluster.run(100);
       }
     }
+  });
+
+  it('names the finalizer that holds a deleted object, and the pod that uses a deleted claim', () => {
+    const metadata = {
+      namespace: 'default',
+      name: 'data',
+      deletionTimestamp: '2026-01-01T00:00:00Z',
+      finalizers: ['example.org/hold'],
+    };
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+    const user = {
+      metadata: { namespace: 'default', name: 'user' },
+      spec: { containers: [], volumes },
+    };
+    const seen = { view: viewOf([{ kind: 'Pod', object: user }]) } as Observations;
+    assert.deepEqual(
+      ['PersistentVolumeClaim', 'Service'].flatMap((kind) =>
+        deletionProblems(kind, { metadata }, seen).map(({ why }) => why),
+      ),
+      ['it is still used by pod user', 'it waits for the finalizer example.org/hold'],
+    );
   });
 
   it('blames a lost machine for what is pinned to it, puts it first, and leaves other faults their own causes', async () => {
