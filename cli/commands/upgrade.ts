@@ -27,8 +27,17 @@ export interface Upgrade {
 
 const UPGRADES_PATH = '/apis/skein.dev/v1/upgrades';
 
-function nextStep({ level, newest, missing }: Upgrade['status']): string {
-  if (level >= newest) return 'Nothing to do.';
+/** A release need not have a new format level, so the versions are compared too. */
+function remainingPeersText({ peers }: Upgrade['status']): string | undefined {
+  const versions = peers.flatMap(({ version }) => version ?? []);
+  const newest = versions.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true })).at(-1);
+  const names = peers.filter(({ version = newest }) => version !== newest).map(({ name }) => name);
+  return names.length === 0 ? undefined : `Next: install ${newest} on ${names.sort().join(', ')}.`;
+}
+
+function nextStep(status: Upgrade['status']): string {
+  const { level, newest, missing } = status;
+  if (level >= newest) return remainingPeersText(status) ?? 'Nothing to do.';
   if (missing !== undefined) return `Next: ${missing}.`;
   return 'Next: skein upgrade finish. After that, peers cannot be downgraded.';
 }
@@ -103,6 +112,8 @@ export const upgradeFinishCommand: Command = {
       })
       .catch(explainOldPeer);
     terminal.out(`The cluster is at format level ${status.level}.\n`);
+    const remaining = remainingPeersText(status);
+    if (remaining !== undefined) terminal.err(`${remaining}\n`);
     return EXIT.done;
   },
 };

@@ -26,7 +26,16 @@ describe('skein upgrade', () => {
   it('names the command that finishes it once nothing is missing, and nothing after that', () => {
     const { missing: _, ...ready } = status;
     assert.match(upgradeText({ status: ready }), /Next: skein upgrade finish\./);
-    const done = { ...ready, level: 2, brings: [] };
+    const peers = ready.peers.map((peer) => ({ ...peer, version: '0.2.0', level: 2 }));
+    const done = { ...ready, peers, level: 2, brings: [] };
     assert.match(upgradeText({ status: done }), /at level 2\.\nNothing to do\.\n$/);
+  });
+
+  it('names the remaining peers of an upgrade that has no new format level', () => {
+    const peers = Object.entries({ cy: '0.9.0', bob: '0.10.0', ada: '0.9.0' }).map(
+      ([name, version]) => ({ name, version, level: 2, isAlive: true }),
+    );
+    const text = upgradeText({ status: { level: 2, newest: 2, peers, brings: [] } });
+    assert.match(text, /Next: install 0\.10\.0 on ada, cy\.\n$/);
   });
 });
