@@ -177,8 +177,7 @@ export async function composeOrSkip(context: Mocha.Context): Promise<string> {
 const TYPED_CLIENT = resolve('tests/clients/typed-client');
 
 /**
- * The path of the program in typed-client/. Skips the calling test with the reason if it cannot be built in time. Go
- * caches what it has compiled, so the next run continues from there. The build yields to other tests.
+ * The path of the program in typed-client/. Skips the calling test only if Go is not installed.
  */
 export async function typedClientOrSkip(context: Mocha.Context): Promise<string> {
   const digest = createHash('sha256');
@@ -188,12 +187,13 @@ export async function typedClientOrSkip(context: Mocha.Context): Promise<string>
   const name = 'typed-client';
   const home = join(CACHE, `${name}-${digest.digest('hex').slice(0, 12)}`);
   const fetch = (directory: string): Promise<unknown> =>
-    command('nice', ['go', 'build', '-o', join(directory, name), '.'], TYPED_CLIENT);
+    execute('go', ['build', '-o', join(directory, name), '.'], { cwd: TYPED_CLIENT });
   try {
     await fetchOnce(home, { fetch }, [name], 'go');
     return join(home, name);
   } catch (error) {
-    return skip(context, 'client in Go', (error as Error).message);
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    return skip(context, 'Go', 'it is not installed');
   }
 }
 

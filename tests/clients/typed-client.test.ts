@@ -39,6 +39,8 @@ describe('a client in Go that takes protobuf only', () => {
   const shared = useSharedCluster();
   let program: string;
   before(async function () {
+    // The first run compiles client-go.
+    this.timeout(1_800_000);
     program = await typedClientOrSkip(this);
   });
 

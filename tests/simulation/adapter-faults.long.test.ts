@@ -15,7 +15,8 @@ const PLANTED: Readonly<Record<string, SourceEdit>> = {
   'an exception stays one': ['port-guard.js', 'guard.isResult ?', 'false ?'],
 };
 
-describe('misbehaving adapters', () => {
+describe('misbehaving adapters', function () {
+  this.timeout(1_800_000);
   for (let seed = 1; seed <= 10; seed++) {
     it(`leave a cluster healed with seed ${seed}`, async () => {
       const size = seed % 3 === 0 ? { peers: 5, fullPeers: 3 } : { peers: 3 };

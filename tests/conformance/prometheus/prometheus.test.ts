@@ -1,4 +1,4 @@
-// Runs Prometheus' PromQL test cases, if they are on this machine.
+// Runs Prometheus' PromQL test cases, which Go fetches.
 
 import assert from 'node:assert/strict';
 import { judged } from './judgement.ts';
@@ -7,9 +7,9 @@ import { scriptsOf } from './scripts.ts';
 
 describe("Prometheus' cases", () => {
   it('pass, but for those that are not meant to', async function () {
-    const scripts = await scriptsOf({ download: false });
+    const scripts = await scriptsOf();
     if (scripts === undefined) {
-      return skipBecause(this, 'case', 'npm run judge:promql fetches them');
+      return skipBecause(this, 'Go', 'it is not installed');
     }
     const results = [];
     for (const { name, text } of scripts) results.push(...(await judged(name, text)));

@@ -6,7 +6,7 @@ import { scriptsOf } from './scripts.ts';
 import { judged } from './judgement.ts';
 
 const asked = process.argv.slice(2);
-const scripts = await scriptsOf({ download: true });
+const scripts = await scriptsOf();
 if (scripts === undefined)
   throw new Error('Go is needed to fetch the cases: install it, or put them into its cache');
 let [passed, all, meant] = [0, 0, 0];

@@ -25,14 +25,12 @@ async function download(): Promise<string | undefined> {
   }
 }
 
-/** Undefined if they are not there and cannot, or shall not, be fetched. */
-export async function scriptsOf(options: {
-  readonly download: boolean;
-}): Promise<readonly Script[] | undefined> {
+/** Undefined if they are not there, and Go is not installed to fetch them. */
+export async function scriptsOf(): Promise<readonly Script[] | undefined> {
   const { GOMODCACHE, GOPATH = join(homedir(), 'go') } = process.env;
   const cache = GOMODCACHE ?? join(GOPATH, 'pkg/mod');
   const known = join(cache, `${MODULE}@${VERSION}`);
-  const home = existsSync(known) ? known : options.download ? await download() : undefined;
+  const home = existsSync(known) ? known : await download();
   if (home === undefined) return undefined;
   const directory = join(home, 'promql/promqltest/testdata');
   return (
