@@ -3,6 +3,7 @@
 export interface FailedSeed {
   readonly seed: number;
   readonly peers: number;
+  readonly fullPeers?: number;
   readonly minutes: number;
   /** Of the peers; default none. */
   readonly witnesses?: number;
@@ -87,5 +88,12 @@ export const failedSeeds: readonly FailedSeed[] = [
     minutes: 0.5,
     hasAdapterFaults: true,
     found: 'a container that exited while a restarted peer listed its pods stayed Running for ever',
+  },
+  {
+    seed: 5,
+    peers: 10,
+    fullPeers: 3,
+    minutes: 0.1,
+    found: 'the leader refused a light peer that revoked its own lease twice',
   },
 ];

@@ -162,12 +162,14 @@ function storeOver(
       ask(timeoutMs, (deadlineMs) => ({ type: 'keep-lease', lease, deadlineMs })),
     // The end of a lease carries no signature, so its keys are deleted first, by a write that does.
     revokeLease: async (lease) => {
-      const keys = [...slice.entries()]
-        .filter(({ kv }) => kv.lease === lease)
-        .map(({ kv }) => kv.key);
-      const compare = keys.map((key) => ({ target: 'lease', key, is: '=', to: lease }) as const);
-      const success = keys.map((key) => ({ type: 'delete', key }) as const);
-      const deleted = keys.length === 0 ? undefined : await transact({ compare, success });
+      const held = [...slice.entries()].map(({ kv }) => kv).filter((kv) => kv.lease === lease);
+      // The revision shows the leader that a repeated deletion has no effect. It would otherwise refuse it.
+      const compare = held.flatMap(({ key, createRevision }) => [
+        { target: 'lease', key, is: '=', to: lease } as const,
+        { target: 'create', key, is: '=', to: createRevision } as const,
+      ]);
+      const success = held.map(({ key }) => ({ type: 'delete', key }) as const);
+      const deleted = held.length === 0 ? undefined : await transact({ compare, success });
       return deleted?.ok === false
         ? deleted
         : ask(WRITE_TIMEOUT_MS, () => ({ type: 'revoke-lease', lease }));
