@@ -250,8 +250,9 @@ describe('the eviction policy', () => {
     await ask({ method: 'POST', path: POLICIES, body: { spec: { nodesPerMinute: 1 } } });
     const victims = members.filter((one) => one !== withRole('leader')).slice(0, 2);
     for (const victim of victims) cluster.crash(victim, 'power');
-    const left = (): number => victims.flatMap(podsOn).length;
-    assertAbout(await until('one node is empty', () => left() === 2, 200_000), 150);
+    // The node that is noticed last may still get a replacement for a pod of the other.
+    const left = (): number => victims.filter((victim) => podsOn(victim).length > 0).length;
+    assertAbout(await until('one node is empty', () => left() === 1, 200_000), 150);
     assertAbout((await until('both are empty', () => left() === 0, 100_000)) + 100, 60);
   });
 

@@ -32,7 +32,7 @@ const leaderOf = (cluster: Cluster): Member =>
 const pass = ({ simulation }: Cluster, ms: number): Promise<unknown> =>
   simulation.run({ untilMs: simulation.nowMs() + ms });
 
-/** Starves `members`, and counts the elections and the duties that were given up meanwhile. */
+/** Starves `members`, and counts the elections and the duties that were lost meanwhile, other than by a handover. */
 async function measureStarvation(
   cluster: Cluster,
   members: readonly Member[],
@@ -40,8 +40,9 @@ async function measureStarvation(
   forMs: number,
 ): Promise<{ readonly terms: number; readonly lostDuties: number }> {
   let lostDuties = 0;
-  cluster.onLine((_member, _level, message) => {
-    if (message === 'duty released') lostDuties += 1;
+  cluster.onLine((_member, _level, message, fields) => {
+    const isHandover = fields?.['why'] === 'another peer is better placed';
+    if (message === 'duty released' && !isHandover) lostDuties += 1;
   });
   const firstTerm = termOf(cluster);
   for (const member of members) starve(cluster, member, longestMs, forMs);

@@ -90,9 +90,16 @@ async function workOf(
 }
 
 /** The second difference of the work is zero for a linear cost, and step² for comparing all pairs once. */
-async function isQuadratic(kind: ServedKind, make: Make, step: number): Promise<boolean> {
+async function isQuadratic(
+  kind: ServedKind,
+  make: Make,
+  step: number,
+  first = step,
+): Promise<boolean> {
   const at = async (size: number): Promise<number> => (await workOf(kind, make(size))).elements;
-  return (await at(step)) - 2 * (await at(2 * step)) + (await at(3 * step)) > step ** 2 / 2;
+  const difference =
+    (await at(first)) - 2 * (await at(first + step)) + (await at(first + 2 * step));
+  return difference > step ** 2 / 2;
 }
 
 const seen = new Set<string>();
@@ -107,8 +114,13 @@ for (const kind of builtInKinds.all) {
   lists += variants.length;
   variants.push({ what: 'all lists', make: (size) => withAllListsGrown(rich, size) });
   for (const { what, make } of variants) {
-    if (!(await isQuadratic(kind, make, SHORT)) || !(await isQuadratic(kind, make, LONG))) continue;
-    const { site } = await workOf(kind, make(LONG), true);
+    // A cache that is filled, or a limit that is crossed, looks quadratic in one trial. Quadratic work shows in all.
+    const isConfirmed =
+      (await isQuadratic(kind, make, SHORT)) &&
+      (await isQuadratic(kind, make, SHORT, 2 * SHORT)) &&
+      (await isQuadratic(kind, make, LONG));
+    if (!isConfirmed) continue;
+    const { site } = await workOf(kind, make(3 * LONG), true);
     quadratic.push(`${kind.names.kind} ${what}: ${site}`);
   }
 }
