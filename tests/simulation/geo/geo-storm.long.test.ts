@@ -15,7 +15,7 @@ const EPISODES = 6;
 const RUNNER = fileURLToPath(new URL('run-storm.js', import.meta.url));
 
 describe('geo-replicated volumes in a storm', function () {
-  // Some seeds take twenty times as long as others.
+  // Some seeds take minutes of CPU time.
   this.timeout(1_800_000);
   const base = askedSeed ?? 39_000;
   for (let seed = base; seed < base + STORMS; seed++) {
