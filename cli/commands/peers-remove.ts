@@ -5,6 +5,9 @@ import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { PEERS_PATH } from './peers.ts';
 
+const REJOIN_HINT =
+  'If the machine still has its disk, keep the claims instead: see "Joining again as a new peer" in docs/guides/operations.md.\n';
+
 /**
  * Describes the claims whose data was on the removed node. Also empty if the user may not list volumes, or the client
  * was connected to the removed peer; `skein doctor` reports the claims then.
@@ -15,13 +18,13 @@ async function lostClaimsText(client: Client, node: string): Promise<string> {
     .catch(() => ({ items: [] }));
   if (items.length === 0) return '';
   const { localClaims, lostClaimRemedy } = await import('../../actors/index.ts');
-  return localClaims(items)
+  const lines = localClaims(items)
     .filter((local) => local.node === node)
     .map(
       (lost) =>
         `The data of claim ${lost.namespace}/${lost.claim} was on it, so its pods cannot start: ${lostClaimRemedy(lost)}.\n`,
-    )
-    .join('');
+    );
+  return lines.length === 0 ? '' : `${lines.join('')}${REJOIN_HINT}`;
 }
 
 export const peersRemoveCommand: Command = {

@@ -31,7 +31,7 @@ import {
   readZoneMemory,
   surveyHost,
 } from './host-machine.ts';
-import { runningPodOwners } from '../../node/containers/cri/engine-contents.ts';
+import { podOwners } from '../../node/containers/cri/engine-contents.ts';
 import { KUBELET_PORT } from '../../objects/metrics/kubelet-api.ts';
 import type { HostDrivers } from '../containers/adapters.ts';
 import type { HostOptions } from './host-options.ts';
@@ -227,9 +227,12 @@ async function surveyWithEngine(
 ): Promise<MachineSurvey> {
   const [survey, owners] = await Promise.all([
     surveyHost(driver, socket === undefined ? options : { ...options, criSocket: socket }),
-    socket === undefined ? [] : runningPodOwners(socket, ENGINE_SURVEY_TIMEOUT_MS),
+    socket === undefined
+      ? undefined
+      : podOwners(socket, { isRunningOnly: true, timeoutMs: ENGINE_SURVEY_TIMEOUT_MS }),
   ]);
-  if (engineProblem === undefined) return { ...survey, podOwners: owners.slice(0, 8) };
+  if (engineProblem === undefined)
+    return { ...survey, podOwners: owners?.ok === true ? owners.value.slice(0, 8) : [] };
   const noEngine = { why: engineProblem.slice(0, 1_024), isService: options.isService === true };
   return { ...survey, noEngine };
 }

@@ -17,21 +17,17 @@ async function withClient<T>(socket: string, use: (client: CriClient) => Promise
 }
 
 /** The ids of the peers that have pods in the engine. */
-export const podOwners = (socket: string): Promise<Result<readonly string[]>> =>
-  withClient(socket, async ({ call }) => {
-    const pods = await call('ListPodSandbox', {});
-    if (!pods.ok) return pods;
-    return ok([...new Set(pods.value.items.flatMap(({ labels }) => labels[LABEL.owner] ?? []))]);
-  });
-
-/** The same for running pods, and empty if the engine does not answer in time. */
-export const runningPodOwners = (socket: string, timeoutMs: number): Promise<readonly string[]> =>
+export const podOwners = (
+  socket: string,
+  { isRunningOnly = false, timeoutMs }: { isRunningOnly?: boolean; timeoutMs?: number } = {},
+): Promise<Result<readonly string[]>> =>
   withClient(socket, async ({ call }) => {
     const pods = await call('ListPodSandbox', {}, timeoutMs);
-    const running = pods.ok
-      ? pods.value.items.filter(({ state }) => state === 'SANDBOX_READY')
-      : [];
-    return [...new Set(running.flatMap(({ labels }) => labels[LABEL.owner] ?? []))];
+    if (!pods.ok) return pods;
+    const counted = pods.value.items.filter(
+      ({ state }) => !isRunningOnly || state === 'SANDBOX_READY',
+    );
+    return ok([...new Set(counted.flatMap(({ labels }) => labels[LABEL.owner] ?? []))]);
   });
 
 /**
