@@ -511,7 +511,7 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'runtime/heap-growth.ts': 'nothing of the outside fails here',
   'actors/peer/logs/adapters.ts': 'nothing of the outside fails here',
   'actors/peer/host/host-machine.ts': machine,
-  'actors/peer/host/data-check.ts': 'actors/peer/host.test.ts',
+  'actors/peer/host/data-check.ts': 'actors/peer/data-directory.test.ts',
   'actors/peer/metrics/adapters.ts': 'nothing of the outside fails here',
   'actors/peer/health/probe/adapters.ts': files,
   'actors/peer/ingress/adapters.ts': 'nothing of the outside fails here',

@@ -308,6 +308,32 @@ describe('commands about peers', function () {
     assert.match(drained.out, /node\/peer-1 drained\n$/);
   });
 
+  it('drain says that it timed out on a disruption budget, and that the node stays cordoned', async () => {
+    const guarded = {
+      ...pod('guarded'),
+      metadata: { name: 'guarded', labels: { app: 'guarded' } },
+      spec: { nodeName: 'peer-3', containers: [{ name: 'web', image: 'web' }] },
+    };
+    const objects = [
+      { apiVersion: 'v1', kind: 'Node', metadata: { name: 'peer-3' } },
+      guarded,
+      {
+        apiVersion: 'policy/v1',
+        kind: 'PodDisruptionBudget',
+        metadata: { name: 'guarded' },
+        spec: { minAvailable: 1, selector: { matchLabels: { app: 'guarded' } } },
+      },
+    ];
+    const input = objects.map((object) => JSON.stringify(object)).join('\n---\n');
+    assert.equal((await api.skein(['apply', '-f', '-'], input)).code, 0);
+    const running = JSON.stringify({ status: { phase: 'Running' } });
+    await api.skein(['patch', 'pod', 'guarded', '--subresource=status', '-p', running]);
+
+    const drained = await api.skein(['drain', 'peer-3', '--force', '--timeout=1s']);
+    assert.equal(drained.code, 1);
+    assert.match(drained.err, /Timed out, and the node stays cordoned: pod default\/guarded: /);
+  });
+
   it('logs pass their flags on and print what comes', async () => {
     const ran = await api.skein([
       'logs',

@@ -3,6 +3,7 @@
 import { rmSync } from 'node:fs';
 import { RUNTIME_ROOT } from '../../actors/peer/host/runtime-directory.ts';
 import { createRelay } from '../containerd/relay.ts';
+import { endProcesses } from '../containerd/machine-end.ts';
 import { startMachines } from '../containerd/machine.ts';
 import type { Machine } from '../containerd/machine.ts';
 import { addWireGuard } from '../containerd/userspace-wireguard.ts';
@@ -61,7 +62,7 @@ export async function startMachineZone(
       reach: async () => `https://${await relay.to(address, API_PORT)}`,
     });
   });
-  /** What peers that leave their pods running keep in memory. */
+  /** The runtime directories of peers that leave their pods and their HAProxy running. */
   const leftovers: string[] = [];
   const end = async (): Promise<void> => {
     try {
@@ -69,7 +70,10 @@ export async function startMachineZone(
     } finally {
       await relay.close();
       await Promise.all(machines.map((machine) => machine.close()));
-      for (const path of leftovers) rmSync(path, { recursive: true, force: true });
+      for (const path of leftovers) {
+        await endProcesses(path);
+        rmSync(path, { recursive: true, force: true });
+      }
     }
   };
   try {

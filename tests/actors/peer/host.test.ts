@@ -1,30 +1,13 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { request } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { hostPeer } from '../../../actors/index.ts';
-import type { HostedPeer, HostOptions } from '../../../actors/index.ts';
-import { checkDataDirectory } from '../../../actors/peer/host/data-check.ts';
-import { dataPaths } from '../../../actors/peer/host/host-data.ts';
-import { prepare } from '../../../actors/peer/host/host-preparation.ts';
+import type { HostedPeer } from '../../../actors/index.ts';
 import { createRequest } from '../../../actors/zone/pki/x509-authority.ts';
 import { quantityUnits } from '../../../actors/values/quantity.ts';
-import { createRingLogger, createSystemClock, SkeinError } from '../../../runtime/index.ts';
-import { skein } from '../../e2e/cluster.ts';
-import { somePorts } from '../../some-ports.ts';
+import { useHostedPeers } from './hosted-peers.ts';
 
 interface Kubeconfig {
   readonly clusters: readonly { readonly cluster: Record<string, string> }[];
@@ -36,32 +19,6 @@ interface Metrics {
   readonly containers: readonly {
     readonly usage: { readonly cpu: string; readonly memory: string };
   }[];
-}
-
-const root = mkdtempSync(join(tmpdir(), 'skein-host-'));
-const running: HostedPeer[] = [];
-
-const optionsOf = (name: string, over: Partial<HostOptions> = {}): HostOptions => ({
-  name,
-  dataDirectory: join(root, name),
-  meshListen: { host: '127.0.0.1', port: 0 },
-  apiListen: { host: '127.0.0.1', port: 0 },
-  labels: { 'topology.kubernetes.io/zone': `rack-${name}` },
-  taints: [],
-  drivers: ['process'],
-  log: createRingLogger(createSystemClock(), 100),
-  ...over,
-});
-
-async function start(name: string, over: Partial<HostOptions> = {}): Promise<HostedPeer> {
-  const [mesh, api] = (await somePorts(2)) as [number, number];
-  const ports = {
-    meshListen: { host: '127.0.0.1', port: mesh },
-    apiListen: { host: '127.0.0.1', port: api },
-  };
-  const peer = await hostPeer(optionsOf(name, { ...ports, ...over }));
-  running.push(peer);
-  return peer;
 }
 
 /** As a client with the peer's kubeconfig; `anonymous` shows no certificate. */
@@ -135,24 +92,12 @@ const rolesSeenBy = async (peer: HostedPeer): Promise<readonly string[]> => {
   return items.map(({ metadata, status }) => `${metadata.name} ${status.state} ${status.role}`);
 };
 
-const refused = (wish: Partial<HostOptions>, name = 'x') =>
-  hostPeer(optionsOf(name, wish)).then(
-    () => assert.fail('the peer started'),
-    (error: unknown) => {
-      assert.ok(error instanceof SkeinError, String(error));
-      return error;
-    },
-  );
-
 describe('a peer on this machine', () => {
+  const { root, running, start, refused } = useHostedPeers();
   let founder: HostedPeer;
 
   before(async () => {
     founder = await start('ada');
-  });
-  after(async () => {
-    await Promise.all(running.map((peer) => peer.stop()));
-    rmSync(root, { recursive: true, force: true });
   });
 
   it('founds a cluster, serves its API and keeps its secrets to itself', async () => {
@@ -327,69 +272,6 @@ describe('a peer on this machine', () => {
     assert.equal(again.peerId, bob.peerId);
     assert.equal(again.zone, 'default');
     assert.equal(again.nodeAddress, bob.nodeAddress);
-  });
-
-  it('refuses the directory of a member that has lost a file, and opens it once the file is back', async () => {
-    const first = await start('kim');
-    await first.stop();
-    for (const file of ['identity.json', 'membership.json', 'log']) {
-      const path = join(root, 'kim', file);
-      renameSync(path, join(root, file));
-      const { code, details } = await refused({}, 'kim');
-      assert.deepEqual([code, details['path'], existsSync(path)], ['corrupt', path, false]);
-      renameSync(join(root, file), path);
-    }
-    assert.equal((await start('kim')).peerId, first.peerId);
-  });
-
-  it('refuses a directory with the identity or the membership of another peer', async () => {
-    await (await start('noa')).stop();
-    for (const file of ['identity.json', 'membership.json']) {
-      const path = join(root, 'noa', file);
-      const own = readFileSync(path);
-      writeFileSync(path, readFileSync(join(root, 'ada', file)));
-      const { code, details } = await refused({}, 'noa');
-      assert.deepEqual([code, details['path']], ['corrupt', join(root, 'noa', 'identity.json')]);
-      writeFileSync(path, own);
-    }
-    await start('noa');
-  });
-
-  it('does not guess the driver of a member that has used an engine, but chooses one at a first start', async () => {
-    const paths = dataPaths(join(root, 'eva'));
-    // Removing the pods of an earlier peer leaves this directory.
-    mkdirSync(paths.engine, { recursive: true });
-    await checkDataDirectory({ dataDirectory: join(root, 'eva') });
-    await (await start('eva')).stop();
-    rmSync(paths.drivers);
-    await assert.rejects(checkDataDirectory({ dataDirectory: join(root, 'eva') }), {
-      code: 'corrupt',
-      details: { path: paths.drivers },
-    });
-    await start('eva', { drivers: ['process'] });
-  });
-
-  it('continues a first start that was interrupted before or after its membership was written', async () => {
-    for (const name of ['max', 'mia']) {
-      const { identity, paths, unlock } = await prepare(optionsOf(name));
-      await unlock();
-      if (name === 'max') rmSync(paths.credentials);
-      assert.equal((await start(name)).peerId, identity.peer);
-    }
-  });
-
-  it('restores again after a restore that was interrupted before its membership was written', async () => {
-    const [file, passphrase] = [join(root, 'cluster.backup'), 'a passphrase for tests'];
-    const words = ['backup', file, '--passphrase-file=-', `--kubeconfig=${founder.kubeconfig}`];
-    const made = await skein(words, {}, passphrase);
-    assert.equal(made.code, 0, made.err);
-    const restore = { file, passphrase };
-    await (await prepare(optionsOf('lea', { restore }))).unlock();
-    const path = join(root, 'lea', 'membership.json');
-    rmSync(path);
-    assert.equal((await refused({}, 'lea')).details['path'], path, 'it founds no other cluster');
-    const lea = await start('lea', { restore });
-    assert.equal((await call(lea, 'GET', '/api/v1/namespaces/default')).status, 200);
   });
 
   it('founds no zone as a witness', async () => {
