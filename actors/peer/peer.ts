@@ -180,7 +180,7 @@ async function stopPeer(
   await leaveLog();
   if (!endPods) await departFeatures(features, ports.clock);
   await system.stop();
-  if (endPods && access !== undefined) await haltAllPods(access.driver);
+  if (endPods && access !== undefined) await haltAllPods(access.driver, ports.log);
   for (const feature of features.toReversed()) {
     await Promise.resolve(feature.stop?.({ endPods })).catch(logFailedStop(ports.log));
   }

@@ -37,6 +37,10 @@ export async function endProcesses(directory: string): Promise<void> {
   for (const group of groups) removeGroup(group);
 }
 
+export function killContainers(directory: string): void {
+  for (const { pid, isContained } of processesOf(directory)) if (isContained) kill(pid);
+}
+
 export async function unmountBelow(directory: string): Promise<void> {
   for (const point of mountsBelow(directory).toReversed()) await unmount(point);
 }

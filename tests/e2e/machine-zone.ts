@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs';
 import { RUNTIME_ROOT } from '../../actors/peer/host/runtime-directory.ts';
 import { createRelay } from '../containerd/relay.ts';
-import { endProcesses } from '../containerd/machine-end.ts';
+import { endProcesses, killContainers } from '../containerd/machine-end.ts';
 import { startMachines } from '../containerd/machine.ts';
 import type { Machine } from '../containerd/machine.ts';
 import { addWireGuard } from '../containerd/userspace-wireguard.ts';
@@ -33,6 +33,7 @@ export const pluginRegistryOf = ({ directory }: Machine): string => `${directory
 
 const MESH_PORT = 7460;
 const API_PORT = 6443;
+const KILL_INTERVAL_MS = 2_000;
 
 /** Machines and peers, all ready. */
 export async function startMachineZone(
@@ -65,9 +66,14 @@ export async function startMachineZone(
   /** The runtime directories of peers that leave their pods and their HAProxy running. */
   const leftovers: string[] = [];
   const end = async (): Promise<void> => {
+    // A pod that ignores SIGTERM would keep its peer waiting for the whole grace period.
+    const killer = setInterval(() => {
+      for (const { directory } of machines) killContainers(directory);
+    }, KILL_INTERVAL_MS);
     try {
       await zone.end();
     } finally {
+      clearInterval(killer);
       await relay.close();
       await Promise.all(machines.map((machine) => machine.close()));
       for (const path of leftovers) {

@@ -65,9 +65,18 @@ async function stopContainers(
  * Stops the processes of every pod here, each with its grace period. Logs and exit codes stay, and the peer restarts
  * the containers at its next start. Stop the containers actor first; otherwise it restarts them at once.
  */
-export async function haltAllPods(driver: ContainerDriver): Promise<Result<void>> {
+export async function haltAllPods(driver: ContainerDriver, log: Logger): Promise<Result<void>> {
   const found = await findPods(driver, true);
   if (!found.ok) return found;
+  const graceMs = [...found.value.values()]
+    .filter(({ containers }) => containers.some(({ state }) => state === 'running'))
+    .map(({ sandbox }) => sandbox?.config.graceMs ?? 0);
+  if (graceMs.length > 0) {
+    log.info("waiting for this peer's pods to stop, each for up to its grace period", {
+      pods: graceMs.length,
+      longestGraceMs: Math.max(...graceMs),
+    });
+  }
   const halted = await Promise.all(
     [...found.value].map(async ([uid, pod]) => {
       await stopContainers(driver, pod);
@@ -80,7 +89,7 @@ export async function haltAllPods(driver: ContainerDriver): Promise<Result<void>
 /** Like `haltAllPods`, for use when no peer is running: opens the driver, stops the pods, and closes the driver. */
 export async function haltLeftPods(driver: ContainerDriver, log: Logger): Promise<void> {
   const opened = await driver.open();
-  const halted = opened.ok ? await haltAllPods(driver) : opened;
+  const halted = opened.ok ? await haltAllPods(driver, log) : opened;
   if (!halted.ok)
     log.error("failed to stop this peer's pods; they may still be running", {
       why: halted.error.message,

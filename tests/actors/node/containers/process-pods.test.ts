@@ -18,6 +18,7 @@ import { haltAllPods } from '../../../../actors/node/containers/found-pods.ts';
 import { createLocalPodStreams } from '../../../../actors/node/containers/streams/local-pod-streams.ts';
 import type { ContainerConfig } from '../../../../actors/node/containers/driver/container-config.ts';
 import type { PodConfig } from '../../../../actors/node/containers/driver/pod-config.ts';
+import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 import { makeProcessHarness } from './process-driver-harness.ts';
 import type { ProcessHarness } from './process-driver-harness.ts';
@@ -124,7 +125,12 @@ describe('processes of pods', () => {
     const pod = (): PodConfig => podConfig({ graceMs: HANG_MS });
     await start(['sh', '-c', 'echo here; exec sleep 1000'], {}, pod());
     await start(['sleep', '1000'], {}, pod());
-    valueOf(await haltAllPods(harness.driver()));
+    const log = createRingLogger(createSystemClock());
+    valueOf(await haltAllPods(harness.driver(), log));
+    assert.deepEqual(
+      log.lines().map(({ fields }) => fields),
+      [{ pods: 2, longestGraceMs: HANG_MS }],
+    );
     const pods = valueOf(await harness.driver().pods());
     assert.deepEqual(
       pods.map(({ state }) => state),
