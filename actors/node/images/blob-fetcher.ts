@@ -13,6 +13,8 @@ import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import { receiveChunk } from './image-loading.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
 
+const WRITE_BYTES = 1 << 20;
+
 type SizedBlob = LoadedImage['blobs'][number];
 type OpenSource = (digest: string, offset: number) => Promise<Result<OpenBlob>>;
 
@@ -45,12 +47,32 @@ async function fetchFrom(
   if (here.value >= sizeBytes) return ok(undefined);
   const opened = await open(digest, here.value);
   if (!opened.ok) return opened;
-  for await (const bytes of opened.value.bytes) {
+  for await (const bytes of joinChunks(opened.value.bytes)) {
     here = await receiveChunk(blobs, { digest, sizeBytes, offset: here.value, bytes });
     if (!here.ok) return here;
   }
   if (here.value >= sizeBytes) return ok(undefined);
   return failed(new SkeinError('unavailable', `the transfer of ${digest} was interrupted`));
+}
+
+/**
+ * A write takes several calls to the disk, so the small chunks of the network are joined. If the source fails, the
+ * bytes that have arrived are yielded first, and the next source continues after them.
+ */
+async function* joinChunks(chunks: OpenBlob['bytes']): AsyncGenerator<Uint8Array> {
+  const waiting: Uint8Array[] = [];
+  let waitingBytes = 0;
+  try {
+    for await (const chunk of chunks) {
+      waiting.push(chunk);
+      waitingBytes += chunk.length;
+      if (waitingBytes < WRITE_BYTES) continue;
+      waitingBytes = 0;
+      yield Buffer.concat(waiting.splice(0));
+    }
+  } finally {
+    if (waiting.length > 0) yield Buffer.concat(waiting);
+  }
 }
 
 /** Fetches the missing blobs of an image one by one, and stops at the first failure. */
