@@ -1,7 +1,7 @@
 // Sets up a fresh clone: checks Node's version, installs the locked packages, and builds. Fast when nothing changed.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -40,9 +40,28 @@ function removeStaleOutput() {
   if (!existsSync(dist)) return;
   for (const name of readdirSync(dist, { recursive: true })) {
     const source = /^(.+)\.js(\.map)?$/.exec(name)?.[1];
+    if (name.startsWith('program/')) continue;
     if (source === undefined || existsSync(join(root, `${source}.ts`))) continue;
     rmSync(join(dist, name));
   }
+}
+
+/** Whether the last file that the bundler writes is newer than its inputs, and than the Node that its caches are for. */
+function isBundled() {
+  const writtenMs = (path) =>
+    statSync(resolve(root, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  const sources = ['scripts', 'cli/dashboard/page'].flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true }).map((name) => join(folder, name)),
+  );
+  const inputs = [
+    'dist/.tsbuildinfo',
+    'package.json',
+    'node_modules/.package-lock.json',
+    process.execPath,
+    ...sources,
+  ];
+  const bundledMs = writtenMs('dist/program/sbom.cdx.json');
+  return inputs.every((path) => writtenMs(path) < bundledMs);
 }
 
 if (major < 20 || (major === 20 && minor < 19)) {
@@ -59,4 +78,4 @@ if (!isInstalled()) {
 removeStaleOutput();
 console.error('Building…');
 run(process.execPath, [join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-p', root]);
-run(process.execPath, [join(root, 'scripts', 'bundle.mjs')]);
+if (!isBundled()) run(process.execPath, [join(root, 'scripts', 'bundle.mjs')]);

@@ -5,14 +5,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { HANG_MS } from './timeouts.ts';
 
 const POLL_INTERVAL_MS = 25;
-const PAUSE_LIMIT_MS = 1_000;
+const PAUSE_LIMIT_MS = 3_000;
 
 /**
  * A poll that starts a program, repeated without a pause, takes a whole core from the peers that it waits for. So the
- * pause grows with the wait, up to four times the duration of the poll.
+ * pause grows with the wait, up to ten times the duration of the poll.
  */
 const pauseAfter = (pollMs: number, waitedMs: number): number =>
-  Math.min(4 * pollMs, waitedMs / 4, PAUSE_LIMIT_MS);
+  Math.min(10 * pollMs, waitedMs / 4, PAUSE_LIMIT_MS);
 
 /** Polls until the condition holds. An error ends the wait, and a timeout names `what`. */
 export async function until(

@@ -12,7 +12,6 @@ const BACKUP = 'cluster.backup cluster.backup.volumes passphrase';
 
 describe('the tutorial of a database', function () {
   const site = useSite(this, MACHINES, {
-    isBare: true,
     moreFiles: async () => [await releasedArchive('0.2.0')],
   });
   const acknowledged = new Set<string>();

@@ -189,7 +189,8 @@ describe('the installation of Skein', function () {
   });
 
   it('is purged after a plain uninstall too, with the images in the containerd that it installed', async () => {
-    await bare.run('skein uninstall; skein uninstall --purge --yes');
+    const output = await bare.run('skein uninstall; skein uninstall --purge --yes');
+    assert.match(output, /The packages that it installed stay.*: .*containerd/);
     const state = await bare.run(`${MACHINE_STATE}; ctr -n k8s.io images list -q`);
     const left = state.split('\n').filter((line) => /skein|kubelet|shim|sha256:/.test(line));
     assert.deepEqual(
