@@ -2,7 +2,7 @@
 //
 //   node scripts/test.mjs SUITE [PART…] [MOCHA'S FLAGS]     as in `npm run test:system -- acceptance --grep HTTPS`
 //
-// SUITE is `default`, `system` or `long`, or a subset of `default`: `unit` (no whole peers) or `quick` (single source files).
+// SUITE is `default`, `system` or `long`, or `quick`: the tests of `default` that are named after one source file.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -101,12 +101,11 @@ function reportCosts() {
 }
 
 function askedParts() {
-  const parts = PARTS.filter((part) => part.suite === (suite === 'unit' ? 'default' : suite));
-  const asked = suite === 'unit' ? ['unit'] : names;
+  const parts = PARTS.filter((part) => part.suite === suite);
   const known = parts.map(({ name }) => name);
-  const unknown = asked.find((name) => !known.includes(name));
+  const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) stop(`there is no part ${unknown}: the parts are ${known.join(', ')}`);
-  return parts.filter(({ name }) => asked.length === 0 || asked.includes(name));
+  return parts.filter(({ name }) => names.length === 0 || names.includes(name));
 }
 
 if (suite === 'quick') {

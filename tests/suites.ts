@@ -87,7 +87,7 @@ export const PARTS: readonly Part[] = [
     jobs: 2,
     patterns: [
       'e2e/flight',
-      'e2e/first-flight',
+      'e2e/demo',
       'e2e/safe-mode',
       'e2e/api-limits',
       'e2e/witness',

@@ -16,6 +16,7 @@ import { createCommands } from '../commands/create.ts';
 import { dashboardCommand } from '../commands/dashboard.ts';
 import { dashboardPublishCommand } from '../commands/dashboard-publish.ts';
 import { deleteCommand } from '../commands/delete.ts';
+import { demoCommand } from '../commands/demo.ts';
 import { deployCommand, undeployCommand } from '../commands/deploy.ts';
 import { describeCommand } from '../commands/describe.ts';
 import { diffCommand } from '../commands/diff.ts';
@@ -31,7 +32,6 @@ import { evictionCommand } from '../commands/eviction.ts';
 import { execCommand } from '../commands/exec.ts';
 import { explainCommand } from '../commands/explain.ts';
 import { exposeCommand } from '../commands/expose.ts';
-import { firstFlightCommand } from '../commands/first-flight.ts';
 import { getCommand } from '../commands/get.ts';
 import { installCommand } from '../commands/install.ts';
 import { uninstallCommand } from '../commands/uninstall.ts';
@@ -182,7 +182,7 @@ export const commandGroups: CommandGroups = [
   ],
   ['Nodes', [cordonCommand, uncordonCommand, drainCommand, rebalanceCommand, evictionCommand]],
   ['After a loss, on a stopped peer', [recoverCommand, rejoinCommand]],
-  ['Also', [kubeconfigCommand, completionCommand, versionCommand, firstFlightCommand]],
+  ['Also', [kubeconfigCommand, completionCommand, versionCommand, demoCommand]],
 ];
 
 export const commands: readonly Command[] = commandGroups.flatMap(([, all]) => all);

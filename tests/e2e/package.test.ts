@@ -68,7 +68,7 @@ describe('the package', function () {
     assert.equal(await exited, 0, text());
   }
 
-  it('is made by `npm pack` in a fresh clone, and gives a `skein` that runs the first flight', async () => {
+  it('is made by `npm pack` in a fresh clone, and gives a `skein` that runs the demo', async () => {
     const packed = emptyDirectory('packed');
     await done('npm', ['pack', '--pack-destination', packed], clone);
     const [file = ''] = readdirSync(packed);

@@ -86,7 +86,7 @@ export async function releasedArchive(version: '0.2.0'): Promise<string> {
     const source = join(folder, 'source');
     mkdirSync(source);
     await checkOut(version, source);
-    // The npm package has what `prepackage` would build.
+    // The npm package has what that commit's `prepackage` would build.
     cpSync(dirname(program), join(source, 'dist/program'), { recursive: true });
     await run(source, process.execPath, 'scripts/package.mjs', 'x64');
     renameSync(join(source, 'dist/release', name), join(folder, name));

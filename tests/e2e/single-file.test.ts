@@ -128,7 +128,7 @@ describe('the single executable', function () {
     );
   });
 
-  it('runs the first flight on a machine without Node', async function () {
+  it('runs the demo on a machine without Node', async function () {
     const isRoot = process.getuid?.() === 0;
     skipBecause(this, 'machine without Node', isRoot ? undefined : 'only root can take it away');
     const [mesh, , , api] = await somePorts(6);

@@ -16,7 +16,7 @@ export interface Spoken {
   readonly text: () => string;
 }
 
-/** The logs of the peers that `skein first-flight` has started in this directory. */
+/** The logs of the peers that `skein demo` has started in this directory. */
 const demoLogsIn = (directory: string): readonly string[] =>
   PEER_NAMES.map((name) => join(directory, '.skein', `${name}.log`)).filter(existsSync);
 
@@ -42,7 +42,7 @@ export function startSpoken(
   }
   child.on('close', () => {
     checkLogText(words.join(' '), text);
-    if (!words.includes('first-flight')) return;
+    if (!words.includes('demo') && !words.includes('first-flight')) return;
     for (const log of demoLogsIn(directory)) checkLogText(log, readFileSync(log, 'utf8'));
   });
   // The last output may arrive after the exit event.

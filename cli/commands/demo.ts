@@ -1,5 +1,4 @@
-// `skein first-flight`, also `npm start`: runs a demo cluster of three peers and an example on this machine until
-// Ctrl-C.
+// `skein demo`, also `npm start`: runs a demo cluster of three peers and an example on this machine until Ctrl-C.
 
 import { join } from 'node:path';
 import { packageProgram } from '../../runtime/index.ts';
@@ -8,8 +7,9 @@ import { wrongUsage } from '../shell/failure.ts';
 import { runDemo } from '../demo/demo.ts';
 import { pinnedPort } from '../demo/ports.ts';
 
-export const firstFlightCommand: Command = {
-  name: 'first-flight',
+export const demoCommand: Command = {
+  name: 'demo',
+  aliases: ['first-flight'],
   summary: 'Run a demo cluster of three peers on this machine (npm start)',
   usage: '',
   flags: {
@@ -21,7 +21,7 @@ export const firstFlightCommand: Command = {
   examples: ['npm start', 'npm start -- --api-port 8443', 'npm start -- --zones 3'],
   run: ({ args, terminal }) => {
     if (args.positionals.length > 0)
-      throw wrongUsage('This command takes only flags.', 'first-flight');
+      throw wrongUsage('This command takes only flags.', 'demo');
     const zones = args.text('zones');
     if (zones !== undefined && zones !== '3') {
       throw wrongUsage(

@@ -13,7 +13,7 @@ import { startSkein } from './spoken-program.ts';
 import { eventually } from '../until.ts';
 
 const startFlight = (directory: string, words: readonly string[]): Spoken =>
-  startSkein(directory, ['first-flight', ...words]);
+  startSkein(directory, ['demo', ...words]);
 
 /** The arguments, environment and open files of a process, to identify it by. '' if it has exited. */
 function marksOf(pid: string): string {
