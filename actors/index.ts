@@ -46,5 +46,6 @@ export {
 export { nodeOfLocalVolume } from './objects/storage/volume-claims.ts';
 export { isGeoVolume } from './objects/storage/geo-volumes.ts';
 export { holderPod } from './objects/storage/holder-pod.ts';
+export type { Stored } from './kinds/kinds.ts';
 export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';
 export { startWatchdog } from './peer/watchdog/watchdog.ts';

@@ -9,11 +9,10 @@ import { kubectlLine } from './shell/kubectl-line.ts';
 import { leadingLength } from './shell/leading-flags.ts';
 import type { Arguments } from './shell/flags.ts';
 import { escapedTerminal } from './output/escaped-terminal.ts';
-import { openSession, sessionIn } from './client/session.ts';
+import { openSession, sessionIn, type Session } from './client/session.ts';
 import { zoneModeOf } from './federation/command-zones.ts';
 import { runInEachZone } from './federation/each-zone.ts';
 import { ALL_ZONES, withZoneRemedy } from './federation/zone-choice.ts';
-import type { Session } from './client/session.ts';
 import type { Terminal } from './shell/terminal.ts';
 import { VERSION } from './version.ts';
 

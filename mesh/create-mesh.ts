@@ -14,15 +14,13 @@ import type { FindMember } from './links/found-member.ts';
 import { withAnnouncedAddresses } from './links/known-addresses.ts';
 import type { JoinGrant } from './identity/membership-authority.ts';
 import { meshActor } from './mesh-actor.ts';
-import type { MeshCounters, MeshMessage } from './mesh-state.ts';
-import { HINT_TOPIC } from './mesh-state.ts';
+import { HINT_TOPIC, type MeshCounters, type MeshMessage } from './mesh-state.ts';
 import { createMeshView } from './mesh-view.ts';
 import type { Mesh, NodeFacts } from './mesh.ts';
 import { createRemoteRouter } from './messages/remote-router.ts';
 import type { RemoteRouter, RouterCounters } from './messages/remote-router.ts';
 import type { PeerSigner } from './identity/peer-signer.ts';
-import { LAN } from './timing.ts';
-import type { MeshTiming } from './timing.ts';
+import { LAN, type MeshTiming } from './timing.ts';
 import type { PeerId, Transport, TransportHandlers } from './transport.ts';
 
 /** The most messages that wait for the mesh actor while the transport starts. */

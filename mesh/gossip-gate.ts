@@ -3,8 +3,7 @@
 // The excess is dropped unread, so that no member, broken or hostile, can keep this peer from hearing the others.
 // Anti-entropy repeats what was dropped.
 
-import { createTokenBucket } from './token-bucket.ts';
-import type { Rate, TokenBucket } from './token-bucket.ts';
+import { createTokenBucket, type Rate, type TokenBucket } from './token-bucket.ts';
 import type { PeerId } from './transport.ts';
 
 /**

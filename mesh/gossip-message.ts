@@ -1,10 +1,8 @@
 // The gossip messages between the meshes of two peers: one kind byte, then msgpackr, checked on arrival.
 
 import { z } from 'zod';
-import { failed, ok, pack, SkeinError, unpack } from '../runtime/index.ts';
-import type { Result } from '../runtime/index.ts';
-import { BUCKET_COUNT } from './bucket-hash.ts';
-import type { ItemHash } from './bucket-hash.ts';
+import { failed, ok, pack, SkeinError, unpack, type Result } from '../runtime/index.ts';
+import { BUCKET_COUNT, type ItemHash } from './bucket-hash.ts';
 import { factsHint, factsMessages, packedFacts } from './facts/facts-message.ts';
 import type { FactsHint, FactsMessage } from './facts/facts-message.ts';
 import type { MemberUpdate } from './membership/member-claim.ts';

@@ -1,8 +1,7 @@
 // Rate-limits log lines that remote peers can cause: the next line reports how many lines were dropped. Pure.
 
 import type { Clock, Logger } from '../runtime/index.ts';
-import { createTokenBucket } from './token-bucket.ts';
-import type { Rate } from './token-bucket.ts';
+import { createTokenBucket, type Rate } from './token-bucket.ts';
 
 const LINES: Rate = { burst: 10, perSecond: 0.1 };
 

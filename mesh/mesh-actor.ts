@@ -1,7 +1,6 @@
 // The mesh actor: feeds links, frames and timers to the pure state machines and carries out their decisions.
 
-import { unreachable } from '../runtime/index.ts';
-import type { Actor } from '../runtime/index.ts';
+import { unreachable, type Actor } from '../runtime/index.ts';
 import { createDissemination } from './membership/dissemination.ts';
 import { createFacts } from './facts/facts.ts';
 import {

@@ -1,7 +1,6 @@
 // The state of the mesh actor, and the functions its parts share to send and to update the view.
 
-import { shuffled } from '../runtime/index.ts';
-import type { Context, Result } from '../runtime/index.ts';
+import { shuffled, type Context, type Result } from '../runtime/index.ts';
 import type { AddressBookEntry } from './links/address-book.ts';
 import type { AddressBookWriter } from './links/address-book-writer.ts';
 import type { FindMember, FoundMember } from './links/found-member.ts';
@@ -9,8 +8,7 @@ import type { Dissemination } from './membership/dissemination.ts';
 import type { ExchangeState } from './facts/exchange-state.ts';
 import type { Facts } from './facts/facts.ts';
 import type { FailureDetector } from './membership/failure-detector.ts';
-import { encodeGossip } from './gossip-message.ts';
-import type { GossipMessage, Hint } from './gossip-message.ts';
+import { encodeGossip, type GossipMessage, type Hint } from './gossip-message.ts';
 import type { HintBudget } from './facts/hint-budget.ts';
 import type { MemberUpdate } from './membership/member-claim.ts';
 import type { Lag } from './lag.ts';
@@ -22,8 +20,7 @@ import type { Overlay } from './links/overlay.ts';
 import type { PeerSet } from './peer-set.ts';
 import type { PeerSigner } from './identity/peer-signer.ts';
 import type { MeshTiming } from './timing.ts';
-import { DATAGRAM_LIMIT_BYTES } from './transport.ts';
-import type { LinkChange, PeerId, Transport } from './transport.ts';
+import { DATAGRAM_LIMIT_BYTES, type LinkChange, type PeerId, type Transport } from './transport.ts';
 
 /** The membership updates that fit into a probe without exceeding a datagram. */
 const UPDATES_PER_PROBE = { count: 32, bytes: 900 };

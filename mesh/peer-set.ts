@@ -42,7 +42,8 @@ export function createPeerSet(): PeerSet {
       const drawn = Math.min(count, peers.length);
       for (let i = 0; i < drawn; i++) {
         const other = i + random.integer(peers.length - i);
-        const [one, two] = [peers[i]!, peers[other]!];
+        const one = peers[i]!;
+        const two = peers[other]!;
         put(two, i);
         put(one, other);
       }

@@ -5,14 +5,11 @@
 //          +-- it ends as a dead letter      -> unavailable or overloaded: it was not done
 //          +-- the asker stops or restarts   -> no outcome: its recipient is gone
 
-import { formatAddress, parseAddress, peerOf } from './address.ts';
-import type { Address } from './address.ts';
+import { formatAddress, parseAddress, peerOf, type Address } from './address.ts';
 import type { Clock, Timer } from './clock.ts';
 import type { DeadLetterReason } from './dead-letters.ts';
-import { failed, ok, SkeinError } from './errors.ts';
-import type { Result } from './errors.ts';
-import { randomHex } from './random.ts';
-import type { Random } from './random.ts';
+import { failed, ok, SkeinError, type Result } from './errors.ts';
+import { randomHex, type Random } from './random.ts';
 
 /** The most pending requests of one peer; further requests fail with `overloaded`. */
 const PENDING_REQUESTS_LIMIT = 100_000;

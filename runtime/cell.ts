@@ -14,8 +14,7 @@
 import type { Context, Supervision } from './actor.ts';
 import { formatAddress } from './address.ts';
 import type { Kernel, AnyActor, Parent, Cell } from './kernel.ts';
-import { createMailbox, DEFAULT_MAILBOX_LIMIT } from './mailbox.ts';
-import type { Parcel } from './mailbox.ts';
+import { createMailbox, DEFAULT_MAILBOX_LIMIT, type Parcel } from './mailbox.ts';
 import { noFailures } from './supervision.ts';
 import { createTimers } from './timers.ts';
 

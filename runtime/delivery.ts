@@ -10,8 +10,7 @@
 //   were meant for it.
 
 import type { ActorRef } from './actor.ts';
-import type { Address } from './address.ts';
-import { parseAddress } from './address.ts';
+import { parseAddress, type Address } from './address.ts';
 import { askId } from './ask.ts';
 import { offer } from './cell.ts';
 import type { Cell, Kernel } from './kernel.ts';

@@ -2,14 +2,11 @@
 //
 //   https, proxied: CONNECT --> TLS inside the tunnel      http, proxied: the whole URL goes to the proxy
 
-import { Agent as HttpAgent, request as httpRequest } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
-import { isIP } from 'node:net';
-import type { Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { connect as connectTls, createSecureContext } from 'node:tls';
-import type { SecureContext } from 'node:tls';
+import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
 import { asSkeinError, SkeinError } from './errors.ts';
 import { readHttpResponse, sendHttpRequest } from './http-client.ts';
 import type { HttpRequest, HttpResponse } from './http-client.ts';
@@ -196,7 +193,8 @@ async function sendOnce(url: URL, request: ExternalRequest): Promise<IncomingMes
 
 /** Resolves when the response headers have arrived. Throws a SkeinError that names the server and the cause. */
 export async function openExternal(first: URL, given: ExternalRequest): Promise<IncomingMessage> {
-  let [url, request] = [first, given];
+  let url = first;
+  let request = given;
   for (let redirects = 0; redirects <= REDIRECTS_LIMIT; redirects++) {
     if (!/^https?:$/.test(url.protocol)) {
       throw new SkeinError('invalid', `${url.protocol}//${url.host} is not an http or https URL`);

@@ -1,13 +1,10 @@
 // Sends one HTTP request and reads its response. For services outside the cluster, use `external-http.ts`.
 
-import { request as httpRequest } from 'node:http';
-import type { ClientRequest, IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
-import type { RequestOptions } from 'node:https';
+import { request as httpRequest, type ClientRequest, type IncomingMessage } from 'node:http';
+import { request as httpsRequest, type RequestOptions } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Clock } from './clock.ts';
-import { asSkeinError, failed, ok, SkeinError } from './errors.ts';
-import type { Result } from './errors.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from './errors.ts';
 
 const MIB = 1024 ** 2;
 

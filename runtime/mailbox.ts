@@ -1,8 +1,7 @@
 // An actor's mailbox: signals of the system first, then messages in the order they came.
 
 import type { Address } from './address.ts';
-import { createFifo } from './fifo.ts';
-import type { Fifo } from './fifo.ts';
+import { createFifo, type Fifo } from './fifo.ts';
 
 /** How many messages may wait when the actor sets no `mailboxLimit`. */
 export const DEFAULT_MAILBOX_LIMIT = 10_000;

@@ -1,8 +1,7 @@
 // Guards the calls to a port: each ends within a timeout, and one that promises a Result never throws.
 
 import type { Clock } from './clock.ts';
-import { asSkeinError, failed, SkeinError } from './errors.ts';
-import type { Result } from './errors.ts';
+import { asSkeinError, failed, SkeinError, type Result } from './errors.ts';
 
 export interface CallGuard<Args extends unknown[], Value> {
   /** Whether the call resolves with a Result. Otherwise it fails by rejecting. */

@@ -1,8 +1,7 @@
 // Resolves an address to a local actor, to a request that waits for its reply, or to an actor on another peer.
 
 import type { ActorRef } from './actor.ts';
-import { parseAddress } from './address.ts';
-import type { Address, AddressParts } from './address.ts';
+import { parseAddress, type Address, type AddressParts } from './address.ts';
 import { askId } from './ask.ts';
 import { offer } from './cell.ts';
 import type { Cell, Kernel } from './kernel.ts';

@@ -4,8 +4,7 @@
 // its exit is not awaited, and it does not keep this process alive.
 
 import { spawn } from 'node:child_process';
-import { failed, ok, SkeinError } from './errors.ts';
-import type { Result } from './errors.ts';
+import { failed, ok, SkeinError, type Result } from './errors.ts';
 
 const STDOUT_LIMIT_BYTES = 64 * 1024 ** 2;
 /** Only the end of a longer error output is retained. */
@@ -72,7 +71,8 @@ export function captureProgram(
       argv0,
     });
     const chunks: Buffer[] = [];
-    let [bytes, stderr] = [0, ''];
+    let bytes = 0;
+    let stderr = '';
     const terminate = (): void => killGroup(child.pid, 'SIGTERM');
     signal?.addEventListener('abort', terminate);
     if (signal?.aborted === true) terminate();

@@ -5,14 +5,11 @@
 import type { Timer } from './clock.ts';
 import { assert, SkeinError } from './errors.ts';
 import { nextMacrotask } from './immediate-macrotask.ts';
-import { createSeededRandom } from './seeded-random.ts';
-import type { SeededRandom } from './seeded-random.ts';
+import { createSeededRandom, type SeededRandom } from './seeded-random.ts';
 import type { SimulatedClockOptions } from './simulated-clock.ts';
 import { createSimulatedDispatcher } from './simulated-dispatcher.ts';
-import { createEventQueue } from './simulated-events.ts';
-import type { EventQueue } from './simulated-events.ts';
-import { createSimulatedPeer } from './simulated-peer.ts';
-import type { SimulatedPeer, SimulatedWorld } from './simulated-peer.ts';
+import { createEventQueue, type EventQueue } from './simulated-events.ts';
+import { createSimulatedPeer, type SimulatedPeer, type SimulatedWorld } from './simulated-peer.ts';
 import { createTraceDigest } from './trace-digest.ts';
 
 /**

@@ -5,8 +5,7 @@ import { wake } from './cell.ts';
 import type { Cell } from './kernel.ts';
 import { unreachable } from './errors.ts';
 import { begin, beginStop, endNext, fail } from './lifecycle.ts';
-import { Parcel } from './mailbox.ts';
-import type { SystemMessage } from './mailbox.ts';
+import { Parcel, type SystemMessage } from './mailbox.ts';
 
 /** Called by the dispatcher: handles at most `messagesPerTurn` messages, then requests another turn. */
 export function runTurn(cell: Cell): void {

@@ -1,7 +1,6 @@
 // Notifies actors when an actor that they watch ends, on this peer or another.
 
-import type { Address } from './address.ts';
-import { parseAddress } from './address.ts';
+import { parseAddress, type Address } from './address.ts';
 import type { Cell, Watcher } from './kernel.ts';
 import { findCell } from './refs.ts';
 

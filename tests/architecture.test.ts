@@ -15,7 +15,7 @@ type Folder = (typeof order)[number];
 
 interface Import {
   readonly from: string;
-  /** What is named between the braces. */
+  /** What is named between the braces, without the types. */
   readonly names: string;
   readonly to: string;
   readonly typeOnly: boolean;
@@ -37,7 +37,7 @@ function importsOf(file: string): Import[] {
   const pattern = /^(import|export)\s+(type\s+)?(?:([^'";]*?)\s+from\s+)?'([^']+)'/gm;
   return [...textOf(file).matchAll(pattern)].map((match) => ({
     from: file,
-    names: match[3] ?? '',
+    names: (match[3] ?? '').replace(/, type \w+/g, ''),
     to: match[4]!.startsWith('.') ? normalize(join(dirname(file), match[4]!)) : match[4]!,
     typeOnly: match[2] !== undefined,
   }));
@@ -235,6 +235,15 @@ describe('the architecture', () => {
       [limit, cause].flatMap((pattern) =>
         [...codeOf(file).matchAll(pattern)].map((match) => `${file}: ${match[0].slice(0, 80)}`),
       ),
+    );
+    assert.deepEqual(wrong, []);
+  });
+
+  it('assigns one variable per statement, unless it swaps two elements', () => {
+    const packed =
+      /(?:^ *|const |let )\[[\w.]+(?:, [\w.]+)+\](?:: \[[^=]*\])? = \[(?!\.\.\.)(?:(?!\]\.|\] as )[^;])*\];/gm;
+    const wrong = sources.flatMap((file) =>
+      [...codeOf(file).matchAll(packed)].map(([statement]) => `${file}: ${statement}`),
     );
     assert.deepEqual(wrong, []);
   });

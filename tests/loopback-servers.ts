@@ -1,8 +1,7 @@
 // HTTP and HTTPS servers on loopback that last for one test.
 
 import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { RequestListener, Server } from 'node:http';
+import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Issued } from './actors/api/certificates.ts';

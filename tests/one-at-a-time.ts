@@ -1,7 +1,6 @@
 // A machine-wide lock for one-time test setup, such as packages: the first process does the work and the others wait.
 
-import { connect, createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 
 /** One loopback port per lock. The process that listens on it holds the lock, and releases it if it dies. */
 const TURNS = {

@@ -3,8 +3,7 @@
 import type { Context } from 'mocha';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { missingPackages } from './debian-packages.ts';
-import type { DebianPackage } from './debian-packages.ts';
+import { missingPackages, type DebianPackage } from './debian-packages.ts';
 import { skipBecause } from './skip-because.ts';
 
 const run = promisify(execFile);

@@ -1,7 +1,6 @@
 // A clock that stops while the machine stalls this process, so that a stall causes no timeouts in tests.
 
-import { createSystemClock } from '../runtime/index.ts';
-import type { Clock } from '../runtime/index.ts';
+import { createSystemClock, type Clock } from '../runtime/index.ts';
 
 /** The clock is sampled at least this often ... */
 const LOOK_MS = 10;

@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { KindId } from '../actors/kinds/kinds.ts';
 import type { ServedKinds } from '../actors/kinds/served-kinds.ts';
-import { SPREAD_TABLE } from '../actors/objects/federation/spread-kinds.ts';
-import type { SpreadHandling } from '../actors/objects/federation/spread-kinds.ts';
+import { SPREAD_TABLE, type SpreadHandling } from '../actors/objects/federation/spread-kinds.ts';
 import { createCluster } from './simulation/cluster.ts';
 
 const PAGE = 'docs/reference/spread-namespaces.md';

@@ -2,8 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createService } from './containerd/service-process.ts';
-import type { Service } from './containerd/service-process.ts';
+import { createService, type Service } from './containerd/service-process.ts';
 
 export interface UnboundPlan {
   /** The command prefix that enters a network namespace without a route out. */

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Ran } from './e2e/cluster.ts';
-import { run, temporaryDirectory } from './e2e/cluster.ts';
+import { run, temporaryDirectory, type Ran } from './e2e/cluster.ts';
 
 const SKIP_BECAUSE = new URL('./skip-because.js', import.meta.url).href;
 

@@ -5,8 +5,7 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Store, Transaction } from '../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../runtime/index.ts';
-import type { Clock, Random } from '../../runtime/index.ts';
+import { failed, ok, SkeinError, type Clock, type Random } from '../../runtime/index.ts';
 import { formatFieldErrors } from '../kinds/rules/field-errors.ts';
 import { sameValue } from '../kinds/rules/field-rules.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
@@ -14,17 +13,13 @@ import { admissionRevision, underAdmission } from '../objects/store/admission-re
 import type { Behalf } from '../objects/store/write-origin.ts';
 import type { Objects, ObjectWrite, ProposedWrite, RefusedWrite } from '../objects/objects.ts';
 import { admitPod } from '../objects/pod-admission/admission.ts';
-import { ADMISSION_TIMEOUT_MS } from './admission.ts';
-import type { Admission } from './admission.ts';
-import { forbidden, internalError, isRefusal } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import { ADMISSION_TIMEOUT_MS, type Admission } from './admission.ts';
+import { forbidden, internalError, isRefusal, type AdmissionRequest } from './admission-request.ts';
 import { prepareMutated } from './changed-object.ts';
 import { recomputeCharges, withoutExcess } from './changed-charges.ts';
-import { refused } from './refused-write.ts';
-import type { AdmissionResult } from './refused-write.ts';
-import { seenWrite } from './observed-write.ts';
-import type { SeenWrite } from './observed-write.ts';
-import { userOfWriter } from './writers.ts';
+import { refused, type AdmissionResult } from './refused-write.ts';
+import { seenWrite, type SeenWrite } from './observed-write.ts';
+import type { Requester } from '../kinds/kind-definition.ts';
 
 export interface AdmittedObjectsOptions {
   readonly objects: Objects;
@@ -39,6 +34,31 @@ export interface AdmittedObjectsOptions {
 }
 
 type Also = Pick<Transaction, 'compare' | 'success'>;
+
+/** Duties whose controller has a different name in Kubernetes. */
+const CONTROLLERS: Readonly<Record<string, string>> = {
+  'cron-job': 'cronjob-controller',
+  'owner-collector': 'generic-garbage-collector',
+  'namespace-collector': 'namespace-controller',
+  'replica-set': 'replicaset-controller',
+  'stateful-set': 'statefulset-controller',
+};
+
+const everybody = 'system:authenticated';
+
+/** The user names under which webhooks and policies see controllers and peers. They are the same as in Kubernetes. */
+function userOfWriter(behalf: Behalf | undefined, node: string): Requester {
+  if (behalf?.type !== 'duty') {
+    return { name: `system:node:${node}`, groups: ['system:nodes', everybody] };
+  }
+  const { duty } = behalf;
+  if (duty.startsWith('scheduler')) return { name: 'system:kube-scheduler', groups: [everybody] };
+  const accounts = 'system:serviceaccounts';
+  return {
+    name: `system:serviceaccount:kube-system:${CONTROLLERS[duty] ?? `${duty}-controller`}`,
+    groups: [accounts, `${accounts}:kube-system`, everybody],
+  };
+}
 
 export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects {
   const { objects, store, admission, isSeen, node, clock, random } = options;

@@ -3,8 +3,7 @@
 import { SkeinError } from '../../runtime/index.ts';
 import type { ObjectView, ObjectWrite } from '../objects/objects.ts';
 import { chargeQuotas } from '../objects/pod-admission/quota.ts';
-import { refused } from './refused-write.ts';
-import type { AdmissionResult } from './refused-write.ts';
+import { refused, type AdmissionResult } from './refused-write.ts';
 
 /** The same writes with corrected charges, or the error of an exceeded quota. */
 export function recomputeCharges(

@@ -21,8 +21,8 @@ type Kind = 'MutatingWebhookConfiguration' | 'ValidatingWebhookConfiguration';
 const hooksOf = (view: Pick<ObjectView, 'list'>, kind: Kind): readonly Hook[] =>
   view.list(kind).flatMap(({ metadata, webhooks = [] }) =>
     (webhooks as readonly Webhook[]).map((webhook) => ({
-      id: `${kind}/${metadata?.name ?? ''}/${webhook.name}`,
-      configuration: metadata?.name ?? '',
+      id: `${kind}/${metadata.name}/${webhook.name}`,
+      configuration: metadata.name,
       webhook,
       conditions: compileConditions(webhook.matchConditions, false),
       mayPatch: kind === 'MutatingWebhookConfiguration',

@@ -11,8 +11,7 @@ import type { KubernetesObject } from '../kinds/kinds.ts';
 import type { ServedKind } from '../kinds/served-kinds.ts';
 import type { Convert } from '../objects/conversion/conversion.ts';
 import type { ObjectView } from '../objects/objects.ts';
-import { describeRequest } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import { describeRequest, type AdmissionRequest } from './admission-request.ts';
 import { shown } from './presented-object.ts';
 
 /** The CEL cost limit for one expression, as in Kubernetes. */

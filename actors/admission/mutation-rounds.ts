@@ -5,8 +5,7 @@
 
 import type { KubernetesObject } from '../kinds/kinds.ts';
 import { sameValue } from '../kinds/rules/field-rules.ts';
-import { isRefusal } from './admission-request.ts';
-import type { AdmissionRequest, Refusal } from './admission-request.ts';
+import { isRefusal, type AdmissionRequest, type Refusal } from './admission-request.ts';
 
 /** A webhook or a policy. */
 export interface Mutator {

@@ -2,12 +2,9 @@
 
 import { apiVersionOf } from '../kinds/kind-table.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
-import { asServed, readServed } from '../kinds/served-kinds.ts';
-import type { ServedKind } from '../kinds/served-kinds.ts';
-import { needsConverter } from '../objects/conversion/conversion.ts';
-import type { Convert } from '../objects/conversion/conversion.ts';
-import { internalError } from './admission-request.ts';
-import type { AdmissionRequest, Refusal } from './admission-request.ts';
+import { asServed, readServed, type ServedKind } from '../kinds/served-kinds.ts';
+import { needsConverter, type Convert } from '../objects/conversion/conversion.ts';
+import { internalError, type AdmissionRequest, type Refusal } from './admission-request.ts';
 
 export function shown(
   { other }: Pick<AdmissionRequest, 'other'>,

@@ -8,8 +8,7 @@ import type { KubernetesObject } from '../kinds/kinds.ts';
 import type { ServedKind } from '../kinds/served-kinds.ts';
 import { matchesLabels, selectorOf } from '../kinds/values/label-selectors.ts';
 import type { ObjectView } from '../objects/objects.ts';
-import { namespaceOf } from './admission-request.ts';
-import type { AdmissionRequest } from './admission-request.ts';
+import { namespaceOf, type AdmissionRequest } from './admission-request.ts';
 
 type Kinds = Pick<ObjectView, 'get' | 'kinds'>;
 

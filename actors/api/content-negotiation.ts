@@ -3,8 +3,7 @@
 import { isLargeForYaml, isObject, writeYaml, yamlPieces } from '../../runtime/index.ts';
 import { encodeObject } from './protobuf/frames.ts';
 import { CONTENT_TYPES, encodingOf } from './request/accept.ts';
-import type { ApiResponse } from './request/api-request.ts';
-import { bodyOf } from './request/api-request.ts';
+import { bodyOf, type ApiResponse } from './request/api-request.ts';
 
 /** Long protobuf lists are already encoded, since their items are cached. */
 export function inAskedForm(accept: string | undefined, response: ApiResponse): ApiResponse {

@@ -6,8 +6,7 @@ import type { ServedKind } from '../kinds/served-kinds.ts';
 import type { Exchange } from './exchange.ts';
 import type { ApiEvent, EventSink } from './request/api-request.ts';
 import { StatusError } from './status.ts';
-import type { Matches, ObjectEvent } from './watch/watch-events.ts';
-import { transition } from './watch/watch-events.ts';
+import { transition, type Matches, type ObjectEvent } from './watch/watch-events.ts';
 
 type Asked = Pick<Exchange, 'gateway' | 'definition'>;
 

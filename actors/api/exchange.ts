@@ -8,11 +8,9 @@ import type { Authorization } from './authorization/authorizer.ts';
 import type { ApiOptions } from './options.ts';
 import type { EncodedCache } from './protobuf/encoded-cache.ts';
 import { formOf } from './request/accept.ts';
-import type { ApiRequest, ApiResponse, User } from './request/api-request.ts';
-import { json } from './request/api-request.ts';
+import { json, type ApiRequest, type ApiResponse, type User } from './request/api-request.ts';
 import type { ResourceRoute } from './request/route.ts';
-import type { Presentation } from './reads/shapes.ts';
-import { includeObject, presentObject } from './reads/shapes.ts';
+import { includeObject, presentObject, type Presentation } from './reads/shapes.ts';
 import { warningHeader } from './reads/revisions.ts';
 import type { Named } from './status.ts';
 

@@ -3,8 +3,7 @@
 import { unreachable } from '../../runtime/index.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { requestToken } from './accounts/token-request.ts';
-import type { Exchange } from './exchange.ts';
-import { warningHeaders } from './exchange.ts';
+import { warningHeaders, type Exchange } from './exchange.ts';
 import { get, readNewest } from './reads/get.ts';
 import { list } from './reads/list.ts';
 import type { ApiResponse } from './request/api-request.ts';

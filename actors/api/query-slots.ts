@@ -38,10 +38,14 @@ export function createQuerySlots({ what, slots, slotsPerUser, clock }: SlotOptio
     );
   const startNext = (): void => {
     if (running.size >= slots) return;
-    let [next, fewest]: [Waiter | undefined, number] = [undefined, slotsPerUser];
+    let next: Waiter | undefined = undefined;
+    let fewest: number = slotsPerUser;
     for (const waiter of waiting) {
       const held = countOf(running, waiter.user);
-      if (held < fewest) [next, fewest] = [waiter, held];
+      if (held < fewest) {
+        next = waiter;
+        fewest = held;
+      }
     }
     if (next === undefined) return;
     const chosen = next;

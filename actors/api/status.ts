@@ -1,7 +1,6 @@
 // Kubernetes' Status object, the form of every error answer of the API.
 
-import type { SkeinError } from '../../runtime/index.ts';
-import { unreachable } from '../../runtime/index.ts';
+import { unreachable, type SkeinError } from '../../runtime/index.ts';
 
 /** An error in one field. */
 export interface StatusCause {

@@ -1,8 +1,7 @@
 // An object that a CEL expression has constructed, such as `Object{spec: ...}`.
 
 import type { ObjectType } from './value-type.ts';
-import { MapValue } from './values.ts';
-import type { Value } from './values.ts';
+import { MapValue, type Value } from './values.ts';
 
 export class BuiltObject extends MapValue {
   readonly type: ObjectType;

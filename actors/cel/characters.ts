@@ -32,12 +32,11 @@ export function compareTexts(one: string, two: string): number {
   if (one === two) return 0;
   const length = Math.min(one.length, two.length);
   for (let i = 0; i < length; i++) {
-    const [a, b] = [one.charCodeAt(i), two.charCodeAt(i)];
+    const a = one.charCodeAt(i);
+    const b = two.charCodeAt(i);
     if (a === b) continue;
-    const [isHalf, isOtherHalf] = [
-      isHighSurrogate(a) || isLowSurrogate(a),
-      isHighSurrogate(b) || isLowSurrogate(b),
-    ];
+    const isHalf = isHighSurrogate(a) || isLowSurrogate(a);
+    const isOtherHalf = isHighSurrogate(b) || isLowSurrogate(b);
     return isHalf === isOtherHalf ? a - b : isHalf ? 1 : -1;
   }
   return one.length - two.length;

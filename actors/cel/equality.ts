@@ -15,8 +15,8 @@ import {
   Timestamp,
   TypeValue,
   Uint,
+  type Value,
 } from './values.ts';
-import type { Value } from './values.ts';
 
 /**
  * Converts numbers of any type for comparison. Two integers are compared exactly; if one is a double, both become
@@ -26,7 +26,8 @@ function numbersOf(
   one: Value,
   two: Value,
 ): readonly [number | bigint, number | bigint] | undefined {
-  const [first, second] = [numeric(one), numeric(two)];
+  const first = numeric(one);
+  const second = numeric(two);
   if (first === undefined || second === undefined) return undefined;
   const isExact = !(one instanceof Double) && !(two instanceof Double);
   return isExact ? [first, second] : [Number(first), Number(second)];
@@ -77,7 +78,8 @@ function areSameLists(one: List, two: List, budget: Budget): boolean {
 }
 
 function areSameSets(one: List, two: List, budget: Budget): boolean {
-  const [ones, twos] = [one.toArray(), two.toArray()];
+  const ones = one.toArray();
+  const twos = two.toArray();
   const isIn = (value: Value, others: readonly Value[]): boolean =>
     others.some((other) => {
       budget.spend(ITEM_COST);
@@ -94,7 +96,8 @@ function areSameMaps(one: MapValue, two: MapValue, budget: Budget): boolean {
   if (one.size !== two.size) return false;
   return one.keys().every((key) => {
     budget.spend(FIELD_COST);
-    const [first, second] = [one.find(key), two.find(key)];
+    const first = one.find(key);
+    const second = two.find(key);
     if (first === undefined || second === undefined) return first === second;
     return areEqual(budget, first, second);
   });

@@ -1,20 +1,15 @@
 // CEL expressions: compiled once, with all errors reported then, and evaluated as often as needed.
 
 import type { Budget } from './budget.ts';
-import { check, isWanted } from './checking/checker.ts';
-import type { Checked } from './checking/checker.ts';
+import { check, isWanted, type Checked } from './checking/checker.ts';
 import { literalProblems } from './checking/validation.ts';
-import { worstCostOf } from './cost/worst-cost.ts';
-import type { WorstCost } from './cost/worst-cost.ts';
+import { worstCostOf, type WorstCost } from './cost/worst-cost.ts';
 import { compileSteps } from './evaluation/compiler.ts';
-import { grammarOf, namesOf } from './scope.ts';
-import type { Scope } from './scope.ts';
+import { grammarOf, namesOf, type Scope } from './scope.ts';
 import { parse } from './syntax/parser.ts';
 import { problemText } from './syntax/syntax-error.ts';
-import { childrenOf } from './syntax/syntax-tree.ts';
-import type { Node } from './syntax/syntax-tree.ts';
-import { typeText } from './value-type.ts';
-import type { ValueType } from './value-type.ts';
+import { childrenOf, type Node } from './syntax/syntax-tree.ts';
+import { typeText, type ValueType } from './value-type.ts';
 import type { Value } from './values.ts';
 
 export interface Expression {

@@ -17,8 +17,8 @@ import {
   Timestamp,
   TypeValue,
   Uint,
+  type Value,
 } from './values.ts';
-import type { Value } from './values.ts';
 
 const ANY_LIST: ListType = { kind: 'list', items: DYN };
 const ANY_MAP: MapType = { kind: 'map', keys: STRING, values: DYN };

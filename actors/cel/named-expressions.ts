@@ -2,13 +2,10 @@
 
 import type { Budget } from './budget.ts';
 import { BudgetSpentError, ExpressionError } from './expression-error.ts';
-import { compileExpression } from './expression.ts';
-import type { Compiled } from './expression.ts';
+import { compileExpression, type Compiled } from './expression.ts';
 import type { Scope } from './scope.ts';
-import { DYN } from './value-type.ts';
-import type { ObjectField, ObjectType } from './value-type.ts';
-import { MapValue } from './values.ts';
-import type { Value } from './values.ts';
+import { DYN, type ObjectField, type ObjectType } from './value-type.ts';
+import { MapValue, type Value } from './values.ts';
 
 export interface NamedExpression {
   readonly name: string;

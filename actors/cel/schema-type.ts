@@ -1,8 +1,7 @@
 // Derives CEL types from the schemas of Kubernetes objects, with the sizes that bound the cost of expressions.
 
 import { escapedName, isReservedWord } from './field-names.ts';
-import { BOOL, DOUBLE, INT } from './value-type.ts';
-import type { ObjectField, ValueType } from './value-type.ts';
+import { BOOL, DOUBLE, INT, type ObjectField, type ValueType } from './value-type.ts';
 
 /** Kubernetes' cost estimate treats map keys as having size 0. */
 const MAP_KEYS: ValueType = { kind: 'string', sizeLimit: 0 };

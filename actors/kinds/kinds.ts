@@ -186,8 +186,51 @@ export interface KindNames {
   readonly namespaced: boolean;
 }
 
+/** The built-in kinds whose objects are in no namespace. */
+export type ClusterKind =
+  | 'Namespace'
+  | 'Node'
+  | 'PersistentVolume'
+  | 'IngressClass'
+  | 'IPAddress'
+  | 'ServiceCIDR'
+  | 'StorageClass'
+  | 'CSIDriver'
+  | 'CSINode'
+  | 'VolumeAttachment'
+  | 'VolumeAttributesClass'
+  | 'DeviceClass'
+  | 'ResourceSlice'
+  | 'DeviceTaintRule'
+  | 'PriorityClass'
+  | 'RuntimeClass'
+  | 'CertificateSigningRequest'
+  | 'ClusterTrustBundle'
+  | 'ClusterRole'
+  | 'ClusterRoleBinding'
+  | 'AlertReceiver'
+  | 'FlowSchema'
+  | 'PriorityLevelConfiguration'
+  | 'APIService'
+  | 'CustomResourceDefinition'
+  | 'StorageVersionMigration'
+  | 'MutatingWebhookConfiguration'
+  | 'ValidatingWebhookConfiguration'
+  | 'MutatingAdmissionPolicy'
+  | 'MutatingAdmissionPolicyBinding'
+  | 'ValidatingAdmissionPolicy'
+  | 'ValidatingAdmissionPolicyBinding';
+
+export interface StoredMetadata extends ObjectMeta {
+  name: string;
+  uid: string;
+}
+
 /** An object from the store. It is frozen, so copy it before a change. metadata.resourceVersion is its modRevision. */
-export type Stored<K extends KindId> = Readonly<ObjectTypes[K]>;
+export type Stored<K extends KindId> = Readonly<ObjectTypes[K]> & {
+  readonly metadata: StoredMetadata &
+    (K extends ClusterKind | CustomKind ? unknown : { namespace: string });
+};
 
 export interface ObjectKey {
   readonly kind: KindId;

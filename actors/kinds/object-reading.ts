@@ -1,12 +1,10 @@
 // Reads a client's input as an object of a kind: returns it in the form of its schema, or the errors.
 
-import { formatFieldErrors } from './rules/field-errors.ts';
-import type { FieldError } from './rules/field-errors.ts';
+import { formatFieldErrors, type FieldError } from './rules/field-errors.ts';
 import { apiVersionOf } from './kind-table.ts';
 import type { NamedKind } from './kind-definition.ts';
 import type { KindId, KindNames, KubernetesObject, ObjectTypes } from './kinds.ts';
-import { checkAgainstSchema } from './schema/schema-validation.ts';
-import type { SchemaVerdict } from './schema/schema-validation.ts';
+import { checkAgainstSchema, type SchemaVerdict } from './schema/schema-validation.ts';
 
 /** The text about an unknown field, in Kubernetes' words. */
 export const unknownField = (path: string): string => `unknown field ${JSON.stringify(path)}`;

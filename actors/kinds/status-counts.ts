@@ -1,7 +1,6 @@
 // Validates the counts in a status, such as readyReplicas.
 
-import { invalid } from './rules/field-errors.ts';
-import type { FieldError } from './rules/field-errors.ts';
+import { invalid, type FieldError } from './rules/field-errors.ts';
 import { notNegative } from './rules/field-rules.ts';
 
 type Errors = readonly FieldError[];

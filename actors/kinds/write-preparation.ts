@@ -1,18 +1,17 @@
 // Prepares an object for a write: validates it, fills in defaults, and sets the fields that only the server decides.
 
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
-import { formatFieldError, withErrorLimit } from './rules/field-errors.ts';
-import type { FieldError } from './rules/field-errors.ts';
+import { formatFieldError, withErrorLimit, type FieldError } from './rules/field-errors.ts';
 import { kindDefinition } from './kind-table.ts';
-import { CLIENT_METADATA } from './kind-definition.ts';
-import type {
-  NamedKind,
-  PartName,
-  Requester,
-  StatusSubresource,
-  Strategy,
+import {
+  CLIENT_METADATA,
+  type NamedKind,
+  type PartName,
+  type Requester,
+  type StatusSubresource,
+  type Strategy,
 } from './kind-definition.ts';
-import type { KindId, KindName, KubernetesObject, ObjectTypes, Stored } from './kinds.ts';
+import type { KindId, KindName, KubernetesObject, ObjectTypes } from './kinds.ts';
 import { generatedName, timestamp } from './meta/meta.ts';
 import {
   validateBareFinalizers,
@@ -87,7 +86,7 @@ export function prepareCreateOf<K extends KindId>(
  */
 export const prepareUpdate = <K extends KindName>(
   kind: K,
-  existing: Stored<K>,
+  existing: Readonly<ObjectTypes[K]>,
   given: unknown,
   subresource?: StatusSubresource | PartName,
   fieldValidation: FieldValidation = 'Strict',
@@ -98,7 +97,7 @@ export const prepareUpdate = <K extends KindName>(
 /** The variant that takes the kind's definition, and so also works for custom kinds. */
 export function prepareUpdateOf<K extends KindId>(
   kind: NamedKind<K>,
-  existing: Stored<K>,
+  existing: Readonly<ObjectTypes[K]>,
   given: unknown,
   subresource: StatusSubresource | PartName | undefined,
   fieldValidation: FieldValidation,
@@ -128,7 +127,8 @@ export function prepareUpdateOf<K extends KindId>(
   // Objects stored by controllers or an earlier release may lack defaults. A write of one part must not add defaults to
   // the rest, and for all other writes the added defaults do not count as a change.
   if (part === undefined) strategy.setDefaults(object);
-  const before = part === undefined ? (withDefaults(kind, existing) as Stored<K>) : existing;
+  const before =
+    part === undefined ? (withDefaults(kind, existing) as Readonly<ObjectTypes[K]>) : existing;
   if (subresource === undefined) strategy.prepareUpdate?.(object, before, nowMs);
   else if (isOfStatus(subresource))
     strategy.prepareStatus?.(object, before, { subresource, nowMs });
@@ -161,7 +161,7 @@ export function prepareUpdateOf<K extends KindId>(
 function newErrors<K extends KindId>(
   { validate }: Strategy<K>,
   next: ObjectTypes[K],
-  old: Stored<K>,
+  old: Readonly<ObjectTypes[K]>,
 ): readonly FieldError[] {
   const errors = validate(next);
   if (errors.length === 0) return errors;
@@ -255,7 +255,7 @@ function keepStatus(object: object, existing: object): void {
 
 /** The existing object with the new status, and with the other fields that a write of the status may change. */
 function withStatusOf<K extends KindId>(
-  existing: Stored<K>,
+  existing: Readonly<ObjectTypes[K]>,
   given: ObjectTypes[K],
   strategy: Strategy<K>,
 ): ObjectTypes[K] {

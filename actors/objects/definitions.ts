@@ -12,4 +12,4 @@ export const definitionsOfGroup = (view: Heads, group: string): readonly Definit
   view.definitionHeads().filter(({ spec }) => spec.group === group);
 
 export const definitionHead = (view: Heads, name: string): Definition | undefined =>
-  view.definitionHeads().find(({ metadata }) => metadata?.name === name);
+  view.definitionHeads().find(({ metadata }) => metadata.name === name);

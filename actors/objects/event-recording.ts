@@ -1,10 +1,8 @@
 // Records Events about objects. A repeated event only raises a count, so that repetition cannot fill the store.
 
-import type { Event, ObjectReference } from 'kubernetes-types/core/v1.d.ts';
-import { randomUuid } from '../../runtime/index.ts';
-import type { Clock, Random } from '../../runtime/index.ts';
-import { isCustom } from '../kinds/kinds.ts';
-import type { KindId, KubernetesObject } from '../kinds/kinds.ts';
+import type { ObjectReference } from 'kubernetes-types/core/v1.d.ts';
+import { randomUuid, type Clock, type Random } from '../../runtime/index.ts';
+import { isCustom, type KindId, type KubernetesObject, type Stored } from '../kinds/kinds.ts';
 import { apiVersionOf, kindDefinition } from '../kinds/kind-table.ts';
 import { parseTimestamp, timestamp } from '../kinds/meta/meta.ts';
 import type { Objects, ObjectView, ObjectWrite } from './objects.ts';
@@ -58,7 +56,7 @@ export function recordEvent(view: ObjectView, occurrence: Occurrence): ObjectWri
   const count = known.count ?? 1;
   const sinceMs = occurrence.nowMs - (parseTimestamp(known.lastTimestamp) ?? 0);
   if (count >= COUNT_BURST && sinceMs < COUNT_INTERVAL_MS) return undefined;
-  const object: Event = {
+  const object: Stored<'Event'> = {
     ...known,
     message: shortened(occurrence.message),
     count: count + 1,
@@ -82,14 +80,14 @@ export async function writeEvent(
  * When the event was last written. The occurrence may be much older, so `eventTime` does not count. The cluster's own
  * writes are not in `managedFields`; they set `lastTimestamp`.
  */
-export function lastWrittenMs({ metadata, lastTimestamp }: Event): number {
-  const tracked = (metadata?.managedFields ?? []).map(({ time }) => time);
-  const times = [metadata?.creationTimestamp, lastTimestamp, ...tracked];
+export function lastWrittenMs({ metadata, lastTimestamp }: Stored<'Event'>): number {
+  const tracked = (metadata.managedFields ?? []).map(({ time }) => time);
+  const times = [metadata.creationTimestamp, lastTimestamp, ...tracked];
   return Math.max(...times.map((time) => parseTimestamp(time) ?? 0));
 }
 
 /** Whether the event was last written so long ago that it can be deleted. */
-export const isEventExpired = (event: Event, nowMs: number): boolean =>
+export const isEventExpired = (event: Stored<'Event'>, nowMs: number): boolean =>
   nowMs - lastWrittenMs(event) > EVENT_RETENTION_MS;
 
 function eventName(occurrence: Occurrence): string {
@@ -101,7 +99,7 @@ function eventName(occurrence: Occurrence): string {
   return `${start}.${hash64([...series, bucket].join('\n'))}`;
 }
 
-function newEvent(occurrence: Occurrence, namespace: string, name: string): Event {
+function newEvent(occurrence: Occurrence, namespace: string, name: string): Stored<'Event'> {
   const { kind, regarding, fieldPath, type, reason, message, component, host, nowMs } = occurrence;
   const { uid, resourceVersion, namespace: about } = regarding.metadata ?? {};
   const named = isCustom(kind)

@@ -4,4 +4,4 @@ import type { ObjectView } from './objects.ts';
 
 /** The uid of a namespace; empty if the namespace does not exist. */
 export const uidOfNamespace = (view: Pick<ObjectView, 'get'>, namespace: string): string =>
-  view.get('Namespace', '', namespace)?.metadata?.uid ?? '';
+  view.get('Namespace', '', namespace)?.metadata.uid ?? '';

@@ -1,7 +1,6 @@
 // Runs admission webhooks and policies before each write of this peer's controllers and node.
 
-import { createAdmissionChain } from '../admission/admission.ts';
-import type { Admission } from '../admission/admission.ts';
+import { createAdmissionChain, type Admission } from '../admission/admission.ts';
 import { createAdmittedObjects } from '../admission/admitted-objects.ts';
 import { createUrlClient } from '../admission/webhooks/url-client.ts';
 import type { WebhookCall } from '../admission/webhooks/webhook-call.ts';

@@ -3,8 +3,7 @@
 import { hasLevelFeature } from '../../consensus/index.ts';
 import { withAllZones } from '../api/all-zones/all-zones-api.ts';
 import { withRelayedUsers } from '../api/all-zones/relayed-user.ts';
-import { createApiHandler } from '../api/api-server.ts';
-import type { ApiHandler } from '../api/api-server.ts';
+import { createApiHandler, type ApiHandler } from '../api/api-server.ts';
 import type { ExtraResources } from '../api/extra-resources.ts';
 import type { ApiOptions } from '../api/options.ts';
 import type { RunningPeer } from './feature.ts';

@@ -3,8 +3,7 @@
 //   cordoned -> drained -> Node removed -> out of the zone's log -> left the mesh
 
 import type { PeerParts } from './peer-parts.ts';
-import type { Clock, Result } from '../../runtime/index.ts';
-import { failed, ok, SkeinError, wait } from '../../runtime/index.ts';
+import { failed, ok, SkeinError, wait, type Clock, type Result } from '../../runtime/index.ts';
 import type { ApiHandler } from '../api/api-server.ts';
 import { bodyOf } from '../api/request/api-request.ts';
 import type { Status } from '../api/status.ts';
@@ -145,7 +144,7 @@ async function drain(
     const pods = objects.view.podsOnNode(name);
     if (pods.length === 0) return ok(undefined);
     if (clock.monotonicMs() > untilMs) {
-      const reasons = pods.flatMap(({ metadata }) => held.get(metadata?.uid ?? '') ?? []);
+      const reasons = pods.flatMap(({ metadata }) => held.get(metadata.uid) ?? []);
       const sentence =
         reasons.length > 0
           ? `${reasons.length} pods cannot be evicted now: ${reasons.slice(0, LISTED_PODS_LIMIT).join('; ')}. Add replicas or change the disruption budget, and try again`
@@ -153,7 +152,7 @@ async function drain(
       return failed(new SkeinError('timeout', sentence));
     }
     for (const { metadata } of pods) {
-      const { namespace = '', name: pod = '', uid = '', deletionTimestamp } = metadata ?? {};
+      const { namespace, name: pod, uid, deletionTimestamp } = metadata;
       const nowMs = clock.monotonicMs();
       const isAsked = nowMs - (askedAtMs.get(uid) ?? Number.NEGATIVE_INFINITY) < EVICT_RETRY_MS;
       if (isAsked || deletionTimestamp !== undefined) continue;

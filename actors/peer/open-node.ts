@@ -8,8 +8,7 @@ import {
 import { nodeStatusActor } from '../node/containers/node-status/node-status-actor.ts';
 import { createListenerRegistry } from '../node/routing/listener-status.ts';
 import { openDevices } from './containers/devices.ts';
-import { startFencing } from './containers/fencing.ts';
-import type { Fencing } from './containers/fencing.ts';
+import { startFencing, type Fencing } from './containers/fencing.ts';
 import { openPodAccess, registrationOf } from './containers/node-basics.ts';
 import type { RunningNode, RunningPeer } from './feature.ts';
 import { openProbe } from './health/probe/node-probe.ts';

@@ -5,8 +5,7 @@
 //          -> mesh -> Raft log
 
 import type { ExtraResources } from '../api/extra-resources.ts';
-import { failed } from '../../runtime/index.ts';
-import type { Clock } from '../../runtime/index.ts';
+import { failed, type Clock, type ActorRef } from '../../runtime/index.ts';
 import type { ApiHandler } from '../api/api-server.ts';
 import type { ApiCounters } from '../api/options.ts';
 import { haltAllPods } from '../node/containers/found-pods.ts';
@@ -20,16 +19,17 @@ import { createPeerApi } from './api-server.ts';
 import type { OpenedPeer, RunningPeer, StartedFeature } from './feature.ts';
 import { openLogSearch } from './logs/feature.ts';
 import { FEATURES } from './features.ts';
-import { startMeasuring } from './metrics/measuring.ts';
-import type { Measuring } from './metrics/measuring.ts';
-import { openNode, runningNode } from './open-node.ts';
-import type { OpenedNode } from './open-node.ts';
-import { handOver, logFailedStop, openZone, stillOpening } from './open-zone.ts';
-import type { LateParts } from './open-zone.ts';
+import { startMeasuring, type Measuring } from './metrics/measuring.ts';
+import { openNode, runningNode, type OpenedNode } from './open-node.ts';
+import { handOver, logFailedStop, openZone, stillOpening, type LateParts } from './open-zone.ts';
 import { ownDuties } from './own-duties.ts';
-import { spawnDuties } from './spawn-duties.ts';
+import { balancerActor } from '../zone/duties/balancer-actor.ts';
+import { dutyActor, type DutyMessage } from '../zone/duties/duty-actor.ts';
+import type { DutyDefinition } from '../zone/duties/duty.ts';
+import { gatedByFormatLevel } from '../zone/duties/format-level-gate.ts';
+import type { OpenedParts, PeerParts } from './peer-parts.ts';
+import { supervision } from './supervision.ts';
 import type { PeerOptions } from './peer-options.ts';
-import type { PeerParts } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
 import { withTimeouts } from './port-timeouts.ts';
 import { waitForAdmission } from './witness.ts';
@@ -65,6 +65,20 @@ export async function startPeer(options: PeerOptions, ports: PeerPorts): Promise
     if (peer === undefined) for (const close of opened) await close();
   }
   return peer;
+}
+
+/** Starts the actors that compete for this peer's duties, and the one that spreads them over the zone. */
+function spawnDuties(
+  { system, mesh, store }: Pick<OpenedParts, 'system' | 'mesh' | 'store'>,
+  definitions: readonly DutyDefinition[],
+): void {
+  const duties = new Map<string, ActorRef<DutyMessage>>();
+  for (const duty of definitions) {
+    const args = { definition: gatedByFormatLevel(duty, store), store, mesh };
+    const actor = system.spawn(`duty-${duty.name}`, dutyActor, args, supervision);
+    if (duty.isMovable === true) duties.set(duty.name, actor);
+  }
+  system.spawn('balancer', balancerActor, { duties, store, mesh }, supervision);
 }
 
 async function compose(
@@ -197,5 +211,5 @@ const departFeatures = (features: readonly StartedFeature[], clock: Clock): Prom
   });
 
 const nodeNameOf = (view: Pick<ObjectView, 'list'>, peer: string): string | undefined =>
-  view.list('Node').find(({ metadata }) => metadata?.annotations?.['skein.dev/peer-id'] === peer)
-    ?.metadata?.name;
+  view.list('Node').find(({ metadata }) => metadata.annotations?.['skein.dev/peer-id'] === peer)
+    ?.metadata.name;

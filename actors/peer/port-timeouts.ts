@@ -5,8 +5,7 @@
 // and reports a slow disk. The adapters of the kernel's network, HAProxy, DRBD, iSCSI and devices rely on the timeouts
 // of the programs that they run.
 
-import { guardPort } from '../../runtime/index.ts';
-import type { Clock, PortGuards } from '../../runtime/index.ts';
+import { guardPort, type Clock, type PortGuards } from '../../runtime/index.ts';
 import type { ContainerDriver } from '../node/containers/driver/container-driver.ts';
 import type { VolumeDisk } from '../node/containers/volumes/volume-disk.ts';
 import type { ProxyListener } from '../node/routing/proxy-listener.ts';

@@ -1,7 +1,6 @@
 // Summarises a stopped peer's state for people: objects, keys, names, and which peers hold the cluster's CA keys.
 
-import type { StoreView } from '../../consensus/index.ts';
-import { prefixEnd } from '../../consensus/index.ts';
+import { prefixEnd, type StoreView } from '../../consensus/index.ts';
 import { parsePeer, peersEnd, peersPrefix, sealedAuthorityKey } from '../zone/pki/records.ts';
 import { keyIdsIn, secretBoxKey } from '../zone/pki/secret-keys.ts';
 import { parseStoreKey } from '../objects/store/object-keys.ts';

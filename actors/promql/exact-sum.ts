@@ -34,7 +34,8 @@ export function exactMean(count: number, at: (index: number) => number): number 
 
 /** The variance, by Welford's algorithm: exactly 0 if all values are equal. */
 export function exactVariance(count: number, at: (index: number) => number): number {
-  let [mean, squares] = [0, 0];
+  let mean = 0;
+  let squares = 0;
   for (let index = 0; index < count; index++) {
     const distance = at(index) - mean;
     mean += distance / (index + 1);

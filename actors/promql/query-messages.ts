@@ -3,8 +3,7 @@
 //   a query --> results, a few series at a time --> `end`, or `refused` with advice for the caller
 
 import { z } from 'zod';
-import { FOLDS } from './leaf.ts';
-import type { LeafFunction, LeafSeries } from './leaf.ts';
+import { FOLDS, type LeafFunction, type LeafSeries } from './leaf.ts';
 import { rangeFunctions } from './range-functions.ts';
 
 const matcher = z.object({

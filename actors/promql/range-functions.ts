@@ -56,7 +56,8 @@ function extrapolated(window: Window, isCounter: boolean, seconds = 1): number {
 function lastStep(window: Window, isCounter: boolean): readonly [number, number] | undefined {
   const { times, values, end } = window;
   if (sizeOf(window) < 2) return undefined;
-  const [before, last] = [values[end - 2]!, values[end - 1]!];
+  const before = values[end - 2]!;
+  const last = values[end - 1]!;
   const started = isCounter && last < before;
   return [started ? last : last - before, (times[end - 1]! - times[end - 2]!) / 1000];
 }
@@ -110,7 +111,8 @@ function area({ times, values, first, end }: Window, strategy: number): number {
   const sum = new ExactSum();
   const heightAt = (at: number): number => (Number.isNaN(values[at]!) ? 0 : values[at]!);
   for (let at = first + 1; at < end; at++) {
-    const [left, right] = [heightAt(at - 1), heightAt(at)];
+    const left = heightAt(at - 1);
+    const right = heightAt(at);
     const width = (times[at]! - times[at - 1]!) / 1000;
     if (strategy !== 1) sum.add(strategy === 0 ? left * width : (left / 2) * width);
     if (strategy !== 0) sum.add(strategy === 1 ? right * width : (right / 2) * width);

@@ -20,7 +20,10 @@ export function lineThrough(
 ): Line {
   const { times, values, first, end } = samples;
   const count = end - first;
-  const [x, y, xy, xx] = [new ExactSum(), new ExactSum(), new ExactSum(), new ExactSum()];
+  const x = new ExactSum();
+  const y = new ExactSum();
+  const xy = new ExactSum();
+  const xx = new ExactSum();
   let level = true;
   for (let at = first; at < end; at++) {
     const time = (times[at]! - momentMs) / 1000;

@@ -170,7 +170,8 @@ export function wildcardSubdomainProblems(value: string): Problems {
 export function domainPathProblems(value: string): Problems {
   const slash = value.indexOf('/');
   if (slash < 0) return ['must be a domain-prefixed path (such as "acme.io/foo")'];
-  const [domain, path] = [value.slice(0, slash), value.slice(slash + 1)];
+  const domain = value.slice(0, slash);
+  const path = value.slice(slash + 1);
   const problems = subdomainProblems(domain).map((problem) => `prefix part ${problem}`);
   if (path === '') problems.push('must be a domain-prefixed path (such as "acme.io/foo")');
   else if (!DOMAIN_PATH.test(path)) {

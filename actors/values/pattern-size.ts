@@ -39,8 +39,13 @@ export function patternSize(pattern: string): PatternSize {
       last = repeated;
     } else if (token === '(') opened.push(instructions++);
     else if (token === ')') last = ++instructions - (opened.pop() ?? 0);
-    else if ('*+?'.includes(token)) [instructions, last] = [instructions + 1, last + 1];
-    else [instructions, last] = [instructions + (token.startsWith('\\Q') ? token.length : 1), 1];
+    else if ('*+?'.includes(token)) {
+      instructions = instructions + 1;
+      last = last + 1;
+    } else {
+      instructions = instructions + (token.startsWith('\\Q') ? token.length : 1);
+      last = 1;
+    }
     if (isFolded && token.startsWith('[') && /\\x|[^ -~]/.test(token)) {
       surcharge += countOf(token, /-/g) * FOLDED_RANGE_SIZE;
     }

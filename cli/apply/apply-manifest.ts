@@ -7,10 +7,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Client } from '../client/client.ts';
 import { isConflict, isForbidden, isNotFound, refused } from '../shell/failure.ts';
-import type { Resource, Resources } from '../client/resources.ts';
-import { pathOf } from '../client/resources.ts';
-import type { ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { pathOf, type Resource, type Resources } from '../client/resources.ts';
+import { withQuery, type ApiObject } from '../client/watch.ts';
 import type { Manifest } from './manifests.ts';
 import { LAST_APPLIED, MANAGER, takeOver } from './takeover.ts';
 

@@ -1,19 +1,47 @@
 // Reads the objects of -f, and finds the kind and the namespace of each.
 
-import type { Invocation } from '../shell/command.ts';
-import { eachOf } from '../shell/command.ts';
-import { indexResources } from '../client/resources.ts';
-import type { Placed } from './apply-manifest.ts';
-import { placeManifest } from './apply-manifest.ts';
-import { definedKinds } from './defined-kinds.ts';
-import type { Manifest } from './manifests.ts';
-import { readManifests } from './manifests.ts';
+import { eachOf, type Invocation } from '../shell/command.ts';
+import { indexResources, type Resource } from '../client/resources.ts';
+import { placeManifest, type Placed } from './apply-manifest.ts';
+import { readManifests, type Manifest } from './manifests.ts';
 
 interface Choice {
   readonly isWanted?: (manifest: Manifest) => boolean;
   /** Accepts objects with `generateName` and no name. */
   readonly mayLackName?: boolean;
 }
+
+interface Definition {
+  readonly spec?: {
+    readonly group?: string;
+    readonly scope?: string;
+    readonly names?: {
+      readonly kind?: string;
+      readonly plural?: string;
+      readonly singular?: string;
+    };
+    readonly versions?: readonly { readonly name?: string }[];
+  };
+}
+
+/** The resources that the server serves once it has these definitions. Validating them is left to the server. */
+const definedKinds = (manifests: readonly Manifest[]): readonly Resource[] =>
+  manifests
+    .filter(({ kind }) => kind === 'CustomResourceDefinition')
+    .flatMap(({ object }) => {
+      const { group = '', scope, names = {}, versions = [] } = (object as Definition).spec ?? {};
+      return versions.map(({ name = '' }) => ({
+        group,
+        version: name,
+        plural: names.plural ?? '',
+        singular: names.singular ?? (names.kind ?? '').toLowerCase(),
+        kind: names.kind ?? '',
+        shortNames: [],
+        categories: [],
+        namespaced: scope === 'Namespaced',
+        verbs: ['create', 'delete', 'get', 'patch'],
+      }));
+    });
 
 /** Returns the objects in order. An object of an unknown kind is reported and skipped. */
 export async function filedObjects(

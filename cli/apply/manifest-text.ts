@@ -10,8 +10,7 @@ import {
   withRetries,
 } from '../../runtime/index.ts';
 import { refused } from '../shell/failure.ts';
-import type { Terminal } from '../shell/terminal.ts';
-import { readInputBytes } from '../shell/terminal.ts';
+import { readInputBytes, type Terminal } from '../shell/terminal.ts';
 
 export interface ManifestText {
   /** The source as shown in messages: a path, an address, or `standard input`. */

@@ -2,10 +2,8 @@
 
 import type { Client } from '../client/client.ts';
 import { refused } from '../shell/failure.ts';
-import type { Resource, Resources } from '../client/resources.ts';
-import { pathOf } from '../client/resources.ts';
-import type { ApiList } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { pathOf, type Resource, type Resources } from '../client/resources.ts';
+import { withQuery, type ApiList } from '../client/watch.ts';
 import type { Placed } from './apply-manifest.ts';
 import { LAST_APPLIED } from './takeover.ts';
 

@@ -7,8 +7,7 @@ import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
 import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
-import type { Terminal } from '../shell/terminal.ts';
-import { readInput } from '../shell/terminal.ts';
+import { readInput, type Terminal } from '../shell/terminal.ts';
 
 const VARIABLE = 'SKEIN_BACKUP_PASSPHRASE';
 const LIMIT_BYTES = 4_096;

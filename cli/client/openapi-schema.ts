@@ -2,8 +2,7 @@
 
 import type { Client } from './client.ts';
 import { refused } from '../shell/failure.ts';
-import type { Resource } from './resources.ts';
-import { groupVersion } from './resources.ts';
+import { groupVersion, type Resource } from './resources.ts';
 
 /** The parts of an OpenAPI schema that the CLI uses. */
 export interface Schema {

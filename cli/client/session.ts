@@ -2,8 +2,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { Arguments } from '../shell/flags.ts';
-import type { Client } from './client.ts';
-import { createClient } from './client.ts';
+import { createClient, type Client } from './client.ts';
 import { withCredentials } from '../kubeconfig/credential-program.ts';
 import {
   asFailure,
@@ -13,16 +12,15 @@ import {
   isNotFound,
   refused,
 } from '../shell/failure.ts';
-import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 import {
   chooseKubeconfigs,
   choosePeers,
   folderKubeconfig,
   precedenceNote,
   readKubeconfigs,
+  type PeerAccess,
 } from '../kubeconfig/kubeconfig.ts';
-import type { Resources } from './resources.ts';
-import { discoverResources } from './resources.ts';
+import { discoverResources, type Resources } from './resources.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import type { ZoneMode } from '../federation/command-zones.ts';
 import {
@@ -98,7 +96,8 @@ function createClients(terminal: Terminal) {
     terminal.err(`${message}\n`);
   };
   const observe = (isAll: boolean, { headers }: IncomingMessage): void => {
-    const [zones, missing] = [headers['skein-zones'], headers['skein-missing-zones']];
+    const zones = headers['skein-zones'];
+    const missing = headers['skein-missing-zones'];
     seen.isMerged ||= zones?.includes(',') === true;
     if (!isAll) return;
     if (zones === undefined) {

@@ -9,8 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { abortWithin } from '../../runtime/index.ts';
 import type { Client } from './client.ts';
 import { asFailure, CommandFailure, EXIT, refused } from '../shell/failure.ts';
-import type { Resource } from './resources.ts';
-import { pathOf } from './resources.ts';
+import { pathOf, type Resource } from './resources.ts';
 
 /** The fields that are read from any object. */
 export interface ApiObject {

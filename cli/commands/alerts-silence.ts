@@ -1,7 +1,6 @@
 // `skein alerts silence`, `skein alerts unsilence`: suppress notifications about known alerts for a while.
 
-import type { Command } from '../shell/command.ts';
-import { selectorFlag } from '../shell/command.ts';
+import { selectorFlag, type Command } from '../shell/command.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { formatTable } from '../output/table.ts';

@@ -1,8 +1,7 @@
 // `skein alerts`: lists firing alerts, since when they fire, and which receivers were notified.
 
 import type { Client } from '../client/client.ts';
-import type { Command } from '../shell/command.ts';
-import { namespaceFlag } from '../shell/command.ts';
+import { namespaceFlag, type Command } from '../shell/command.ts';
 import { agoText } from '../shell/durations.ts';
 import { EXIT, isForbidden, isNotFound, wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';

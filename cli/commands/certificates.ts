@@ -1,7 +1,6 @@
 // `skein certificate list`, `skein certificate revoke`: lists and revokes client certificates.
 
-import type { Command } from '../shell/command.ts';
-import { eachOf } from '../shell/command.ts';
+import { eachOf, type Command } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import {
   credentialListing,

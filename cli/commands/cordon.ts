@@ -3,8 +3,7 @@
 import type { Client } from '../client/client.ts';
 import type { Command } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
-import type { Resources } from '../client/resources.ts';
-import { fullName, pathOf } from '../client/resources.ts';
+import { fullName, pathOf, type Resources } from '../client/resources.ts';
 import type { ApiObject } from '../client/watch.ts';
 
 /** Sets spec.unschedulable; false if the node already had that value. */

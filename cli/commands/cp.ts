@@ -4,10 +4,8 @@ import { mkdirSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { PassThrough, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { ExtractOptions } from 'tar-fs';
-import { extract, pack } from 'tar-fs';
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag } from '../shell/command.ts';
+import { extract, pack, type ExtractOptions } from 'tar-fs';
+import { namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import { runExec } from '../streams/exec-socket.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { pathTo } from '../streams/joined-terminal.ts';
@@ -166,7 +164,8 @@ export const cpCommand: Command = {
         NAME,
       );
     }
-    const [source, target] = [parseLocation(from), parseLocation(to)];
+    const source = parseLocation(from);
+    const target = parseLocation(to);
     if ((source.pod === undefined) === (target.pod === undefined)) {
       throw wrongUsage('Exactly one of the two paths must be in a pod: POD:FILE.', NAME);
     }

@@ -1,7 +1,6 @@
 // `skein create token NAME`: prints a token with which a program can use the API as a service account.
 
-import type { Command } from '../shell/command.ts';
-import { namespaceFlag } from '../shell/command.ts';
+import { namespaceFlag, type Command } from '../shell/command.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import { pathOf } from '../client/resources.ts';

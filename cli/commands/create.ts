@@ -1,8 +1,7 @@
 // `skein create`: creates objects from files or from a few flags.
 
 import { filedObjects } from '../apply/filed-objects.ts';
-import type { Command, Invocation } from '../shell/command.ts';
-import { eachOf, namespaceFlag } from '../shell/command.ts';
+import { eachOf, namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import { accessMakers } from '../create/access-makers.ts';
 import { dataMakers } from '../create/data-makers.ts';
 import { createCommandOf } from '../create/maker.ts';

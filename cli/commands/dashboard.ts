@@ -1,14 +1,12 @@
 // `skein dashboard`: shows the cluster in the browser, with the kubeconfig's rights.
 
 import { createInterface } from 'node:readline';
-import type { Client } from '../client/client.ts';
-import { createClient } from '../client/client.ts';
+import { createClient, type Client } from '../client/client.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { startLocalServer } from '../dashboard/local-server.ts';
 import { openBrowser } from '../dashboard/open-browser.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
-import type { PeerObject } from './peers.ts';
-import { PEERS_PATH } from './peers.ts';
+import { PEERS_PATH, type PeerObject } from './peers.ts';
 
 const NAME = 'dashboard';
 const LARGEST_PORT = 65_535;

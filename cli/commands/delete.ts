@@ -4,10 +4,8 @@ import { filedObjects } from '../apply/filed-objects.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { eachOf, namespaceFlag, selectorFlag } from '../shell/command.ts';
 import { isNotFound, wrongUsage } from '../shell/failure.ts';
-import type { Resource } from '../client/resources.ts';
-import { fullName, pathOf, targetsOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { waitUntil, withQuery } from '../client/watch.ts';
+import { fullName, pathOf, targetsOf, type Resource } from '../client/resources.ts';
+import { waitUntil, withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { fileFlags } from './apply.ts';
 

@@ -20,8 +20,7 @@ export const demoCommand: Command = {
   asksPeer: false,
   examples: ['npm start', 'npm start -- --api-port 8443', 'npm start -- --zones 3'],
   run: ({ args, terminal }) => {
-    if (args.positionals.length > 0)
-      throw wrongUsage('This command takes only flags.', 'demo');
+    if (args.positionals.length > 0) throw wrongUsage('This command takes only flags.', 'demo');
     const zones = args.text('zones');
     if (zones !== undefined && zones !== '3') {
       throw wrongUsage(

@@ -12,8 +12,7 @@ import {
   planText,
   serviceNameOf,
 } from '../compose/deploy/plan.ts';
-import { openProject } from '../compose/deploy/project-objects.ts';
-import type { ProjectObjects } from '../compose/deploy/project-objects.ts';
+import { openProject, type ProjectObjects } from '../compose/deploy/project-objects.ts';
 import { removeObsolete } from '../compose/deploy/removal.ts';
 import { rollOut } from '../compose/deploy/rollout.ts';
 import { printSummary } from '../compose/deploy/summary.ts';
@@ -65,10 +64,8 @@ const projectFlags: FlagDefinitions = {
 };
 
 function projectOf({ args, terminal }: Invocation): ComposeProject {
-  const [projectName, projectDirectory] = [
-    args.text('project-name'),
-    args.text('project-directory'),
-  ];
+  const projectName = args.text('project-name');
+  const projectDirectory = args.text('project-directory');
   const request = {
     directory: terminal.directory,
     environment: terminal.environment,

@@ -1,13 +1,11 @@
 // `skein describe KIND NAME`: the details of objects, with their events.
 
 import type { Client } from '../client/client.ts';
-import type { Command } from '../shell/command.ts';
-import { namespaceFlag, selectorFlag } from '../shell/command.ts';
+import { namespaceFlag, selectorFlag, type Command } from '../shell/command.ts';
 import { describeObject } from '../describe/describe-object.ts';
 import { refused } from '../shell/failure.ts';
 import { pathOf, targetsOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 
 /** A cluster-scoped object has nothing in the spread namespaces of other zones. */
 const withoutSpread = (client: Client): Client =>

@@ -5,8 +5,7 @@ import type { Command } from '../shell/command.ts';
 import { isForbidden, isNotFound, wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
-import { DOMAINS_PATH, domainText } from './dns-domains.ts';
-import type { DelegatedDomain } from './dns-domains.ts';
+import { DOMAINS_PATH, domainText, type DelegatedDomain } from './dns-domains.ts';
 
 const NAME = 'dns';
 const PATH = '/apis/skein.dev/v1/dnssettings';
@@ -90,7 +89,8 @@ export const dnsCommand: Command = {
     const format = outputFormat(args.text('output'), NAME);
     const [extra] = args.positionals;
     if (extra !== undefined) throw wrongUsage(`"${extra}" is not a flag of this command.`, NAME);
-    const [hosts, forwards] = [args.texts('host'), args.texts('forward')];
+    const hosts = args.texts('host');
+    const forwards = args.texts('forward');
     const spec = {
       hosts: parseEntries('host', hosts),
       forwards: parseEntries('forward', forwards),

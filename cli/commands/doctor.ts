@@ -80,7 +80,8 @@ export const doctorCommand: Command = {
     if (args.positionals.length > 0) {
       throw wrongUsage('`skein doctor` takes no arguments: it checks all peers.', 'doctor');
     }
-    const [isProbing, node] = [args.isSet('probe') === true, args.text('node')];
+    const isProbing = args.isSet('probe') === true;
+    const node = args.text('node');
     if (node !== undefined && !isProbing) throw wrongUsage('--node needs --probe.', 'doctor');
     const { client } = await session();
     const isValue = format === 'json' || format === 'yaml';

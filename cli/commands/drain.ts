@@ -8,8 +8,7 @@ import type { Command, Invocation } from '../shell/command.ts';
 import { CommandFailure, EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import { localClaims } from '../storage/local-data.ts';
 import { pathOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { waitUntil, withQuery } from '../client/watch.ts';
+import { waitUntil, withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 import { nodeNames, setUnschedulable } from './cordon.ts';
 import { parseSeconds } from '../shell/durations.ts';
 

@@ -1,7 +1,6 @@
 // `skein events`: lists events, the newest last.
 
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag } from '../shell/command.ts';
+import { namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import { agoText, parseSeconds } from '../shell/durations.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import { objectPrinter } from '../output/object-printer.ts';
@@ -9,10 +8,8 @@ import { cellText, createRowPrinter } from '../output/table.ts';
 import { momentOf } from '../logs/requested-logs.ts';
 import { zoneOf } from '../federation/zone-choice.ts';
 import { pastEvents } from '../logs/past-events.ts';
-import type { Resource } from '../client/resources.ts';
-import { pathOf, targetsOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { watchFrom, withQuery } from '../client/watch.ts';
+import { pathOf, targetsOf, type Resource } from '../client/resources.ts';
+import { watchFrom, withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 
 const NAME = 'events';
 const TYPES = ['Normal', 'Warning'];

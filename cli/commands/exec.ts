@@ -1,7 +1,6 @@
 // `skein exec POD -- CMD…`: runs a command in a container and exits with that command's code.
 
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag } from '../shell/command.ts';
+import { namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import { joinTerminal } from '../streams/joined-terminal.ts';
 import { findPods } from '../objects/pod-choice.ts';

@@ -2,10 +2,8 @@
 
 import type { Command } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
-import type { Schema, Schemas } from '../client/openapi-schema.ts';
-import { readSchemas } from '../client/openapi-schema.ts';
-import type { Resource, Resources } from '../client/resources.ts';
-import { groupVersion } from '../client/resources.ts';
+import { readSchemas, type Schema, type Schemas } from '../client/openapi-schema.ts';
+import { groupVersion, type Resource, type Resources } from '../client/resources.ts';
 
 const NAME = 'explain';
 const LINE = 76;

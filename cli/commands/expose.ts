@@ -1,7 +1,6 @@
 // `skein expose KIND/NAME`: creates a Service for the pods of a workload or of another Service.
 
-import type { Command } from '../shell/command.ts';
-import { eachOf, namespaceFlag } from '../shell/command.ts';
+import { eachOf, namespaceFlag, type Command } from '../shell/command.ts';
 import {
   givenFields,
   makeBuilt,
@@ -9,8 +8,8 @@ import {
   numberOrText,
   pairsOf,
   portOf,
+  type Fields,
 } from '../create/maker.ts';
-import type { Fields } from '../create/maker.ts';
 import { writeFlags, writeOptionsOf } from '../objects/write-options.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { askedByName, objectsOf } from '../objects/object-selection.ts';

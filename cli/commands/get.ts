@@ -1,23 +1,18 @@
 // `skein get KIND [NAME]`: prints objects as the server's table, or in a format of -o.
 
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag, selectorFlag } from '../shell/command.ts';
+import { namespaceFlag, selectorFlag, type Command, type Invocation } from '../shell/command.ts';
 import type { Client } from '../client/client.ts';
 import { asFailure, CommandFailure, EXIT, isNotFound, wrongUsage } from '../shell/failure.ts';
 import type { Asked, Selection } from '../objects/object-selection.ts';
 import { askedObjects, objectsOf, pagesOf } from '../objects/object-selection.ts';
 import type { Found } from '../output/object-output.ts';
-import type { ObjectPrinter } from '../output/object-printer.ts';
-import { objectPrinter } from '../output/object-printer.ts';
+import { objectPrinter, type ObjectPrinter } from '../output/object-printer.ts';
 import type { ServerTable, TablePrinter } from '../output/server-table.ts';
 import { createTablePrinter, TABLE_TYPE, withZone } from '../output/server-table.ts';
-import type { Sorting } from '../output/sorting.ts';
-import { sortingBy } from '../output/sorting.ts';
-import type { Resource } from '../client/resources.ts';
-import { fullName, pathOf } from '../client/resources.ts';
+import { sortingBy, type Sorting } from '../output/sorting.ts';
+import { fullName, pathOf, type Resource } from '../client/resources.ts';
 import { ALL_ZONES, inZone, withZoneRemedy } from '../federation/zone-choice.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { watchFrom, withQuery } from '../client/watch.ts';
+import { watchFrom, withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 import { fileFlags } from './apply.ts';
 
 /** The requested objects and the output format. */

@@ -7,8 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { Command } from '../shell/command.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
-import { readArchive, unpackArchive } from '../images/image-archive.ts';
-import type { ArchivedImage } from '../images/image-archive.ts';
+import { readArchive, unpackArchive, type ArchivedImage } from '../images/image-archive.ts';
 import {
   findLoadedImage,
   listLoadedImages,

@@ -7,8 +7,7 @@ import { serverOf } from '../kubeconfig/kubeconfig.ts';
 import { knownZones } from '../federation/zone-choice.ts';
 import { federationContexts } from '../federation/zone-contexts.ts';
 import { wrongUsage } from '../shell/failure.ts';
-import type { PeerObject } from './peers.ts';
-import { PEERS_PATH } from './peers.ts';
+import { PEERS_PATH, type PeerObject } from './peers.ts';
 
 async function contextsByPeer(client: Client): Promise<string> {
   const { items } = await client.json<{ readonly items: readonly PeerObject[] }>({

@@ -1,13 +1,10 @@
 // `skein label` and `skein annotate`: set and remove labels and annotations of objects.
 
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag, selectorFlag } from '../shell/command.ts';
+import { namespaceFlag, selectorFlag, type Command, type Invocation } from '../shell/command.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
-import type { Resource, Resources } from '../client/resources.ts';
-import { fullName, pathOf, targetsOf } from '../client/resources.ts';
+import { fullName, pathOf, targetsOf, type Resource, type Resources } from '../client/resources.ts';
 import type { Session } from '../client/session.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 
 type Field = 'labels' | 'annotations';
 

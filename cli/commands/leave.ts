@@ -3,8 +3,7 @@
 import type { Command } from '../shell/command.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { localClaims } from '../storage/local-data.ts';
-import type { PeerStatus } from './status.ts';
-import { STATUS_PATH } from './status.ts';
+import { STATUS_PATH, type PeerStatus } from './status.ts';
 
 /** The peer answers only after it has left, and draining takes as long as its pods need to end. */
 const LEAVE_TIMEOUT_MS = 150_000;

@@ -6,14 +6,12 @@ import { isSea } from 'node:sea';
 import { writeFileAtomicSync } from '../../runtime/index.ts';
 import { openBrowser } from '../dashboard/open-browser.ts';
 import { kubeconfigText } from '../kubeconfig/kubeconfig-text.ts';
-import { readKubeconfig } from '../kubeconfig/kubeconfig.ts';
-import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+import { readKubeconfig, type PeerAccess } from '../kubeconfig/kubeconfig.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { redeemInvitation } from '../users/invited-login.ts';
 import { freshSession, saveSession, signInAtProvider } from '../users/oidc-login.ts';
-import { askOnce, openLink } from '../users/sign-in-link.ts';
-import type { OpenedLink } from '../users/sign-in-link.ts';
+import { askOnce, openLink, type OpenedLink } from '../users/sign-in-link.ts';
 
 const USER = 'skein-login';
 const EXEC_VERSION = 'client.authentication.k8s.io/v1';

@@ -2,8 +2,7 @@
 
 import { pipeline } from 'node:stream/promises';
 import type { Client } from '../client/client.ts';
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag, selectorFlag } from '../shell/command.ts';
+import { namespaceFlag, selectorFlag, type Command, type Invocation } from '../shell/command.ts';
 import {
   CommandFailure,
   EXIT,
@@ -14,17 +13,13 @@ import {
 } from '../shell/failure.ts';
 import { isSearch, logQuery, momentOf } from '../logs/requested-logs.ts';
 import { followAsked } from '../logs/follow-logs.ts';
-import { searchLogs } from '../logs/log-search.ts';
-import type { LogQuery } from '../logs/log-search.ts';
-import { printedLine } from '../logs/printed-line.ts';
-import type { LineForm } from '../logs/printed-line.ts';
+import { searchLogs, type LogQuery } from '../logs/log-search.ts';
+import { printedLine, type LineForm } from '../logs/printed-line.ts';
 import { isTerminal, shownStream } from '../logs/shown-text.ts';
 import { findPods } from '../objects/pod-choice.ts';
-import type { Resources } from '../client/resources.ts';
-import { pathOf } from '../client/resources.ts';
+import { pathOf, type Resources } from '../client/resources.ts';
 import type { Session } from '../client/session.ts';
-import type { ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { withQuery, type ApiObject } from '../client/watch.ts';
 import { parseSeconds } from '../shell/durations.ts';
 
 function sinceSeconds({ args }: Invocation): number | undefined {

@@ -151,7 +151,8 @@ export const moveCommand: Command = {
     const [namespace, ...more] = args.positionals;
     if (namespace === undefined || more.length > 0)
       throw wrongUsage('Specify one namespace.', NAME);
-    const [to, failover] = [args.text('to'), args.isSet('failover') === true];
+    const to = args.text('to');
+    const failover = args.isSet('failover') === true;
     if (failover && to === undefined) throw wrongUsage('--failover needs --to ZONE.', NAME);
     const { client } = await session();
     const path = `${MOVES}/${encodeURIComponent(namespace)}`;

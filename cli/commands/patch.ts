@@ -2,15 +2,13 @@
 
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Command, Invocation } from '../shell/command.ts';
-import { eachOf, namespaceFlag } from '../shell/command.ts';
+import { eachOf, namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import { writeFlags, writeOptionsOf } from '../objects/write-options.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { askedByName, objectsOf } from '../objects/object-selection.ts';
 import { pathOf } from '../client/resources.ts';
 import { structureOf } from '../shell/structure-text.ts';
-import type { ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { withQuery, type ApiObject } from '../client/watch.ts';
 import { fileFlags } from './apply.ts';
 
 const NAME = 'patch';
@@ -22,7 +20,8 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 function readPatch({ args, terminal }: Invocation): object {
-  const [given, path] = [args.text('patch'), args.text('patch-file')];
+  const given = args.text('patch');
+  const path = args.text('patch-file');
   if ((given === undefined) === (path === undefined)) {
     throw wrongUsage('Specify the patch with either -p PATCH or --patch-file FILE.', NAME);
   }

@@ -4,6 +4,7 @@ import type { Client } from '../client/client.ts';
 import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { PEERS_PATH } from './peers.ts';
+import type { Stored } from '../../actors/index.ts';
 
 const REJOIN_HINT =
   'If the machine still has its disk, keep the claims instead: see "Joining again as a new peer" in docs/guides/operations.md.\n';
@@ -14,7 +15,9 @@ const REJOIN_HINT =
  */
 async function lostClaimsText(client: Client, node: string): Promise<string> {
   const { items } = await client
-    .json<{ readonly items: readonly object[] }>({ path: '/api/v1/persistentvolumes' })
+    .json<{ readonly items: readonly Stored<'PersistentVolume'>[] }>({
+      path: '/api/v1/persistentvolumes',
+    })
     .catch(() => ({ items: [] }));
   if (items.length === 0) return '';
   const { localClaims, lostClaimRemedy } = await import('../../actors/index.ts');

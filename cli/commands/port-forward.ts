@@ -1,15 +1,12 @@
 // `skein port-forward`: forwards local ports to the ports of a pod.
 
-import type { Server, Socket } from 'node:net';
-import { createServer } from 'node:net';
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag } from '../shell/command.ts';
+import { createServer, type Server, type Socket } from 'node:net';
+import { namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { findPods } from '../objects/pod-choice.ts';
 import { joinPort } from '../streams/port-socket.ts';
 import { pathOf } from '../client/resources.ts';
-import type { ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { withQuery, type ApiObject } from '../client/watch.ts';
 
 const NAME = 'port-forward';
 const LARGEST_PORT = 65_535;

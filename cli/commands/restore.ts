@@ -2,8 +2,7 @@
 
 import { resolve } from 'node:path';
 import type { Client } from '../client/client.ts';
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag } from '../shell/command.ts';
+import { namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import {
   asFailure,
   CommandFailure,
@@ -13,8 +12,7 @@ import {
   wrongUsage,
 } from '../shell/failure.ts';
 import { neededPassphrase, passphraseFlag } from '../backup/passphrase.ts';
-import type { Resource, Resources } from '../client/resources.ts';
-import { fullName, pathOf, targetsOf } from '../client/resources.ts';
+import { fullName, pathOf, targetsOf, type Resource, type Resources } from '../client/resources.ts';
 import { fileOf, fillClaim, hasData } from '../storage/claim-data.ts';
 import { podsWith } from '../storage/claim-holder.ts';
 import { fillPendingClaims } from '../storage/pending-claims.ts';

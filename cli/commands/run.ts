@@ -2,8 +2,7 @@
 
 import { mergePatch } from '../../runtime/index.ts';
 import { attachPod } from '../streams/attachment.ts';
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag } from '../shell/command.ts';
+import { namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import {
   givenFields,
   makeBuilt,
@@ -12,8 +11,8 @@ import {
   pairOf,
   pairsOf,
   portOf,
+  type Fields,
 } from '../create/maker.ts';
-import type { Fields } from '../create/maker.ts';
 import { writeFlags, writeOptionsOf } from '../objects/write-options.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';

@@ -1,7 +1,6 @@
 // `skein scale KIND/NAME --replicas N`: sets the number of replicas.
 
-import type { Command } from '../shell/command.ts';
-import { namespaceFlag } from '../shell/command.ts';
+import { namespaceFlag, type Command } from '../shell/command.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { fullName, pathOf, targetsOf } from '../client/resources.ts';
 import type { ApiObject } from '../client/watch.ts';

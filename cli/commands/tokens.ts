@@ -14,8 +14,8 @@ import {
   listFlags,
   printList,
   tableOf,
+  type CredentialObject,
 } from '../users/access-resources.ts';
-import type { CredentialObject } from '../users/access-resources.ts';
 
 /** An object of kind JoinToken in skein.dev/v1. */
 interface TokenObject extends ApiObject {

@@ -1,14 +1,12 @@
 // `skein top`: shows the current CPU and memory use of nodes and pods.
 
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag, selectorFlag } from '../shell/command.ts';
+import { namespaceFlag, selectorFlag, type Command, type Invocation } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import { amountOf } from '../output/amounts.ts';
 import { formatTable } from '../output/table.ts';
 import { zoneOf } from '../federation/zone-choice.ts';
 import { pathOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 
 const NAME = 'top';
 const METRICS = '/apis/metrics.k8s.io/v1beta1';

@@ -5,8 +5,7 @@ import { resolve } from 'node:path';
 import { isObject, readYaml, writeYaml } from '../../runtime/index.ts';
 import type { Command } from '../shell/command.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
-import { readInputBytes } from '../shell/terminal.ts';
-import type { Terminal } from '../shell/terminal.ts';
+import { readInputBytes, type Terminal } from '../shell/terminal.ts';
 import { askAccess } from '../users/access-resources.ts';
 
 const NAME = 'user oidc';
@@ -44,7 +43,8 @@ export const userOidcCommand: Command = {
   asksPeer: true,
   examples: ['skein user oidc -f authentication.yaml', 'skein user oidc'],
   run: async ({ args, terminal, session }) => {
-    const [file, isRemoval] = [args.text('filename'), args.isSet('remove') === true];
+    const file = args.text('filename');
+    const isRemoval = args.isSet('remove') === true;
     if (args.positionals.length > 0 || (isRemoval && file !== undefined))
       throw wrongUsage('Give --filename, --remove, or nothing.', NAME);
     const next = isRemoval ? { jwt: [] } : file && (await readSpec(file, terminal));

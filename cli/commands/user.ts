@@ -1,8 +1,7 @@
 // `skein user invite`, `skein user list`, `skein user remove`: gives people access, and takes it away.
 
 import type { ApiObject } from '../client/watch.ts';
-import type { Command } from '../shell/command.ts';
-import { eachOf } from '../shell/command.ts';
+import { eachOf, type Command } from '../shell/command.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import type { Arguments } from '../shell/flags.ts';

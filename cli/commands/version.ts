@@ -2,8 +2,7 @@
 
 import type { Command } from '../shell/command.ts';
 import { VERSION } from '../version.ts';
-import type { PeerStatus } from './status.ts';
-import { STATUS_PATH } from './status.ts';
+import { STATUS_PATH, type PeerStatus } from './status.ts';
 
 export const versionCommand: Command = {
   name: 'version',

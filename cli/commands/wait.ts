@@ -6,13 +6,11 @@ import { parseWaitMs } from '../shell/durations.ts';
 import { isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import { evaluatePath, valueText } from '../json-path/evaluation.ts';
 import { parseLoosePath } from '../json-path/template.ts';
-import type { Asked } from '../objects/object-selection.ts';
-import { askedObjects, objectsOf } from '../objects/object-selection.ts';
+import { askedObjects, objectsOf, type Asked } from '../objects/object-selection.ts';
 import type { Found } from '../output/object-output.ts';
 import { OUTPUT_HELP, objectPrinter, readingPath } from '../output/object-printer.ts';
 import { fullName } from '../client/resources.ts';
-import type { ApiObject } from '../client/watch.ts';
-import { waitUntil } from '../client/watch.ts';
+import { waitUntil, type ApiObject } from '../client/watch.ts';
 import { fileFlags } from './apply.ts';
 
 const NAME = 'wait';

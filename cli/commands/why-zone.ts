@@ -1,8 +1,7 @@
 // `skein why zone/NAME`: says what the loss of a zone would stop, and what to change.
 
 import { formatTable } from '../output/table.ts';
-import { priceText, replicasText } from './evacuate.ts';
-import type { Evacuation } from './evacuate.ts';
+import { priceText, replicasText, type Evacuation } from './evacuate.ts';
 
 type Status = Evacuation['status'];
 
@@ -60,7 +59,8 @@ function notes(
 }
 
 export function zoneLossText({ metadata: { name: zone }, status }: Evacuation): string {
-  const [stops, moves] = [stopRows(status), moveRows(status)];
+  const stops = stopRows(status);
+  const moves = moveRows(status);
   return [
     stops.length === 0
       ? `If zone ${zone} is lost, no workload stops until it returns.\n`

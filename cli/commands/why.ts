@@ -4,15 +4,13 @@
 import type { FindingObject } from '../../actors/index.ts';
 import { listFindings } from '../client/findings.ts';
 import { findingText } from '../output/finding-text.ts';
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag } from '../shell/command.ts';
+import { namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import { agoText } from '../shell/durations.ts';
 import { isForbidden, isNotFound, wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
 import { fullName, pathOf, targetsOf } from '../client/resources.ts';
-import { EVACUATIONS, replicasText, priceText } from './evacuate.ts';
-import type { Evacuation } from './evacuate.ts';
+import { EVACUATIONS, replicasText, priceText, type Evacuation } from './evacuate.ts';
 import { zoneLossText } from './why-zone.ts';
 
 const NAME = 'why';

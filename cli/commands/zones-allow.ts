@@ -40,7 +40,8 @@ const apply = (client: Client, kind: string, name: string, fields: object): Prom
 /** Leaves the zone's administrators with exactly these of the roles that this command manages. */
 async function bind(client: Client, zone: string, roles: readonly string[]): Promise<void> {
   for (const role of ROLES) {
-    const [kind, name] = ['ClusterRoleBinding', `skein:zone:${zone}:${role.replace('skein:', '')}`];
+    const kind = 'ClusterRoleBinding';
+    const name = `skein:zone:${zone}:${role.replace('skein:', '')}`;
     if (roles.includes(role)) {
       await apply(client, kind, name, {
         roleRef: { apiGroup: GROUP, kind: 'ClusterRole', name: role },
@@ -65,7 +66,8 @@ export const zonesAllowCommand: Command = {
   asksPeer: true,
   examples: ['skein zones allow paris', 'skein zones allow paris --revoke'],
   run: async ({ args, terminal, session }) => {
-    const [isAdmin, isRevoked] = [args.isSet('admin') === true, args.isSet('revoke') === true];
+    const isAdmin = args.isSet('admin') === true;
+    const isRevoked = args.isSet('revoke') === true;
     if (args.positionals.length === 0) {
       throw wrongUsage('Specify the zones whose administrators get access to this zone.', NAME);
     }

@@ -1,19 +1,14 @@
 // Finds the candidates for completion at the cursor: commands, flags, and names from the cluster.
 
 import { flagsOf } from '../shell/arguments.ts';
-import type { Command } from '../shell/command.ts';
-import { peerFlags } from '../shell/command.ts';
+import { peerFlags, type Command } from '../shell/command.ts';
 import type { Client } from '../client/client.ts';
 import { chooseKubeconfig, readKubeconfig } from '../kubeconfig/kubeconfig.ts';
-import type { Resource } from '../client/resources.ts';
-import { pathOf } from '../client/resources.ts';
-import type { Session } from '../client/session.ts';
-import { openSession } from '../client/session.ts';
+import { pathOf, type Resource } from '../client/resources.ts';
+import { openSession, type Session } from '../client/session.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import type { ApiList } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
-import type { TypedLine } from './typed-line.ts';
-import { readTyped } from './typed-line.ts';
+import { withQuery, type ApiList } from '../client/watch.ts';
+import { readTyped, type TypedLine } from './typed-line.ts';
 
 /** Stands for file names, which the shell completes itself. */
 export const FILES = ':files';

@@ -1,8 +1,7 @@
 // Parses a command line that is still being typed, as far as possible.
 
 import { flagsOf } from '../shell/arguments.ts';
-import type { Command } from '../shell/command.ts';
-import { peerFlags } from '../shell/command.ts';
+import { peerFlags, type Command } from '../shell/command.ts';
 import { leadingLength } from '../shell/leading-flags.ts';
 import type { FlagDefinition } from '../shell/flags.ts';
 

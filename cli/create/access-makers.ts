@@ -116,7 +116,8 @@ const roleBinding: Maker = {
   },
   examples: ['skein create rolebinding robot --clusterrole view --serviceaccount default:robot'],
   make: (order) => {
-    const [own, shared] = [order.args.text('role'), order.args.text('clusterrole')];
+    const own = order.args.text('role');
+    const shared = order.args.text('clusterrole');
     if ((own === undefined) === (shared === undefined)) {
       throw wrongUsage('Specify either --role or --clusterrole.', order.command);
     }

@@ -3,8 +3,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { refused, wrongUsage } from '../shell/failure.ts';
-import type { Maker, Order } from './maker.ts';
-import { givenFields, neededText, pairOf } from './maker.ts';
+import { givenFields, neededText, pairOf, type Maker, type Order } from './maker.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
 
 const sourceFlags: FlagDefinitions = {

@@ -1,12 +1,10 @@
 // `skein create KIND NAME`: creates an object from a few flags, the same one that kubectl would create.
 
-import type { Command, Invocation } from '../shell/command.ts';
-import { namespaceFlag } from '../shell/command.ts';
+import { namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import type { WriteOptions } from '../objects/write-options.ts';
 import { writeFlags, writeOptionsOf, makeObject } from '../objects/write-options.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
-import type { Resource } from '../client/resources.ts';
-import { fullName } from '../client/resources.ts';
+import { fullName, type Resource } from '../client/resources.ts';
 import type { ApiObject } from '../client/watch.ts';
 import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
 

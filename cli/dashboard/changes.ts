@@ -3,8 +3,7 @@
 import { plural } from './health.ts';
 import type { Controller, ClusterEvent, Node, Peer } from './objects.ts';
 import { conditionOf, lastTimeOf, timeOf } from './objects.ts';
-import type { Workload } from './workloads.ts';
-import { nameOf } from './workloads.ts';
+import { nameOf, type Workload } from './workloads.ts';
 
 export interface Change {
   readonly time: string;

@@ -1,10 +1,8 @@
 // The decisions of a drain: which pods are evicted, what each eviction loses, and how far the drain has come.
 
-import type { Pod } from './objects.ts';
-import { ownerOf } from './objects.ts';
+import { ownerOf, type Pod } from './objects.ts';
 import { hasEnded } from './pod-state.ts';
-import type { ButtonRequest } from './requests.ts';
-import { mergePatch } from './requests.ts';
+import { mergePatch, type ButtonRequest } from './requests.ts';
 
 export const cordonRequest = (machine: string, isCordoned: boolean): ButtonRequest =>
   mergePatch(isCordoned ? 'Cordon' : 'Uncordon', `/api/v1/nodes/${machine}`, {

@@ -1,7 +1,6 @@
 // The Events of a workload as short sentences, the newest first.
 
-import type { ClusterEvent } from './objects.ts';
-import { lastTimeOf } from './objects.ts';
+import { lastTimeOf, type ClusterEvent } from './objects.ts';
 import type { Workload } from './workloads.ts';
 
 export interface ShownEvent {

@@ -1,12 +1,9 @@
 // Turns the server's findings into what the first page shows: problems, notes, and a summary of one sentence.
 
-import type { Health, HealthOf } from './health.ts';
-import { asSentence, plural } from './health.ts';
+import { asSentence, plural, type Health, type HealthOf } from './health.ts';
 import type { Machine } from './machines.ts';
-import type { Metadata, Subject } from './objects.ts';
-import { idOf } from './objects.ts';
-import type { ButtonRequest } from './requests.ts';
-import { permissionFor } from './requests.ts';
+import { idOf, type Metadata, type Subject } from './objects.ts';
+import { permissionFor, type ButtonRequest } from './requests.ts';
 import type { Workload } from './workloads.ts';
 import { zoneOf } from './zones.ts';
 

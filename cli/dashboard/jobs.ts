@@ -1,10 +1,8 @@
 // Jobs and CronJobs: their runs, and the requests that start a run or suspend the schedule.
 
 import { agoText } from '../shell/durations.ts';
-import type { AnyObject, Metadata } from './objects.ts';
-import { conditionOf, ownerOf, timeOf } from './objects.ts';
-import type { ButtonRequest } from './requests.ts';
-import { mergePatch } from './requests.ts';
+import { conditionOf, ownerOf, timeOf, type AnyObject, type Metadata } from './objects.ts';
+import { mergePatch, type ButtonRequest } from './requests.ts';
 import type { Workload } from './workloads.ts';
 
 export interface CronJob extends AnyObject {

@@ -6,13 +6,11 @@
 // responses are sent over WebSockets, which have no such limit. The terminal's WebSocket is relayed to a peer's.
 
 import { randomBytes, timingSafeEqual } from 'node:crypto';
-import type { IncomingMessage, Server, ServerResponse } from 'node:http';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { WebSocketServer } from 'ws';
-import type { WebSocket } from 'ws';
+import { WebSocketServer, type WebSocket } from 'ws';
 import type { Client, Request } from '../client/client.ts';
 import { asFailure, refused } from '../shell/failure.ts';
 import { EXEC_PROTOCOL, relayExec } from './application/exec-relay.ts';
@@ -56,7 +54,8 @@ export interface LocalServer {
 const newNonce = (): string => randomBytes(NONCE_BYTES).toString('base64url');
 
 function isSame(given: string, known: string): boolean {
-  const [one, other] = [Buffer.from(given), Buffer.from(known)];
+  const one = Buffer.from(given);
+  const other = Buffer.from(known);
   return one.length === other.length && timingSafeEqual(one, other);
 }
 

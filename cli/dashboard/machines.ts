@@ -1,10 +1,8 @@
 // The machines of a zone, from their Nodes and the facts of their peers, and the zone's quorum.
 
 import { amountOf, numberText, sizeText, sumOf } from './amounts.ts';
-import type { Health, HealthOf } from './health.ts';
-import { byHealth, plural } from './health.ts';
-import type { Node, Peer } from './objects.ts';
-import { conditionOf } from './objects.ts';
+import { byHealth, plural, type Health, type HealthOf } from './health.ts';
+import { conditionOf, type Node, type Peer } from './objects.ts';
 
 /** A field is undefined if the user may not read it, or the machine does not report it. */
 export interface Machine {
@@ -111,7 +109,8 @@ export function machinesOf(
 ): readonly Machine[] {
   const named = <T extends Node | Peer>(all: Iterable<T>): Map<string, T> =>
     new Map([...all].map((one) => [one.metadata?.name ?? '', one]));
-  const [byNode, byPeer] = [named(nodes), named(peers.filter(isMember))];
+  const byNode = named(nodes);
+  const byPeer = named(peers.filter(isMember));
   return [...new Set([...byNode.keys(), ...byPeer.keys()])]
     .map((name) => {
       const objects = { node: byNode.get(name), peer: byPeer.get(name) };

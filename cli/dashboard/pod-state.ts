@@ -1,8 +1,7 @@
 // The state of a pod in one or two words, like the STATUS column of kubectl. Causes come from the server's findings.
 
 import type { Health } from './health.ts';
-import type { Pod } from './objects.ts';
-import { conditionOf } from './objects.ts';
+import { conditionOf, type Pod } from './objects.ts';
 
 export interface PodState {
   readonly health: Health;

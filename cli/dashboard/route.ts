@@ -1,7 +1,6 @@
 // Parses and builds the URL fragment, which selects the page and its object.
 
-import type { Subject } from './objects.ts';
-import { idOf } from './objects.ts';
+import { idOf, type Subject } from './objects.ts';
 
 /** The pages that have no parameter, by the name in their URL. */
 const PLAIN_PAGES = ['map', 'machines', 'services', 'storage', 'jobs', 'alerts'] as const;

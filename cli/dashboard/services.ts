@@ -1,8 +1,7 @@
 // Services with their addresses, ports and ready endpoints.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
-import type { AnyObject, Subject } from './objects.ts';
-import { subjectOf } from './objects.ts';
+import { subjectOf, type AnyObject, type Subject } from './objects.ts';
 import { zoneOf } from './zones.ts';
 
 export interface EndpointSlice extends AnyObject {

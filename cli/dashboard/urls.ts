@@ -2,8 +2,7 @@
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
-import type { AnyObject, Subject } from './objects.ts';
-import { subjectOf } from './objects.ts';
+import { subjectOf, type AnyObject, type Subject } from './objects.ts';
 
 interface Reference {
   readonly kind?: string;

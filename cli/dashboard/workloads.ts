@@ -1,11 +1,8 @@
 // Groups pods and their controllers into workloads, with their desired and ready replicas.
 
-import type { Health, HealthOf } from './health.ts';
-import { byHealth } from './health.ts';
-import type { Controller, Pod } from './objects.ts';
-import { conditionOf, ownerOf } from './objects.ts';
-import type { PodState } from './pod-state.ts';
-import { podState, restartsOf } from './pod-state.ts';
+import { byHealth, type Health, type HealthOf } from './health.ts';
+import { conditionOf, ownerOf, type Controller, type Pod } from './objects.ts';
+import { podState, restartsOf, type PodState } from './pod-state.ts';
 
 export interface SeenPod {
   readonly pod: Pod;

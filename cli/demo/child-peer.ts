@@ -3,8 +3,7 @@
 //   starting --line `ready …`--> ready --stop()--> ending --> exited
 //      └--------------- exits: its last words say why -----------┘
 
-import type { ChildProcess } from 'node:child_process';
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';

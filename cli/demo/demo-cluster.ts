@@ -2,16 +2,12 @@
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Client, Json } from '../client/client.ts';
-import { createClient } from '../client/client.ts';
+import { createClient, type Client, type Json } from '../client/client.ts';
 import { refused } from '../shell/failure.ts';
 import { kubeconfigText } from '../kubeconfig/kubeconfig-text.ts';
-import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
-import { readKubeconfig } from '../kubeconfig/kubeconfig.ts';
-import type { ChildPeer, Ready } from './child-peer.ts';
-import { startChild } from './child-peer.ts';
-import type { PinnedPorts, PortPlan } from './ports.ts';
-import { choosePorts, keepPorts } from './ports.ts';
+import { readKubeconfig, type PeerAccess } from '../kubeconfig/kubeconfig.ts';
+import { startChild, type ChildPeer, type Ready } from './child-peer.ts';
+import { choosePorts, keepPorts, type PinnedPorts, type PortPlan } from './ports.ts';
 
 export const PEER_NAMES = ['peer-1', 'peer-2', 'peer-3'] as const;
 

@@ -89,7 +89,8 @@ export async function choosePorts(pinned: PinnedPorts, count: number): Promise<P
 
 /** Existing peers keep their ports, because they find each other by their old addresses. */
 export async function keepPorts(plan: PortPlan, pinned: PinnedPorts): Promise<PortPlan> {
-  const [mesh, api] = [plan.mesh[0], plan.api[0]];
+  const mesh = plan.mesh[0];
+  const api = plan.api[0];
   const moved =
     (pinned.mesh !== undefined && pinned.mesh !== mesh) ||
     (pinned.api !== undefined && pinned.api !== api);

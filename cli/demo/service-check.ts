@@ -4,8 +4,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { sendHttpRequest } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
-import type { Frontend, PeerStatus } from '../commands/status.ts';
-import { STATUS_PATH } from '../commands/status.ts';
+import { STATUS_PATH, type Frontend, type PeerStatus } from '../commands/status.ts';
 import { refused } from '../shell/failure.ts';
 
 /** How often the peers are asked again. */

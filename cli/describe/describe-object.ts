@@ -2,10 +2,8 @@
 
 import type { Client } from '../client/client.ts';
 import { formatValue } from '../output/object-output.ts';
-import type { Resource, Resources } from '../client/resources.ts';
-import { pathOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { pathOf, type Resource, type Resources } from '../client/resources.ts';
+import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 import { nodeDescription } from './node-description.ts';
 import type { Description, Line } from './outline.ts';
 import { ageText, formatOutline, formatSection, mapText, orNone } from './outline.ts';

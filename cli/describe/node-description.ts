@@ -1,14 +1,11 @@
 // Describes a node: its capacity, what is allocated, and to which pods.
 
 import type { Client } from '../client/client.ts';
-import type { Resources } from '../client/resources.ts';
-import { pathOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
+import { pathOf, type Resources } from '../client/resources.ts';
 import { zoneOf } from '../federation/zone-choice.ts';
-import { withQuery } from '../client/watch.ts';
+import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 import { conditionsText } from './conditions.ts';
-import type { Description, Line } from './outline.ts';
-import { formatSection, mapText, orNone } from './outline.ts';
+import { formatSection, mapText, orNone, type Description, type Line } from './outline.ts';
 
 interface Taint {
   readonly key: string;

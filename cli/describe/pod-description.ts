@@ -2,8 +2,7 @@
 
 import type { ApiObject } from '../client/watch.ts';
 import { conditionsText } from './conditions.ts';
-import type { Description, Line } from './outline.ts';
-import { mapText, orNone } from './outline.ts';
+import { mapText, orNone, type Description, type Line } from './outline.ts';
 
 interface Container {
   readonly name: string;

@@ -1,12 +1,9 @@
 // Describes a Service: its addresses, and the endpoints behind them.
 
 import type { Client } from '../client/client.ts';
-import type { Resources } from '../client/resources.ts';
-import { pathOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
-import type { Description, Line } from './outline.ts';
-import { mapText, orNone } from './outline.ts';
+import { pathOf, type Resources } from '../client/resources.ts';
+import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
+import { mapText, orNone, type Description, type Line } from './outline.ts';
 
 interface ServicePort {
   readonly name?: string;

@@ -3,8 +3,7 @@
 import { selectorText } from '../objects/pod-choice.ts';
 import type { ApiObject } from '../client/watch.ts';
 import { conditionsText } from './conditions.ts';
-import type { Description, Line } from './outline.ts';
-import { mapText, orNone } from './outline.ts';
+import { mapText, orNone, type Description, type Line } from './outline.ts';
 
 interface Template {
   readonly metadata?: { readonly labels?: Readonly<Record<string, string>> };

@@ -1,7 +1,6 @@
 // The kubeconfig contexts of a federation: one for each zone at its own address, `all`, and spare routes to them.
 
-import type { Client } from '../client/client.ts';
-import { createClient } from '../client/client.ts';
+import { createClient, type Client } from '../client/client.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 import {
   accessTo,
@@ -9,8 +8,8 @@ import {
   ALL_ZONES_SERVER_NAME,
   serverNameOf,
   silence,
+  type KnownZone,
 } from './zone-choice.ts';
-import type { KnownZone } from './zone-choice.ts';
 
 const PROBE_TIMEOUT_MS = 4_000;
 

@@ -1,7 +1,6 @@
 // Continues in another zone of the kubeconfig when the zone of its current context cannot be reached.
 
-import type { Client, Request } from '../client/client.ts';
-import { createClient } from '../client/client.ts';
+import { createClient, type Client, type Request } from '../client/client.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 import { asFailure, EXIT, isForbidden, isNotFound, unreachablePeer } from '../shell/failure.ts';
 import type { CommandFailure } from '../shell/failure.ts';

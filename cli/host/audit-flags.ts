@@ -44,7 +44,8 @@ export function auditOf(
       'up',
     );
   }
-  const [path, webhook] = [args.text('audit-log'), args.text('audit-webhook')];
+  const path = args.text('audit-log');
+  const webhook = args.text('audit-webhook');
   const file = {
     path: path === undefined ? join(dataDirectory, 'audit.log') : resolve(directory, path),
     sizeBytes: (args.count('audit-log-maxsize') || 100) * 1024 * 1024,

@@ -18,7 +18,8 @@ export function credentialProvidersOf(
   args: Arguments,
   directory: string,
 ): HostOptions['credentialProviders'] {
-  const [config, programs] = [args.text(CONFIG), args.text(PROGRAMS)];
+  const config = args.text(CONFIG);
+  const programs = args.text(PROGRAMS);
   if (config === undefined && programs === undefined) return undefined;
   if (config === undefined || programs === undefined) {
     throw wrongUsage(`Give both --${CONFIG} and --${PROGRAMS}.`, 'up');

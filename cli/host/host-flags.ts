@@ -14,8 +14,7 @@ import { defaultDataDirectory } from '../kubeconfig/kubeconfig.ts';
 import { logFlags, logsOf } from './log-flags.ts';
 import { publicAddressesOf } from './public-addresses.ts';
 import { rangeFlags, rangesOf } from './range-flags.ts';
-import type { Terminal } from '../shell/terminal.ts';
-import { readInput } from '../shell/terminal.ts';
+import { readInput, type Terminal } from '../shell/terminal.ts';
 
 /** The default mesh port, for TCP and UDP. */
 export const DEFAULT_MESH_PORT = 7460;
@@ -158,7 +157,8 @@ function parseName(flag: string, text: string): string {
 
 /** Reads the token from --token, --token-file or standard input; undefined when there is none. */
 export async function readToken(args: Arguments, terminal: Terminal): Promise<string | undefined> {
-  const [text, file] = [args.text('token'), args.text('token-file')];
+  const text = args.text('token');
+  const file = args.text('token-file');
   if (text !== undefined && file !== undefined) {
     throw wrongUsage('Give --token or --token-file, not both.', 'join');
   }
@@ -295,7 +295,8 @@ export async function hostOptions(
   terminal: Terminal,
   log: Logger,
 ): Promise<HostOptions> {
-  const [name, zone] = [args.text('name'), args.text('zone')];
+  const name = args.text('name');
+  const zone = args.text('zone');
   const listen = (flag: string, port: number): ListenAddress =>
     parseListen(flag, args.text(flag) ?? `0.0.0.0:${port}`, port);
   const dataDirectory = resolve(

@@ -7,8 +7,7 @@
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { captureProgram, runProgram } from '../../runtime/index.ts';
-import type { ProgramOptions } from '../../runtime/index.ts';
+import { captureProgram, runProgram, type ProgramOptions } from '../../runtime/index.ts';
 import type { ComposeBuild } from '../compose/project.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
@@ -16,8 +15,7 @@ import { buildCommand, isDocker, localName } from './build-command.ts';
 import type { BuildBackend, BuildRequest } from './build-command.ts';
 import { blobOf, createIndex, createManifest, throwIfInterrupted } from './image-archive.ts';
 import type { ArchivedBlob, ArchivedImage } from './image-archive.ts';
-import { exportBySave, exportToDirectory } from './image-export.ts';
-import type { RunBuilder } from './image-export.ts';
+import { exportBySave, exportToDirectory, type RunBuilder } from './image-export.ts';
 
 export { BUILD_KEYS } from './build-command.ts';
 export type { BuildRequest } from './build-command.ts';

@@ -3,8 +3,7 @@
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { BuildBackend } from './build-command.ts';
-import { blobOf, unpackArchive } from './image-archive.ts';
-import type { ArchivedBlob, SavedImage } from './image-archive.ts';
+import { blobOf, unpackArchive, type ArchivedBlob, type SavedImage } from './image-archive.ts';
 
 export interface ExportedImage {
   /** Its content is in memory. */

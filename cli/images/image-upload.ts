@@ -8,8 +8,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { Client } from '../client/client.ts';
 import { CommandFailure } from '../shell/failure.ts';
-import { throwIfInterrupted } from './image-archive.ts';
-import type { ArchivedBlob, ArchivedImage } from './image-archive.ts';
+import { throwIfInterrupted, type ArchivedBlob, type ArchivedImage } from './image-archive.ts';
 
 const PATH = '/apis/skein.dev/v1/loadedimages';
 /** In base64, a chunk is still within the API's limit for a body. */

@@ -2,8 +2,7 @@
 
 import { statSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
-import { refused } from '../shell/failure.ts';
-import type { CommandFailure } from '../shell/failure.ts';
+import { refused, type CommandFailure } from '../shell/failure.ts';
 import { readEntries } from './kubeconfig-file.ts';
 
 /** kubectl's settings are included, because `skein` prints kubectl commands that name the file. */

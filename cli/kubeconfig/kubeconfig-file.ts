@@ -3,8 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
 import { readYaml } from '../../runtime/index.ts';
-import type { CommandFailure } from '../shell/failure.ts';
-import { asFailure, refused } from '../shell/failure.ts';
+import { asFailure, refused, type CommandFailure } from '../shell/failure.ts';
 
 /** A program that prints the user's credentials. */
 export interface CredentialProgram {

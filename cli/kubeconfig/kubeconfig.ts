@@ -4,8 +4,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { CommandFailure, EXIT, refused } from '../shell/failure.ts';
 import { checkFolderKubeconfig } from './folder-kubeconfig.ts';
-import { readKubeconfigs } from './kubeconfig-file.ts';
-import type { Kubeconfig, PeerAccess } from './kubeconfig-file.ts';
+import { readKubeconfigs, type Kubeconfig, type PeerAccess } from './kubeconfig-file.ts';
 import type { Terminal } from '../shell/terminal.ts';
 
 export type { Kubeconfig, PeerAccess } from './kubeconfig-file.ts';

@@ -6,8 +6,7 @@ import { podSelectorOf } from '../objects/pod-choice.ts';
 import { pathOf } from '../client/resources.ts';
 import type { Session } from '../client/session.ts';
 import type { ApiObject } from '../client/watch.ts';
-import { followPods } from './followed-pods.ts';
-import type { Following } from './followed-pods.ts';
+import { followPods, type Following } from './followed-pods.ts';
 import { placeText } from './printed-line.ts';
 import { isTerminal, shownLine } from './shown-text.ts';
 
@@ -64,7 +63,8 @@ export async function followAsked(
   const hasTime = args.isSet('timestamps') === true;
   const isShown = isTerminal(terminal.outStream);
   const form = { place: isAll ? 'namespace' : 'pod', hasTime, isShown } as const;
-  const [wanted, unwanted] = [args.texts('grep'), args.texts('not')];
+  const wanted = args.texts('grep');
+  const unwanted = args.texts('not');
   await followPods({
     client: session.client,
     pods: (await session.resources()).named('pods'),

@@ -4,10 +4,8 @@
 
 import type { Client } from '../client/client.ts';
 import { asFailure, refused } from '../shell/failure.ts';
-import type { Resource } from '../client/resources.ts';
-import { pathOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { watchFrom, withQuery } from '../client/watch.ts';
+import { pathOf, type Resource } from '../client/resources.ts';
+import { watchFrom, withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 
 /** The most logs that are followed at once, since each log needs its own request. */
 const LOGS_LIMIT = 100;

@@ -3,8 +3,7 @@
 import type { Client } from '../client/client.ts';
 import type { ApiObject } from '../client/watch.ts';
 import { inZone } from '../federation/zone-choice.ts';
-import { searchLogs } from './log-search.ts';
-import type { LogQuery } from './log-search.ts';
+import { searchLogs, type LogQuery } from './log-search.ts';
 
 export interface PastEvents<T> {
   /** The last version of each Event. */

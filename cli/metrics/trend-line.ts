@@ -5,7 +5,8 @@ const BLOCKS = '▁▂▃▄▅▆▇█';
 /** One character for each value, and a space for a missing one. The scale runs from the minimum to the maximum. */
 export function trendLine(values: readonly (number | undefined)[]): string {
   const known = values.filter((value): value is number => Number.isFinite(value));
-  const [least, most] = [Math.min(...known), Math.max(...known)];
+  const least = Math.min(...known);
+  const most = Math.max(...known);
   return values
     .map((value) => {
       if (value === undefined || !Number.isFinite(value)) return ' ';

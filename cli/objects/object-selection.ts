@@ -5,10 +5,8 @@ import type { Client } from '../client/client.ts';
 import type { Invocation } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import type { Found } from '../output/object-output.ts';
-import type { Target } from '../client/resources.ts';
-import { groupVersion, pathOf, targetsOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { groupVersion, pathOf, targetsOf, type Target } from '../client/resources.ts';
+import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 
 /** The page size for long lists. */
 const PAGE = 500;

@@ -3,8 +3,7 @@
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { pathOf } from '../client/resources.ts';
 import type { Session } from '../client/session.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 
 interface Expression {
   readonly key: string;

@@ -2,8 +2,7 @@
 
 import { withInt64Bounds, writeYaml } from '../../runtime/index.ts';
 import { wrongUsage } from '../shell/failure.ts';
-import { fullName } from '../client/resources.ts';
-import type { Resource } from '../client/resources.ts';
+import { fullName, type Resource } from '../client/resources.ts';
 import type { ApiObject } from '../client/watch.ts';
 
 export type OutputFormat = 'table' | 'wide' | 'json' | 'yaml' | 'name';

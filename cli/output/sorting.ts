@@ -2,8 +2,7 @@
 
 import { refused } from '../shell/failure.ts';
 import { evaluatePath } from '../json-path/evaluation.ts';
-import type { Path } from '../json-path/template.ts';
-import { parseLoosePath } from '../json-path/template.ts';
+import { parseLoosePath, type Path } from '../json-path/template.ts';
 import { amountOf } from './amounts.ts';
 import { readingPath } from './object-printer.ts';
 

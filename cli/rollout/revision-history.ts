@@ -2,12 +2,9 @@
 
 import type { Client } from '../client/client.ts';
 import { podSelectorOf } from '../objects/pod-choice.ts';
-import type { Resources } from '../client/resources.ts';
-import { pathOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
-import type { Revision } from './revision.ts';
-import { readRevisions } from './revision.ts';
+import { pathOf, type Resources } from '../client/resources.ts';
+import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
+import { readRevisions, type Revision } from './revision.ts';
 import type { RolledKind } from './rollout-progress.ts';
 
 /** The revisions of a workload, the oldest first. */

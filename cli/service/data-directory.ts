@@ -11,8 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { dataEntries } from '../../actors/index.ts';
-import type { HostOptions } from '../../actors/index.ts';
+import { dataEntries, type HostOptions } from '../../actors/index.ts';
 
 /**
  * Files that hold a secret until the peer is a member, so that the secret appears in no systemd unit or process list.

@@ -6,9 +6,17 @@ import type { HostOptions, StoredPeer } from '../../actors/index.ts';
 import { asFailure } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { readRecord, updateRecord } from './installation-record.ts';
-import { findProgram } from './machine-programs.ts';
-import { CONTAINER_PACKAGES, ENGINE_PACKAGE, PROXY_PACKAGE } from './needed-packages.ts';
-import { providePackages } from './packages.ts';
+import { findProgram, versionOf } from './machine-programs.ts';
+import {
+  CONTAINER_PACKAGES,
+  ENGINE_PACKAGE,
+  PROXY_PACKAGE,
+  nameFor,
+  packageProblem,
+  type FoundPackage,
+  type NeededPackage,
+} from './needed-packages.ts';
+import { findPackageManager, installPackages } from './package-installer.ts';
 import { PRIVATE_ENGINE_UNIT, startPrivateEngine } from './private-engine.ts';
 import { systemctl } from './systemd.ts';
 
@@ -23,6 +31,35 @@ function needsEngine({ drivers, criSocket }: HostOptions, { choice }: StoredPeer
   if (drivers !== undefined) return drivers.includes('cri');
   if (criSocket !== undefined || choice === undefined) return true;
   return choice.drivers.includes('cri') || choice.awaitsEngine === true;
+}
+
+const pathOf = ({ provides }: NeededPackage): string | undefined =>
+  provides.map(findProgram).find((path) => path !== undefined);
+
+async function find(needed: NeededPackage): Promise<FoundPackage> {
+  const path = pathOf(needed);
+  if (path === undefined) return undefined;
+  return { version: needed.minimum && (await versionOf(path, needed.minimum.flag)) };
+}
+
+/** Resolves with the names of the newly installed packages. */
+async function providePackages(
+  needed: readonly NeededPackage[],
+  terminal: Terminal,
+): Promise<readonly string[]> {
+  const manager = findPackageManager();
+  const missing = needed.filter((one) => pathOf(one) === undefined);
+  if (manager !== undefined && missing.length > 0) {
+    const names = missing.map((one) => nameFor(manager, one));
+    terminal.out(`Installing ${names.join(', ')}\n`);
+    const errors = await installPackages(manager, names, terminal);
+    if (errors !== undefined) terminal.out(`${manager} failed:\n${errors.replace(/^/gm, '  ')}\n`);
+  }
+  for (const one of needed) {
+    const problem = packageProblem(nameFor(manager, one), one, await find(one));
+    if (problem !== undefined) terminal.out(`${problem}\n`);
+  }
+  return missing.filter((one) => pathOf(one) !== undefined).map((one) => nameFor(manager, one));
 }
 
 /** Reports failed steps and continues: a peer without a container engine still votes and serves the API. */

@@ -2,8 +2,7 @@
 
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { PROXY_VARIABLES, writeFileAtomicSync } from '../../runtime/index.ts';
-import type { Environment } from '../../runtime/index.ts';
+import { PROXY_VARIABLES, writeFileAtomicSync, type Environment } from '../../runtime/index.ts';
 import { CONFIGURATION_DIRECTORY } from './installation-record.ts';
 
 export const ENVIRONMENT_FILE = `${CONFIGURATION_DIRECTORY}/environment`;

@@ -27,7 +27,8 @@ export function placeProgram(): PlacedProgram {
     const command = isSea() ? [PROGRAM] : [process.execPath, realpathSync(process.argv[1]!)];
     return { command, commit: () => undefined, rollBack: () => undefined };
   }
-  const [fresh, previous] = [`${PROGRAM}.new`, `${PROGRAM}.previous`];
+  const fresh = `${PROGRAM}.new`;
+  const previous = `${PROGRAM}.previous`;
   const hadOne = existsSync(PROGRAM);
   const commit = (): void => rmSync(previous, { force: true });
   copyFileSync(process.execPath, fresh);

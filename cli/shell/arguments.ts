@@ -2,8 +2,7 @@
 
 import type { Arguments, FlagDefinitions } from './flags.ts';
 import { parseArgs } from 'node:util';
-import type { Command } from './command.ts';
-import { peerFlags } from './command.ts';
+import { peerFlags, type Command } from './command.ts';
 import { wrongUsage } from './failure.ts';
 
 const helpFlag: FlagDefinitions = { help: { short: 'h', help: 'show this help' } };

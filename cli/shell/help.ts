@@ -1,9 +1,8 @@
 // Formats the help of the program and of each command.
 
 import { flagsOf } from './arguments.ts';
-import type { Command } from './command.ts';
 import type { FlagDefinition } from './flags.ts';
-import { peerFlags } from './command.ts';
+import { peerFlags, type Command } from './command.ts';
 
 /** Commands in the order of the help, grouped under titles. */
 export type CommandGroups = readonly (readonly [title: string, commands: readonly Command[]])[];

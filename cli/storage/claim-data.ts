@@ -13,10 +13,8 @@ import type { Invocation } from '../shell/command.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
 import { chainOf } from './claim-chain.ts';
-import { withMountedClaim } from './claim-holder.ts';
-import type { ClaimMount } from './claim-holder.ts';
-import { withSnapshot } from './frozen-claim.ts';
-import type { SavedClaim } from './frozen-claim.ts';
+import { withMountedClaim, type ClaimMount } from './claim-holder.ts';
+import { withSnapshot, type SavedClaim } from './frozen-claim.ts';
 import type { HeldClaim } from './claim-pods.ts';
 
 /** The peer's code is loaded only when needed, since the import loads all of it. */
@@ -59,7 +57,8 @@ export async function saveClaims(
 ): Promise<readonly SavedClaim[]> {
   const { terminal } = invocation;
   const { lockFor, readBackupLabel } = await load();
-  const [label, lock] = [await readBackupLabel(backup), await lockFor(passphrase)];
+  const label = await readBackupLabel(backup);
+  const lock = await lockFor(passphrase);
   await mkdir(`${backup}.volumes`, { recursive: true, mode: 0o700 });
   const lost: SavedClaim[] = [];
   for (const claim of claims) {

@@ -6,8 +6,7 @@ import type { Client } from '../client/client.ts';
 import type { Invocation } from '../shell/command.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
-import { isPodActive, podProblem, volumeNameIn } from './claim-pods.ts';
-import type { HeldClaim } from './claim-pods.ts';
+import { isPodActive, podProblem, volumeNameIn, type HeldClaim } from './claim-pods.ts';
 
 /** A pod, and the name that the claim's volume has in it. */
 export interface ClaimMount {

@@ -4,10 +4,8 @@
 
 import { randomBytes } from 'node:crypto';
 import type { Invocation } from '../shell/command.ts';
-import { pathOf } from '../client/resources.ts';
-import type { Resource } from '../client/resources.ts';
-import type { ApiObject } from '../client/watch.ts';
-import { waitUntil } from '../client/watch.ts';
+import { pathOf, type Resource } from '../client/resources.ts';
+import { waitUntil, type ApiObject } from '../client/watch.ts';
 import type { HeldClaim } from './claim-pods.ts';
 
 const SNAPSHOT_MS = 120_000;

@@ -2,10 +2,8 @@
 
 import type { Client } from '../client/client.ts';
 import { CommandFailure } from '../shell/failure.ts';
-import type { Resources } from '../client/resources.ts';
-import { pathOf } from '../client/resources.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { withQuery } from '../client/watch.ts';
+import { pathOf, type Resources } from '../client/resources.ts';
+import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 

@@ -6,8 +6,7 @@ import { asFailure, EXIT, refused } from '../shell/failure.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
 import { fileOf, fillClaim, hasData } from './claim-data.ts';
 import { podsWith, POLL_INTERVAL_MS } from './claim-holder.ts';
-import { isPodActive, podProblem } from './claim-pods.ts';
-import type { HeldClaim } from './claim-pods.ts';
+import { isPodActive, podProblem, type HeldClaim } from './claim-pods.ts';
 
 /** How long controllers have to create a claim's pod, and the scheduler to bind the pod. */
 const POD_TIMEOUT_MS = 5_000;

@@ -3,10 +3,8 @@
 import type { Invocation } from '../shell/command.ts';
 import { CommandFailure, EXIT } from '../shell/failure.ts';
 import { joinTerminal } from './joined-terminal.ts';
-import type { Resource } from '../client/resources.ts';
-import { pathOf } from '../client/resources.ts';
-import type { ApiObject } from '../client/watch.ts';
-import { waitUntil, withQuery } from '../client/watch.ts';
+import { pathOf, type Resource } from '../client/resources.ts';
+import { waitUntil, withQuery, type ApiObject } from '../client/watch.ts';
 import { isTerminal, shownStream } from '../logs/shown-text.ts';
 
 export interface AttachedPod {

@@ -2,8 +2,7 @@
 
 import { WebSocket } from 'ws';
 import { headersOf, tlsOf } from '../client/client.ts';
-import type { CommandFailure } from '../shell/failure.ts';
-import { EXIT, refused, unreachablePeer } from '../shell/failure.ts';
+import { EXIT, refused, unreachablePeer, type CommandFailure } from '../shell/failure.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 
 const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;

@@ -1,7 +1,6 @@
 // Connects the user's terminal to a process in a container, for exec and attach.
 
-import type { ExecStreams } from './exec-socket.ts';
-import { runExec } from './exec-socket.ts';
+import { runExec, type ExecStreams } from './exec-socket.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 import type { Terminal } from '../shell/terminal.ts';
 

@@ -4,8 +4,7 @@ import type { Socket } from 'node:net';
 import { WebSocket } from 'ws';
 import { headersOf, tlsOf } from '../client/client.ts';
 import { refusalOf } from './exec-socket.ts';
-import type { CommandFailure } from '../shell/failure.ts';
-import { unreachablePeer } from '../shell/failure.ts';
+import { unreachablePeer, type CommandFailure } from '../shell/failure.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 
 const PROTOCOL = 'v4.channel.k8s.io';

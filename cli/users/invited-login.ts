@@ -4,12 +4,10 @@
 // another zone. The ingress proxy terminates TLS, so a login through the published name gets a token.
 
 import { createClient } from '../client/client.ts';
-import { federationContexts } from '../federation/zone-contexts.ts';
-import type { FederationContexts } from '../federation/zone-contexts.ts';
+import { federationContexts, type FederationContexts } from '../federation/zone-contexts.ts';
 import type { KnownZone } from '../federation/zone-choice.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
-import { askOnce } from './sign-in-link.ts';
-import type { OpenedLink } from './sign-in-link.ts';
+import { askOnce, type OpenedLink } from './sign-in-link.ts';
 
 interface LoginStatus {
   readonly user: string;

@@ -4,11 +4,9 @@
 //   https://HOST/ui/#invite=SECRET.NAME                  the published name, with a certificate that the system trusts
 
 import { createHash, X509Certificate } from 'node:crypto';
-import type { Request } from '../client/client.ts';
-import { createClient } from '../client/client.ts';
+import { createClient, type Request } from '../client/client.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
-import { isNotFound, refused, wrongUsage } from '../shell/failure.ts';
-import type { CommandFailure } from '../shell/failure.ts';
+import { isNotFound, refused, wrongUsage, type CommandFailure } from '../shell/failure.ts';
 
 export const SIGN_IN_PATH = '/sign-in';
 
@@ -44,7 +42,8 @@ export async function openLink(link: string): Promise<OpenedLink> {
     throw wrongUsage('Specify the link that you were given. It begins with https://.', 'login');
   const { origin: server, hostname: name, hash } = new URL(link);
   const fields = new URLSearchParams(hash.slice(1).replaceAll(',', '&'));
-  const [invite, pins] = [fields.get('invite'), fields.get('ca')?.split('.')];
+  const invite = fields.get('invite');
+  const pins = fields.get('ca')?.split('.');
   const invitation = invite === null ? undefined : `skein-login.${invite}`;
   const entry: PeerAccess = { name, server, skipVerification: false, namespace: 'default' };
   if (pins === undefined) return { ...(await askOffer(entry)), entry, invitation };

@@ -5,8 +5,7 @@ import * as files from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 
 import { SkeinError, unreachable } from '../../runtime/index.ts';
-import { diskFull } from './disk.ts';
-import type { Access, Disk, DiskFile } from './disk.ts';
+import { diskFull, type Access, type Disk, type DiskFile } from './disk.ts';
 import { lockDirectory } from './node-directory-lock.ts';
 
 const zeros = Buffer.alloc(1 << 20);

@@ -4,13 +4,11 @@ import { SkeinError } from '../../runtime/index.ts';
 import type { Entry, HardState, ReplicaId, SnapshotMeta } from '../raft/types.ts';
 import type { Disk } from './disk.ts';
 import type { LogStorage, RecoveredLog } from './log-storage.ts';
-import { recoverSegments } from './recovery.ts';
-import type { RecoveredSegments } from './recovery.ts';
+import { recoverSegments, type RecoveredSegments } from './recovery.ts';
 import { corruptLog, segmentName } from './segment.ts';
 import { createSegmentedLog } from './segmented-log.ts';
 import { createSegment, openSegmentWriter } from './segment-writer.ts';
-import { openSnapshots } from './snapshots.ts';
-import type { SnapshotReader } from './snapshots.ts';
+import { openSnapshots, type SnapshotReader } from './snapshots.ts';
 import { finishSuccession } from './log-replacement.ts';
 import { spareName } from './spare-segment.ts';
 

@@ -3,8 +3,7 @@
 import { SkeinError } from '../../runtime/index.ts';
 import type { Entry, HardState, ReplicaId } from '../raft/types.ts';
 import type { Disk, DiskFile } from './disk.ts';
-import type { ReadRecord } from './record.ts';
-import { recordTypes } from './record.ts';
+import { recordTypes, type ReadRecord } from './record.ts';
 import {
   corruptLog,
   firstRecordOffset,
@@ -13,8 +12,8 @@ import {
   readHeader,
   scanSegment,
   sequenceOf,
+  type SegmentScan,
 } from './segment.ts';
-import type { SegmentScan } from './segment.ts';
 import type { SegmentInfo, WriterState } from './segment-writer.ts';
 
 /**

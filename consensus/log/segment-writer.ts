@@ -4,8 +4,7 @@
 
 import { assert, SkeinError } from '../../runtime/index.ts';
 import type { Entry, HardState, ReplicaId } from '../raft/types.ts';
-import type { Disk, DiskFile } from './disk.ts';
-import { isDiskFull } from './disk.ts';
+import { isDiskFull, type Disk, type DiskFile } from './disk.ts';
 import type { LogBatch } from './log-storage.ts';
 import { nextWrite, recordBytes, recordTypes, writeRecord } from './record.ts';
 import {
@@ -14,8 +13,8 @@ import {
   firstRecordOffset,
   PREAMBLE_BYTES,
   segmentName,
+  type SegmentHeader,
 } from './segment.ts';
-import type { SegmentHeader } from './segment.ts';
 import { createSpareSegment, spareName } from './spare-segment.ts';
 
 const noBytes = new Uint8Array(0);

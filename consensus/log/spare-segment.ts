@@ -3,8 +3,7 @@
 // Filling it with zeros takes longer than a write may, and a full disk shows here while the current segment still takes
 // writes.
 
-import type { Disk } from './disk.ts';
-import { isDiskFull } from './disk.ts';
+import { isDiskFull, type Disk } from './disk.ts';
 
 /** A file with this name is never part of the log; opening a log removes it. */
 export const spareName = 'next.tmp';

@@ -1,13 +1,11 @@
 // The state of one Raft replica, and the transitions that all roles share.
 
-import { assert } from '../../runtime/index.ts';
-import type { Random } from '../../runtime/index.ts';
+import { assert, type Random } from '../../runtime/index.ts';
 import { isVoter } from './conf-change/draft.ts';
 import type { RaftConfig } from './config.ts';
 import type { Message } from './messages.ts';
 import type { Progress } from './progress.ts';
-import { lastIndex, termAt } from './raft-log.ts';
-import type { RaftLog } from './raft-log.ts';
+import { lastIndex, termAt, type RaftLog } from './raft-log.ts';
 import type { ReadState, Role, SoftState } from './ready.ts';
 import type { Rules } from './rules.ts';
 import type { ConfState, Entry, HardState, ReplicaId, SnapshotMeta } from './types.ts';

@@ -19,9 +19,9 @@ import {
   knownCommit,
   learnCommit,
   send,
+  type RaftCore,
 } from './core.ts';
 import { becomeFollower, resetRole } from './roles.ts';
-import type { RaftCore } from './core.ts';
 import { becomeLeader } from './leader.ts';
 import { hasUnappliedConf } from './membership.ts';
 import type { PreVote, PreVoteReply, Vote, VoteReply } from './messages.ts';

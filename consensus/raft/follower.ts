@@ -1,9 +1,8 @@
 // How a follower handles its leader's messages (paper section 5.3).
 
 import { assert } from '../../runtime/index.ts';
-import { commitTo, drawElectionTimeout, envelope, send } from './core.ts';
+import { commitTo, drawElectionTimeout, envelope, send, type RaftCore } from './core.ts';
 import { becomeFollower } from './roles.ts';
-import type { RaftCore } from './core.ts';
 import { campaign } from './election.ts';
 import { switchConf } from './membership.ts';
 import type { Append, CommitNotice, Heartbeat, InstallSnapshot } from './messages.ts';

@@ -1,13 +1,10 @@
 // Creates a running replica from the state that was on disk.
 
-import { SkeinError } from '../../runtime/index.ts';
-import type { Random } from '../../runtime/index.ts';
+import { SkeinError, type Random } from '../../runtime/index.ts';
 import { emptyConf } from './conf-change/changer.ts';
 import { checkConf } from './conf-change/draft.ts';
-import { checkConfig } from './config.ts';
-import type { RaftConfig } from './config.ts';
-import { commitTo, drawElectionTimeout } from './core.ts';
-import type { RaftCore } from './core.ts';
+import { checkConfig, type RaftConfig } from './config.ts';
+import { commitTo, drawElectionTimeout, type RaftCore } from './core.ts';
 import { commitProvenByConf } from './membership.ts';
 import { createRaftLog, lastIndex, logEnd } from './raft-log.ts';
 import { createReadQueue } from './read-queue.ts';
@@ -138,7 +135,8 @@ function entriesAfter(snapshot: SnapshotMeta | undefined, found: readonly Entry[
 
 function checkContiguous(entries: readonly Entry[]): void {
   for (let i = 1; i < entries.length; i++) {
-    const [before, entry] = [entries[i - 1]!, entries[i]!];
+    const before = entries[i - 1]!;
+    const entry = entries[i]!;
     if (entry.index !== before.index + 1 || entry.term < before.term) {
       throw lost(
         `entry ${before.index}@${before.term} is followed by ${entry.index}@${entry.term}`,

@@ -3,8 +3,7 @@
 import { assert } from '../../runtime/index.ts';
 import { membersOf } from './conf-change/draft.ts';
 import { becomeFollower, resetRole, ticksSinceQuorum } from './roles.ts';
-import { currentElectionTicks } from './core.ts';
-import type { RaftCore } from './core.ts';
+import { currentElectionTicks, type RaftCore } from './core.ts';
 import { proposeAutoLeave } from './membership.ts';
 import type { Message } from './messages.ts';
 import { createProgress, snapshotDelivered, snapshotFailed, becomeProbe } from './progress.ts';

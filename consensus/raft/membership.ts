@@ -12,16 +12,14 @@ import {
   decodeConfChange,
   encodeConfChange,
   leaveJoint,
+  type ConfChange,
 } from './conf-change/change.ts';
-import type { ConfChange } from './conf-change/change.ts';
-import { nextConf } from './conf-change/changer.ts';
-import type { ConfRefusal } from './conf-change/changer.ts';
+import { nextConf, type ConfRefusal } from './conf-change/changer.ts';
 import { isJoint, isVoter, membersOf } from './conf-change/draft.ts';
 import { becomeFollower } from './roles.ts';
 import type { RaftCore } from './core.ts';
 import { createProgress } from './progress.ts';
-import { refuseProposal } from './proposal.ts';
-import type { ProposalOutcome } from './proposal.ts';
+import { refuseProposal, type ProposalOutcome } from './proposal.ts';
 import { entryAt, entryBytes, firstIndex, lastIndex } from './raft-log.ts';
 import { confirmReads } from './read-index.ts';
 import { acknowledgeOwnDisk, advanceCommit, appendAsLeader, sendDue } from './replication.ts';

@@ -24,8 +24,8 @@ import {
   inflightCount,
   isFull,
   resetInflights,
+  type Inflights,
 } from './inflights.ts';
-import type { Inflights } from './inflights.ts';
 
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 

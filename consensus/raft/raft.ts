@@ -35,34 +35,26 @@
 //      entry at firstIndex is handed out with the same term. Forwarding to the leader is the
 //      shell's too.
 
-import { assert, SkeinError } from '../../runtime/index.ts';
-import type { Random } from '../../runtime/index.ts';
+import { assert, SkeinError, type Random } from '../../runtime/index.ts';
 import type { ConfChange } from './conf-change/change.ts';
 import type { RaftConfig } from './config.ts';
 import type { RaftCore } from './core.ts';
 import { campaign, suspectLeader, tickElection } from './election.ts';
-import { createCore } from './initial-state.ts';
-import type { InitialState } from './initial-state.ts';
+import { createCore, type InitialState } from './initial-state.ts';
 import { reportSnapshot, reportUnreachable, tickLeader } from './leader.ts';
-import { applyConfChange, proposeConfChange } from './membership.ts';
-import type { ConfProposalOutcome } from './membership.ts';
-import { checkMessage } from './messages.ts';
-import type { Append, Message } from './messages.ts';
+import { applyConfChange, proposeConfChange, type ConfProposalOutcome } from './membership.ts';
+import { checkMessage, type Append, type Message } from './messages.ts';
 import { applied, hasReady, persisted, takeReady } from './outgoing.ts';
-import { propose } from './proposal.ts';
-import type { ProposalOutcome } from './proposal.ts';
+import { propose, type ProposalOutcome } from './proposal.ts';
 import { compactLog, termAt, trailingIndex } from './raft-log.ts';
-import { readIndex } from './read-index.ts';
-import type { ReadHaste, ReadOutcome } from './read-index.ts';
+import { readIndex, type ReadHaste, type ReadOutcome } from './read-index.ts';
 import type { Ready } from './ready.ts';
 import { raftRules } from './rules.ts';
-import { learn, relayTo } from './relay.ts';
-import type { Relay } from './relay.ts';
+import { learn, relayTo, type Relay } from './relay.ts';
 import { followerOf, followersOf, statusOf } from './status.ts';
 import type { FollowerStatus, RaftStatus } from './status.ts';
 import { stepMessage } from './step.ts';
-import { transferLeader } from './transfer.ts';
-import type { TransferOutcome } from './transfer.ts';
+import { transferLeader, type TransferOutcome } from './transfer.ts';
 import type { ConfState, Entry, ReplicaId, SnapshotMeta } from './types.ts';
 
 export interface Raft {

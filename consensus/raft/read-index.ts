@@ -9,8 +9,7 @@
 // wait, such as a leader's renewals of leases, use the next regular heartbeat.
 
 import { committedIndex } from './quorum/joint.ts';
-import { envelope, send } from './core.ts';
-import type { RaftCore } from './core.ts';
+import { envelope, send, type RaftCore } from './core.ts';
 import type { HeartbeatReply, ReadIndexRequest } from './messages.ts';
 import { refuseRead } from './read-queue.ts';
 import { termAt } from './raft-log.ts';

@@ -3,8 +3,7 @@
 // Any replica may pass on what it knows to be committed, and any replica may take it: a committed entry is in the log
 // of every later leader, so an entry that conflicts with it can never be committed. Nothing is acknowledged.
 
-import { envelope, isPromotable } from './core.ts';
-import type { RaftCore } from './core.ts';
+import { envelope, isPromotable, type RaftCore } from './core.ts';
 import { appendMatching, takeSnapshot } from './follower.ts';
 import type { Append, InstallSnapshot } from './messages.ts';
 import { sliceLog, termAt } from './raft-log.ts';

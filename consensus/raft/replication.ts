@@ -2,8 +2,7 @@
 
 import { assert } from '../../runtime/index.ts';
 import { isVoter } from './conf-change/draft.ts';
-import { commitTo, envelope, send } from './core.ts';
-import type { RaftCore } from './core.ts';
+import { commitTo, envelope, send, type RaftCore } from './core.ts';
 import type { AppendAccepted, AppendRejected, HeartbeatReply } from './messages.ts';
 import {
   acknowledge,
@@ -14,8 +13,8 @@ import {
   isPaused,
   sentEntries,
   stepBack,
+  type Progress,
 } from './progress.ts';
-import type { Progress } from './progress.ts';
 import { isFull } from './inflights.ts';
 import { committedIndex } from './quorum/joint.ts';
 import {

@@ -3,9 +3,8 @@
 import { assert } from '../../runtime/index.ts';
 import { committedIndex } from './quorum/joint.ts';
 import { abandonReads } from './read-queue.ts';
-import type { RaftCore } from './core.ts';
 import type { ReplicaId } from './types.ts';
-import { drawElectionTimeout } from './core.ts';
+import { drawElectionTimeout, type RaftCore } from './core.ts';
 
 /** Clears the state of the former role; in a new term, the vote as well. */
 export function resetRole(core: RaftCore, term: number): void {

@@ -2,8 +2,7 @@
 
 import type { RaftCore } from './core.ts';
 import { ticksSinceQuorum } from './roles.ts';
-import { inflightOf, isPaused } from './progress.ts';
-import type { ProgressState } from './progress.ts';
+import { inflightOf, isPaused, type ProgressState } from './progress.ts';
 import { firstIndex, lastIndex } from './raft-log.ts';
 import type { Role } from './ready.ts';
 import type { ConfState, ReplicaId } from './types.ts';

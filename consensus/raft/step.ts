@@ -5,9 +5,8 @@
 //   equal        dispatched by type
 
 import { assert, unreachable } from '../../runtime/index.ts';
-import { envelope, knownCommit, send } from './core.ts';
+import { envelope, knownCommit, send, type RaftCore } from './core.ts';
 import { becomeFollower } from './roles.ts';
-import type { RaftCore } from './core.ts';
 import { isTooSoon, stepVoteReply, stepVoteRequest } from './election.ts';
 import {
   stepAppend,

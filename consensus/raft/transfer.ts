@@ -1,8 +1,7 @@
 // Leadership transfer: let the successor catch up, then tell it to campaign at once (thesis section 3.10).
 
 import { isVoter } from './conf-change/draft.ts';
-import { envelope, send } from './core.ts';
-import type { RaftCore } from './core.ts';
+import { envelope, send, type RaftCore } from './core.ts';
 import { lastIndex } from './raft-log.ts';
 import type { ReplicaId } from './types.ts';
 

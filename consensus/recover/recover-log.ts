@@ -7,8 +7,7 @@
 // others acknowledged without R are lost. The recovery's own entry starts the epoch and removes the records of all
 // replicas but the new one. Its term is so high that no old member reaches it by elections.
 
-import { assert } from '../../runtime/index.ts';
-import type { Random } from '../../runtime/index.ts';
+import { assert, type Random } from '../../runtime/index.ts';
 import type { Disk } from '../log/disk.ts';
 import { defaultSegmentBytes } from '../log/open-log.ts';
 import { succeedLog } from '../log/log-replacement.ts';
@@ -19,8 +18,7 @@ import { onlyReplica, replicaRecord } from '../replica/replica-records.ts';
 import { REPLICA_ID_LIMIT } from '../replica/protocol.ts';
 import { encodeCommand } from '../store/command.ts';
 import type { Operation, StoreView } from '../store/store.ts';
-import { readStoredReplica, withLog } from './stored-replica.ts';
-import type { StoredReplica } from './stored-replica.ts';
+import { readStoredReplica, withLog, type StoredReplica } from './stored-replica.ts';
 
 /**
  * The term grows by this much. No zone gets that far by elections, not even with one per second for ten days, so no

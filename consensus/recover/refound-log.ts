@@ -4,8 +4,7 @@
 //
 // It takes over from a blank log by renaming one file, so after a crash there is all of it or nothing.
 
-import { SkeinError } from '../../runtime/index.ts';
-import type { Random } from '../../runtime/index.ts';
+import { SkeinError, type Random } from '../../runtime/index.ts';
 import type { Disk } from '../log/disk.ts';
 import { defaultSegmentBytes, openLog, readLog, readNothing } from '../log/open-log.ts';
 import type { SnapshotChunks } from '../log/log-storage.ts';
@@ -15,10 +14,8 @@ import { emptyConf } from '../raft/conf-change/changer.ts';
 import { epochKey, epochOf, nextEpoch } from '../replica/epoch.ts';
 import { REPLICA_ID_LIMIT } from '../replica/protocol.ts';
 import { onlyReplica } from '../replica/replica-records.ts';
-import { encodeCommand } from '../store/command.ts';
-import type { Command } from '../store/command.ts';
-import { createStateMachine } from '../store/state-machine.ts';
-import type { StateMachine } from '../store/state-machine.ts';
+import { encodeCommand, type Command } from '../store/command.ts';
+import { createStateMachine, type StateMachine } from '../store/state-machine.ts';
 import type { Operation, StoreView } from '../store/store.ts';
 import { TERM_STEP } from './recover-log.ts';
 import { withLog } from './stored-replica.ts';

@@ -1,7 +1,6 @@
 // Gives up a replica's log, even a damaged one, so that its peer joins its zone again as a new replica.
 
-import type { Random } from '../../runtime/index.ts';
-import { SkeinError } from '../../runtime/index.ts';
+import { SkeinError, type Random } from '../../runtime/index.ts';
 import type { Disk } from '../log/disk.ts';
 import { readableSegments } from '../log/recovery.ts';
 import { recordTypes } from '../log/record.ts';

@@ -9,8 +9,7 @@ import { decodeConfChange } from '../raft/conf-change/change.ts';
 import { nextConf } from '../raft/conf-change/changer.ts';
 import type { ConfState } from '../raft/types.ts';
 import { LIGHT_MARKER } from '../slice/light-marker.ts';
-import { createStateMachine } from '../store/state-machine.ts';
-import type { Restoration, StateMachine } from '../store/state-machine.ts';
+import { createStateMachine, type Restoration, type StateMachine } from '../store/state-machine.ts';
 
 export interface StoredReplica {
   readonly recovered: RecoveredLog;

@@ -55,7 +55,8 @@ const brokenOff = (): SkeinError =>
 export function createEntryPacker(): (entries: readonly Entry[]) => Uint8Array {
   let last: { readonly from: Entry; readonly to: Entry; readonly packed: Uint8Array } | undefined;
   return (entries) => {
-    const [from, to] = [entries[0], entries.at(-1)];
+    const from = entries[0];
+    const to = entries.at(-1);
     if (from === undefined || to === undefined) return nothing;
     // If the first and the last entry are the same objects, all entries between them are the same, too.
     if (last?.from !== from || last.to !== to) last = { from, to, packed: packEntries(entries) };

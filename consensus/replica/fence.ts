@@ -104,7 +104,8 @@ function isOfEpoch(replica: Replica, from: Sender, ctx: ReplicaContext): boolean
   if (verdict === 'answer') tellFenced(replica, from, 'epoch');
   if (verdict === 'adopt') replica.self = { ...self, epoch: from.epoch };
   if (verdict === 'stop') {
-    const [own, newer] = [formatEpoch(self.epoch), formatEpoch(from.epoch)];
+    const own = formatEpoch(self.epoch);
+    const newer = formatEpoch(from.epoch);
     fence(
       replica,
       ctx,

@@ -1,7 +1,6 @@
 // Leases at the leader: renewed after a quorum round, ended by an entry in the log.
 
-import { ok, SkeinError, failed } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { ok, SkeinError, failed, type Result } from '../../runtime/index.ts';
 import type { Lease } from '../store/store.ts';
 import type { CommandAnswer } from '../store/state-machine.ts';
 import { proposeOwn } from './own-commands.ts';

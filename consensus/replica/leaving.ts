@@ -5,8 +5,7 @@
 // Its own log is not enough to know that it was removed: the others may not know yet that the change is committed, and
 // could not elect a leader without its vote.
 
-import type { Result } from '../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
 import { membersOf } from '../raft/conf-change/draft.ts';
 import type { LocalRequest } from './protocol.ts';
 import type { Replica } from './replica.ts';

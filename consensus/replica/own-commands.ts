@@ -1,7 +1,6 @@
 // Proposes what the leader writes by itself: records of replicas, ends of leases, compactions.
 
-import { encodeCommand } from '../store/command.ts';
-import type { Command } from '../store/command.ts';
+import { encodeCommand, type Command } from '../store/command.ts';
 import { levelOf } from '../store/format-levels.ts';
 import type { Replica } from './replica.ts';
 

@@ -1,7 +1,6 @@
 // Writes of this peer that are not applied here yet: sent again until applied, refused or too late.
 
-import type { Result } from '../../runtime/index.ts';
-import { failed, SkeinError } from '../../runtime/index.ts';
+import { failed, SkeinError, type Result } from '../../runtime/index.ts';
 
 /** The most waiting writes, fewer than a session may have open; one more is refused as overloaded. */
 const PENDING_LIMIT = 4_000;

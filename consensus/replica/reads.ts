@@ -1,7 +1,6 @@
 // Requests that wait for a quorum round: linearizable reads, and renewals of leases.
 
-import type { Result } from '../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
 import type { ReadHaste } from '../raft/read-index.ts';
 import type { ReplicaId } from '../raft/types.ts';
 import { raftTiming, TICK_MS } from './timing.ts';

@@ -44,7 +44,8 @@ export function answerFetches(replica: Replica): void {
   const { commit, leader } = raft.status();
   if (commit === fetches.commit && leader === fetches.leader) return;
   const isLeaderNew = leader !== fetches.leader;
-  [fetches.commit, fetches.leader] = [commit, leader];
+  fetches.commit = commit;
+  fetches.leader = leader;
   for (const { from, after } of fetches.waiting.values()) {
     if (isLeaderNew || after < commit) relay(replica, from, after);
   }

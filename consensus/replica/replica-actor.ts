@@ -16,8 +16,7 @@ import { admitSender, fencedByOther, isLossProven, seekAsked } from './fence.ts'
 import { continueLeaving, handOver, finishLeaving, startLeaving } from './leaving.ts';
 import { createLogWrites } from './log-writes.ts';
 import { createPendingWrites } from './pending-writes.ts';
-import { cutBySize } from './protocol.ts';
-import type { LocalRequest, RemoteMessage } from './protocol.ts';
+import { cutBySize, type LocalRequest, type RemoteMessage } from './protocol.ts';
 import { proposeOwn } from './own-commands.ts';
 import { createBriefing, proposeFor } from './proposals.ts';
 import { createQuorumRounds } from './reads.ts';

@@ -3,8 +3,7 @@
 // The mesh limits the size of a message; these schemas limit its parts, so that later code can rely on types and
 // lengths. Raft's own messages are checked again by the core, which knows the valid numbers.
 
-import { isRef } from '../../runtime/index.ts';
-import type { ErrorCode, Protocol, Unchecked } from '../../runtime/index.ts';
+import { isRef, type ErrorCode, type Protocol, type Unchecked } from '../../runtime/index.ts';
 import type {
   HandedWrite,
   RemoteMessage,

@@ -8,7 +8,7 @@ export const defaultSnapshotFloorBytes = 16 << 20;
 const ceilingBytes = 96 << 20;
 /**
  * How long opening a log may take, in ms, then how many bytes of snapshot and how many entries are read per ms.
- * Measured with `npm run bench:opening`, with a reserve.
+ * Measured with `npm run bench -- opening`, with a reserve.
  */
 const OPENING_MS = 4_000;
 const SNAPSHOT_BYTES_PER_MS = 200_000;

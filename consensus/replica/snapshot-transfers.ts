@@ -3,8 +3,7 @@
 // This uses an actor of its own at the receiver, so that the mesh carries the snapshot beside the log and never before
 // it.
 
-import { receiverChecksOf } from '../../runtime/index.ts';
-import type { Actor, ActorRef } from '../../runtime/index.ts';
+import { receiverChecksOf, type Actor, type ActorRef } from '../../runtime/index.ts';
 import type { ReplicaId } from '../raft/types.ts';
 import type { Announcement, RemoteMessage, SnapshotChunk } from './protocol.ts';
 import { snapshotsProtocol } from './replica-protocol.ts';

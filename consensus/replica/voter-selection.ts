@@ -4,11 +4,10 @@
 //                                      ^                                          |
 //                                      +--dead for long, or another fits better---+    left, disk lost --> out
 
-import type { Candidate } from './voter-spread.ts';
 import { assert } from '../../runtime/index.ts';
 import type { ReplicaId } from '../raft/types.ts';
 import { selectStandby } from './standby-selection.ts';
-import { bestSwap, penaltyOf, isLower, witnessSeats } from './voter-spread.ts';
+import { bestSwap, penaltyOf, isLower, witnessSeats, type Candidate } from './voter-spread.ts';
 
 export interface VoterLimits {
   /** The maximum number of voters: an odd number, at most `VOTERS_LIMIT`. */

@@ -7,8 +7,7 @@ import type { ConfStep } from '../raft/conf-change/change.ts';
 import type { RaftStatus } from '../raft/status.ts';
 import type { ReplicaId } from '../raft/types.ts';
 import type { RemoteMessage, Sender } from './protocol.ts';
-import { fitterThan, heirAmong } from './leader-choice.ts';
-import type { LeaderCandidate } from './leader-choice.ts';
+import { fitterThan, heirAmong, type LeaderCandidate } from './leader-choice.ts';
 import { proposeOwn } from './own-commands.ts';
 import {
   forgetReplica,
@@ -17,14 +16,13 @@ import {
   replicaKey,
   replicaRecord,
   replicaRecords,
+  type ReplicaRecord,
 } from './replica-records.ts';
-import type { ReplicaRecord } from './replica-records.ts';
 import type { Replica, ReplicaContext } from './replica.ts';
 import { admitReplica } from './roles.ts';
 import { peerOf } from './routes.ts';
 import { VOTER_CHECK_INTERVAL_MS } from './timing.ts';
-import { selectVoters, voterLimits } from './voter-selection.ts';
-import type { VoterChange } from './voter-selection.ts';
+import { selectVoters, voterLimits, type VoterChange } from './voter-selection.ts';
 import type { Candidate } from './voter-spread.ts';
 
 /** A learner that is at most this many entries behind the commit index may vote. */

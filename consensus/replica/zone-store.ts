@@ -2,8 +2,7 @@
 
 import type { ActorRef, Clock, Random, Result } from '../../runtime/index.ts';
 import { asSkeinError, assert, failed, ok, SkeinError } from '../../runtime/index.ts';
-import { encodeCommand } from '../store/command.ts';
-import type { Command } from '../store/command.ts';
+import { encodeCommand, type Command } from '../store/command.ts';
 import { levelOf } from '../store/format-levels.ts';
 import type { RequestSession } from '../store/request-table.ts';
 import type { CommandAnswer, StateMachine } from '../store/state-machine.ts';

@@ -5,8 +5,7 @@
 // Updates are appended, and the file is rewritten once it is much larger than the slice. It is only a cache: what
 // cannot be read or written is fetched from a full peer again.
 
-import { asSkeinError, pack, unpack } from '../../runtime/index.ts';
-import type { Logger } from '../../runtime/index.ts';
+import { asSkeinError, pack, unpack, type Logger } from '../../runtime/index.ts';
 import { crc32c } from '../log/crc32c.ts';
 import type { Disk, DiskFile } from '../log/disk.ts';
 import { discardLog } from '../log/set-aside.ts';
@@ -58,7 +57,8 @@ export async function openSliceFile(
     stats.syncs += 1;
   };
   const rewrite = async (parts: Iterable<SlicePart>): Promise<void> => {
-    const [old, aside] = [file, `${path}.tmp`];
+    const old = file;
+    const aside = `${path}.tmp`;
     file = undefined;
     await old?.close();
     if ((await disk.list(directory)).includes(`${SLICE_FILE}.tmp`)) await disk.remove(aside);
@@ -71,14 +71,17 @@ export async function openSliceFile(
   const drain = async (): Promise<void> => {
     while (isDue) {
       const parts = queue;
-      [queue, queuedBytes, isDue] = [[], 0, false];
+      queue = [];
+      queuedBytes = 0;
+      isDue = false;
       try {
         await (parts === undefined ? rewrite(partsOf(slice)) : write(parts));
         hasFailed = false;
       } catch (error) {
         if (!hasFailed)
           log.warn("cannot store this peer's slice", { why: asSkeinError(error).message });
-        [queue, hasFailed] = [undefined, true];
+        queue = undefined;
+        hasFailed = true;
         // An outdated slice could bring back pods that this peer has already reported as gone.
         await disk.remove(path).catch(() => undefined);
       }
@@ -114,15 +117,18 @@ function frameOf({ rows, end }: SlicePart): Uint8Array {
 
 /** The slice at the time of the call, as one complete update. */
 function partsOf(slice: Slice): Iterable<SlicePart> {
-  const [entries, position] = [slice.entries(), slice.position()!];
+  const entries = slice.entries();
+  const position = slice.position()!;
   return (function* (): Generator<SlicePart> {
-    let [rows, characters]: [SliceRow[], number] = [[], 0];
+    let rows: SliceRow[] = [];
+    let characters: number = 0;
     for (const entry of entries) {
       rows.push(sliceRowOf(entry));
       characters += charactersOf(rows.at(-1)!);
       if (characters < PART_CHARACTERS) continue;
       yield { rows };
-      [rows, characters] = [[], 0];
+      rows = [];
+      characters = 0;
     }
     yield { rows, end: { position, isComplete: true } };
   })();

@@ -37,7 +37,8 @@ export function refusalForCapacity(
   operations: readonly Operation[],
   limitBytes: number,
 ): SkeinError | undefined {
-  const [liveBytes, eventBytes] = [keyspace.liveBytes(), keyspace.eventBytes()];
+  const liveBytes = keyspace.liveBytes();
+  const eventBytes = keyspace.eventBytes();
   const eventsLimitBytes = eventsLimitOf(limitBytes);
   const freeBytes = Math.min(limitBytes - liveBytes, eventsLimitBytes - eventBytes);
   if (commandGrowthBytes <= freeBytes) return undefined;

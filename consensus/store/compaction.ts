@@ -66,7 +66,8 @@ function targetForBytes(history: KeptHistory, start: Revision, retainedBytes: nu
   const { compacted, newest, bytes, oldestBytes } = history;
   if (bytes - oldestBytes(start - compacted) <= retainedBytes) return 0;
   const excess = bytes - retainedBytes * KEPT_AFTERWARDS;
-  let [few, many] = [start - compacted, newest - compacted];
+  let few = start - compacted;
+  let many = newest - compacted;
   while (few < many) {
     const middle = (few + many) >>> 1;
     if (oldestBytes(middle) >= excess) many = middle;

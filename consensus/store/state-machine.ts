@@ -1,19 +1,15 @@
 // The store as a state machine: the same commands in the same order give the same state, answers and events.
 
-import { assert, failed, ok, SkeinError, unreachable } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { assert, failed, ok, SkeinError, unreachable, type Result } from '../../runtime/index.ts';
 import { crc32c } from '../log/crc32c.ts';
-import { decodeCommand } from './command.ts';
-import type { Command } from './command.ts';
+import { decodeCommand, type Command } from './command.ts';
 import type { KeptHistory } from './compaction.ts';
 import { compactedError, createKeyspace, firstRevision } from './keyspace.ts';
 import type { Change, Keyspace } from './keyspace.ts';
 import { levelOf } from './format-levels.ts';
-import { createLeaseTable, LEASES_LIMIT } from './lease-table.ts';
-import type { LeaseTable } from './lease-table.ts';
+import { createLeaseTable, LEASES_LIMIT, type LeaseTable } from './lease-table.ts';
 import { maxStoreBytes } from './capacity.ts';
-import { createRequestTable } from './request-table.ts';
-import type { RequestTable, RequestId } from './request-table.ts';
+import { createRequestTable, type RequestTable, type RequestId } from './request-table.ts';
 import { createStateReader, encodeState } from './state-snapshot.ts';
 import type {
   KeyValue,
@@ -25,8 +21,7 @@ import type {
   WatchEvent,
 } from './store.ts';
 import { canWrite, growthRefusal, leaseNotFound, performTransaction } from './transaction.ts';
-import { createWatchHub } from './watch-hub.ts';
-import type { WatchHub } from './watch-hub.ts';
+import { createWatchHub, type WatchHub } from './watch-hub.ts';
 
 /** The answer to a command's proposer. */
 export type CommandAnswer =

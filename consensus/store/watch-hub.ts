@@ -7,8 +7,7 @@
 import { SkeinError } from '../../runtime/index.ts';
 import type { Change } from './keyspace.ts';
 import type { Revision, Watcher, WatchEvent } from './store.ts';
-import { createWatchRegistry } from './watch-registry.ts';
-import type { Watch } from './watch-registry.ts';
+import { createWatchRegistry, type Watch } from './watch-registry.ts';
 
 /** The most watches on one replica; one more is refused with `overloaded`. */
 export const WATCHES_LIMIT = 100_000;

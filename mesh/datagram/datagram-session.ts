@@ -5,8 +5,7 @@
 // At first the other side's address is the link's. Later it is the source of the newest genuine datagram, since a NAT
 // may have changed it or the peer may have moved. Only genuine datagrams are answered, each with one of the same size.
 
-import { assert } from '../../runtime/index.ts';
-import type { Clock, Random, Timer } from '../../runtime/index.ts';
+import { assert, type Clock, type Random, type Timer } from '../../runtime/index.ts';
 import { DATAGRAM_LIMIT_BYTES } from '../transport.ts';
 import type { LinkKeys } from './datagram-cipher.ts';
 import { createDatagramPath } from './datagram-path.ts';

@@ -3,8 +3,7 @@
 import type { Clock, Logger, Random } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
 import { SECRET_BYTES, deriveLinkKeys } from './datagram-cipher.ts';
-import { createDatagramSession } from './datagram-session.ts';
-import type { DatagramSession } from './datagram-session.ts';
+import { createDatagramSession, type DatagramSession } from './datagram-session.ts';
 import type { DatagramSocket, Received } from './datagram-socket.ts';
 import { sessionIdOf, sessionIdText } from './sealed-datagram.ts';
 

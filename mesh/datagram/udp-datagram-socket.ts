@@ -1,7 +1,6 @@
 // Adapter: datagrams over UDP. On a wildcard address both families are served, on one port number.
 
-import { createSocket } from 'node:dgram';
-import type { Socket } from 'node:dgram';
+import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import type { Logger } from '../../runtime/index.ts';
 import type { DatagramSocket, Endpoint, Received } from './datagram-socket.ts';
@@ -49,7 +48,8 @@ export async function openUdpSocket(
   const boundTo = sockets[0]!.address().port;
   const ofFamily = (family: string): Socket | undefined =>
     sockets.find((socket) => socket.address().family === family);
-  const [v4, v6] = [ofFamily('IPv4'), ofFamily('IPv6')];
+  const v4 = ofFamily('IPv4');
+  const v6 = ofFamily('IPv6');
   return {
     port: boundTo,
     send: (bytes, to) => {

@@ -1,7 +1,6 @@
 // Derives the id and key of a link's dedicated connection, which carries the Raft log's lane. Pure but for the hash.
 
-import { linkSecret } from '../datagram/datagram-cipher.ts';
-import type { Contribution } from '../datagram/datagram-cipher.ts';
+import { linkSecret, type Contribution } from '../datagram/datagram-cipher.ts';
 
 const PURPOSE = 'skein-express/1';
 const KEY_BYTES = 32;

@@ -3,8 +3,7 @@
 
 import type { Clock, Logger } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
-import { dedicatedIdText } from './dedicated-keys.ts';
-import type { DedicatedKeys } from './dedicated-keys.ts';
+import { dedicatedIdText, type DedicatedKeys } from './dedicated-keys.ts';
 import type { DedicatedLane, Ticket } from './dedicated-lane.ts';
 
 /** The timeout for opening a connection. */

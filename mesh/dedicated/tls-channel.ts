@@ -4,8 +4,7 @@
 //           <=== TLS: both prove the key =======>
 
 import { constants } from 'node:crypto';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, TLSSocket } from 'node:tls';
 import type { SecureContext, TLSSocketOptions, TlsOptions } from 'node:tls';
 import { SkeinError } from '../../runtime/index.ts';

@@ -1,8 +1,7 @@
 // The state of fact gossip: pending pulls, distrusted peers, and the pace of exchanges. Pure.
 
 import type { FactsVersion } from './signed-facts.ts';
-import { createRumors } from './rumors.ts';
-import type { Rumors } from './rumors.ts';
+import { createRumors, type Rumors } from './rumors.ts';
 import type { NodeFacts } from '../mesh.ts';
 import type { MeshTiming } from '../timing.ts';
 import type { PeerId } from '../transport.ts';
@@ -70,8 +69,11 @@ export function createExchangeState(): ExchangeState {
   const asked = new Map<PeerId, { readonly from: PeerId; readonly untilMs: number }>();
   // Bounded by the number of members, since only their links carry facts.
   const distrusted = new Map<PeerId, number>();
-  let [hotRounds, warmRounds] = [0, 0];
-  let [roundMs, comparedMs, comparingUntilMs] = [-Infinity, -Infinity, -Infinity];
+  let hotRounds = 0;
+  let warmRounds = 0;
+  let roundMs = -Infinity;
+  let comparedMs = -Infinity;
+  let comparingUntilMs = -Infinity;
 
   return {
     rumors,

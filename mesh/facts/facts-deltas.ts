@@ -1,8 +1,7 @@
 // Collects the facts that another peer lacks into messages of bounded size. Pure.
 
 import type { Origin } from './facts-origin.ts';
-import { sizeOf } from './signed-facts.ts';
-import type { FactsDelta, FactsVersion } from './signed-facts.ts';
+import { sizeOf, type FactsDelta, type FactsVersion } from './signed-facts.ts';
 import type { PeerId } from '../transport.ts';
 
 /** The most bytes of facts in one message; the rest is requested afterwards. */

@@ -6,8 +6,7 @@
 //
 // A hint sends an urgent change to all peers at once; exchanges find what it misses.
 
-import { deltaBytes } from './facts-deltas.ts';
-import type { DeltaBatch } from './facts-deltas.ts';
+import { deltaBytes, type DeltaBatch } from './facts-deltas.ts';
 import type { FactsHint, FactsMessage } from './facts-message.ts';
 import { isUrgent } from './exchange-state.ts';
 import type { FactsOutcome } from './facts.ts';

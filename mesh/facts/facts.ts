@@ -5,17 +5,14 @@
 // Each peer signs all its facts at a version. A receiver must arrive at exactly these, so a peer that passes them on
 // cannot change, mix, omit or roll back any.
 
-import { failed, ok } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { failed, ok, type Result } from '../../runtime/index.ts';
 import { createBucketHashes } from '../bucket-hash.ts';
-import { deltasFor, missing } from './facts-deltas.ts';
-import type { DeltaBatch } from './facts-deltas.ts';
+import { deltasFor, missing, type DeltaBatch } from './facts-deltas.ts';
 import { changedKeys, isWithinLimits, merged, originOf, tooLarge } from './facts-origin.ts';
 import type { Origin } from './facts-origin.ts';
 import type { NodeFacts } from '../mesh.ts';
 import type { PeerSigner } from '../identity/peer-signer.ts';
-import { signedBytes } from './signed-facts.ts';
-import type { FactEntry, FactsDelta, FactsVersion } from './signed-facts.ts';
+import { signedBytes, type FactEntry, type FactsDelta, type FactsVersion } from './signed-facts.ts';
 import type { PeerId } from '../transport.ts';
 
 export interface FactsOutcome {

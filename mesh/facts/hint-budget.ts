@@ -4,8 +4,7 @@
 // no more than its share of it. If an origin sends more than twice its share, whoever receives the excess drops it and
 // does not pass it on. Nothing is lost: exchanges of facts and comparisons of members bring the same a little later.
 
-import { createTokenBucket } from '../token-bucket.ts';
-import type { Rate, TokenBucket } from '../token-bucket.ts';
+import { createTokenBucket, type Rate, type TokenBucket } from '../token-bucket.ts';
 
 /** The hint budget of the whole cluster. */
 const CLUSTER: Rate = { burst: 40, perSecond: 20 };

@@ -19,19 +19,17 @@ import {
   NO_HEARTBEATS,
   UNREACHABLE_AFTER_MS,
 } from './reachability.ts';
-import { ownZoneReport } from './own-status.ts';
-import type { OwnState } from './own-status.ts';
+import { ownZoneReport, type OwnState } from './own-status.ts';
 import { saysNotAMember } from './remote-verification.ts';
 import { openMessageStream } from './message-stream.ts';
 import { ANY_ZONE, createLinkDialling } from './link-dialling.ts';
-import { createFederationLink } from './federation-link.ts';
-import type { FederationLink } from './federation-link.ts';
-import { FEDERATION_SERVICES } from './federation.ts';
-import type {
-  FederationLinks,
-  FederationService,
-  ZoneStatusReport,
-  ZoneObservation,
+import { createFederationLink, type FederationLink } from './federation-link.ts';
+import {
+  FEDERATION_SERVICES,
+  type FederationLinks,
+  type FederationService,
+  type ZoneStatusReport,
+  type ZoneObservation,
 } from './federation.ts';
 import { createReachabilityPublisher } from './published-reachability.ts';
 

@@ -6,8 +6,7 @@
 import { z } from 'zod';
 import type { Clock, Logger, Timer } from '../../runtime/index.ts';
 import type { RemoteLink, ObservedAddress } from './remote-transport.ts';
-import { openMessageStream } from './message-stream.ts';
-import type { MessageStream } from './message-stream.ts';
+import { openMessageStream, type MessageStream } from './message-stream.ts';
 import { REPORTS_LIMIT, zoneReportSchema } from './status-values.ts';
 import type { ZoneStatusReport } from './federation.ts';
 

@@ -1,7 +1,6 @@
 // Dials federation links: a voter dials each zone to which it has no link, at addresses in random order, with back-off.
 
-import { shuffled } from '../../runtime/index.ts';
-import type { Clock, Random, Timer } from '../../runtime/index.ts';
+import { shuffled, type Clock, type Random, type Timer } from '../../runtime/index.ts';
 import type { RemoteLink, RemoteTransport } from './remote-transport.ts';
 
 const FIRST_PAUSE_MS = 300;

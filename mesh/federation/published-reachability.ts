@@ -41,6 +41,7 @@ export function createReachabilityPublisher(
 }
 
 const hasChanged = (before: number, now: number): boolean => {
-  const [least, most] = [Math.min(before, now) + 1, Math.max(before, now) + 1];
+  const least = Math.min(before, now) + 1;
+  const most = Math.max(before, now) + 1;
   return most / least > NOTABLE;
 };

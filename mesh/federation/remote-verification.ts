@@ -1,9 +1,7 @@
 // Authenticates a peer of another zone: its certificate must be signed by the key that the charter names. Pure.
 
-import { failed, ok, SkeinError } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
-import { checkCertificate, readUnproven } from '../identity/membership-certificate.ts';
-import type { Verify } from '../identity/membership-certificate.ts';
+import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
+import { checkCertificate, readUnproven, type Verify } from '../identity/membership-certificate.ts';
 import type { PeerId } from '../transport.ts';
 import type { KnownZone } from './remote-transport.ts';
 

@@ -1,7 +1,6 @@
 // Signs with the key from which a peer's id is derived, so anybody who knows the id can check the signature.
 
-import { signerOf, verifierOf } from './ed25519-signer.ts';
-import type { Verifier } from './ed25519-signer.ts';
+import { signerOf, verifierOf, type Verifier } from './ed25519-signer.ts';
 import type { Identity } from './identity.ts';
 import { publicKeyOf } from '../libp2p/peer-ids.ts';
 import type { PeerSigner } from './peer-signer.ts';

@@ -8,8 +8,8 @@ import {
   sign,
   timingSafeEqual,
   verify,
+  type KeyObject,
 } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
 
 /** PKCS#8 wrapper of a raw Ed25519 key (RFC 8410 section 10). */
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');

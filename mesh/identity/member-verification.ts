@@ -13,11 +13,9 @@
 // So a certificate alone lets nobody in at a peer that knows its zone. A removed voter that kept the authority's key
 // can sign certificates, but nobody accepts them.
 
-import { failed, ok, SkeinError } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
 import type { MembershipAuthority } from './membership-authority.ts';
-import { checkBearer, checkDates, readUnproven } from './membership-certificate.ts';
-import type { Verify } from './membership-certificate.ts';
+import { checkBearer, checkDates, readUnproven, type Verify } from './membership-certificate.ts';
 import type { PeerId } from '../transport.ts';
 
 export interface VerificationTerms {

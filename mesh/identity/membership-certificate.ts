@@ -1,7 +1,6 @@
 // Membership certificates: a statement about a peer's id, signed by the cluster's authority.
 
-import { failed, ok, pack, SkeinError, unpack } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { failed, ok, pack, SkeinError, unpack, type Result } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
 
 /** Domain separation: distinguishes membership certificates from all other signatures by the authority. */

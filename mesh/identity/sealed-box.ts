@@ -12,10 +12,9 @@ import {
   diffieHellman,
   hkdfSync,
   randomBytes,
+  type KeyObject,
 } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
-import { failed, ok, SkeinError } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
 
 /** PKCS#8 and SPKI wrappers of a raw X25519 key (RFC 8410 section 10). */
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b656e04220420', 'hex');

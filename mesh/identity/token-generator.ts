@@ -1,8 +1,7 @@
 // Makes join tokens from the machine's own randomness.
 
 import { randomBytes } from 'node:crypto';
-import { TOKEN_ID_LENGTH, TOKEN_SECRET_BYTES } from './token.ts';
-import type { Token } from './token.ts';
+import { TOKEN_ID_LENGTH, TOKEN_SECRET_BYTES, type Token } from './token.ts';
 
 const ID_CHARACTERS = 'abcdefghijklmnopqrstuvwxyz012345';
 

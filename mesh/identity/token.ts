@@ -1,7 +1,6 @@
 // Join tokens as text: a token identifies the cluster to join and carries the secret that admits a peer.
 
-import { failed, ok, SkeinError } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
 
 /**
  * Written `ID.SECRET.AUTHORITY`, or `ZONE.ID.SECRET.AUTHORITY` for a new zone. The id identifies the token in the Raft

@@ -2,8 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import './promise-with-resolvers.ts';
-import { asSkeinError, failed, ok } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { asSkeinError, failed, ok, type Result } from '../../runtime/index.ts';
 import { SECRET_BYTES } from '../datagram/datagram-cipher.ts';
 import type { Identity } from '../identity/identity.ts';
 import { createFramedStream } from './framed-stream.ts';

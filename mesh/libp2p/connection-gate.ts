@@ -9,8 +9,7 @@
 // when both sides have admitted each other: see gated-registrar.ts.
 
 import type { Connection, ConnectionGater, MultiaddrConnection } from '@libp2p/interface';
-import type { Clock, Timer } from '../../runtime/index.ts';
-import { SkeinError } from '../../runtime/index.ts';
+import { SkeinError, type Clock, type Timer } from '../../runtime/index.ts';
 
 /**
  * The most connections that may wait for admission at once. At the limit, a new connection evicts the longest-waiting

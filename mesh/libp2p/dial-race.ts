@@ -1,8 +1,7 @@
 // Happy Eyeballs dialling: tries several addresses of one peer with staggered starts, and takes the first that opens.
 // Pure.
 
-import { asSkeinError, SkeinError } from '../../runtime/index.ts';
-import type { Clock, Timer } from '../../runtime/index.ts';
+import { asSkeinError, SkeinError, type Clock, type Timer } from '../../runtime/index.ts';
 
 /** If an address has not responded after this time, the next address is tried in parallel. */
 const STAGGER_MS = 250;

@@ -4,8 +4,7 @@ import type { Result } from '../../runtime/index.ts';
 import { proveFederation } from '../identity/join-proof.ts';
 import type { FederationGrant, FederationJoinRequest } from '../identity/federation-request.ts';
 import { federationVerdict } from './join-messages.ts';
-import { runTokenHandshake, refusal } from './token-handshake.ts';
-import type { TokenHandshakeOptions } from './token-handshake.ts';
+import { runTokenHandshake, refusal, type TokenHandshakeOptions } from './token-handshake.ts';
 
 /** The response limit, large enough for a charter with 1,000 shared namespaces. */
 const RESPONSE_LIMIT_BYTES = 512 * 1024;

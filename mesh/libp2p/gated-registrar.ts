@@ -8,10 +8,8 @@
 import type { GossipSubComponents } from '@chainsafe/libp2p-gossipsub';
 import type { Connection, PeerId, StreamHandler, Topology } from '@libp2p/interface';
 import type { Uint8ArrayList } from 'uint8arraylist';
-import { SkeinError, wait } from '../../runtime/index.ts';
-import type { Clock } from '../../runtime/index.ts';
-import { createTokenBucket } from '../token-bucket.ts';
-import type { Rate, TokenBucket } from '../token-bucket.ts';
+import { SkeinError, wait, type Clock } from '../../runtime/index.ts';
+import { createTokenBucket, type Rate, type TokenBucket } from '../token-bucket.ts';
 
 /**
  * The byte rate at which gossipsub and identify read from one connection; the sender is held back beyond it. Gossipsub

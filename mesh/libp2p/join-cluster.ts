@@ -1,8 +1,7 @@
 // The joiner's side of a join: shows that it knows the token, and gets a membership.
 
 import { X509Certificate } from 'node:crypto';
-import { SkeinError } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { SkeinError, type Result } from '../../runtime/index.ts';
 import { sameSecret, verifyEd25519 } from '../identity/ed25519-signer.ts';
 import { proveJoin } from '../identity/join-proof.ts';
 import type { JoinGrant } from '../identity/membership-authority.ts';

@@ -7,8 +7,7 @@ import { createDedicatedLane } from '../dedicated/dedicated-lane.ts';
 import type { ManagedLane, DedicatedLinks } from '../dedicated/dedicated-links.ts';
 import type { PeerId } from '../transport.ts';
 import { fromMultiaddr } from './multiaddrs.ts';
-import { LANE_LIMIT_BYTES } from './lane.ts';
-import type { Lane } from './lane.ts';
+import { LANE_LIMIT_BYTES, type Lane } from './lane.ts';
 import type { Link } from './link.ts';
 
 export interface LinkDedicatedOptions {

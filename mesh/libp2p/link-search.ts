@@ -15,10 +15,8 @@ import { reasonOf, withTry } from './dial-reasons.ts';
 import { createFramedStream } from './framed-stream.ts';
 import { parseHostPort, toMultiaddr } from './multiaddrs.ts';
 import type { LinkTerms } from './link-terms.ts';
-import { LANES } from './link.ts';
-import type { Link, LinkPath, WantedLink } from './link.ts';
-import { introduce, MEMBER_PROTOCOL } from './member-handshake.ts';
-import type { HandshakeTerms } from './member-handshake.ts';
+import { LANES, type Link, type LinkPath, type WantedLink } from './link.ts';
+import { introduce, MEMBER_PROTOCOL, type HandshakeTerms } from './member-handshake.ts';
 import type { MemberNode } from './node.ts';
 import type { Relay } from './relay.ts';
 

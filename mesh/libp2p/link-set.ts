@@ -2,32 +2,28 @@
 
 import type { Socket } from 'node:net';
 import type { Connection, Stream } from '@libp2p/interface';
-import { SkeinError, wait } from '../../runtime/index.ts';
-import type { Clock, Logger, Timer } from '../../runtime/index.ts';
+import { SkeinError, wait, type Clock, type Logger, type Timer } from '../../runtime/index.ts';
 import type { IncarnationClaim, CloneDetector } from '../identity/clone-detection.ts';
 import type { Datagrams } from '../datagram/datagrams.ts';
 import type { DedicatedLinks } from '../dedicated/dedicated-links.ts';
 import type { Lane as LaneName, PeerId } from '../transport.ts';
 import type { ConnectionGate } from './connection-gate.ts';
 import type { GatedRegistrar } from './gated-registrar.ts';
-import { openLane } from './lane.ts';
-import type { Lane } from './lane.ts';
+import { openLane, type Lane } from './lane.ts';
 import { CHECK_INTERVAL_MS, planLinkActions, excused, mayEnd } from './keep-alive.ts';
 import type { CheckedLink } from './keep-alive.ts';
 import { openLinkDatagrams } from './link-datagrams.ts';
 import { openLinkDedicated } from './link-dedicated.ts';
 import type { LinkTerms } from './link-terms.ts';
-import { decodeCloneFrame, encodeCloneFrame } from './clone-frames.ts';
-import type { CloneFrame } from './clone-frames.ts';
+import { decodeCloneFrame, encodeCloneFrame, type CloneFrame } from './clone-frames.ts';
 import {
   decodeControlMessage,
   encodeControlMessage,
   isControlMessage,
+  type ControlMessage,
 } from './control-messages.ts';
-import type { ControlMessage } from './control-messages.ts';
 import { admitMuxerOf } from './muxer-guard.ts';
-import { createLink, givesWay, LANES } from './link.ts';
-import type { Link, LinkPath } from './link.ts';
+import { createLink, givesWay, LANES, type Link, type LinkPath } from './link.ts';
 
 /** How long a new link waits for the last frames of the link that it replaces. The old link is then closed. */
 const HAND_OVER_MS = 2_000;
@@ -146,7 +142,8 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
 
   const begin = (peer: PeerId, path: LinkPath, terms: LinkTerms): Link => {
     const replaced = new Error('replaced by a newer link');
-    const [before, old] = [rising.get(peer), present.get(peer)];
+    const before = rising.get(peer);
+    const old = present.get(peer);
     const received = (bytes: Uint8Array): void => {
       // A datagram does not prove that the link is alive: UDP may pass where the link's TCP packets are lost.
       if (present.get(peer) === link) options.datagram(peer, bytes);

@@ -12,8 +12,7 @@
 // A dial succeeds before the other side's refusal arrives, so only the confirmations in these messages count.
 
 import { z } from 'zod';
-import { SkeinError } from '../../runtime/index.ts';
-import type { ErrorCode } from '../../runtime/index.ts';
+import { SkeinError, type ErrorCode } from '../../runtime/index.ts';
 import { SECRET_BYTES } from '../datagram/datagram-cipher.ts';
 import type { DatagramOffer } from '../datagram/datagrams.ts';
 import { verifyEd25519 } from '../identity/ed25519-signer.ts';

@@ -6,10 +6,8 @@
 // closed; honest peers come nowhere near them.
 
 import type { Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface';
-import { SkeinError } from '../../runtime/index.ts';
-import type { Clock } from '../../runtime/index.ts';
-import { createTokenBucket } from '../token-bucket.ts';
-import type { Rate } from '../token-bucket.ts';
+import { SkeinError, type Clock } from '../../runtime/index.ts';
+import { createTokenBucket, type Rate } from '../token-bucket.ts';
 
 /** How many streams the other side may open before it is admitted: a handshake, three lanes, and some to spare. */
 const EARLY_STREAMS_LIMIT = 16;

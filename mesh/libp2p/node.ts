@@ -1,13 +1,10 @@
 // The libp2p node, with each setting that a cluster needs and the reason for it.
 
 import './promise-with-resolvers.ts';
-import { gossipsub } from '@chainsafe/libp2p-gossipsub';
-import type { GossipsubEvents } from '@chainsafe/libp2p-gossipsub';
+import { gossipsub, type GossipsubEvents } from '@chainsafe/libp2p-gossipsub';
 import { noise } from '@chainsafe/libp2p-noise';
-import { yamux } from '@chainsafe/libp2p-yamux';
-import type { YamuxMuxerComponents } from '@chainsafe/libp2p-yamux';
-import { identify } from '@libp2p/identify';
-import type { Identify } from '@libp2p/identify';
+import { yamux, type YamuxMuxerComponents } from '@chainsafe/libp2p-yamux';
+import { identify, type Identify } from '@libp2p/identify';
 import type {
   ConnectionGater,
   Libp2p,
@@ -18,14 +15,12 @@ import type {
 import { tcp } from '@libp2p/tcp';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import { createLibp2p } from 'libp2p';
-import { SkeinError } from '../../runtime/index.ts';
-import type { Clock } from '../../runtime/index.ts';
+import { SkeinError, type Clock } from '../../runtime/index.ts';
 import type { GatedRegistrar, Registrar } from './gated-registrar.ts';
 import { noiseCrypto } from './noise-keys.ts';
 import { withLazyWindows } from './lazy-window.ts';
 import type { SharedPort } from './shared-port.ts';
-import { createWire } from './wire.ts';
-import type { Wire } from './wire.ts';
+import { createWire, type Wire } from './wire.ts';
 import { withGuard } from './muxer-guard.ts';
 
 export type MemberNode = Libp2p<{

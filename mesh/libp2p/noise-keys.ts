@@ -3,8 +3,7 @@
 // The default writes keys as DER and reads them back for each agreement, and OpenSSL 3 is slow to read that: 0.6 ms a
 // private and 0.1 ms a public key, with three agreements a handshake at each end. Here keys are kept.
 
-import { createPublicKey, diffieHellman, generateKeyPairSync } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import { createPublicKey, diffieHellman, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import type { ICryptoInterface } from '@chainsafe/libp2p-noise';
 import { defaultCrypto } from '@chainsafe/libp2p-noise/crypto';
 

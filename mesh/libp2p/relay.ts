@@ -11,12 +11,10 @@ import { setMaxListeners } from 'node:events';
 import type { Connection, IncomingStreamData } from '@libp2p/interface';
 import type { Multiaddr } from '@multiformats/multiaddr';
 import { z } from 'zod';
-import { abortWithin, asSkeinError, SkeinError } from '../../runtime/index.ts';
-import type { Logger } from '../../runtime/index.ts';
+import { abortWithin, asSkeinError, SkeinError, type Logger } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
 import { carryBytes } from './fair-relaying.ts';
-import { createGreetedStream } from './greeted-stream.ts';
-import type { GreetedStream } from './greeted-stream.ts';
+import { createGreetedStream, type GreetedStream } from './greeted-stream.ts';
 import type { MemberNode } from './node.ts';
 import { cameThrough, overStream } from './relayed-connection.ts';
 

@@ -1,8 +1,7 @@
 // Presents a stream through a relay as the raw connection that libp2p encrypts, in place of a socket.
 
 import type { Logger, MultiaddrConnection } from '@libp2p/interface';
-import { multiaddr } from '@multiformats/multiaddr';
-import type { Multiaddr } from '@multiformats/multiaddr';
+import { multiaddr, type Multiaddr } from '@multiformats/multiaddr';
 import type { Uint8ArrayList } from 'uint8arraylist';
 import type { PeerId } from '../transport.ts';
 import type { Bytes, GreetedStream } from './greeted-stream.ts';

@@ -22,10 +22,8 @@ import { createFramedStream } from './framed-stream.ts';
 import { openHeaded, readHeaded } from './headed-stream.ts';
 import { fromMultiaddr, parseHostPort, toMultiaddr } from './multiaddrs.ts';
 import { admitMuxerOf } from './muxer-guard.ts';
-import { STREAMS_LIMIT } from './node.ts';
-import type { MemberNode } from './node.ts';
-import { createRelay } from './relay.ts';
-import type { Relay, RelayProtocols } from './relay.ts';
+import { STREAMS_LIMIT, type MemberNode } from './node.ts';
+import { createRelay, type Relay, type RelayProtocols } from './relay.ts';
 import { cameThrough, relayOf } from './relayed-connection.ts';
 
 const HELLO_PROTOCOL = '/skein/guest/1';

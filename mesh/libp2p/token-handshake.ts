@@ -9,10 +9,8 @@ import { sameSecret, sha256, verifyEd25519 } from '../identity/ed25519-signer.ts
 import type { Identity } from '../identity/identity.ts';
 import { JOIN_NONCE_BYTES, JOIN_PROTOCOL, joinTranscript } from '../identity/join-transcript.ts';
 import { checkCertificate } from '../identity/membership-certificate.ts';
-import { authorityHash } from '../identity/token.ts';
-import type { AuthorityKeys, Token } from '../identity/token.ts';
-import { createFramedStream } from './framed-stream.ts';
-import type { FramedStream } from './framed-stream.ts';
+import { authorityHash, type AuthorityKeys, type Token } from '../identity/token.ts';
+import { createFramedStream, type FramedStream } from './framed-stream.ts';
 import { formatHostPort } from '../links/host-port.ts';
 import { parseHostPort, toMultiaddr } from './multiaddrs.ts';
 import { joinChallenge } from './join-messages.ts';

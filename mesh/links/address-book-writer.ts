@@ -2,8 +2,7 @@
 
 import type { Clock, Logger, Timer } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
-import { ADDRESS_BOOK_LIMIT } from './address-book.ts';
-import type { AddressBook, AddressBookEntry } from './address-book.ts';
+import { ADDRESS_BOOK_LIMIT, type AddressBook, type AddressBookEntry } from './address-book.ts';
 
 const PAUSE_MS = 1_000;
 

@@ -2,8 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
-import { SkeinError } from '../../runtime/index.ts';
-import type { Logger } from '../../runtime/index.ts';
+import { SkeinError, type Logger } from '../../runtime/index.ts';
 import type { AddressBook, AddressBookEntry } from './address-book.ts';
 import { writePrivateFile } from '../identity/private-file.ts';
 

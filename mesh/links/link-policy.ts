@@ -5,11 +5,10 @@ import {
   addressesInNetwork,
   addressesOnMachine,
   addressesToDial,
+  type AddressBookEntry,
 } from './known-addresses.ts';
-import type { AddressBookEntry } from './known-addresses.ts';
 import type { MemberRecord } from '../membership/membership.ts';
-import { schedule } from '../mesh-state.ts';
-import type { Links, MeshContext, MeshState } from '../mesh-state.ts';
+import { schedule, type Links, type MeshContext, type MeshState } from '../mesh-state.ts';
 import { FULL_MESH_LIMIT } from './overlay.ts';
 import { createPeerSet } from '../peer-set.ts';
 import type { PeerId } from '../transport.ts';

@@ -1,7 +1,6 @@
 // Chooses the addresses that a peer announces from those on which it listens. Pure.
 
-import { formatHostPort } from './host-port.ts';
-import type { HostPort } from './host-port.ts';
+import { formatHostPort, type HostPort } from './host-port.ts';
 
 /** With its relays, a peer must stay within the 16 addresses that other peers accept in gossip. */
 const ANNOUNCE_LIMIT = 8;

@@ -3,8 +3,7 @@
 // The address book has only old addresses, which are useless if all peers moved at once. So while there is no link, the
 // address given at startup is asked repeatedly for its identity. All other peers are then found through that one.
 
-import { SkeinError } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { SkeinError, type Result } from '../../runtime/index.ts';
 import type { FoundMember } from './found-member.ts';
 import { withOpenedLink } from './known-addresses.ts';
 import { timeLinks, dialAddressesOf } from './link-policy.ts';

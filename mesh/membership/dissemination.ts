@@ -1,7 +1,6 @@
 // SWIM dissemination: each membership update is piggybacked on a few messages and then dropped. Pure.
 
-import { sizeOfClaim } from './member-claim.ts';
-import type { MemberUpdate } from './member-claim.ts';
+import { sizeOfClaim, type MemberUpdate } from './member-claim.ts';
 import type { PeerId } from '../transport.ts';
 
 /** Each membership update is sent this many times the logarithm of the cluster's size. */

@@ -255,7 +255,8 @@ export function memberOf(state: MeshState, peer: PeerId): Member | undefined {
   const record = state.membership.get(peer);
   if (record === undefined) return undefined;
   const { status, incarnation, addresses } = record;
-  const [facts, factsMs] = [state.known.get(peer), state.known.learnedMs(peer)];
+  const facts = state.known.get(peer);
+  const factsMs = state.known.learnedMs(peer);
   return { peer, status, incarnation, addresses, facts, factsMs };
 }
 

@@ -8,12 +8,10 @@
 //    | ---- claims wanted -------> |
 
 import { ALL_BUCKETS } from '../bucket-hash.ts';
-import { CLAIMS_PER_MESSAGE } from '../gossip-message.ts';
-import type { GossipMessage } from '../gossip-message.ts';
+import { CLAIMS_PER_MESSAGE, type GossipMessage } from '../gossip-message.ts';
 import type { MemberUpdate } from './member-claim.ts';
 import { applyClaims } from './member-changes.ts';
-import { sendGossip } from '../mesh-state.ts';
-import type { MeshContext, MeshState } from '../mesh-state.ts';
+import { sendGossip, type MeshContext, type MeshState } from '../mesh-state.ts';
 import type { PeerId } from '../transport.ts';
 
 /**

@@ -11,13 +11,10 @@
 // Only a peer itself can raise its incarnation, because the claim needs its signature. Pure: time is passed in with
 // each call, and changes are returned as data.
 
-import { createBucketHashes } from '../bucket-hash.ts';
-import type { BucketHashes } from '../bucket-hash.ts';
-import { isSignedClaim, signClaim } from './member-claim.ts';
-import type { MemberUpdate } from './member-claim.ts';
+import { createBucketHashes, type BucketHashes } from '../bucket-hash.ts';
+import { isSignedClaim, signClaim, type MemberUpdate } from './member-claim.ts';
 import type { MemberStatus } from '../mesh.ts';
-import { createPeerSet } from '../peer-set.ts';
-import type { PeerSet } from '../peer-set.ts';
+import { createPeerSet, type PeerSet } from '../peer-set.ts';
 import type { PeerSigner } from '../identity/peer-signer.ts';
 import { createSuspicions } from './suspicion.ts';
 import type { MeshTiming } from '../timing.ts';

@@ -1,13 +1,13 @@
 // Routes actor messages between peers: turns refs into addresses and back, and picks each path's lane.
 
-import { parseAddress } from '../../runtime/index.ts';
-import type {
-  ActorSystem,
-  Address,
-  Carried,
-  Logger,
-  RemoteResolver,
-  SkeinError,
+import {
+  parseAddress,
+  type ActorSystem,
+  type Address,
+  type Carried,
+  type Logger,
+  type RemoteResolver,
+  type SkeinError,
 } from '../../runtime/index.ts';
 import { decodeEnvelope, encodeEnvelope } from './envelope.ts';
 import type { MeshView } from '../mesh-view.ts';

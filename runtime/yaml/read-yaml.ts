@@ -2,11 +2,9 @@
 
 import { EVENT_ID, getScalarValue, SCALAR_STYLE } from 'js-yaml';
 import type { AliasEvent, Event, ScalarEvent } from 'js-yaml';
-import { failed, ok, SkeinError } from '../errors.ts';
-import type { Result } from '../errors.ts';
+import { failed, ok, SkeinError, type Result } from '../errors.ts';
 import { readJson } from './json-stream.ts';
-import { readScalar } from './scalar.ts';
-import type { Scalar } from './scalar.ts';
+import { readScalar, type Scalar } from './scalar.ts';
 import { decodeText } from './text-bytes.ts';
 import {
   DEPTH_LIMIT,
@@ -15,8 +13,8 @@ import {
   tooDeep,
   tooLarge,
   tooManyValues,
+  type ParsedYaml,
 } from './yaml-events.ts';
-import type { ParsedYaml } from './yaml-events.ts';
 
 /** The most values and characters that aliases may add, so that a small text cannot become a very large one. */
 const ALIASED_LIMIT = 4 * 1024 * 1024;

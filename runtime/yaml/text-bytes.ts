@@ -1,7 +1,6 @@
 // Decodes text files in UTF-8 or UTF-16, with or without a byte-order mark. Pure.
 
-import { failed, ok, SkeinError } from '../errors.ts';
-import type { Result } from '../errors.ts';
+import { failed, ok, SkeinError, type Result } from '../errors.ts';
 
 type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be';
 

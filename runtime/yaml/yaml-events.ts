@@ -1,7 +1,6 @@
 // Parses YAML into the flat list of events of js-yaml, with limits on nesting and on the number of nodes. Pure.
 
-import { parseEvents, YAMLException } from 'js-yaml';
-import type { Event } from 'js-yaml';
+import { parseEvents, YAMLException, type Event } from 'js-yaml';
 import { SkeinError } from '../errors.ts';
 import { indentMargins } from './margins.ts';
 import { findPasteFault } from './paste-faults.ts';

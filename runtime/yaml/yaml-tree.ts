@@ -1,13 +1,9 @@
 // Parses YAML into trees that keep each value's line and tag, by the rules of Docker Compose: `yes` is a string. Pure.
 
-import { EVENT_ID, getScalarValue, SCALAR_STYLE } from 'js-yaml';
-import type { ScalarEvent } from 'js-yaml';
-import { failed, ok, SkeinError } from '../errors.ts';
-import type { Result } from '../errors.ts';
-import { readScalar } from './scalar.ts';
-import type { Scalar } from './scalar.ts';
-import { invalidYaml, parseYaml } from './yaml-events.ts';
-import type { ParsedYaml } from './yaml-events.ts';
+import { EVENT_ID, getScalarValue, SCALAR_STYLE, type ScalarEvent } from 'js-yaml';
+import { failed, ok, SkeinError, type Result } from '../errors.ts';
+import { readScalar, type Scalar } from './scalar.ts';
+import { invalidYaml, parseYaml, type ParsedYaml } from './yaml-events.ts';
 
 export interface YamlNode {
   /** `SOURCE:LINE`. A value in a map has the line of its key. */

@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { currentArchive } from '../e2e/released-build.ts';
-import { ACME_DIRECTORY, LAPTOP } from './site.ts';
-import type { Site } from './site.ts';
+import { ACME_DIRECTORY, LAPTOP, type Site } from './site.ts';
 
 export const MACHINES = ['m1', 'm2', 'm3'] as const;
 

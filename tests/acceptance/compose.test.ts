@@ -6,8 +6,7 @@ import type { PodList } from 'kubernetes-types/core/v1.d.ts';
 import { eventually } from '../until.ts';
 import { MACHINES, prepareComposeSite, runOnLaptop } from './compose-site.ts';
 import { useSite } from './site-fixture.ts';
-import { startLoad } from './site-load.ts';
-import type { Load } from './site-load.ts';
+import { startLoad, type Load } from './site-load.ts';
 import { addressOf } from './site.ts';
 import { followTutorial, readTutorial } from './tutorial-run.ts';
 

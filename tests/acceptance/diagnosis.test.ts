@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { MACHINES } from '../torture/containers/shop.ts';
 import { eventually } from '../until.ts';
-import { openFaultCluster, saysOnPage } from './faults/fault-cluster.ts';
-import type { FaultCluster } from './faults/fault-cluster.ts';
+import { openFaultCluster, saysOnPage, type FaultCluster } from './faults/fault-cluster.ts';
 import { ROUTING_FAULTS } from './faults/routing-faults.ts';
 import { CONTAINER_FAULTS, JOB_FAULTS } from './faults/workload-faults.ts';
 import { useSite } from './site-fixture.ts';

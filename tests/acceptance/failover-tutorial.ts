@@ -3,10 +3,8 @@
 import assert from 'node:assert/strict';
 import { checkLoss, longestPauseMs, missingOrders, startCustomer } from './order-checks.ts';
 import type { Customer, Loss } from './order-checks.ts';
-import { startResolver } from './resolver.ts';
-import type { Resolver } from './resolver.ts';
-import { addressOf } from './site.ts';
-import type { Site } from './site.ts';
+import { startResolver, type Resolver } from './resolver.ts';
+import { addressOf, type Site } from './site.ts';
 import { followTutorial } from './tutorial-run.ts';
 
 export const OUTAGE_LIMIT_MS = 90_000;

@@ -5,8 +5,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { createCgroup, removeCgroup } from './machine-cgroup.ts';
-import { shell, tryShell } from './shell.ts';
-import type { CommandResult } from './shell.ts';
+import { shell, tryShell, type CommandResult } from './shell.ts';
 import { checkLogText } from '../uncaught-errors.ts';
 import { eventually } from '../until.ts';
 

@@ -6,8 +6,7 @@ import { join } from 'node:path';
 import type { Move } from '../../cli/commands/move.ts';
 import { createService } from '../containerd/service-process.ts';
 import { eventually } from '../until.ts';
-import { USE_LAPTOP_RESOLVER } from './site.ts';
-import type { Site } from './site.ts';
+import { USE_LAPTOP_RESOLVER, type Site } from './site.ts';
 
 /** Each curl is a new process, so it resolves the name again. */
 const CUSTOMER = `${USE_LAPTOP_RESOLVER}; echo ready >&2

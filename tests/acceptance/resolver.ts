@@ -1,10 +1,8 @@
 // A real resolver on the site's laptop, and a client that knows nothing but that resolver.
 
 import { createUnbound } from '../unbound.ts';
-import { tryShell } from './shell.ts';
-import type { CommandResult } from './shell.ts';
-import { LAPTOP, USE_LAPTOP_RESOLVER } from './site.ts';
-import type { Site } from './site.ts';
+import { tryShell, type CommandResult } from './shell.ts';
+import { LAPTOP, USE_LAPTOP_RESOLVER, type Site } from './site.ts';
 
 export interface Resolver {
   /** The sorted IPv4 addresses that the resolver returns now; empty if it fails. */

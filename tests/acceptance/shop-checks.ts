@@ -3,10 +3,8 @@
 import assert from 'node:assert/strict';
 import { clientsOf } from '../clients/clients.ts';
 import { eventually } from '../until.ts';
-import { shell } from './shell.ts';
-import type { CommandResult } from './shell.ts';
-import { addressOf, SITE_NAME } from './site.ts';
-import type { Site } from './site.ts';
+import { shell, type CommandResult } from './shell.ts';
+import { addressOf, SITE_NAME, type Site } from './site.ts';
 
 export const ZONES = ['paris', 'london', 'office'] as const;
 export type Zone = (typeof ZONES)[number];

@@ -2,8 +2,7 @@
 
 import { currentArchive } from '../e2e/released-build.ts';
 import { needsLinux, needsRoot } from '../skip-because.ts';
-import { startSite } from './site.ts';
-import type { Site, SiteOptions } from './site.ts';
+import { startSite, type Site, type SiteOptions } from './site.ts';
 
 /** The first suite also builds the Debian image and the release. */
 const SUITE_TIMEOUT_MS = 30 * 60_000;

@@ -3,8 +3,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
-import { SITE_NAME } from './site.ts';
-import type { Site } from './site.ts';
+import { SITE_NAME, type Site } from './site.ts';
 
 const VISITORS = 4;
 const PAUSE_MS = 50;

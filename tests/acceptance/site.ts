@@ -6,14 +6,11 @@
 import { appendFileSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { createService } from '../containerd/service-process.ts';
-import type { Service } from '../containerd/service-process.ts';
+import { createService, type Service } from '../containerd/service-process.ts';
 import { debianImage, rootWithPackages } from './debian-image.ts';
 import { hubImages } from './hub-images.ts';
-import { createMachine } from './machine.ts';
-import type { Machine } from './machine.ts';
-import { shell, tryShell } from './shell.ts';
-import type { CommandResult } from './shell.ts';
+import { createMachine, type Machine } from './machine.ts';
+import { shell, tryShell, type CommandResult } from './shell.ts';
 
 export const LAPTOP = '192.0.2.254';
 export const addressOf = (index: number): string => `192.0.2.${11 + index}`;

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import type { CommandResult } from './shell.ts';
-import { ACME_DIRECTORY } from './site.ts';
-import type { Site } from './site.ts';
+import { ACME_DIRECTORY, type Site } from './site.ts';
 import { compareOutput, stepsOf } from './tutorial-page.ts';
 import { eventually } from '../until.ts';
 

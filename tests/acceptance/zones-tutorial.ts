@@ -6,8 +6,8 @@ import {
   startProbes,
   untilReleaseIsMirrored,
   ZONES,
+  type Zone,
 } from './shop-checks.ts';
-import type { Zone } from './shop-checks.ts';
 import type { Site } from './site.ts';
 import { followTutorial } from './tutorial-run.ts';
 

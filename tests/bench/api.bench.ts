@@ -13,8 +13,7 @@ import { parseArgs } from 'node:util';
 import { isInOwnNetwork } from '../conformance/kubernetes/own-network.ts';
 import { KUBERNETES_VERSION } from '../upstream/built-programs.ts';
 import { prepareApiserver } from '../upstream/kube-apiserver.ts';
-import type { ApiServer } from './api/api-server.ts';
-import { startKubernetes, startSkein } from './api/api-server.ts';
+import { startKubernetes, startSkein, type ApiServer } from './api/api-server.ts';
 import { bringKinds, customObjects, definitions } from './api/brought-kinds.ts';
 import {
   create,

@@ -10,8 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { PROGRAM } from '../program.ts';
 import { median } from './consensus/contender.ts';
-import { familyCost } from './peers/family-cost.ts';
-import type { FamilyCost } from './peers/family-cost.ts';
+import { familyCost, type FamilyCost } from './peers/family-cost.ts';
 import { inLoopbackZone } from './peers/loopback-zone.ts';
 
 const { values: options } = parseArgs({

@@ -14,11 +14,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs, promisify } from 'node:util';
 import type { ApiList } from '../../cli/client/watch.ts';
 import { createRegistry } from '../containerd/image-registry.ts';
-import { machineTrouble } from '../containerd/machine.ts';
-import type { Machine } from '../containerd/machine.ts';
+import { machineTrouble, type Machine } from '../containerd/machine.ts';
 import { isReady, PODS_PATH, temporaryDirectory } from '../e2e/cluster.ts';
-import { startMachineZone } from '../e2e/machine-zone.ts';
-import type { MachineZone } from '../e2e/machine-zone.ts';
+import { startMachineZone, type MachineZone } from '../e2e/machine-zone.ts';
 import { insist } from '../e2e/small-zone.ts';
 
 const run = promisify(execFile);

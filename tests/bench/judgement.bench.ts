@@ -3,8 +3,7 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { dutyKey } from '../../actors/zone/duties/duty.ts';
-import { formatBehalf } from '../../actors/objects/store/write-origin.ts';
-import type { Behalf } from '../../actors/objects/store/write-origin.ts';
+import { formatBehalf, type Behalf } from '../../actors/objects/store/write-origin.ts';
 import { encodeObject } from '../../actors/objects/store/object-codec.ts';
 import { objectKey, storeKey } from '../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';

@@ -5,8 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createProcessContainerDriver } from '../../actors/node/containers/process/process-container-driver.ts';
 import { findKeeper } from '../../actors/node/containers/process/keeper-launcher.ts';
-import { createRingLogger, createSystemClock } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { createRingLogger, createSystemClock, type Result } from '../../runtime/index.ts';
 
 const PODS = 30;
 const PARALLEL = 4;

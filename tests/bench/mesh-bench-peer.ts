@@ -1,12 +1,9 @@
 // A benchmark peer: a member of a test cluster that echoes messages and discards streams.
 
 import { replicaProtocol, snapshotsProtocol } from '../../consensus/index.ts';
-import { generateIdentity } from '../../mesh/index.ts';
-import type { AuthorityKeys, Identity } from '../../mesh/index.ts';
-import { createSystemClock } from '../../runtime/index.ts';
-import type { Actor, ActorRef } from '../../runtime/index.ts';
-import { startPeer } from '../mesh/libp2p/libp2p-peers.ts';
-import type { TestAuthority, TestPeer } from '../mesh/libp2p/libp2p-peers.ts';
+import { generateIdentity, type AuthorityKeys, type Identity } from '../../mesh/index.ts';
+import { createSystemClock, type Actor, type ActorRef } from '../../runtime/index.ts';
+import { startPeer, type TestAuthority, type TestPeer } from '../mesh/libp2p/libp2p-peers.ts';
 
 /** All that a process needs to be this peer. Bytes travel as base64. */
 export interface PeerOrder {

@@ -1,7 +1,7 @@
 // What storing metrics costs a peer: CPU time to parse a scrape, add it, write the journal and files and run queries,
 // and memory.
 //
-//     npm run bench:metrics -- [--series 10000] [--rows 240]
+//     npm run bench -- metrics [--series 10000] [--rows 240]
 
 import { mkdtempSync, rmSync, readdirSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,8 +10,7 @@ import { parseArgs } from 'node:util';
 import { createLocalQueryEngine } from '../../actors/node/metrics/queries/local-results.ts';
 import { readExported } from '../../actors/node/metrics/scrape/scrape-text.ts';
 import { openTable } from '../../actors/node/metrics/store/series-head.ts';
-import { openSeriesStore } from '../../actors/node/metrics/store/series-store.ts';
-import type { SeriesStore } from '../../actors/node/metrics/store/series-store.ts';
+import { openSeriesStore, type SeriesStore } from '../../actors/node/metrics/store/series-store.ts';
 import { nodeDisk } from '../../consensus/index.ts';
 import { createRingLogger, createSeededRandom, createSystemClock } from '../../runtime/index.ts';
 import { withoutPauses } from '../actors/node/metrics/store-fixture.ts';

@@ -14,8 +14,7 @@ import { openLog } from '../../consensus/log/open-log.ts';
 import { emptyConf } from '../../consensus/raft/conf-change/changer.ts';
 import type { Entry } from '../../consensus/raft/types.ts';
 import { encodeCommand } from '../../consensus/store/command.ts';
-import { createStateMachine } from '../../consensus/store/state-machine.ts';
-import type { StateMachine } from '../../consensus/store/state-machine.ts';
+import { createStateMachine, type StateMachine } from '../../consensus/store/state-machine.ts';
 import { openLoneZone, untilItLeads } from '../consensus/lone-zone.ts';
 
 const objects = 200_000;

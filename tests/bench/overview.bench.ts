@@ -11,11 +11,9 @@ import { cpus, loadavg, totalmem } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { PARTS } from './overview/parts.ts';
-import type { Part, Told } from './overview/parts.ts';
+import { PARTS, type Part, type Told } from './overview/parts.ts';
 import type { Row } from './overview/row.ts';
-import { lossesOf, tableOf } from './overview/table.ts';
-import type { Release } from './overview/table.ts';
+import { lossesOf, tableOf, type Release } from './overview/table.ts';
 
 const { values: options } = parseArgs({ options: { only: { type: 'string' } } });
 const chosen = options.only?.split(',');

@@ -12,8 +12,7 @@ import type { Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.
 import { findCondition } from '../../actors/kinds/meta/conditions.ts';
 import { REPLICATED } from '../../actors/objects/storage/replicated-volumes.ts';
 import { kernelTrouble } from '../e2e/kernels/kernel-network.ts';
-import { startKernelZone, THIRD_PEER } from '../e2e/kernels/kernel-zone.ts';
-import type { KernelZone } from '../e2e/kernels/kernel-zone.ts';
+import { startKernelZone, THIRD_PEER, type KernelZone } from '../e2e/kernels/kernel-zone.ts';
 import { insist } from '../e2e/small-zone.ts';
 import { createCustomer, databaseManifest, POSTGRESQL } from './power-cut/database.ts';
 import type { Customer } from './power-cut/database.ts';

@@ -3,8 +3,7 @@
 
 import type { Message } from '../../consensus/raft/messages.ts';
 import { defaultRaftConfig } from '../../consensus/raft/config.ts';
-import { createRaft } from '../../consensus/raft/raft.ts';
-import type { Raft } from '../../consensus/raft/raft.ts';
+import { createRaft, type Raft } from '../../consensus/raft/raft.ts';
 import { foundingState } from '../consensus/raft/cluster.ts';
 import { seededRandom } from '../consensus/raft/seeded-random.ts';
 

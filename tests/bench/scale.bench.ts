@@ -1,6 +1,6 @@
 // A large zone under churn: three real voters, another full peer and a light peer, with stand-ins for more light peers.
 //
-//   npm run bench:scale -- [--pods 150000] [--nodes N] [--services N] [--full-peers 4] [--stand-ins 240]
+//   npm run bench -- scale [--pods 150000] [--nodes N] [--services N] [--full-peers 4] [--stand-ins 240]
 //                          [--rates 20,100] [--seconds 30] [--rounds 1] [--real-pods] [--joins 1000]
 //                          [--directory DIR] [--profile]
 //
@@ -19,8 +19,7 @@ import { untilIdle } from './scale/forked-peer.ts';
 import { zoneWithPods } from './scale/large-zone.ts';
 import { measureLeaderTraffic } from './scale/leader-traffic.ts';
 import { churnPods, churnRealPods } from './scale/pod-churn.ts';
-import { startScaleZone } from './scale/scale-zone.ts';
-import type { ScaleZone } from './scale/scale-zone.ts';
+import { startScaleZone, type ScaleZone } from './scale/scale-zone.ts';
 
 const { values: options } = parseArgs({
   options: {

@@ -1,7 +1,7 @@
 // Scheduling throughput in a large zone, with bindings committed by three voters in separate processes. Compared with
 // the real kube-scheduler, kube-apiserver and one etcd on the same objects.
 //
-//   npm run bench:scheduling -- [--nodes 5000] [--running 30000] [--waiting 16000] [--alone] [--profile FILE]
+//   npm run bench -- scheduling [--nodes 5000] [--running 30000] [--waiting 16000] [--alone] [--profile FILE]
 //
 // First plain pods, then pods that must run near others and apart from each other. --alone leaves Kubernetes out, which
 // otherwise is built first: that takes minutes and needs Go.
@@ -12,8 +12,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { isInOwnNetwork } from '../conformance/kubernetes/own-network.ts';
 import { createTestAuthority } from '../mesh/libp2p/libp2p-peers.ts';
-import { startReplica, untilStatus } from './consensus/skein-contender.ts';
-import type { Replica } from './consensus/skein-contender.ts';
+import { startReplica, untilStatus, type Replica } from './consensus/skein-contender.ts';
 import { newMember } from './mesh-bench-peer.ts';
 import type { PlacementLoad } from './scheduling/crowded-zone.ts';
 import { placeByKubernetes, prepareKubernetes } from './scheduling/kube-scheduler.ts';

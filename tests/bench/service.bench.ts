@@ -1,13 +1,12 @@
 // Service throughput through nftables and through a peer's userspace proxy, compared with the pod's own address and the
 // real kube-proxy. Also what maintaining the rules of many Services costs Skein and kube-proxy.
 //
-//   npm run bench:service [-- --seconds 2] [--rounds 5] [--sizes 1000,10000] [--alone]
+//   npm run bench -- service [-- --seconds 2] [--rounds 5] [--sizes 1000,10000] [--alone]
 //
 // Needs root on Debian. --alone leaves kube-proxy out, which otherwise is
 // built first: that takes minutes and needs Go.
 
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
@@ -20,17 +19,14 @@ import { untilWritten } from '../e2e/small-zone.ts';
 import { serverOf } from './api/api-server.ts';
 import type { Awaited } from './service/answers.ts';
 import { KUBERNETES_VERSION } from '../upstream/built-programs.ts';
-import { prepareKubeProxy, startKubeProxy } from './service/kube-proxy.ts';
-import type { KubeProxy } from './service/kube-proxy.ts';
+import { prepareKubeProxy, startKubeProxy, type KubeProxy } from './service/kube-proxy.ts';
 import { createManyServices } from './service/many-services.ts';
 import { cpuMsOf, endedCpuMs } from './service/process-cost.ts';
 import { HTTP_PORT, SPEAKERS } from './service/pod-server.ts';
 import { tableOf } from './service/table.ts';
 import { measureTraffic } from './service/traffic.ts';
-import { createTwoMachines } from './service/two-machines.ts';
-import type { Place, Router } from './service/two-machines.ts';
-import { measureUpkeep } from './service/upkeep.ts';
-import type { Upkeep } from './service/upkeep.ts';
+import { createTwoMachines, type Place, type Router } from './service/two-machines.ts';
+import { measureUpkeep, type Upkeep } from './service/upkeep.ts';
 
 const { values: options } = parseArgs({
   options: {

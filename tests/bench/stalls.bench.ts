@@ -15,8 +15,8 @@ import {
   startSmallHeapPeer,
   times,
   YAML,
+  type Answer,
 } from '../e2e/small-heap-peer.ts';
-import type { Answer } from '../e2e/small-heap-peer.ts';
 
 const { values: options } = parseArgs({
   options: { rounds: { type: 'string', default: '3' }, only: { type: 'string', default: '' } },

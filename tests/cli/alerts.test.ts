@@ -4,15 +4,13 @@ import assert from 'node:assert/strict';
 import { uidOfNamespace } from '../../actors/objects/namespace-uid.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
 import { alertResources } from '../../actors/peer/health/alert-resources.ts';
-import { firingKey, idOf } from '../../actors/zone/health/alert.ts';
-import type { Alert } from '../../actors/zone/health/alert.ts';
+import { firingKey, idOf, type Alert } from '../../actors/zone/health/alert.ts';
 import type { AlertNotification } from '../../actors/zone/health/notification.ts';
 import type { Receiver } from '../../actors/zone/health/receivers/receiver.ts';
 import { levelKey } from '../../consensus/index.ts';
 import { createSystemClock, failed, ok, SkeinError } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
-import type { ApiServer } from './api-server.ts';
-import { startApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const HOUR_MS = 3_600_000;
 

@@ -13,8 +13,7 @@ import { runProgram } from '../../cli/program.ts';
 import type { Terminal } from '../../cli/shell/terminal.ts';
 import { createSystemClock } from '../../runtime/index.ts';
 import { createAuthority } from '../actors/api/certificates.ts';
-import type { Fixture } from '../actors/api/api-fixture.ts';
-import { createFixture } from '../actors/api/api-fixture.ts';
+import { createFixture, type Fixture } from '../actors/api/api-fixture.ts';
 import type { MemoryStore } from '../actors/objects/memory-store.ts';
 
 export interface Ran {

@@ -11,8 +11,7 @@ import { GEESE } from '../actors/kinds/custom/sample-definitions.ts';
 import { applyManifest } from '../../cli/apply/apply-manifest.ts';
 import { takenOver } from '../../cli/apply/takeover.ts';
 import { refused } from '../../cli/shell/failure.ts';
-import type { ApiServer } from './api-server.ts';
-import { startApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 

@@ -16,14 +16,11 @@ import { backups } from '../../actors/peer/backup/backup-resource.ts';
 import { clientOf } from '../../cli/demo/demo-cluster.ts';
 import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
 import { encodeCommand } from '../../consensus/store/command.ts';
-import { createStateMachine } from '../../consensus/store/state-machine.ts';
-import type { StateMachine } from '../../consensus/store/state-machine.ts';
+import { createStateMachine, type StateMachine } from '../../consensus/store/state-machine.ts';
 import { createRingLogger, createSystemClock } from '../../runtime/index.ts';
 import { as } from '../actors/api/api-fixture.ts';
-import { createMemoryStore } from '../actors/objects/memory-store.ts';
-import type { MemoryStore } from '../actors/objects/memory-store.ts';
-import { runAs, startApiServer } from './api-server.ts';
-import type { ApiServer, Person, Ran } from './api-server.ts';
+import { createMemoryStore, type MemoryStore } from '../actors/objects/memory-store.ts';
+import { runAs, startApiServer, type ApiServer, type Person, type Ran } from './api-server.ts';
 import { until } from '../until.ts';
 
 const PASSPHRASE = 'a passphrase for tests';

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { commandGroups } from '../../cli/shell/command-table.ts';
-import type { Command } from '../../cli/shell/command.ts';
-import { peerFlags } from '../../cli/shell/command.ts';
+import { peerFlags, type Command } from '../../cli/shell/command.ts';
 import type { FlagDefinition, FlagDefinitions } from '../../cli/shell/flags.ts';
 
 const PAGE: string = 'docs/reference/commands.md';

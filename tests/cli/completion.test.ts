@@ -1,8 +1,7 @@
 // Shell completion as a user sees it: a line, the Tab key, and the shell's result.
 
 import assert from 'node:assert/strict';
-import type { ChildProcess } from 'node:child_process';
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify, parse } from 'yaml';
@@ -11,8 +10,7 @@ import { pod } from '../actors/api/api-fixture.ts';
 import { shellsOrSkip } from '../clients/clients.ts';
 import { run } from '../e2e/cluster.ts';
 import { PROGRAM } from '../program.ts';
-import type { ApiServer } from './api-server.ts';
-import { startApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const TAB = '\t';
 

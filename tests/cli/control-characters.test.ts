@@ -1,8 +1,7 @@
 // Control characters in objects reach no terminal, and reach programs unchanged.
 
 import assert from 'node:assert/strict';
-import { startApiServer } from './api-server.ts';
-import type { ApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const TEXT = '\u001b]0;title\u0007\u001b[2J\r\u009b\u202e';
 const CONTROL = /[^\P{Cc}\n\t]|\u202e/u;

@@ -1,11 +1,9 @@
 // `skein doctor` against an API server whose diagnosis the test supplies: its output, exit codes and values.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import { diagnosisText } from '../../cli/commands/doctor.ts';
-import type { Diagnosis, Finding } from '../../cli/commands/doctor.ts';
+import { diagnosisText, type Diagnosis, type Finding } from '../../cli/commands/doctor.ts';
 import { ok } from '../../runtime/index.ts';
-import { startApiServer } from './api-server.ts';
-import type { ApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const healthy: Diagnosis['status'] = {
   answered: 3,

@@ -14,8 +14,7 @@ import { standaloneLinks } from '../../mesh/index.ts';
 import { createSystemClock } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { testDeployment } from '../actors/zone/replication/cluster.ts';
-import type { ApiServer } from './api-server.ts';
-import { startApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const web = { resource: 'deployments', namespace: 'default', name: 'web' } as const;
 const entry = { cluster: 'c', membershipKey: '', apiAuthority: '', addresses: [] };

@@ -3,8 +3,15 @@
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { createWriteStream } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+  createWriteStream,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -23,8 +30,7 @@ import { levelKey } from '../../consensus/index.ts';
 import { createMemoryMeshes } from '../actors/node/images/memory-meshes.ts';
 import { valueOf } from '../actors/node/containers/driver-compliance.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
-import type { ApiServer } from './api-server.ts';
-import { runAs, startApiServer } from './api-server.ts';
+import { runAs, startApiServer, type ApiServer } from './api-server.ts';
 
 const digestOf = (text: string | Buffer): string =>
   `sha256:${createHash('sha256').update(text).digest('hex')}`;

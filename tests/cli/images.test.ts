@@ -11,8 +11,7 @@ import { levelKey } from '../../consensus/index.ts';
 import { singleChunk } from '../../actors/objects/images/engine-content.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
-import type { ApiServer } from './api-server.ts';
-import { startApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const store = (...names: readonly string[]): ImageStore => ({
   find: async () => ok(undefined),

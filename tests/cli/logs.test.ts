@@ -9,8 +9,7 @@ import { logResource } from '../../actors/peer/logs/resources.ts';
 import { createSystemClock, ok } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { deployment } from '../actors/api/api-fixture.ts';
-import type { ApiServer } from './api-server.ts';
-import { runAs, startApiServer } from './api-server.ts';
+import { runAs, startApiServer, type ApiServer } from './api-server.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 

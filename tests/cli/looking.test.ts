@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ExtraResource } from '../../actors/api/extra-resources.ts';
 import { ok } from '../../runtime/index.ts';
-import type { ApiServer } from './api-server.ts';
-import { startApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const GROUP = 'metrics.k8s.io';
 const VERSION = 'v1beta1';

@@ -5,8 +5,7 @@ import { networks } from '../../actors/peer/routing/network-resource.ts';
 import { levelKey } from '../../consensus/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { viewOf } from '../actors/objects/view-of.ts';
-import type { ApiServer } from './api-server.ts';
-import { startApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 describe('the networks of a cluster', () => {
   let api: ApiServer;

@@ -8,14 +8,11 @@ import type {
   LogOptions,
   PodStreams,
 } from '../../actors/objects/containers/pod-streams.ts';
-import type { PeerObject } from '../../cli/commands/peers.ts';
-import { peersTable } from '../../cli/commands/peers.ts';
-import { statusText } from '../../cli/commands/status.ts';
-import type { PeerStatus } from '../../cli/commands/status.ts';
+import { peersTable, type PeerObject } from '../../cli/commands/peers.ts';
+import { statusText, type PeerStatus } from '../../cli/commands/status.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import { pod } from '../actors/api/api-fixture.ts';
-import type { ApiServer } from './api-server.ts';
-import { startApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const apiVersion = 'skein.dev/v1';
 

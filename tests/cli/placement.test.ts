@@ -13,8 +13,7 @@ import { reconcileJob } from '../../actors/zone/replication/job/job-controller.t
 import { createSeededRandom, createSystemClock } from '../../runtime/index.ts';
 import { ADMIN_TOKEN } from '../actors/api/api-fixture.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
-import type { ApiServer } from './api-server.ts';
-import { startApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const node = (name: string, cpu: string, change: Partial<Node> = {}): Node => ({
   metadata: { name, labels: {} },

@@ -6,8 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { nodeDisk } from '../../consensus/index.ts';
 import { writeStoppedLog } from '../consensus/recover/stopped-log.ts';
-import { runAs } from './api-server.ts';
-import type { Person, Ran } from './api-server.ts';
+import { runAs, type Person, type Ran } from './api-server.ts';
 
 const survey = (epoch: string): RegExp =>
   new RegExp(

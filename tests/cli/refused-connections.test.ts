@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { explanations } from '../../actors/peer/scheduling/explanation-resource.ts';
 import { createSystemClock } from '../../runtime/index.ts';
 import { createPolicyCluster } from '../actors/node/routing/policies/policy-cluster.ts';
-import { startApiServer } from './api-server.ts';
-import type { ApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 describe('a connection between pods', () => {
   let api: ApiServer;

@@ -1,10 +1,8 @@
 // `skein rollout` for DaemonSets and StatefulSets: status, history and undo.
 
 import assert from 'node:assert/strict';
-import { rolloutProgress } from '../../cli/rollout/rollout-progress.ts';
-import type { RolledKind } from '../../cli/rollout/rollout-progress.ts';
-import type { ApiServer } from './api-server.ts';
-import { startApiServer } from './api-server.ts';
+import { rolloutProgress, type RolledKind } from '../../cli/rollout/rollout-progress.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const labels = { app: 'agent' };
 const templateOf = (image: string) => ({

@@ -13,8 +13,7 @@ import { ownZoneKey } from '../../actors/objects/federation/charter.ts';
 import { levelKey } from '../../consensus/index.ts';
 import { ok } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
-import type { ApiServer } from './api-server.ts';
-import { startApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 const apiVersion = 'skein.dev/v1';
 const zone = (name: string, state: string): object => ({

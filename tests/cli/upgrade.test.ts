@@ -1,8 +1,7 @@
 // What `skein upgrade` prints.
 
 import assert from 'node:assert/strict';
-import { upgradeText } from '../../cli/commands/upgrade.ts';
-import type { Upgrade } from '../../cli/commands/upgrade.ts';
+import { upgradeText, type Upgrade } from '../../cli/commands/upgrade.ts';
 
 const status: Upgrade['status'] = {
   level: 1,

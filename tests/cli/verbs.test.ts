@@ -24,8 +24,7 @@ import { splitLine } from '../../cli/completion/shell-line.ts';
 import { agoText, parseWaitMs } from '../../cli/shell/durations.ts';
 import { LEFT_OUT } from '../../cli/shell/kubectl-line.ts';
 import { deployment, pod } from '../actors/api/api-fixture.ts';
-import type { ApiServer, Ran } from './api-server.ts';
-import { runAs, startApiServer } from './api-server.ts';
+import { runAs, startApiServer, type ApiServer, type Ran } from './api-server.ts';
 import { podProcesses } from './pod-processes.ts';
 
 const text = (...objects: readonly unknown[]): string =>

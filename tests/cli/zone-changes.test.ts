@@ -4,8 +4,7 @@ import { equal, match } from 'node:assert/strict';
 import { zoneChanges } from '../../actors/peer/federation/zone-change-resource.ts';
 import { ok } from '../../runtime/index.ts';
 import { createTiedDesks, entryOf } from '../actors/zone/federation/charter/charter-clients.ts';
-import { startApiServer } from './api-server.ts';
-import type { ApiServer } from './api-server.ts';
+import { startApiServer, type ApiServer } from './api-server.ts';
 
 describe('lost zones, from the command line', () => {
   const zones = createTiedDesks(['paris', 'office']);

@@ -5,8 +5,7 @@ import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { ApiServer } from '../cli/api-server.ts';
-import { startApiServer } from '../cli/api-server.ts';
+import { startApiServer, type ApiServer } from '../cli/api-server.ts';
 import { clientsOrSkip } from './clients.ts';
 
 const execute = promisify(execFile);

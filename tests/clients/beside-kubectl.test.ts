@@ -6,8 +6,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parseAllDocuments } from 'yaml';
 import { deployment, pod } from '../actors/api/api-fixture.ts';
-import type { ApiServer, Ran } from '../cli/api-server.ts';
-import { startApiServer } from '../cli/api-server.ts';
+import { startApiServer, type ApiServer, type Ran } from '../cli/api-server.ts';
 import { run } from '../e2e/cluster.ts';
 import { clientsOrSkip } from './clients.ts';
 

@@ -1,8 +1,7 @@
 // A differential test: Skein reads Compose projects as `docker compose config` does, which needs no engine.
 
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import type { SpawnSyncReturns } from 'node:child_process';
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import {
   existsSync,
   mkdirSync,
@@ -16,15 +15,13 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { readProject } from '../../cli/compose/read/read-project.ts';
-import type { ProjectRequest } from '../../cli/compose/read/read-project.ts';
+import { readProject, type ProjectRequest } from '../../cli/compose/read/read-project.ts';
 import { CommandFailure } from '../../cli/shell/failure.ts';
 import { isObject } from '../../runtime/index.ts';
 import { casesFolder } from '../consensus/raft/datadriven.ts';
 import { skipBecause } from '../skip-because.ts';
 import { composeOrSkip } from './clients.ts';
-import { ACCEPTED_CASES, REFUSED_CASES } from './compose-cases.ts';
-import type { ComposeCase } from './compose-cases.ts';
+import { ACCEPTED_CASES, REFUSED_CASES, type ComposeCase } from './compose-cases.ts';
 
 const readFile = (path: string): Uint8Array | undefined =>
   statSync(path, { throwIfNoEntry: false })?.isFile() ? readFileSync(path) : undefined;

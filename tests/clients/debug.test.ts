@@ -1,10 +1,8 @@
 // `kubectl debug`: a container that is added to a running pod to look into it.
 
 import assert from 'node:assert/strict';
-import type { Ran } from '../e2e/cluster.ts';
-import { run, temporaryDirectory } from '../e2e/cluster.ts';
-import { clientsOrSkip } from './clients.ts';
-import type { ClientRelease } from './clients.ts';
+import { run, temporaryDirectory, type Ran } from '../e2e/cluster.ts';
+import { clientsOrSkip, type ClientRelease } from './clients.ts';
 import { accessWords, useSharedCluster } from './shared-cluster.ts';
 
 const POD = JSON.stringify({

@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
 import type { PeerName } from '../e2e/cluster.ts';
-import type { Term } from './lease-elector.ts';
-import { takePart } from './lease-elector.ts';
+import { takePart, type Term } from './lease-elector.ts';
 import { configAt, useSharedCluster } from './shared-cluster.ts';
 
 const TIMING = { leaseMs: 3_000, renewMs: 2_000, retryMs: 200 };

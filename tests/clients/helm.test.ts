@@ -3,10 +3,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Ran } from '../e2e/cluster.ts';
-import { run, temporaryDirectory } from '../e2e/cluster.ts';
-import { clientsOrSkip } from './clients.ts';
-import type { ClientRelease } from './clients.ts';
+import { run, temporaryDirectory, type Ran } from '../e2e/cluster.ts';
+import { clientsOrSkip, type ClientRelease } from './clients.ts';
 import { useSharedCluster } from './shared-cluster.ts';
 import { eventually } from '../until.ts';
 

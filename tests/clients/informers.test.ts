@@ -6,8 +6,7 @@ import { EventEmitter, once } from 'node:events';
 import { CoreV1Api, ListWatch, Watch } from '@kubernetes/client-node';
 import type { KubeConfig, V1ConfigMap } from '@kubernetes/client-node';
 import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
-import type { PeerName } from '../e2e/cluster.ts';
-import { leaderOf } from '../e2e/cluster.ts';
+import { leaderOf, type PeerName } from '../e2e/cluster.ts';
 import { configAt, useSharedCluster } from './shared-cluster.ts';
 
 const NAMESPACE = 'informers';

@@ -2,13 +2,10 @@
 // explanation.
 
 import assert from 'node:assert/strict';
-import { CoreV1Api } from '@kubernetes/client-node';
-import type { ApiException } from '@kubernetes/client-node';
+import { CoreV1Api, type ApiException } from '@kubernetes/client-node';
 import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
-import { run } from '../e2e/cluster.ts';
-import type { Ran } from '../e2e/cluster.ts';
-import { clientsOrSkip } from './clients.ts';
-import type { ClientRelease } from './clients.ts';
+import { run, type Ran } from '../e2e/cluster.ts';
+import { clientsOrSkip, type ClientRelease } from './clients.ts';
 import { accessWords, configAt, useSharedCluster } from './shared-cluster.ts';
 import { eventually } from '../until.ts';
 

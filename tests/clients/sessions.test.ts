@@ -5,8 +5,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { run } from '../e2e/cluster.ts';
-import { clientsOrSkip } from './clients.ts';
-import type { ClientRelease } from './clients.ts';
+import { clientsOrSkip, type ClientRelease } from './clients.ts';
 import { accessWords, useSharedCluster } from './shared-cluster.ts';
 
 describe('a session of kubectl', function () {

@@ -1,8 +1,7 @@
 // One running cluster for all suites of this folder that one process runs: started for the first that needs it, ended after the last.
 
 import { KubeConfig } from '@kubernetes/client-node';
-import type { Cluster, PeerName } from '../e2e/cluster.ts';
-import { followerOf, startCluster } from '../e2e/cluster.ts';
+import { followerOf, startCluster, type Cluster, type PeerName } from '../e2e/cluster.ts';
 
 let starting: Promise<Cluster> | undefined;
 /** Suites that were described and have not ended. */

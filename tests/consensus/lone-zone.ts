@@ -1,7 +1,6 @@
 // A whole zone log of one peer on the real disk and clock, as `skein up` opens it.
 
-import { nodeDisk, openZoneLog, prefixEnd } from '../../consensus/index.ts';
-import type { Store } from '../../consensus/index.ts';
+import { nodeDisk, openZoneLog, prefixEnd, type Store } from '../../consensus/index.ts';
 import type { ZoneLogOptions } from '../../consensus/replica/open-zone-log.ts';
 import {
   createActorSystem,

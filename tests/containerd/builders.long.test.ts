@@ -7,8 +7,7 @@ import { missingPackages } from '../debian-packages.ts';
 import { skipBecause } from '../skip-because.ts';
 import { containersSetup, testBuilder } from './builder-compliance.ts';
 import { machineTrouble } from './machine.ts';
-import { createService } from './service-process.ts';
-import type { Service } from './service-process.ts';
+import { createService, type Service } from './service-process.ts';
 
 describe('builds', () => {
   let directory: string | undefined;

@@ -2,8 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createService } from './service-process.ts';
-import type { Service } from './service-process.ts';
+import { createService, type Service } from './service-process.ts';
 
 export interface RegistryPlan {
   /** A command prefix, to run the registry in another network namespace. */

@@ -5,8 +5,7 @@ import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { machinesOrSkip, startMachine, startMachines, tracesIn } from './machine.ts';
-import type { Machine } from './machine.ts';
+import { machinesOrSkip, startMachine, startMachines, tracesIn, type Machine } from './machine.ts';
 import { until } from '../until.ts';
 
 const run = promisify(execFile);

@@ -14,13 +14,10 @@ import { places, writeEngineConfig } from './engine-config.ts';
 import { machineOf } from './given-engine.ts';
 import { createRegistry } from './image-registry.ts';
 import { endMachine, endOrphans, NETWORK_FILE } from './machine-end.ts';
-import { apartNetworks, ownNetwork, setPlugged } from './machine-network.ts';
-import type { MachineNetwork } from './machine-network.ts';
+import { apartNetworks, ownNetwork, setPlugged, type MachineNetwork } from './machine-network.ts';
 import { heldAddresses, keptBy, mountsBelow, processesOf } from './machine-traces.ts';
-import { createService } from './service-process.ts';
-import type { Service } from './service-process.ts';
-import { testImages } from './test-images.ts';
-import type { TestImage } from './test-images.ts';
+import { createService, type Service } from './service-process.ts';
+import { testImages, type TestImage } from './test-images.ts';
 
 const run = promisify(execFile);
 const LOOK_AGAIN_MS = 20;

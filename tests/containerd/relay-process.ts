@@ -1,8 +1,7 @@
 // The program behind relay.ts: it runs in a machine's network namespace and accepts connections on sockets that were
 // opened outside it.
 
-import { connect } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { connect, type Server, type Socket } from 'node:net';
 
 export interface RelayTarget {
   readonly host: string;

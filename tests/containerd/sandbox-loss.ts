@@ -1,8 +1,7 @@
 // Ways in which a pod loses its sandbox while its peer lives, done behind the peer's back.
 
 import assert from 'node:assert/strict';
-import { createCriClient } from '../../actors/node/containers/cri/cri-client.ts';
-import type { CriClient } from '../../actors/node/containers/cri/cri-client.ts';
+import { createCriClient, type CriClient } from '../../actors/node/containers/cri/cri-client.ts';
 import { killContained } from '../../actors/node/containers/cri/fence/pod-processes.ts';
 import { LABEL } from '../../actors/node/containers/cri/sandbox-config.ts';
 import type { Machine } from './machine.ts';

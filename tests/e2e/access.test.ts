@@ -3,8 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { request } from 'node:https';
-import type { SmallZone } from './small-zone.ts';
-import { createSmallZone } from './small-zone.ts';
+import { createSmallZone, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const HOME = '/namespaces/default';

@@ -3,8 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { connect } from 'node:http2';
-import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
+import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 import { readYaml } from '../../runtime/index.ts';
 import { definition, DEFINITIONS, PARTIES, version } from '../actors/api/definition-fixture.ts';
 import { skein } from './cluster.ts';

@@ -5,15 +5,12 @@ import assert from 'node:assert/strict';
 import type { Browser } from 'playwright-core';
 import { tryShell } from '../acceptance/shell.ts';
 import { assertLooksRight, openPage, signIn, startBrowser } from '../cli/dashboard/browser.ts';
-import { machinesOrSkip, startMachines } from '../containerd/machine.ts';
-import type { Machine } from '../containerd/machine.ts';
-import { createRelay } from '../containerd/relay.ts';
-import type { Relay } from '../containerd/relay.ts';
+import { machinesOrSkip, startMachines, type Machine } from '../containerd/machine.ts';
+import { createRelay, type Relay } from '../containerd/relay.ts';
 import { missingPackages } from '../debian-packages.ts';
 import { skipBecause } from '../skip-because.ts';
 import { eventually } from '../until.ts';
-import { createSmallZone, insist } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, insist, type SmallZone } from './small-zone.ts';
 
 const ZONES = ['paris', 'london'];
 

@@ -15,8 +15,7 @@ import type { ApiObject } from '../../cli/client/watch.ts';
 import { startBucketServer } from '../actors/zone/backup/bucket-server.ts';
 import type { Ran } from './cluster.ts';
 import { EXAMPLE, isReady, skein, temporaryDirectory, threeReady, untilPods } from './cluster.ts';
-import { createSmallZone, insist } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, insist, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const OLD = ['ada', 'bob', 'cyd'] as const;

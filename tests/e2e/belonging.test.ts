@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { EXAMPLE, nodeOf, threeReady, untilPods } from './cluster.ts';
-import { createSmallZone, untilWritten } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, untilWritten, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const statesAt = async (zone: SmallZone, asked: string): Promise<Record<string, string>> => {

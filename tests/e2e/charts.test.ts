@@ -6,8 +6,7 @@ import type { Node, Secret } from 'kubernetes-types/core/v1.d.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { eventually, until } from '../until.ts';
 import { isReady, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 
 const HOME = '/api/v1/namespaces/default';
 

@@ -2,14 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { ApiList } from '../../cli/client/watch.ts';
 import { somePorts } from '../some-ports.ts';
 import { skein, temporaryDirectory } from './cluster.ts';
-import type { Spoken } from './spoken-program.ts';
-import { startSkein } from './spoken-program.ts';
+import { startSkein, type Spoken } from './spoken-program.ts';
 import { eventually } from '../until.ts';
 
 const startFlight = (directory: string, words: readonly string[]): Spoken =>

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { clientsOrSkip } from '../clients/clients.ts';
-import { commandLines, commandOf, manifests } from '../documented.ts';
-import type { CommandLine } from '../documented.ts';
+import { commandLines, commandOf, manifests, type CommandLine } from '../documented.ts';
 import { EXAMPLE, PODS_PATH, run, skein, startCluster, threeReady, untilPods } from './cluster.ts';
 import type { Cluster, PeerName, Ran } from './cluster.ts';
 import { insist } from './small-zone.ts';

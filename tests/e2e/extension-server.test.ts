@@ -5,8 +5,7 @@ import assert from 'node:assert/strict';
 import type { ConfigMap } from 'kubernetes-types/core/v1.d.ts';
 import type { APIService } from '../../actors/kinds/apiregistration/api-service-fields.ts';
 import { createAuthority } from '../actors/api/certificates.ts';
-import { createSmallZone } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 /** Serves one kind, and reports the requesting user and the client certificate. */

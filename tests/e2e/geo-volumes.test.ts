@@ -11,8 +11,7 @@ import { skipBecause } from '../skip-because.ts';
 import { eventually } from '../until.ts';
 import { backUpNow } from './backup-chain.ts';
 import { temporaryDirectory } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { insist } from './small-zone.ts';
 
 const PASSPHRASE = 'a passphrase for tests';

@@ -5,8 +5,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { startResolver } from '../acceptance/resolver.ts';
 import { useSite } from '../acceptance/site-fixture.ts';
-import { addressOf } from '../acceptance/site.ts';
-import type { Site } from '../acceptance/site.ts';
+import { addressOf, type Site } from '../acceptance/site.ts';
 import { eventually, until } from '../until.ts';
 
 const DOMAIN = 'apps.example.org';

@@ -12,8 +12,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import type { Service } from '../containerd/service-process.ts';
 import { testImages } from '../containerd/test-images.ts';
 import { isReady, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { eventually } from '../until.ts';
 
 const PORT = 5001;

@@ -1,16 +1,14 @@
 // An Ingress with a host name and TLS answers on ports 80 and 443 of every machine, while peers and pods come and go.
 
 import assert from 'node:assert/strict';
-import { request } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { request, type IncomingMessage } from 'node:http';
 import { request as requestTls } from 'node:https';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import { createAuthority } from '../actors/api/certificates.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { missingPackages } from '../debian-packages.ts';
 import { skipBecause } from '../skip-because.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { eventually } from '../until.ts';
 
 const HOST = 'shop.example.org';

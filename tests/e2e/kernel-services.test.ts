@@ -6,8 +6,7 @@ import { promisify } from 'node:util';
 import type { Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { eventually } from '../until.ts';
 
 const run = promisify(execFile);

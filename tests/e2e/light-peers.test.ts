@@ -7,8 +7,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { eventually } from '../until.ts';
 import { isReady, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { fullPeerSettings, insist } from './small-zone.ts';
 
 const [FULL, LIGHT] = ['peer-1', 'peer-2'];

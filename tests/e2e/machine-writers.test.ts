@@ -4,8 +4,7 @@
 import assert from 'node:assert/strict';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, nodeOf, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { createWriterBook } from './writer-journal.ts';
 
 /** This peer leads, and the test reaches the others through its machine, so it is never the one that fails. */

@@ -4,12 +4,10 @@ import { rmSync } from 'node:fs';
 import { RUNTIME_ROOT } from '../../actors/peer/host/runtime-directory.ts';
 import { createRelay } from '../containerd/relay.ts';
 import { endProcesses, killContainers } from '../containerd/machine-end.ts';
-import { startMachines } from '../containerd/machine.ts';
-import type { Machine } from '../containerd/machine.ts';
+import { startMachines, type Machine } from '../containerd/machine.ts';
 import { addWireGuard } from '../containerd/userspace-wireguard.ts';
 import { PROGRAM } from '../program.ts';
-import { createSmallZone, fullPeerSettings, insist } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, fullPeerSettings, insist, type SmallZone } from './small-zone.ts';
 
 export interface MachineZone extends SmallZone {
   /** The names of the peers, starting with the one that bootstrapped the zone. */

@@ -13,8 +13,7 @@ import { ask } from '../../cli/demo/service-check.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { killSandbox } from '../containerd/sandbox-loss.ts';
 import { isReady, nodeOf, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { pressSteadily } from './steady-requests.ts';
 import { eventually } from '../until.ts';
 

@@ -5,8 +5,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../actors/kinds/meta/conditions.ts';
 import { AWAITING_FENCE, isExemptFromLease } from '../../actors/kinds/pod/single-writer.ts';
 import { isReady, untilPods } from './cluster.ts';
-import { createSmallZone, insist } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, insist, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const DATABASE = `apiVersion: apps/v1

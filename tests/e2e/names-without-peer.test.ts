@@ -7,8 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { eventually } from '../until.ts';
 
 const run = promisify(execFile);

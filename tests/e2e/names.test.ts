@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { eventually } from '../until.ts';
 
 const manifest = (image: (name: 'busybox:1' | 'node:1' | 'web:1') => string): string => `

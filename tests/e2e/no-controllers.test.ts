@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import type { ApiList } from '../../cli/client/watch.ts';
 import { GEESE } from '../actors/kinds/custom/sample-definitions.ts';
 import { EXAMPLE, threeReady, untilPods } from './cluster.ts';
-import { createSmallZone, insist } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, insist, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';

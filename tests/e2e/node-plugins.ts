@@ -5,8 +5,7 @@ import type { ResourceClaim } from '../../actors/kinds/resource/device-kinds.ts'
 import { startFakeDriver } from '../actors/node/containers/devices/fake-driver.ts';
 import { startDriver } from '../storage-driver/driver-server.ts';
 import { createDriverStore } from '../storage-driver/driver-store.ts';
-import { pluginRegistryOf } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { pluginRegistryOf, type MachineZone } from './machine-zone.ts';
 import { insist } from './small-zone.ts';
 
 const STORAGE_DRIVER = 'disks.skein.dev';

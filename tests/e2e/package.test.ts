@@ -5,8 +5,7 @@ import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { somePorts } from '../some-ports.ts';
 import { run, temporaryDirectory } from './cluster.ts';
-import type { Spoken } from './spoken-program.ts';
-import { startSpoken } from './spoken-program.ts';
+import { startSpoken, type Spoken } from './spoken-program.ts';
 
 /** Beside what npm adds by itself, `package.json`, the README and the licence. */
 const CONTENT =

@@ -10,11 +10,9 @@ import { missingPackages } from '../debian-packages.ts';
 import { skipBecause } from '../skip-because.ts';
 import { eventually, until } from '../until.ts';
 import { isReady, run, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { differences, POOL_ADDRESS, printOn, recordNodes } from './node-record.ts';
-import { startNodePlugins } from './node-plugins.ts';
-import type { NodePlugins } from './node-plugins.ts';
+import { startNodePlugins, type NodePlugins } from './node-plugins.ts';
 import { ASK, NODE_PORT, pod, SERVICE, SHOP, shopOn, WEB } from './restart-workloads.ts';
 import { insist } from './small-zone.ts';
 

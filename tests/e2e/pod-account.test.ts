@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { machinesOrSkip } from '../containerd/machine.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { eventually } from '../until.ts';
 
 const pods = '/api/v1/namespaces/default/pods';

@@ -7,8 +7,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { ApiObject } from '../../cli/client/watch.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, nodeOf, run, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { eventually } from '../until.ts';
 
 const manifest = (image: string): string => `

@@ -1,8 +1,7 @@
 // kubectl exec, attach, cp and port-forward through one peer to a pod at another.
 
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -14,8 +13,7 @@ import type { V1PodStatus, V1Status } from '@kubernetes/client-node';
 import { untilFirstWords } from '../first-words.ts';
 import { somePorts } from '../some-ports.ts';
 import { insist } from './small-zone.ts';
-import type { ClientRelease } from '../clients/clients.ts';
-import { clientsOrSkip } from '../clients/clients.ts';
+import { clientsOrSkip, type ClientRelease } from '../clients/clients.ts';
 import type { Cluster, Ran } from './cluster.ts';
 import { run, startCluster, temporaryDirectory, untilPods } from './cluster.ts';
 import { needsLinux } from '../skip-because.ts';

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { run } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { eventually } from '../until.ts';
 
 describe('the probe of the doctor', function () {

@@ -2,8 +2,7 @@
 // metrics-limits.long.test.ts.
 
 import assert from 'node:assert/strict';
-import { useQueryPeer } from './query-peer.ts';
-import type { Reply } from './query-peer.ts';
+import { useQueryPeer, type Reply } from './query-peer.ts';
 
 interface Limit {
   readonly name: string;

@@ -6,8 +6,7 @@ import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { tlsOf } from '../../cli/client/client.ts';
 import { somePorts } from '../some-ports.ts';
-import { createSmallZone } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, type SmallZone } from './small-zone.ts';
 
 export const PEER = 'one';
 

@@ -1,8 +1,7 @@
 // Three machines are drained and rebooted in turn, and clients notice nothing, whichever route they use.
 
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { besideMachine } from '../containerd/machine-network.ts';
@@ -12,10 +11,8 @@ import { missingPackages } from '../debian-packages.ts';
 import { HANG_MS } from '../timeouts.ts';
 import { skipBecause } from '../skip-because.ts';
 import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
-import { CUSTOMER, notesIn } from './steady-customers.ts';
-import type { Note } from './steady-customers.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
+import { CUSTOMER, notesIn, type Note } from './steady-customers.ts';
 import { eventually } from '../until.ts';
 
 const HOST = 'web.example.org';

@@ -3,14 +3,12 @@
 
 import assert from 'node:assert/strict';
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
+import { createServer, type AddressInfo, type Server } from 'node:net';
 import { join } from 'node:path';
 import type { ChildPeer, Ready } from '../../cli/demo/child-peer.ts';
 import { startPeerProcess } from './peer-process.ts';
-import type { Ran } from './cluster.ts';
 import { somePorts } from '../some-ports.ts';
-import { run, skein, temporaryDirectory } from './cluster.ts';
+import { run, skein, temporaryDirectory, type Ran } from './cluster.ts';
 import { PROGRAM } from '../program.ts';
 import { skipBecause } from '../skip-because.ts';
 

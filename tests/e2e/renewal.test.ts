@@ -8,8 +8,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { skein } from './cluster.ts';
-import { createSmallZone, untilWritten } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, untilWritten, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 /**

@@ -1,16 +1,14 @@
 // DNS resolution from programs in pods, modelled on Kubernetes' own DNS tests.
 
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { untilFirstWords } from '../first-words.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { ASK_ALL, makeResolvers } from './resolvers.ts';
 import { eventually } from '../until.ts';
 

@@ -4,12 +4,9 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clientsOrSkip } from '../clients/clients.ts';
-import type { Clients } from '../clients/clients.ts';
-import { run, temporaryDirectory } from './cluster.ts';
-import type { Ran } from './cluster.ts';
-import { createSmallZone } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { clientsOrSkip, type Clients } from '../clients/clients.ts';
+import { run, temporaryDirectory, type Ran } from './cluster.ts';
+import { createSmallZone, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const DEPLOYMENT = `apiVersion: apps/v1

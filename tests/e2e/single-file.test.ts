@@ -8,8 +8,7 @@ import { needsLinux, skipBecause } from '../skip-because.ts';
 import { somePorts } from '../some-ports.ts';
 import { run, temporaryDirectory } from './cluster.ts';
 import { currentArchive } from './released-build.ts';
-import type { Spoken } from './spoken-program.ts';
-import { startSpoken } from './spoken-program.ts';
+import { startSpoken, type Spoken } from './spoken-program.ts';
 import { eventually } from '../until.ts';
 
 /** Runs its arguments where /usr/bin has all that this machine has there, but for `node`. */

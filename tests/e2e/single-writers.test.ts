@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { nodeOf, isReady, untilPods } from './cluster.ts';
-import { createSmallZone } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, type SmallZone } from './small-zone.ts';
 import { createWriterBook } from './writer-journal.ts';
 import { eventually } from '../until.ts';
 

@@ -1,7 +1,6 @@
 // Runs a program, and lets a test wait for its output.
 
-import type { ChildProcess } from 'node:child_process';
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';

@@ -11,12 +11,9 @@ import type { ApiList } from '../../cli/client/watch.ts';
 import { mountsBelow } from '../../actors/node/containers/volumes/disk/mount-table.ts';
 import { needsMounts } from '../actors/node/containers/volumes/disk-harness.ts';
 import { createDriverStore } from '../storage-driver/driver-store.ts';
-import { startDriver } from '../storage-driver/driver-server.ts';
-import type { RunningDriver } from '../storage-driver/driver-server.ts';
-import { startSidecars } from '../storage-driver/sidecars.ts';
-import type { Sidecars } from '../storage-driver/sidecars.ts';
-import { createSmallZone } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { startDriver, type RunningDriver } from '../storage-driver/driver-server.ts';
+import { startSidecars, type Sidecars } from '../storage-driver/sidecars.ts';
+import { createSmallZone, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const DRIVER = 'test.skein.dev';

@@ -14,10 +14,8 @@ import { NEWEST_LEVEL, nodeDisk, surveyLog } from '../../consensus/index.ts';
 import { HANG_MS } from '../timeouts.ts';
 import { PROGRAM } from '../program.ts';
 import { isReady, PODS_PATH } from './cluster.ts';
-import type { ReleasedVersion } from './released-build.ts';
-import { releasedProgram } from './released-build.ts';
-import { createSmallZone, fullPeerSettings, insist } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { releasedProgram, type ReleasedVersion } from './released-build.ts';
+import { createSmallZone, fullPeerSettings, insist, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const NAMES = ['ada', 'bob', 'eve'] as const;

@@ -10,8 +10,7 @@ import { WebSocket } from 'ws';
 import { createRequest } from '../../actors/zone/pki/x509-authority.ts';
 import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
 import { askOnce } from '../../cli/users/sign-in-link.ts';
-import { startProvider } from '../actors/api/users/oidc/test-provider.ts';
-import type { TestProvider } from '../actors/api/users/oidc/test-provider.ts';
+import { startProvider, type TestProvider } from '../actors/api/users/oidc/test-provider.ts';
 import {
   assertAccessible,
   assertFits,
@@ -23,10 +22,8 @@ import { clientsOrSkip } from '../clients/clients.ts';
 import { PROGRAM } from '../program.ts';
 import { somePorts } from '../some-ports.ts';
 import { eventually, until } from '../until.ts';
-import { run, skein, temporaryDirectory } from './cluster.ts';
-import type { Ran } from './cluster.ts';
-import { createSmallZone, insist } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { run, skein, temporaryDirectory, type Ran } from './cluster.ts';
+import { createSmallZone, insist, type SmallZone } from './small-zone.ts';
 
 const SLEEPER = ['--image=none', '--command', '--', 'sleep', '1000'];
 

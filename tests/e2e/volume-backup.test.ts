@@ -5,8 +5,7 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { temporaryDirectory } from './cluster.ts';
-import { startMachineZone } from './machine-zone.ts';
-import type { MachineZone } from './machine-zone.ts';
+import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { insist } from './small-zone.ts';
 import { eventually } from '../until.ts';
 

@@ -4,8 +4,7 @@
 import assert from 'node:assert/strict';
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { ApiList } from '../../cli/client/watch.ts';
-import { createSmallZone, insist } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, insist, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const core = '/api/v1/namespaces/default';

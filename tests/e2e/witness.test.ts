@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ApiList } from '../../cli/client/watch.ts';
 import { EXAMPLE, nodeOf, threeReady, untilPods } from './cluster.ts';
-import { createSmallZone, untilWritten } from './small-zone.ts';
-import type { SmallZone } from './small-zone.ts';
+import { createSmallZone, untilWritten, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const namesOf = ({ items }: ApiList): readonly string[] =>

@@ -17,11 +17,9 @@ import {
   ok,
   unwrap,
 } from '../../runtime/index.ts';
-import { createAuthority } from '../actors/api/certificates.ts';
-import type { Issued } from '../actors/api/certificates.ts';
+import { createAuthority, type Issued } from '../actors/api/certificates.ts';
 import { withCleanEnvironment } from '../clean-environment.ts';
-import { createService } from '../containerd/service-process.ts';
-import type { Service } from '../containerd/service-process.ts';
+import { createService, type Service } from '../containerd/service-process.ts';
 import { missingPackages } from '../debian-packages.ts';
 import { loopbackServers } from '../loopback-servers.ts';
 import { needsRoot, skipBecause } from '../skip-because.ts';

@@ -4,8 +4,7 @@ import { doesNotMatch, notEqual, ok } from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { pathToFileURL } from 'node:url';
 import { withSourceEdit } from '../simulation/source-edit.ts';
-import { PLANTED_BUGS } from './planted-bugs.ts';
-import type { PlantedBug } from './planted-bugs.ts';
+import { PLANTED_BUGS, type PlantedBug } from './planted-bugs.ts';
 
 const MOCHA = ['node_modules/mocha/bin/mocha.js', '--bail', '--exit', '--reporter=json'];
 

@@ -136,7 +136,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/zone/replication/garbage-collection/owner-collector', "? 'unknown' :", "? 'gone' :", 'actors/zone/replication/garbage-collection'],
   ],
   'the objects of a namespace are deleted': [
-    ['actors/zone/replication/garbage-collection/namespace-collector', 'namespace?.metadata?.deletionTimestamp === undefined)', 'namespace === undefined)', 'actors/zone/replication/garbage-collection'],
+    ['actors/zone/replication/garbage-collection/namespace-collector', 'namespace?.metadata.deletionTimestamp === undefined)', 'namespace === undefined)', 'actors/zone/replication/garbage-collection'],
   ],
   "a ServiceAccount's token Secret is deleted": [
     ['actors/zone/pki/token-secrets/token-secret-step', 'isOwn && issued', 'issued', 'actors/zone/pki/token-secrets'],
@@ -249,7 +249,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/objects/users/logins', 'idOf(hash) !== id', 'true', 'actors/peer/users/feature'],
   ],
   'a user is removed': [
-    ['actors/zone/users/user-upkeep', '?.metadata?.uid !== namespaceUid', ' === undefined', 'actors/zone/users/user-upkeep'],
+    ['actors/zone/users/user-upkeep', '?.metadata.uid !== namespaceUid', ' === undefined', 'actors/zone/users/user-upkeep'],
   ],
   'an open connection is cut, or an accepted write is refused': [
     ['actors/api/users/credential-checks', 'connection.cut()', 'undefined', 'actors/peer/users/feature'],

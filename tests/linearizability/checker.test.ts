@@ -4,15 +4,12 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { createSeededRandom } from '../../runtime/index.ts';
 import { checkHistory } from './checker.ts';
-import { createRecorder } from './history.ts';
-import type { Operation } from './history.ts';
-import { keyValueModel } from './key-value-model.ts';
-import type { KeyValueInput, KeyValueOutput } from './key-value-model.ts';
+import { createRecorder, type Operation } from './history.ts';
+import { keyValueModel, type KeyValueInput, type KeyValueOutput } from './key-value-model.ts';
 import { keyed } from './model.ts';
 import { isLinearizableByDefinition } from './naive-checker.ts';
 import { randomRegisterHistory } from './random-history.ts';
-import { registerModel } from './register-model.ts';
-import type { RegisterInput, RegisterOutput } from './register-model.ts';
+import { registerModel, type RegisterInput, type RegisterOutput } from './register-model.ts';
 
 type RegisterOperation = Operation<RegisterInput, RegisterOutput>;
 

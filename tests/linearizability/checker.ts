@@ -12,10 +12,8 @@
 
 import type { Operation } from './history.ts';
 import type { Model } from './model.ts';
-import { createPendingList } from './pending-list.ts';
-import type { Entry, PendingList } from './pending-list.ts';
-import { createVisited } from './visited.ts';
-import type { Visited } from './visited.ts';
+import { createPendingList, type Entry, type PendingList } from './pending-list.ts';
+import { createVisited, type Visited } from './visited.ts';
 
 /** Configurations remembered for one key; some 300 bytes each at a thousand operations. */
 const defaultLimit = 500_000;

@@ -1,8 +1,7 @@
 // Reads the two kinds of histories in the folder of cases: logs of a register under Jepsen, and of a key-value store.
 
 import type { KeyValueInput, KeyValueOutput } from './key-value-model.ts';
-import { createRecorder } from './history.ts';
-import type { Invocation, Operation } from './history.ts';
+import { createRecorder, type Invocation, type Operation } from './history.ts';
 import type { RegisterInput, RegisterOutput } from './register-model.ts';
 
 const registerLine =

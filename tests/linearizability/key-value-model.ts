@@ -1,8 +1,7 @@
 // A store of texts: get, put and append, each key on its own.
 
 import { unreachable } from '../../runtime/index.ts';
-import { hashText } from './model.ts';
-import type { Model } from './model.ts';
+import { hashText, type Model } from './model.ts';
 
 export type KeyValueInput =
   | { readonly type: 'get'; readonly key: string }

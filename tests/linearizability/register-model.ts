@@ -1,8 +1,7 @@
 // One register: read, write and compare-and-swap.
 
 import { unreachable } from '../../runtime/index.ts';
-import { hashText } from './model.ts';
-import type { Model } from './model.ts';
+import { hashText, type Model } from './model.ts';
 
 /** Undefined: the register holds nothing. */
 export type RegisterValue = string | number | undefined;

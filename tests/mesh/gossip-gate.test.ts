@@ -1,8 +1,7 @@
 // The rate limit on one peer's gossip. Reconnecting does not raise it.
 
 import { equal } from 'node:assert/strict';
-import { createGossipGate } from '../../mesh/gossip-gate.ts';
-import type { GossipGate } from '../../mesh/gossip-gate.ts';
+import { createGossipGate, type GossipGate } from '../../mesh/gossip-gate.ts';
 
 /** How many messages of `peer` are let in before one is not. */
 function admitted(gate: GossipGate, peer: string, nowMs: number): number {

@@ -5,8 +5,7 @@ import type { AddressBook, CountingMesh, MeshTiming, Transport } from '../../mes
 import { createActorSystem, createRingLogger, createSimulation } from '../../runtime/index.ts';
 import type { RingLogger, SimulatedPeer, Simulation } from '../../runtime/index.ts';
 import { createSimulatedSigner } from '../simulation/simulated-signer.ts';
-import { createSimulatedNetwork } from '../simulation/simulated-network.ts';
-import type { SimulatedNetwork } from '../simulation/simulated-network.ts';
+import { createSimulatedNetwork, type SimulatedNetwork } from '../simulation/simulated-network.ts';
 
 export interface Node {
   readonly id: string;

@@ -7,8 +7,7 @@ import * as fc from 'fast-check';
 import { createAskTable } from '../../runtime/ask.ts';
 import { createSeededRandom, createSimulation } from '../../runtime/index.ts';
 import type { Actor, ActorRef, ActorSystem, Context, Result } from '../../runtime/index.ts';
-import { at, createWorld, diarist } from './simulated-system.ts';
-import type { World } from './simulated-system.ts';
+import { at, createWorld, diarist, type World } from './simulated-system.ts';
 
 type CounterMessage =
   | { readonly type: 'add'; readonly amount: number }

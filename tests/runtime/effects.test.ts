@@ -4,10 +4,8 @@ import assert from 'node:assert/strict';
 
 import * as fc from 'fast-check';
 
-import { SkeinError } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
-import { createWorld, diarist } from './simulated-system.ts';
-import type { Act } from './simulated-system.ts';
+import { SkeinError, type Result } from '../../runtime/index.ts';
+import { createWorld, diarist, type Act } from './simulated-system.ts';
 
 describe('a timer', () => {
   it('arrives once, not before its time', async () => {

@@ -3,14 +3,12 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { callExternal, retryAfterMs, statusError, withRetries } from '../../runtime/index.ts';
 import type { ExternalRequest } from '../../runtime/index.ts';
-import { createAuthority } from '../actors/api/certificates.ts';
-import type { Issued, TestAuthority } from '../actors/api/certificates.ts';
+import { createAuthority, type Issued, type TestAuthority } from '../actors/api/certificates.ts';
 import { withCleanEnvironment } from '../clean-environment.ts';
 import { loopbackServers } from '../loopback-servers.ts';
 import { somePorts } from '../some-ports.ts';

@@ -7,10 +7,9 @@ import {
   createRingLogger,
   createSimulation,
   SkeinError,
+  type ActorRef,
 } from '../../runtime/index.ts';
-import type { ActorRef } from '../../runtime/index.ts';
-import { at, createWorld, diarist, fall } from './simulated-system.ts';
-import type { Act } from './simulated-system.ts';
+import { at, createWorld, diarist, fall, type Act } from './simulated-system.ts';
 
 describe('an actor', () => {
   it('starts in its own turn and gets messages in the order they were told', async () => {

@@ -1,8 +1,7 @@
 // Which URLs go through a proxy.
 
 import assert from 'node:assert/strict';
-import { proxyFor } from '../../runtime/proxy-settings.ts';
-import type { Environment } from '../../runtime/proxy-settings.ts';
+import { proxyFor, type Environment } from '../../runtime/proxy-settings.ts';
 
 const proxyOf = (url: string, env: Environment, own: readonly string[] = []): string | undefined =>
   proxyFor(new URL(url), env, () => own)?.host;

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { RequestListener, Server } from 'node:http';
+import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,8 +17,8 @@ import {
   unwrap,
   withHttpTimeout,
   writeFileAtomic,
+  type Result,
 } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
 import { HANG_MS } from '../timeouts.ts';
 
 const codeOf = (result: Result<unknown>): string => (result.ok ? 'ok' : result.error.code);

@@ -7,15 +7,13 @@ import {
   formatAddress,
   pick,
   unreachable,
-} from '../../runtime/index.ts';
-import type {
-  Actor,
-  ActorRef,
-  ActorSystem,
-  Address,
-  Context,
-  Simulation,
-  SimulatedPeer,
+  type Actor,
+  type ActorRef,
+  type ActorSystem,
+  type Address,
+  type Context,
+  type Simulation,
+  type SimulatedPeer,
 } from '../../runtime/index.ts';
 
 const names = ['a', 'b', 'c', 'd', 'e'];

@@ -6,16 +6,14 @@ import {
   createRingLogger,
   createSimulation,
   formatAddress,
-} from '../../runtime/index.ts';
-import type {
-  Actor,
-  ActorRef,
-  ActorSystem,
-  Context,
-  RingLogger,
-  Signal,
-  SimulatedPeer,
-  Simulation,
+  type Actor,
+  type ActorRef,
+  type ActorSystem,
+  type Context,
+  type RingLogger,
+  type Signal,
+  type SimulatedPeer,
+  type Simulation,
 } from '../../runtime/index.ts';
 
 export interface World {

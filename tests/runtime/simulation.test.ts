@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 
 import * as fc from 'fast-check';
 
-import { createSimulation } from '../../runtime/index.ts';
-import type { Simulation } from '../../runtime/index.ts';
+import { createSimulation, type Simulation } from '../../runtime/index.ts';
 import { createSimulatedClock } from '../../runtime/simulated-clock.ts';
 import { createEventQueue } from '../../runtime/simulated-events.ts';
 import { runCluster } from './simulated-cluster.ts';

@@ -6,8 +6,7 @@ import * as fc from 'fast-check';
 
 import type { Actor, ActorRef, Supervision } from '../../runtime/index.ts';
 import { decide, noFailures } from '../../runtime/supervision.ts';
-import { createWorld, diarist, fall } from './simulated-system.ts';
-import type { Act } from './simulated-system.ts';
+import { createWorld, diarist, fall, type Act } from './simulated-system.ts';
 
 const restart: Supervision = {
   directive: 'restart',

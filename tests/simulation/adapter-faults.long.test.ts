@@ -7,8 +7,7 @@ import { text } from 'node:stream/consumers';
 import { runAdapterStorm } from './geo/adapter-storm.ts';
 import { formatReport } from './report.ts';
 import { runScenario } from './scenario.ts';
-import { withSourceEdit } from './source-edit.ts';
-import type { SourceEdit } from './source-edit.ts';
+import { withSourceEdit, type SourceEdit } from './source-edit.ts';
 
 const PLANTED: Readonly<Record<string, SourceEdit>> = {
   'no call has a timeout': ['port-guard.js', 'timeoutMs === undefined', 'true'],

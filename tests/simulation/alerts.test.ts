@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import type { AlertNotification } from '../../actors/zone/health/notification.ts';
 import { ok } from '../../runtime/index.ts';
 import { call } from './api-client.ts';
-import { createCluster } from './cluster.ts';
-import type { Member } from './cluster.ts';
+import { createCluster, type Member } from './cluster.ts';
 
 const PEERS = 3;
 const MINUTE = 60_000;

@@ -1,7 +1,6 @@
 // An API client for one simulated peer, with a request timeout.
 
-import { bodyOf } from '../../actors/api/request/api-request.ts';
-import type { ApiResponse } from '../../actors/api/request/api-request.ts';
+import { bodyOf, type ApiResponse } from '../../actors/api/request/api-request.ts';
 import type { UpMember, Cluster } from './cluster.ts';
 
 /** How long a client waits for an answer, ms. */

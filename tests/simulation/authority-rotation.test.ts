@@ -1,8 +1,7 @@
 // Rotates the cluster's certificate authority in a simulated zone whose leader dies at each step.
 
 import assert from 'node:assert/strict';
-import { holdAuthority } from '../../actors/zone/pki/authority-holders.ts';
-import type { AuthorityHolder } from '../../actors/zone/pki/authority-holders.ts';
+import { holdAuthority, type AuthorityHolder } from '../../actors/zone/pki/authority-holders.ts';
 import { authorityPurpose, encodeAuthority } from '../../actors/zone/pki/certificate-authority.ts';
 import {
   clusterKey,
@@ -23,8 +22,7 @@ import {
   periodOf,
 } from '../../actors/zone/pki/x509-authority.ts';
 import { generateSealingKey, seal } from '../../mesh/index.ts';
-import { createCluster } from './cluster.ts';
-import type { Cluster, UpMember } from './cluster.ts';
+import { createCluster, type Cluster, type UpMember } from './cluster.ts';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
 

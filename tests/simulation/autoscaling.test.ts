@@ -5,8 +5,7 @@ import { deepEqual, equal, ok } from 'node:assert/strict';
 import { DUTY_PREFIX, parseHolder } from '../../actors/zone/duties/duty.ts';
 import { call } from './api-client.ts';
 import type { Member } from './cluster.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { raiseStage, type Stage } from './stage.ts';
 
 const labels = { app: 'web' };
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';

@@ -5,8 +5,7 @@ import { inNameOf } from '../../actors/objects/store/object-store.ts';
 import type { BackupDestination } from '../../actors/zone/backup/backup-destination.ts';
 import { scheduleKey, SCHEDULES } from '../../actors/zone/backup/backup-schedule.ts';
 import { ok, wait } from '../../runtime/index.ts';
-import { createCluster } from './cluster.ts';
-import type { Member } from './cluster.ts';
+import { createCluster, type Member } from './cluster.ts';
 
 const PEERS = 3;
 const EVERY_SECONDS = 40;

@@ -7,8 +7,7 @@ import type { ObjectView } from '../../actors/objects/objects.ts';
 import { DUTY_PREFIX, parseHolder } from '../../actors/zone/duties/duty.ts';
 import { call } from './api-client.ts';
 import type { Member } from './cluster.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { raiseStage, type Stage } from './stage.ts';
 
 const JOBS = '/apis/batch/v1/namespaces/default/jobs';
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';

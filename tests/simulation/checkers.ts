@@ -4,8 +4,7 @@ import type { Cluster, Member } from './cluster.ts';
 import { INJECTED } from './adapter-faults.ts';
 import { call } from './api-client.ts';
 import type { Workload } from './workload.ts';
-import type { History } from './history.ts';
-import { markerAnnotation } from './history.ts';
+import { markerAnnotation, type History } from './history.ts';
 
 /** Only the first violations are reported, because they matter most. */
 const wrongsLimit = 20;

@@ -7,8 +7,7 @@
 //                 freeze |  | resume
 
 import { evictThrough, leaveZone } from '../../actors/peer/leaving.ts';
-import { startPeer } from '../../actors/peer/peer.ts';
-import type { Peer } from '../../actors/peer/peer.ts';
+import { startPeer, type Peer } from '../../actors/peer/peer.ts';
 import type { PeerPorts } from '../../actors/peer/peer-ports.ts';
 import {
   createRingLogger,
@@ -18,28 +17,22 @@ import {
   ok,
   SkeinError,
   wait,
-} from '../../runtime/index.ts';
-import type {
-  LogFields,
-  Logger,
-  LogLevel,
-  Result,
-  RingLogger,
-  SimulatedPeer,
-  Simulation,
+  type LogFields,
+  type Logger,
+  type LogLevel,
+  type Result,
+  type RingLogger,
+  type SimulatedPeer,
+  type Simulation,
 } from '../../runtime/index.ts';
 import type { ContainerDriver } from '../../actors/node/containers/driver/container-driver.ts';
-import { createAdapterFaults } from './adapter-faults.ts';
-import type { AdapterFaults } from './adapter-faults.ts';
-import { watchedEngine } from './watched-engine.ts';
-import type { EngineWatch } from './watched-engine.ts';
-import { createSimulatedMachine, createSimulatedProber } from './machine.ts';
-import type { SimulatedMachine } from './machine.ts';
+import { createAdapterFaults, type AdapterFaults } from './adapter-faults.ts';
+import { watchedEngine, type EngineWatch } from './watched-engine.ts';
+import { createSimulatedMachine, createSimulatedProber, type SimulatedMachine } from './machine.ts';
 import { noFaults } from './simulated-container-driver.ts';
 import type { ContainerFaults, SimulatedHostOptions } from './simulated-container-driver.ts';
 import { createSimulatedGuests } from './simulated-remote-zones.ts';
-import { createSimulatedNetwork } from './simulated-network.ts';
-import type { SimulatedNetwork } from './simulated-network.ts';
+import { createSimulatedNetwork, type SimulatedNetwork } from './simulated-network.ts';
 import { createSimulatedSigner } from './simulated-signer.ts';
 import type { SimulatedStorage } from './simulated-storage.ts';
 

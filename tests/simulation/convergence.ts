@@ -7,8 +7,7 @@ import { DUTY_PREFIX, parseHolder } from '../../actors/zone/duties/duty.ts';
 import { allocationKey, readAllocation } from '../../actors/objects/scheduling/allocation.ts';
 import { isConditionTrue } from '../../actors/kinds/meta/conditions.ts';
 import { isNodeReady } from '../../actors/kinds/core/node-status.ts';
-import { prefixEnd } from '../../consensus/index.ts';
-import type { Store } from '../../consensus/index.ts';
+import { prefixEnd, type Store } from '../../consensus/index.ts';
 import type { Cluster, UpMember } from './cluster.ts';
 
 /** Empty once the zone has converged. `duties` are the duties that must have a holder. */

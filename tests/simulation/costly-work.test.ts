@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createObjectView } from '../../actors/objects/store/object-view.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { raiseStage, type Stage } from './stage.ts';
 import { createDeployment } from './steady-workloads.ts';
 import { createCostlyWorld } from './work-cost.ts';
 

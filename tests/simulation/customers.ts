@@ -5,8 +5,7 @@ import {
   createEndpointHealthTracker,
   nodeHealthOf,
 } from '../../actors/node/routing/endpoint-health.ts';
-import { routesOf } from '../../actors/node/routing/route-table.ts';
-import type { Endpoint } from '../../actors/node/routing/route-table.ts';
+import { routesOf, type Endpoint } from '../../actors/node/routing/route-table.ts';
 import { slicesOfService } from '../../actors/objects/routing/service-slices.ts';
 import type { Cluster, UpMember } from './cluster.ts';
 

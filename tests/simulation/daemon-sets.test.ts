@@ -6,8 +6,7 @@ import { isPodReady } from '../../actors/kinds/pod/pod-status.ts';
 import type { Stored } from '../../actors/kinds/kinds.ts';
 import { call } from './api-client.ts';
 import type { Cluster, Member } from './cluster.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { raiseStage, type Stage } from './stage.ts';
 
 const SETS = '/apis/apps/v1/namespaces/default/daemonsets';
 

@@ -2,10 +2,8 @@
 
 import { deepEqual, equal, notEqual } from 'node:assert/strict';
 import { definitionOf, GEESE, openVersion } from '../actors/kinds/custom/sample-definitions.ts';
-import { call } from './api-client.ts';
-import type { ApiAnswer, ApiCall } from './api-client.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { call, type ApiAnswer, type ApiCall } from './api-client.ts';
+import { raiseStage, type Stage } from './stage.ts';
 
 const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const GOOSE = 'geese.birds.example.com';

@@ -1,8 +1,7 @@
 // The short form of silent-nodes and writer-leases: pauses and restarts stop no container, and a power loss is repaired.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import { raiseScene } from './scene.ts';
-import type { Scene } from './scene.ts';
+import { raiseScene, type Scene } from './scene.ts';
 import { createWriters, writerManifest } from './single-writers.ts';
 import { createDeployment, createLocalWriter } from './steady-workloads.ts';
 

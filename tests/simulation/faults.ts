@@ -1,7 +1,6 @@
 // Fault injection: a storm is a seeded series of random faults, all of which are healed at its end.
 
-import { pick, shuffled } from '../../runtime/index.ts';
-import type { SeededRandom } from '../../runtime/index.ts';
+import { pick, shuffled, type SeededRandom } from '../../runtime/index.ts';
 import type { Cluster, Member } from './cluster.ts';
 import type { ContainerFaults } from './simulated-container-driver.ts';
 import { GOOD_PATH } from './simulated-network.ts';

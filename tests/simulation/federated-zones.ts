@@ -1,13 +1,11 @@
 // Several zones of whole peers in one simulation, federated by a charter as if they had joined each other.
 
 import { ok } from 'node:assert/strict';
-import { charterKey, ownZoneKey } from '../../actors/objects/federation/charter.ts';
-import type { Charter } from '../../actors/objects/federation/charter.ts';
+import { charterKey, ownZoneKey, type Charter } from '../../actors/objects/federation/charter.ts';
 import { formatBehalf } from '../../actors/objects/store/write-origin.ts';
 import { levelKey, NEWEST_LEVEL } from '../../consensus/index.ts';
 import { createSimulation } from '../../runtime/index.ts';
-import { createCluster } from './cluster.ts';
-import type { Cluster, ClusterOptions, World } from './cluster.ts';
+import { createCluster, type Cluster, type ClusterOptions, type World } from './cluster.ts';
 import { createSimulatedNetwork } from './simulated-network.ts';
 
 export interface TiedZones {

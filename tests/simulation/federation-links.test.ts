@@ -2,8 +2,7 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { respondToZone, requestFromZone } from '../../mesh/index.ts';
 import { z } from 'zod';
 import type { UpMember } from './cluster.ts';
-import { raiseZones } from './federated-zones.ts';
-import type { TiedZones } from './federated-zones.ts';
+import { raiseZones, type TiedZones } from './federated-zones.ts';
 import { SPREADING_MS } from './scenario.ts';
 
 /** Whether each peer of a zone can reach exactly these other zones. */

@@ -11,9 +11,9 @@ import { GEO_CLASS, geoVolume, reservedBytes } from '../../actors/objects/storag
 import type { StoredVolume } from '../../actors/objects/storage/snapshot-store.ts';
 import type { SkeinError } from '../../runtime/index.ts';
 import { collect } from '../actors/node/storage/snapshot-store-contract.ts';
-import { call } from './api-client.ts';
-import type { ApiCall } from './api-client.ts';
+import { call, type ApiCall } from './api-client.ts';
 import { raiseStage } from './stage.ts';
+import { asStored } from '../stored-objects.ts';
 
 const CORE = '/api/v1/namespaces/default';
 const GIB = 1024 ** 3;
@@ -162,7 +162,9 @@ describe('geo-replicated volumes in a simulated zone', () => {
     const geo = { snapshots: store(), writableTerm: () => promote(store(), 'db', undefined) };
     const backUp = () =>
       settle(
-        collect(sendScheduledSnapshot(geo, { metadata: { name: 'db' } }, 'b-at-2', 'b-at-1')).then(
+        collect(
+          sendScheduledSnapshot(geo, asStored({ metadata: { name: 'db' } }), 'b-at-2', 'b-at-1'),
+        ).then(
           ([type]) => type,
           ({ code }: SkeinError) => code,
         ),

@@ -3,8 +3,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { DUTY_PREFIX, parseHolder } from '../../actors/zone/duties/duty.ts';
 import type { Cluster, Member } from './cluster.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { raiseStage, type Stage } from './stage.ts';
 
 const JOBS = '/apis/batch/v1/namespaces/default/jobs';
 

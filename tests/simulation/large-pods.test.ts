@@ -2,8 +2,7 @@
 
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { findCondition } from '../../actors/kinds/meta/conditions.ts';
-import { raiseScene } from './scene.ts';
-import type { Scene } from './scene.ts';
+import { raiseScene, type Scene } from './scene.ts';
 import { createDeployment, steadyContainer } from './steady-workloads.ts';
 
 const APPS = '/apis/apps/v1/namespaces/default';

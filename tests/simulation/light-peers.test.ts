@@ -10,8 +10,7 @@ import type { ClusterOptions, UpMember } from './cluster.ts';
 import { createSimulatedSigner } from './simulated-signer.ts';
 import { createWriters } from './single-writers.ts';
 import { checkSlices, setFullPeers } from './slice-checker.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { raiseStage, type Stage } from './stage.ts';
 import { createDeployment } from './steady-workloads.ts';
 
 interface Zone extends Stage {

@@ -6,8 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { askedSeed } from '../seeds.ts';
 import { formatLines, formatReport } from './report.ts';
 import { runScenario } from './scenario.ts';
-import { withSourceEdit } from './source-edit.ts';
-import type { SourceEdit } from './source-edit.ts';
+import { withSourceEdit, type SourceEdit } from './source-edit.ts';
 
 const STORMS = 10;
 

@@ -1,8 +1,7 @@
 // A zone that was down during many changes catches up, and kills nothing that it finds running.
 
 import { deepEqual, ok } from 'node:assert/strict';
-import { call } from './api-client.ts';
-import type { ApiCall } from './api-client.ts';
+import { call, type ApiCall } from './api-client.ts';
 import type { Cluster } from './cluster.ts';
 import { raiseZones } from './federated-zones.ts';
 

@@ -7,24 +7,20 @@ import type {
   ReadMachineState,
 } from '../../actors/objects/containers/machine-state.ts';
 import type { ProxyListener } from '../../actors/node/routing/proxy-listener.ts';
-import { createMemoryAddressBook } from '../../mesh/index.ts';
-import type { AddressBook } from '../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../runtime/index.ts';
-import type { Clock, SeededRandom } from '../../runtime/index.ts';
-import { createSimulatedContainerHost } from './simulated-container-driver.ts';
+import { createMemoryAddressBook, type AddressBook } from '../../mesh/index.ts';
+import { failed, ok, SkeinError, type Clock, type SeededRandom } from '../../runtime/index.ts';
+import {
+  createSimulatedContainerHost,
+  type ContainerFaults,
+  type SimulatedContainerHost,
+  type SimulatedHostOptions,
+} from './simulated-container-driver.ts';
 import type { AttachmentRecord } from '../../actors/node/containers/volumes/attached-volumes.ts';
 import type { MachineRecords } from '../../actors/node/containers/machine-records.ts';
 import { createSimulatedSnapshotHost } from './simulated-snapshot-store.ts';
 import type { SimulatedSnapshotHost } from './simulated-snapshot-store.ts';
-import { createSimulatedVolumeHost } from './simulated-volume-disk.ts';
-import type { SimulatedVolumeHost } from './simulated-volume-disk.ts';
-import type {
-  ContainerFaults,
-  SimulatedContainerHost,
-  SimulatedHostOptions,
-} from './simulated-container-driver.ts';
-import { createSimulatedDisk } from './simulated-disk.ts';
-import type { SimulatedDisk } from './simulated-disk.ts';
+import { createSimulatedVolumeHost, type SimulatedVolumeHost } from './simulated-volume-disk.ts';
+import { createSimulatedDisk, type SimulatedDisk } from './simulated-disk.ts';
 
 export interface SimulatedMachine {
   readonly name: string;

@@ -5,13 +5,11 @@ import { builtInKinds } from '../../actors/kinds/served-kinds.ts';
 import { collectionPath } from '../actors/api/good-objects.ts';
 import { DEFINITIONS } from '../actors/api/definition-fixture.ts';
 import { GEESE } from '../actors/kinds/custom/sample-definitions.ts';
-import { call } from './api-client.ts';
-import type { ApiAnswer, ApiCall } from './api-client.ts';
+import { call, type ApiAnswer, type ApiCall } from './api-client.ts';
 import { awkwardObjects, richObject } from './awkward-objects.ts';
 import { watchLines } from './checkers.ts';
 import { DEFINED_KINDS, SHARED_GATEWAY } from './defined-kinds.ts';
-import { raiseScene } from './scene.ts';
-import type { Scene } from './scene.ts';
+import { raiseScene, type Scene } from './scene.ts';
 import { createDeployment } from './steady-workloads.ts';
 
 /** Objects of each kind. More, by hand: SKEIN_SEEDS=100 */

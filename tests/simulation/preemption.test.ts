@@ -10,8 +10,7 @@ import { isPodHolding, isPodReady, isPodTerminating } from '../../actors/kinds/p
 import { DUTY_PREFIX, parseHolder } from '../../actors/zone/duties/duty.ts';
 import type { ObjectView } from '../../actors/objects/objects.ts';
 import type { Cluster, Member } from './cluster.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { raiseStage, type Stage } from './stage.ts';
 
 type Pod = Stored<'Pod'>;
 

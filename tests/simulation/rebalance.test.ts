@@ -4,8 +4,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { isPodReady, isPodTerminating } from '../../actors/kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../actors/objects/objects.ts';
-import { call } from './api-client.ts';
-import type { ApiAnswer, ApiCall } from './api-client.ts';
+import { call, type ApiAnswer, type ApiCall } from './api-client.ts';
 import { raiseStage } from './stage.ts';
 
 const REBALANCES = '/apis/skein.dev/v1/rebalances';

@@ -1,13 +1,10 @@
 // Machines reboot in turn and lose power. Checks what clients of a Service on all other machines notice.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import { call } from './api-client.ts';
-import type { ApiCall } from './api-client.ts';
+import { call, type ApiCall } from './api-client.ts';
 import type { Member } from './cluster.ts';
-import { endpointsAt, sendCustomers } from './customers.ts';
-import type { Customers, Refusal } from './customers.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { endpointsAt, sendCustomers, type Customers, type Refusal } from './customers.ts';
+import { raiseStage, type Stage } from './stage.ts';
 
 const labels = { app: 'web' };
 const container = {

@@ -3,10 +3,8 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import type { Stored } from '../../actors/kinds/kinds.ts';
 import { allocationKey, readAllocation } from '../../actors/objects/scheduling/allocation.ts';
-import { call } from './api-client.ts';
-import type { ApiAnswer } from './api-client.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { call, type ApiAnswer } from './api-client.ts';
+import { raiseStage, type Stage } from './stage.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const requests = (cpu: string) => ({ resources: { requests: { cpu } } });

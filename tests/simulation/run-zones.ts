@@ -1,8 +1,7 @@
 // What `npm run simulate -- --zones N` does: whole peers in several zones, seed by seed.
 
 import { formatLines } from './report.ts';
-import { runZones } from './zones/zone-scenario.ts';
-import type { ZonesRun } from './zones/zone-scenario.ts';
+import { runZones, type ZonesRun } from './zones/zone-scenario.ts';
 
 /** How many log lines a failed run prints. */
 const LINES_SHOWN = 60;

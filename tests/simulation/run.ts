@@ -1,8 +1,7 @@
 // `npm run simulate -- --seed N`, with more flags below: replays one seed and says what was seen.
 
 import { parseArgs } from 'node:util';
-import { faultKinds } from './faults.ts';
-import type { FaultKind } from './faults.ts';
+import { faultKinds, type FaultKind } from './faults.ts';
 import { formatLines, formatReport } from './report.ts';
 import { runCharterSeeds } from './run-charter.ts';
 import { runMeshSeed } from './run-mesh.ts';

@@ -2,12 +2,10 @@
 //
 //   boot --> storm and load --> heal --> converge --> quiet --> verdict
 
-import { shuffled } from '../../runtime/index.ts';
-import type { LogLine } from '../../runtime/index.ts';
+import { shuffled, type LogLine } from '../../runtime/index.ts';
 import { leaseKeys } from '../../actors/kinds/pod/single-writer.ts';
 import { CHANGE_TIMEOUT_MS } from '../../actors/peer/port-timeouts.ts';
-import { call } from './api-client.ts';
-import type { ApiAnswer, ApiCall } from './api-client.ts';
+import { call, type ApiAnswer, type ApiCall } from './api-client.ts';
 import {
   createJudge,
   judgePartition,
@@ -15,26 +13,21 @@ import {
   judgeStates,
   judgeWrites,
   watchLines,
+  type Judge,
 } from './checkers.ts';
-import type { Judge } from './checkers.ts';
-import { createCluster } from './cluster.ts';
-import type { Cluster } from './cluster.ts';
+import { createCluster, type Cluster } from './cluster.ts';
 import { unmet } from './convergence.ts';
 import { faultKinds, startStorm } from './faults.ts';
 import type { ContainerWeather, FaultKind, Storm } from './faults.ts';
 import { checkHarm } from './harm-checker.ts';
-import { createHistory } from './history.ts';
-import type { History } from './history.ts';
-import { watchLeadership } from './leadership.ts';
-import type { Leadership } from './leadership.ts';
+import { createHistory, type History } from './history.ts';
+import { watchLeadership, type Leadership } from './leadership.ts';
 import { noFaults } from './simulated-container-driver.ts';
 import { checkSlices, setFullPeers } from './slice-checker.ts';
 import { createWriters, disturbWriters, judgeWriters } from './single-writers.ts';
 import { createDeployment, createLocalWriter } from './steady-workloads.ts';
-import { judgeWatcher, startWatcher } from './watching.ts';
-import type { ApiWatcher } from './watching.ts';
-import { labelOf, startWorkload } from './workload.ts';
-import type { Workload } from './workload.ts';
+import { judgeWatcher, startWatcher, type ApiWatcher } from './watching.ts';
+import { labelOf, startWorkload, type Workload } from './workload.ts';
 import { DUTY_PREFIX } from '../../actors/zone/duties/duty.ts';
 
 /** How long a new or healed zone may hand duties over: a minute of stability, and then one duty every two seconds. */

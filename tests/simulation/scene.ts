@@ -4,11 +4,9 @@ import { ok } from 'node:assert/strict';
 import type { Stored } from '../../actors/kinds/kinds.ts';
 import { isPodLive, isPodReady } from '../../actors/kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../actors/objects/objects.ts';
-import { call } from './api-client.ts';
-import type { ApiCall } from './api-client.ts';
+import { call, type ApiCall } from './api-client.ts';
 import type { Cluster, Member, UpMember } from './cluster.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { raiseStage, type Stage } from './stage.ts';
 
 export interface Scene extends Stage {
   readonly members: readonly Member[];

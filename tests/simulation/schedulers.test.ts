@@ -11,8 +11,7 @@ import {
   allocationKey,
   readAllocation,
 } from '../../actors/objects/scheduling/allocation.ts';
-import { call } from './api-client.ts';
-import type { ApiCall } from './api-client.ts';
+import { call, type ApiCall } from './api-client.ts';
 import type { Cluster, UpMember } from './cluster.ts';
 import { raiseStage } from './stage.ts';
 

@@ -2,8 +2,7 @@
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import type { UpMember } from './cluster.ts';
-import { settledCluster } from './settled-cluster.ts';
-import type { SettledCluster } from './settled-cluster.ts';
+import { settledCluster, type SettledCluster } from './settled-cluster.ts';
 import { createWriters, judgeWriters, writerSet } from './single-writers.ts';
 
 const HOUR_MS = 3_600_000;

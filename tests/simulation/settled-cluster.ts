@@ -2,10 +2,8 @@
 
 import { ok } from 'node:assert/strict';
 import type { ObjectView } from '../../actors/objects/objects.ts';
-import { call } from './api-client.ts';
-import type { ApiCall } from './api-client.ts';
-import { createCluster } from './cluster.ts';
-import type { Cluster } from './cluster.ts';
+import { call, type ApiCall } from './api-client.ts';
+import { createCluster, type Cluster } from './cluster.ts';
 
 const LIMIT_MS = 120_000;
 

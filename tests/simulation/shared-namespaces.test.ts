@@ -2,10 +2,8 @@
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { isPodReady } from '../../actors/kinds/pod/pod-status.ts';
-import type { ApiAnswer, ApiCall } from './api-client.ts';
-import { call } from './api-client.ts';
-import { raiseZones } from './federated-zones.ts';
-import type { TiedZones } from './federated-zones.ts';
+import { call, type ApiAnswer, type ApiCall } from './api-client.ts';
+import { raiseZones, type TiedZones } from './federated-zones.ts';
 
 const SHOP = '/api/v1/namespaces/shop';
 const PLACEMENTS = '/apis/skein.dev/v1/namespaces/shop/placements';

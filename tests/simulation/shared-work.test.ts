@@ -2,12 +2,10 @@
 
 import { equal, ok } from 'node:assert/strict';
 import { isPodReady, isPodTerminating } from '../../actors/kinds/pod/pod-status.ts';
-import { charterOf } from '../../actors/objects/federation/charter.ts';
-import type { CharterClient } from '../../actors/objects/federation/charter.ts';
+import { charterOf, type CharterClient } from '../../actors/objects/federation/charter.ts';
 import { withDrained } from '../../actors/peer/federation/evacuation-resource.ts';
 import { call } from './api-client.ts';
-import { raiseZones } from './federated-zones.ts';
-import type { TiedZones } from './federated-zones.ts';
+import { raiseZones, type TiedZones } from './federated-zones.ts';
 
 const SHOP = '/apis/apps/v1/namespaces/shop/deployments';
 const labels = { app: 'web' };

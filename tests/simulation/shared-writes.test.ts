@@ -6,10 +6,8 @@ import { writeResponse } from '../../actors/api/federation/write-protocol.ts';
 import type { ForwardedWriteResponse } from '../../actors/api/federation/write-protocol.ts';
 import { requestFromZone } from '../../mesh/index.ts';
 import type { Result } from '../../runtime/index.ts';
-import { call } from './api-client.ts';
-import type { ApiAnswer, ApiCall } from './api-client.ts';
-import { raiseZones } from './federated-zones.ts';
-import type { TiedZones } from './federated-zones.ts';
+import { call, type ApiAnswer, type ApiCall } from './api-client.ts';
+import { raiseZones, type TiedZones } from './federated-zones.ts';
 
 const SHOP = '/api/v1/namespaces/shop';
 const MAPS = `${SHOP}/configmaps`;

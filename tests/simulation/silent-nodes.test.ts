@@ -6,8 +6,7 @@ import { isPodReady, isSuperseded } from '../../actors/kinds/pod/pod-status.ts';
 import { call } from './api-client.ts';
 import type { Member } from './cluster.ts';
 import { checkHarm } from './harm-checker.ts';
-import { raiseScene } from './scene.ts';
-import type { Scene } from './scene.ts';
+import { raiseScene, type Scene } from './scene.ts';
 import { createDeployment, steadyContainer } from './steady-workloads.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';

@@ -5,10 +5,8 @@
 // between the two until a sync; a crash lets each of their 512-byte sectors through or not, by chance.
 // Names work the same way, but a crash keeps them in order: a journal loses only its end.
 
-import { diskFull } from '../../consensus/log/disk.ts';
-import type { Access, Disk, DiskFile } from '../../consensus/log/disk.ts';
-import { SkeinError } from '../../runtime/index.ts';
-import type { Clock, Random } from '../../runtime/index.ts';
+import { diskFull, type Access, type Disk, type DiskFile } from '../../consensus/log/disk.ts';
+import { SkeinError, type Clock, type Random } from '../../runtime/index.ts';
 
 /** What a drive writes whole or not at all. */
 const sectorBytes = 512;

@@ -6,8 +6,7 @@
 import type { Duplex } from 'node:stream';
 import { joinStreams } from '../../mesh/index.ts';
 import type { RemoteHandlers, RemoteLink, RemoteTransport, Transport } from '../../mesh/index.ts';
-import { failed, ok, SkeinError, wait } from '../../runtime/index.ts';
-import type { Clock } from '../../runtime/index.ts';
+import { failed, ok, SkeinError, wait, type Clock } from '../../runtime/index.ts';
 
 /** Peers are named ZONE-pNN, and found at PEER.test:7460. */
 const zoneOfPeer = (peer: string): string => peer.slice(0, peer.lastIndexOf('-'));

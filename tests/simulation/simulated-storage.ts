@@ -3,8 +3,7 @@
 import type { CsiDriver, CsiDrivers } from '../../actors/node/storage/csi/csi-driver.ts';
 import type { AttachmentRecord } from '../../actors/node/containers/volumes/attached-volumes.ts';
 import type { PodPorts } from '../../actors/peer/peer-ports.ts';
-import { ok } from '../../runtime/index.ts';
-import type { SimulatedPeer } from '../../runtime/index.ts';
+import { ok, type SimulatedPeer } from '../../runtime/index.ts';
 
 export const SIMULATED_DRIVER = 'simulated.skein.dev';
 const TELL_MS = 1_000;

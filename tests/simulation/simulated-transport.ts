@@ -1,8 +1,7 @@
 // One peer's Transport in a simulation: links with redial, ordered lanes, hints and byte streams.
 
 import type { Duplex } from 'node:stream';
-import { assert } from '../../runtime/index.ts';
-import type { Timer, SimulatedPeer } from '../../runtime/index.ts';
+import { assert, type Timer, type SimulatedPeer } from '../../runtime/index.ts';
 import { DATAGRAM_LIMIT_BYTES } from '../../mesh/index.ts';
 import type { Lane, LinkReport, PeerId, TransportHandlers } from '../../mesh/index.ts';
 import type { NetworkCore, SimulatedTransport } from './network-core.ts';

@@ -1,8 +1,7 @@
 // A simulated volume disk that only records which volumes exist. It outlives the peers that use it.
 
 import type { VolumeDisk } from '../../actors/node/containers/volumes/volume-disk.ts';
-import { failed, ok, SkeinError } from '../../runtime/index.ts';
-import type { Result } from '../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
 
 export interface SimulatedVolumeHost {
   /** The disk for one run of a peer. */

@@ -4,8 +4,7 @@ import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
 import { askedSeed } from '../seeds.ts';
 import { failedSeeds } from './failed-seeds.ts';
 import { formatLines, formatReport } from './report.ts';
-import { runScenario } from './scenario.ts';
-import type { Report, ScenarioOptions } from './scenario.ts';
+import { runScenario, type Report, type ScenarioOptions } from './scenario.ts';
 
 /** SKEIN_SEED adds one more. */
 const usualSeeds = [101, 102, 103, 104, 105, 106, 107, 108, 109, 110];

@@ -8,8 +8,7 @@ import type { Cluster, Member } from './cluster.ts';
 import { runScenario } from './scenario.ts';
 import { noFaults } from './simulated-container-driver.ts';
 import { createWriters, judgeWriters, writerCount, writerSet } from './single-writers.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { raiseStage, type Stage } from './stage.ts';
 import { engineCalls } from './watched-engine.ts';
 
 const names = Array.from({ length: writerCount }, (_, i) => `${writerSet}-${i}`);

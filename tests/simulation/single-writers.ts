@@ -1,8 +1,7 @@
 // A StatefulSet under faults: clients that delete its pods and change its template, and a checker that no pod runs
 // twice.
 
-import { pick } from '../../runtime/index.ts';
-import type { SeededRandom } from '../../runtime/index.ts';
+import { pick, type SeededRandom } from '../../runtime/index.ts';
 import { call } from './api-client.ts';
 import type { Cluster } from './cluster.ts';
 

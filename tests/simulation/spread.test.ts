@@ -2,11 +2,9 @@
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { ownZone, sharingOf } from '../../actors/objects/federation/charter.ts';
-import { call } from './api-client.ts';
-import type { ApiCall } from './api-client.ts';
+import { call, type ApiCall } from './api-client.ts';
 import type { Cluster } from './cluster.ts';
-import { raiseZones } from './federated-zones.ts';
-import type { TiedZones } from './federated-zones.ts';
+import { raiseZones, type TiedZones } from './federated-zones.ts';
 
 const COPIES = 12;
 const labels = { app: 'web' };

@@ -1,10 +1,8 @@
 // Simulated peers that are up, three by default, for tests that let one thing happen at a time.
 
 import { ok } from 'node:assert/strict';
-import { call } from './api-client.ts';
-import type { ApiCall } from './api-client.ts';
-import { createCluster } from './cluster.ts';
-import type { Cluster, ClusterOptions } from './cluster.ts';
+import { call, type ApiCall } from './api-client.ts';
+import { createCluster, type Cluster, type ClusterOptions } from './cluster.ts';
 
 export interface Stage {
   readonly cluster: Cluster;

@@ -3,8 +3,7 @@
 import { equal, ok } from 'node:assert/strict';
 import { charterOf } from '../../actors/objects/federation/charter.ts';
 import { storedUnreplicatedWrites } from '../../actors/zone/federation/mirroring/unreplicated-writes.ts';
-import { call } from './api-client.ts';
-import type { ApiAnswer, ApiCall } from './api-client.ts';
+import { call, type ApiAnswer, type ApiCall } from './api-client.ts';
 import { raiseZones } from './federated-zones.ts';
 
 const NAMES = ['aws', 'office', 'paris'];

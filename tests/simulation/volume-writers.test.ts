@@ -2,13 +2,11 @@
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { createSeededRandom, pick } from '../../runtime/index.ts';
-import { call } from './api-client.ts';
-import type { ApiCall } from './api-client.ts';
+import { call, type ApiCall } from './api-client.ts';
 import type { Member } from './cluster.ts';
 import { createSimulatedStorage, SIMULATED_DRIVER } from './simulated-storage.ts';
 import type { SimulatedStorage } from './simulated-storage.ts';
-import { raiseStage } from './stage.ts';
-import type { Stage } from './stage.ts';
+import { raiseStage, type Stage } from './stage.ts';
 
 const VOLUME = 'disk';
 const accessModes = ['ReadWriteOnce'];

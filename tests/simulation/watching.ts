@@ -1,8 +1,7 @@
 // Clients that list and watch through the API of some peer, and move to another when theirs is gone.
 
 import type { ApiEvent, ApiResponse } from '../../actors/api/request/api-request.ts';
-import { pick } from '../../runtime/index.ts';
-import type { SeededRandom } from '../../runtime/index.ts';
+import { pick, type SeededRandom } from '../../runtime/index.ts';
 import { admin, call } from './api-client.ts';
 import type { Cluster, Life, UpMember } from './cluster.ts';
 

@@ -1,9 +1,7 @@
 // Clients that create, change, scale and delete objects through any peer, and record the responses.
 
-import { pick } from '../../runtime/index.ts';
-import type { SeededRandom } from '../../runtime/index.ts';
-import { call } from './api-client.ts';
-import type { ApiAnswer, ApiCall } from './api-client.ts';
+import { pick, type SeededRandom } from '../../runtime/index.ts';
+import { call, type ApiAnswer, type ApiCall } from './api-client.ts';
 import type { Cluster, UpMember } from './cluster.ts';
 import { markerAnnotation } from './history.ts';
 

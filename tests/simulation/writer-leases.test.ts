@@ -10,8 +10,7 @@ import {
 } from '../../actors/kinds/pod/single-writer.ts';
 import type { ApiCall } from './api-client.ts';
 import type { Member } from './cluster.ts';
-import { raiseScene } from './scene.ts';
-import type { Scene } from './scene.ts';
+import { raiseScene, type Scene } from './scene.ts';
 import { createWriters, judgeWriters, writerManifest, writerSet } from './single-writers.ts';
 import { createLocalWriter, localWriterSet } from './steady-workloads.ts';
 

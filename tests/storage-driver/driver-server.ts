@@ -6,19 +6,15 @@ import { Server, ServerCredentials, status } from '@grpc/grpc-js';
 import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js';
 import { STORAGE_DRIVER } from '../../actors/node/storage/csi/csi-directory.ts';
 import { decodeCsi, encodeCsi } from '../../actors/node/storage/csi/csi-socket.ts';
-import { CSI_CALLS } from '../../actors/node/storage/csi/messages.generated.ts';
-import type { CsiCalls } from '../../actors/node/storage/csi/messages.generated.ts';
+import { CSI_CALLS, type CsiCalls } from '../../actors/node/storage/csi/messages.generated.ts';
 import {
   decodeMessage,
   encodeMessage,
   PLUGIN_CALLS,
+  type PluginCall,
+  type RegistrationStatus,
 } from '../../actors/node/containers/devices/plugins/plugin-protocol.ts';
-import type {
-  PluginCall,
-  RegistrationStatus,
-} from '../../actors/node/containers/devices/plugins/plugin-protocol.ts';
-import { driverAnswers } from './driver-answers.ts';
-import type { DriverError, DriverMachine } from './driver-answers.ts';
+import { driverAnswers, type DriverError, type DriverMachine } from './driver-answers.ts';
 
 export interface RunningDriver {
   readonly socket: string;

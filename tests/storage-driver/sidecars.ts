@@ -8,8 +8,7 @@ import type {
   PersistentVolumeSpec,
 } from 'kubernetes-types/core/v1.d.ts';
 import type { VolumeAttachment } from 'kubernetes-types/storage/v1.d.ts';
-import { openCsiSocket } from '../../actors/node/storage/csi/csi-socket.ts';
-import type { CsiSocket } from '../../actors/node/storage/csi/csi-socket.ts';
+import { openCsiSocket, type CsiSocket } from '../../actors/node/storage/csi/csi-socket.ts';
 import { storageBytes } from '../../actors/objects/storage/volume-claims.ts';
 import { valueOf } from '../actors/node/containers/driver-compliance.ts';
 

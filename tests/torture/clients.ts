@@ -2,8 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { SeededRandom } from '../../runtime/index.ts';
-import { createRecorder } from '../linearizability/history.ts';
-import type { Invocation, Recorder } from '../linearizability/history.ts';
+import { createRecorder, type Invocation, type Recorder } from '../linearizability/history.ts';
 import type { Keyed } from '../linearizability/model.ts';
 import type { RegisterInput, RegisterOutput } from '../linearizability/register-model.ts';
 import type { Door, Outcome, Stored } from './door.ts';

@@ -1,9 +1,7 @@
 // The torture clients' interface to one peer's API: it stores texts, and classifies the outcome of each request.
 
-import type { Client } from '../../cli/client/client.ts';
-import { createClient } from '../../cli/client/client.ts';
-import type { PeerStatus } from '../../cli/commands/status.ts';
-import { STATUS_PATH } from '../../cli/commands/status.ts';
+import { createClient, type Client } from '../../cli/client/client.ts';
+import { STATUS_PATH, type PeerStatus } from '../../cli/commands/status.ts';
 import { CommandFailure } from '../../cli/shell/failure.ts';
 import type { PeerAccess } from '../../cli/kubeconfig/kubeconfig.ts';
 import type { ApiList, ApiObject } from '../../cli/client/watch.ts';

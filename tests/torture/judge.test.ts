@@ -2,11 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { createRecorder } from '../linearizability/history.ts';
-import { counter, registers } from './clients.ts';
-import type { Fate, Seen } from './clients.ts';
+import { counter, registers, type Fate, type Seen } from './clients.ts';
 import type { Stored } from './door.ts';
-import { judge } from './judge.ts';
-import type { Held } from './judge.ts';
+import { judge, type Held } from './judge.ts';
 
 const [register] = registers;
 

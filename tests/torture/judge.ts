@@ -3,8 +3,7 @@
 import { checkHistory } from '../linearizability/checker.ts';
 import { keyed } from '../linearizability/model.ts';
 import { registerModel } from '../linearizability/register-model.ts';
-import { counter, registers } from './clients.ts';
-import type { Seen } from './clients.ts';
+import { counter, registers, type Seen } from './clients.ts';
 import type { Stored } from './door.ts';
 
 /** What one peer holds. */

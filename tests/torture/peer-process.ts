@@ -3,8 +3,7 @@
 //   absent --start--> starting --Ready--> up --kill, end--> absent
 //                        └------exits by itself------------> absent, and `fell` is told
 
-import type { ChildProcess } from 'node:child_process';
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

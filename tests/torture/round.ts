@@ -4,15 +4,11 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createSeededRandom } from '../../runtime/index.ts';
 import { HANG_MS } from '../timeouts.ts';
-import { startClients } from './clients.ts';
-import type { Counts, Seen } from './clients.ts';
-import { judge } from './judge.ts';
-import type { Held } from './judge.ts';
-import { planRound } from './plan.ts';
-import type { BlowKind } from './plan.ts';
+import { startClients, type Counts, type Seen } from './clients.ts';
+import { judge, type Held } from './judge.ts';
+import { planRound, type BlowKind } from './plan.ts';
 import { startStorm } from './storm.ts';
-import { peerCount } from './zone.ts';
-import type { Peer, Zone } from './zone.ts';
+import { peerCount, type Peer, type Zone } from './zone.ts';
 
 /** Clients work for this long before the first fault, and after the last. */
 const calmMs = 300;

@@ -12,11 +12,9 @@ import { parseArgs } from 'node:util';
 import { abortWithin, createSystemRandom } from '../../runtime/index.ts';
 import { HANG_MS } from '../timeouts.ts';
 import { tortureContainers } from './containers/run.ts';
-import { blowKinds } from './plan.ts';
-import type { BlowKind } from './plan.ts';
+import { blowKinds, type BlowKind } from './plan.ts';
 import { formatRound, formatSummary } from './report.ts';
-import { playRound } from './round.ts';
-import type { RoundReport } from './round.ts';
+import { playRound, type RoundReport } from './round.ts';
 import { isInside, runInside, sandboxTrouble } from './sandbox.ts';
 import { startZone } from './zone.ts';
 

@@ -1,8 +1,7 @@
 // A sandbox of network, mount and PID namespaces for one run. Whatever happens, the kernel cleans up everything in
 // them.
 
-import type { ChildProcess } from 'node:child_process';
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { HANG_MS } from '../timeouts.ts';
 
 const unshare = 'unshare';

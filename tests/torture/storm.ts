@@ -2,8 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Wire } from './network.ts';
-import { blowText, victimsOf } from './plan.ts';
-import type { Blow, CutShape } from './plan.ts';
+import { blowText, victimsOf, type Blow, type CutShape } from './plan.ts';
 import type { Peer, Zone } from './zone.ts';
 
 export interface Storm {

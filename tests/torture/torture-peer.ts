@@ -1,8 +1,7 @@
 // One whole peer in its own process, as `skein up` starts it, but with small Raft log segments, so that a full disk
 // takes effect at once.
 
-import { hostPeer } from '../../actors/index.ts';
-import type { HostOptions } from '../../actors/index.ts';
+import { hostPeer, type HostOptions } from '../../actors/index.ts';
 import { createStreamLogger, createSystemClock } from '../../runtime/index.ts';
 
 /** What the first argument holds, as JSON. */

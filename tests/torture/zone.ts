@@ -6,14 +6,10 @@ import { join } from 'node:path';
 import { podWorkDirectory } from '../../actors/peer/host/host-machine.ts';
 import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
 import { somePorts } from '../some-ports.ts';
-import { createDoor } from './door.ts';
-import type { Door } from './door.ts';
-import { layNetwork } from './network.ts';
-import type { Network } from './network.ts';
-import { createPeerProcess } from './peer-process.ts';
-import type { PeerProcess } from './peer-process.ts';
-import { mountSmallDisk } from './small-disk.ts';
-import type { SmallDisk } from './small-disk.ts';
+import { createDoor, type Door } from './door.ts';
+import { layNetwork, type Network } from './network.ts';
+import { createPeerProcess, type PeerProcess } from './peer-process.ts';
+import { mountSmallDisk, type SmallDisk } from './small-disk.ts';
 import type { PeerOrder } from './torture-peer.ts';
 
 export const peerCount = 3;

@@ -2,16 +2,13 @@
 
 import type { Namespace, Pod, PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
-import { formatFieldErrors } from '../../kinds/rules/field-errors.ts';
-import type { FieldError } from '../../kinds/rules/field-errors.ts';
+import { formatFieldErrors, type FieldError } from '../../kinds/rules/field-errors.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import { forbidden } from '../admission-request.ts';
-import type { AdmissionRequest, Refusal } from '../admission-request.ts';
-import { checkedPod } from './checked-pod.ts';
-import type { Violation } from './checked-pod.ts';
+import { forbidden, type AdmissionRequest, type Refusal } from '../admission-request.ts';
+import { checkedPod, type Violation } from './checked-pod.ts';
 import {
   hasStandards,
   isOpen,
@@ -20,8 +17,8 @@ import {
   PREFIX,
   standardsOf,
   standardText,
+  type Standard,
 } from './security-levels.ts';
-import type { Standard } from './security-levels.ts';
 import { violationsOf } from './standard-rules.ts';
 
 /** The maximum number of existing pods to check when a namespace becomes stricter. */
@@ -50,7 +47,7 @@ const HARMLESS: ReadonlySet<string> = new Set(
 export function mayBeSecured(view: Pick<View, 'get'>, id: KindId, namespace: string): boolean {
   if (id === 'Namespace') return true;
   if (id !== 'Pod' && !TEMPLATED_KINDS.has(id)) return false;
-  return hasStandards(view.get('Namespace', '', namespace)?.metadata?.labels);
+  return hasStandards(view.get('Namespace', '', namespace)?.metadata.labels);
 }
 
 export function concernsSecurity(view: Pick<View, 'get'>, request: AdmissionRequest): boolean {
@@ -62,7 +59,7 @@ export function concernsSecurity(view: Pick<View, 'get'>, request: AdmissionRequ
   }
   const isMeant = served.id === 'Pod' ? !HARMLESS.has(subresource) : subresource === '';
   if (!isMeant || !mayBeSecured(view, served.id, namespace)) return false;
-  const { standards, errors } = standardsOf(view.get('Namespace', '', namespace)?.metadata?.labels);
+  const { standards, errors } = standardsOf(view.get('Namespace', '', namespace)?.metadata.labels);
   return errors.length > 0 || !isOpen(standards);
 }
 
@@ -93,7 +90,7 @@ export function checkPodSecurity(view: View, request: AdmissionRequest): Refusal
   const { spec, metadata } = podIn(object!);
   if (spec === undefined) return undefined;
   const pod = checkedPod(metadata, spec);
-  const { standards, errors } = standardsOf(view.get('Namespace', '', namespace)?.metadata?.labels);
+  const { standards, errors } = standardsOf(view.get('Namespace', '', namespace)?.metadata.labels);
   const { enforce, audit, warn } = standards;
   const note = (key: string, text: string): void => observer.annotate(`${PREFIX}${key}`, text);
   if (errors.length > 0) note('error', `Failed to parse policy: ${formatFieldErrors(errors)}`);
@@ -147,7 +144,8 @@ function checkNamespace(view: View, request: AdmissionRequest): Refusal | undefi
   const before = standardsOf(old?.metadata?.labels);
   const isNew = old === undefined || !sameValue(next.errors, before.errors);
   if (next.errors.length > 0 && isNew) return invalidLabels(request, next.errors);
-  const [enforce, was] = [next.standards.enforce, before.standards.enforce];
+  const enforce = next.standards.enforce;
+  const was = before.standards.enforce;
   const isRelaxed = enforce.version === was.version && !isStricter(enforce.level, was.level);
   if (old === undefined || isSame(enforce, was) || isRelaxed) return undefined;
   for (const warning of podWarnings(view, name, enforce)) observer.warn(warning);
@@ -161,7 +159,7 @@ function podWarnings(view: View, namespace: string, standard: Standard): readonl
   for (const { metadata, spec } of pods.slice(0, PODS_LIMIT)) {
     const violations = violationsOf(standard, checkedPod(metadata, spec!));
     const what = violations.map(({ reason }) => reason).join(', ');
-    if (what !== '') found.set(what, [...(found.get(what) ?? []), metadata?.name ?? '']);
+    if (what !== '') found.set(what, [...(found.get(what) ?? []), metadata.name]);
   }
   const lines = [...found].map(([what, names]) => {
     const [first, ...others] = names.toSorted();
@@ -183,7 +181,8 @@ function podWarnings(view: View, namespace: string, standard: Standard): readonl
 /** Moves one pod of each controller to the front of the list, because pods with the same controller are alike. */
 function onePerOwnerFirst<P extends KubernetesObject>(pods: readonly P[]): readonly P[] {
   const seen = new Set<string>();
-  const [first, others]: [P[], P[]] = [[], []];
+  const first: P[] = [];
+  const others: P[] = [];
   for (const pod of pods) {
     const uid = controllerOf(pod)?.uid;
     (uid !== undefined && seen.has(uid) ? others : first).push(pod);

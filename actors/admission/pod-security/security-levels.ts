@@ -1,7 +1,6 @@
 // Reads a namespace's Pod Security Standards from its labels.
 
-import { invalid } from '../../kinds/rules/field-errors.ts';
-import type { FieldError } from '../../kinds/rules/field-errors.ts';
+import { invalid, type FieldError } from '../../kinds/rules/field-errors.ts';
 import type { Labels } from '../../kinds/values/label-selectors.ts';
 
 /** In order of increasing strictness. */
@@ -43,7 +42,8 @@ export function standardsOf(labels: Labels = {}): {
     errors.push(invalid(`metadata.labels[${PREFIX}${name}]`, labelOf(name), why));
   };
   const read = (mode: Mode): Standard => {
-    const [level, version] = [labelOf(mode), labelOf(`${mode}-version`)];
+    const level = labelOf(mode);
+    const version = labelOf(`${mode}-version`);
     const known = LEVELS.find((one) => one === level);
     if (level !== undefined && known === undefined) {
       refuse(mode, `must be one of ${LEVELS.join(', ')}`);

@@ -11,16 +11,15 @@ import {
   compileAdmission,
   nameVariables,
   withVariables,
+  type AdmissionScope,
 } from '../../kinds/admissionregistration/admission-scope.ts';
-import type { AdmissionScope } from '../../kinds/admissionregistration/admission-scope.ts';
 import type { NamedExpressions } from '../../cel/named-expressions.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { matchesLabels, selectorOf } from '../../kinds/values/label-selectors.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { AdmissionRequest } from '../admission-request.ts';
-import { compileConditions } from '../match-conditions.ts';
-import type { Condition } from '../match-conditions.ts';
+import { compileConditions, type Condition } from '../match-conditions.ts';
 import { policyForm } from '../request-match.ts';
 
 export interface BoundPolicy<S extends PolicySpec> {

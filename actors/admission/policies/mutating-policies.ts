@@ -4,20 +4,17 @@ import { BuiltObject } from '../../cel/built-object.ts';
 import { Budget } from '../../cel/budget.ts';
 import { jsonOf } from '../../cel/json-of.ts';
 import { checkObjectNames } from '../../cel/library/mutations.ts';
-import { List } from '../../cel/values.ts';
-import type { Value } from '../../cel/values.ts';
+import { List, type Value } from '../../cel/values.ts';
 import type { Mutation } from '../../kinds/admissionregistration/admission-kinds.ts';
 import { PATCH_TYPES } from '../../kinds/admissionregistration/policy-validation.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
-import { forbidden, isRefusal } from '../admission-request.ts';
-import type { AdmissionRequest, Refusal } from '../admission-request.ts';
+import { forbidden, isRefusal, type AdmissionRequest, type Refusal } from '../admission-request.ts';
 import type { ChangeRules } from '../change-rules.ts';
 import { evaluateExpression, POLICY_COST_LIMIT, valuesOf } from '../expression-run.ts';
 import { evaluateConditions } from '../match-conditions.ts';
 import type { Mutator } from '../mutation-rounds.ts';
 import { convertedBack, convertedRequest, shown, taken } from '../presented-object.ts';
-import { bindingMatches } from './bound-policy.ts';
-import type { BoundMutation, BindingMatch } from './bound-policy.ts';
+import { bindingMatches, type BoundMutation, type BindingMatch } from './bound-policy.ts';
 import type { PolicyPorts } from './validating-policies.ts';
 
 export interface MutatingPorts extends PolicyPorts {

@@ -3,14 +3,12 @@
 import { Budget } from '../../cel/budget.ts';
 import type { Validation } from '../../kinds/admissionregistration/admission-kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import { forbidden, isRefusal } from '../admission-request.ts';
-import type { AdmissionRequest, Refusal } from '../admission-request.ts';
+import { forbidden, isRefusal, type AdmissionRequest, type Refusal } from '../admission-request.ts';
 import { evaluateExpression, POLICY_COST_LIMIT, valuesOf } from '../expression-run.ts';
 import type { ExpressionPorts } from '../expression-run.ts';
 import { evaluateConditions } from '../match-conditions.ts';
 import { convertedRequest } from '../presented-object.ts';
-import { bindingMatches } from './bound-policy.ts';
-import type { BoundValidation, BindingMatch } from './bound-policy.ts';
+import { bindingMatches, type BoundValidation, type BindingMatch } from './bound-policy.ts';
 
 const MESSAGE_LIMIT_BYTES = 5 * 1024;
 const ANNOTATION_LIMIT_BYTES = 10 * 1024;

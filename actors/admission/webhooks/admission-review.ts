@@ -1,8 +1,7 @@
 // AdmissionReview: builds the request to a webhook and parses its response. Pure.
 
 import type { ServedKind } from '../../kinds/served-kinds.ts';
-import { describeRequest } from '../admission-request.ts';
-import type { AdmissionRequest, Refusal } from '../admission-request.ts';
+import { describeRequest, type AdmissionRequest, type Refusal } from '../admission-request.ts';
 import { shown } from '../presented-object.ts';
 import { withInt64Bounds } from '../../../runtime/index.ts';
 

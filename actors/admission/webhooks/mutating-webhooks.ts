@@ -2,13 +2,11 @@
 
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
-import { internalError, isRefusal } from '../admission-request.ts';
-import type { Refusal } from '../admission-request.ts';
+import { internalError, isRefusal, type Refusal } from '../admission-request.ts';
 import type { ChangeRules } from '../change-rules.ts';
 import type { Mutator } from '../mutation-rounds.ts';
 import { convertedBack, shown, taken } from '../presented-object.ts';
-import { callHook, matchOf } from './webhook.ts';
-import type { WebhookMatch, Hook, WebhookPorts } from './webhook.ts';
+import { callHook, matchOf, type WebhookMatch, type Hook, type WebhookPorts } from './webhook.ts';
 
 export interface MutatingWebhookPorts extends WebhookPorts {
   readonly changes: ChangeRules;

@@ -2,8 +2,7 @@
 
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { callExternal, withHttpTimeout } from '../../../runtime/index.ts';
-import type { Clock, Result } from '../../../runtime/index.ts';
+import { callExternal, withHttpTimeout, type Clock, type Result } from '../../../runtime/index.ts';
 import { serverAt, watchCertificate } from '../../objects/routing/services/certificate-validity.ts';
 import type { CertificateObserver } from '../../objects/routing/services/certificate-validity.ts';
 import type { ServiceResponse } from '../../objects/routing/services/service-client.ts';

@@ -1,9 +1,7 @@
 // Calls all validating webhooks concurrently.
 
-import { isRefusal } from '../admission-request.ts';
-import type { AdmissionRequest, Refusal } from '../admission-request.ts';
-import { callHook, matchOf } from './webhook.ts';
-import type { WebhookMatch, Hook, WebhookPorts } from './webhook.ts';
+import { isRefusal, type AdmissionRequest, type Refusal } from '../admission-request.ts';
+import { callHook, matchOf, type WebhookMatch, type Hook, type WebhookPorts } from './webhook.ts';
 
 /** Returns the refusal of the first webhook that refuses. */
 export async function callValidatingWebhooks(

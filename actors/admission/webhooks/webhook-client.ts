@@ -1,12 +1,11 @@
 // The webhook client: reaches webhooks in the cluster by Service over the mesh, and others by URL.
 
-import { failed, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { WebhookClientConfig } from '../../kinds/admissionregistration/admission-kinds.ts';
-import { serviceHost } from '../../objects/routing/services/service-client.ts';
-import type {
-  CallService,
-  ServiceResponse,
+import {
+  serviceHost,
+  type CallService,
+  type ServiceResponse,
 } from '../../objects/routing/services/service-client.ts';
 import type { CallUrl } from './url-client.ts';
 

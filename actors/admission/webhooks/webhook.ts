@@ -7,17 +7,13 @@ import type { ServedKind } from '../../kinds/served-kinds.ts';
 import type { ServiceResponse } from '../../objects/routing/services/service-client.ts';
 import { forbidden, internalError, isRefusal } from '../admission-request.ts';
 import type { AdmissionRequest, Refusal } from '../admission-request.ts';
-import { valuesOf } from '../expression-run.ts';
-import type { ExpressionPorts } from '../expression-run.ts';
-import { evaluateConditions } from '../match-conditions.ts';
-import type { Condition } from '../match-conditions.ts';
+import { valuesOf, type ExpressionPorts } from '../expression-run.ts';
+import { evaluateConditions, type Condition } from '../match-conditions.ts';
 import { webhookForm } from '../request-match.ts';
 import { convertedRequest } from '../presented-object.ts';
-import { readReview, refusalOf, reviewOf } from './admission-review.ts';
-import type { WebhookResponse } from './admission-review.ts';
+import { readReview, refusalOf, reviewOf, type WebhookResponse } from './admission-review.ts';
 import type { CallOutcome, WebhookCall } from './webhook-call.ts';
-import { addressOf } from './webhook-client.ts';
-import type { CallWebhook } from './webhook-client.ts';
+import { addressOf, type CallWebhook } from './webhook-client.ts';
 
 /** A webhook of a configuration. */
 export interface Hook {

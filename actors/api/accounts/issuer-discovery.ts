@@ -1,9 +1,7 @@
 // Publishes the keys that check ServiceAccount tokens: OpenID Connect's discovery document and key set.
 
-import { ACCOUNT_ISSUER } from '../../objects/pki/account-claims.ts';
-import type { AccountTokens } from '../../objects/pki/account-claims.ts';
-import type { ApiResponse } from '../request/api-request.ts';
-import { json } from '../request/api-request.ts';
+import { ACCOUNT_ISSUER, type AccountTokens } from '../../objects/pki/account-claims.ts';
+import { json, type ApiResponse } from '../request/api-request.ts';
 
 const JWKS_PATH = '/openid/v1/jwks';
 

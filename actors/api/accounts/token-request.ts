@@ -6,8 +6,7 @@ import { ACCOUNT_ISSUER, accountClaims } from '../../objects/pki/account-claims.
 import type { ClaimedObject, TokenTerms } from '../../objects/pki/account-claims.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { bearerIn } from '../authentication.ts';
-import type { Exchange } from '../exchange.ts';
-import { answer, namesOf } from '../exchange.ts';
+import { answer, namesOf, type Exchange } from '../exchange.ts';
 import { lookUp, readNewest } from '../reads/get.ts';
 import { requireAccepted } from '../request/accept.ts';
 import type { ApiResponse } from '../request/api-request.ts';
@@ -59,8 +58,10 @@ function boundIn(exchange: Exchange, spec: JsonObject, caughtUp: number): TokenT
   const path = 'spec.boundObjectRef';
   const ref = objectAt(spec, 'spec', 'boundObjectRef');
   if (ref === undefined) return {};
-  const [kind, name] = [stringAt(ref, path, 'kind'), stringAt(ref, path, 'name')];
-  const [apiVersion, uid] = [stringAt(ref, path, 'apiVersion'), stringAt(ref, path, 'uid')];
+  const kind = stringAt(ref, path, 'kind');
+  const name = stringAt(ref, path, 'name');
+  const apiVersion = stringAt(ref, path, 'apiVersion');
+  const uid = stringAt(ref, path, 'uid');
   const { namespace, name: account } = exchange.route;
   if (apiVersion !== 'v1' || (kind !== 'Pod' && kind !== 'Node' && kind !== 'Secret')) {
     throw badRequest(`cannot bind token to object of type ${apiVersion}, Kind=${kind}`);
@@ -86,7 +87,7 @@ function boundIn(exchange: Exchange, spec: JsonObject, caughtUp: number): TokenT
   const node =
     nodeName === '' ? undefined : exchange.gateway.objects.view.get('Node', '', nodeName);
   if (node === undefined) return { pod: itself };
-  return { pod: itself, node: claimed(nodeName, node.metadata?.uid) };
+  return { pod: itself, node: claimed(nodeName, node.metadata.uid) };
 }
 
 function audiencesIn(spec: JsonObject): readonly string[] {

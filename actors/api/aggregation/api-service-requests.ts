@@ -2,8 +2,7 @@
 
 import { isObject } from '../../../runtime/index.ts';
 import type { APIService } from '../../kinds/apiregistration/api-service-fields.ts';
-import type { Exchange } from '../exchange.ts';
-import { answerObject, namesOf, presentationOf } from '../exchange.ts';
+import { answerObject, namesOf, presentationOf, type Exchange } from '../exchange.ts';
 import type { PresentCatalog } from '../discovery/current-catalog.ts';
 import { localApiServices } from './local-api-services.ts';
 import { selectionOf } from '../reads/selection.ts';
@@ -23,7 +22,7 @@ export async function answerApiServices(
   const local = () =>
     localApiServices(
       catalog(),
-      view.get('Namespace', '', 'kube-system')?.metadata?.creationTimestamp,
+      view.get('Namespace', '', 'kube-system')?.metadata.creationTimestamp,
     );
   if (route.verb === 'list') return listAll(exchange, local(), handle);
   if (route.verb === 'watch' || route.verb === 'deletecollection') return handle(exchange);

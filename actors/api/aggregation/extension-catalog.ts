@@ -15,8 +15,7 @@ import type { CallService } from '../../objects/routing/services/service-client.
 import type { GroupVersion, ServedResource } from '../discovery/catalog.ts';
 import type { ApiOptions } from '../options.ts';
 import type { ExtensionServer, ExtensionServers } from './extension-servers.ts';
-import { foreignContents } from '../openapi/foreign-contents.ts';
-import type { ForeignContents } from '../openapi/foreign-contents.ts';
+import { foreignContents, type ForeignContents } from '../openapi/foreign-contents.ts';
 import { offeredDocument, offeredResources } from './offered-resources.ts';
 
 const REFRESH_INTERVAL_MS = 60_000;
@@ -92,7 +91,7 @@ export function createExtensionCatalog(
   };
 
   const learn = async (server: ExtensionServer): Promise<void> => {
-    const { name = '', resourceVersion: of } = server.metadata ?? {};
+    const { name, resourceVersion: of } = server.metadata;
     asking.add(name);
     const before: Offer = offers.get(name) ?? NOTHING;
     const offer = await offerOf(server, before);
@@ -112,7 +111,7 @@ export function createExtensionCatalog(
   const refresh = (): void => {
     const nowMs = clock.monotonicMs();
     for (const server of servers.all()) {
-      const { name = '', resourceVersion } = server.metadata ?? {};
+      const { name, resourceVersion } = server.metadata;
       const offer = offers.get(name);
       const isFresh =
         offer?.of === resourceVersion && nowMs - (offer?.askedAtMs ?? 0) < REFRESH_INTERVAL_MS;
@@ -131,7 +130,7 @@ export function createExtensionCatalog(
     refresh();
     return (entries ??= servers.all().map((server) => {
       const { resources, document, contents, isStale } =
-        offers.get(server.metadata?.name ?? '') ?? NOTHING;
+        offers.get(server.metadata.name) ?? NOTHING;
       const { group = '', version = '', groupPriorityMinimum: priority = 0 } = server.spec ?? {};
       const stale = isStale ? { isStale } : {};
       return { group, version, resources, document, contents, priority, ...stale };

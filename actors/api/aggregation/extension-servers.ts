@@ -30,8 +30,9 @@ export interface ExtensionServers {
 const nameOf = (group: string, version: string): string => `${version}.${group}`;
 
 function inOrder(one: ExtensionServer, other: ExtensionServer): number {
-  const [a, b] = [one.spec!, other.spec!];
-  const byName = (one.metadata?.name ?? '') < (other.metadata?.name ?? '') ? -1 : 1;
+  const a = one.spec!;
+  const b = other.spec!;
+  const byName = one.metadata.name < other.metadata.name ? -1 : 1;
   return (
     b.groupPriorityMinimum - a.groupPriorityMinimum ||
     b.versionPriority - a.versionPriority ||
@@ -54,7 +55,7 @@ export function createExtensionServers(view: Pick<ObjectView, 'list' | 'watch'>)
   view.watch(['APIService'], ({ key, object }) =>
     learn(key.name, object as ExtensionServer | undefined),
   );
-  for (const service of view.list('APIService')) learn(service.metadata?.name ?? '', service);
+  for (const service of view.list('APIService')) learn(service.metadata.name, service);
   return {
     at: (route) => {
       if (servers.size === 0) return undefined;
@@ -74,7 +75,7 @@ export function targetOf(
   user: User,
 ): ProxyTarget {
   const refuse = (why: string) =>
-    unavailable(`the API server of ${server.metadata?.name ?? ''} is not available: ${why}`);
+    unavailable(`the API server of ${server.metadata.name} is not available: ${why}`);
   const target = serviceOfServer(server)!;
   const backend = chooseBackend(view, target, random);
   if ('reason' in backend) throw refuse(backend.message);
@@ -92,7 +93,7 @@ export function targetOf(
     base: '',
     server: {
       key: [server, frontProxySecret(view)]
-        .map((object) => object?.metadata?.resourceVersion)
+        .map((object) => object?.metadata.resourceVersion)
         .concat(backend.target.uid, String(backend.port))
         .join(),
       tls: tlsOfServer(view, server, target),

@@ -14,7 +14,8 @@ export function createMergedCatalog(
 ): PresentCatalog {
   let known: { readonly own: unknown; readonly theirs: unknown; readonly all: Catalog } | undefined;
   return () => {
-    const [ours, others] = [own(), theirs()];
+    const ours = own();
+    const others = theirs();
     if (known?.own !== ours || known.theirs !== others) {
       known = { own: ours, theirs: others, all: mergedCatalog(ours, others) };
     }

@@ -15,22 +15,18 @@ import { inAskedForm } from '../content-negotiation.ts';
 import { refuseForeignSite } from '../cross-site-requests.ts';
 import { extraGroupVersion } from '../extra-resources.ts';
 import type { ApiOptions } from '../options.ts';
-import { refusal } from '../request/api-request.ts';
-import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
+import { refusal, type ApiRequest, type ApiResponse, type User } from '../request/api-request.ts';
 import type { ResourceRoute, Route } from '../request/route.ts';
 import { reviewOf } from '../reviews/review-table.ts';
 import { badRequest, StatusError, statusOfError } from '../status.ts';
 import { oneWayProtocol } from '../streams/one-way-websocket.ts';
 import { withJobPodScope } from './job-pod-scope.ts';
-import { mergedList } from './merged-list.ts';
-import type { ListExchange } from './merged-list.ts';
+import { mergedList, type ListExchange } from './merged-list.ts';
 import { mergedLogs } from './merged-logs.ts';
-import { mergedWatch } from './merged-watch.ts';
-import type { WatchPorts } from './merged-watch.ts';
+import { mergedWatch, type WatchPorts } from './merged-watch.ts';
 import { isLogSearch, validRoute } from './request-access.ts';
 import { routedRequest, streamTarget } from './routed-request.ts';
-import { zoneClients } from './zone-client.ts';
-import type { ZoneClient, ZoneClientPorts } from './zone-client.ts';
+import { zoneClients, type ZoneClient, type ZoneClientPorts } from './zone-client.ts';
 import type { CreateZoneHttp } from './zone-http.ts';
 import { scopeOf, ZONES_HEADER, zonesFor } from './zone-scope.ts';
 
@@ -159,10 +155,13 @@ export function withAllZones(
   };
 
   const across = async (request: ApiRequest): Promise<ApiResponse | undefined> => {
-    const [scope, self, charter] = [scopeOf(request), ownZone(store.view), charterOf(store.view)];
+    const scope = scopeOf(request);
+    const self = ownZone(store.view);
+    const charter = charterOf(store.view);
     if (scope === undefined || self === undefined || charter === undefined) return undefined;
     if (Object.keys(charter.zones).length < 2) return undefined;
-    const [route, user] = [validRoute(request), await userOf(request)];
+    const route = validRoute(request);
+    const user = await userOf(request);
     if (route === undefined || user === undefined) return undefined;
     const client = clientFor({ scope, self, charter, records: store.view }, request, user);
     return answerAcross(options, ports, { client, request, route }).catch((error: unknown) =>

@@ -32,7 +32,7 @@ export function withJobPodScope(
       pod === undefined
         ? query.get('labelSelector') ===
           `${UID_LABEL}=${job.spec?.selector?.matchLabels?.[UID_LABEL]}`
-        : pod.startsWith(`${job.metadata?.name}-`.slice(0, NAME_PREFIX_LENGTH));
+        : pod.startsWith(`${job.metadata.name}-`.slice(0, NAME_PREFIX_LENGTH));
     return isNamed && isAssignable(records, 'Job', job);
   });
   return isOfJob ? { ...request, headers: { ...headers, [ZONES_HEADER]: 'spread' } } : request;

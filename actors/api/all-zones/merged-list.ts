@@ -3,18 +3,15 @@
 //   first page    asks all zones at once, which fixes a revision for each; holds as many of their pages as fit
 //   later pages   read one source after the other, each at its revision
 
-import { mergeFindings } from '../../objects/health/finding.ts';
-import type { FindingObject } from '../../objects/health/finding.ts';
+import { mergeFindings, type FindingObject } from '../../objects/health/finding.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { wholeNumber } from '../request/parameters.ts';
 import { badRequest, expired, tooLarge } from '../status.ts';
 import { parsePosition, printPosition, revisionIn, SOURCES_LIMIT } from './merged-version.ts';
 import type { ListPosition, ListSource } from './merged-version.ts';
-import { missingOf, missingText, zoneHeaders } from './missing-zones.ts';
-import type { MissingZone } from './missing-zones.ts';
-import { isSuccess, textIn } from './zone-client.ts';
-import type { ZoneAnswer } from './zone-client.ts';
+import { missingOf, missingText, zoneHeaders, type MissingZone } from './missing-zones.ts';
+import { isSuccess, textIn, type ZoneAnswer } from './zone-client.ts';
 import {
   collectionPath,
   headOf,
@@ -22,8 +19,8 @@ import {
   metadataOf,
   shownEntries,
   zoneRequest,
+  type ZonesExchange,
 } from './zone-objects.ts';
-import type { ZonesExchange } from './zone-objects.ts';
 import { firstRefusal } from './zone-refusal.ts';
 import { namespacesWith, stampOf, zonesFor } from './zone-scope.ts';
 
@@ -189,7 +186,8 @@ export async function mergedList(exchange: ListExchange): Promise<ApiResponse> {
   if (query.get('resourceVersionMatch') === 'Exact') {
     throw badRequest("resourceVersionMatch=Exact needs a single zone: use that zone's context");
   }
-  const [limit, token] = [wholeNumber(query, 'limit') ?? 0, query.get('continue') ?? ''];
+  const limit = wholeNumber(query, 'limit') ?? 0;
+  const token = query.get('continue') ?? '';
   const page = await (token === ''
     ? firstPage(exchange, limit || PAGE)
     : nextPage(exchange, parsePosition(token), limit || PAGE));

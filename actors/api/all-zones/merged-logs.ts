@@ -3,10 +3,8 @@
 import { Readable } from 'node:stream';
 import { z } from 'zod';
 import type { ApiRequest, ApiResponse } from '../request/api-request.ts';
-import { missingOf, zoneHeaders } from './missing-zones.ts';
-import type { MissingZone } from './missing-zones.ts';
-import { isDenied, parseObject } from './zone-client.ts';
-import type { ZoneAnswer, ZoneClient } from './zone-client.ts';
+import { missingOf, zoneHeaders, type MissingZone } from './missing-zones.ts';
+import { isDenied, parseObject, type ZoneAnswer, type ZoneClient } from './zone-client.ts';
 import { firstRefusal } from './zone-refusal.ts';
 import { spreadOf, zonesFor } from './zone-scope.ts';
 

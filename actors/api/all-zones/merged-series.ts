@@ -1,25 +1,20 @@
 // The series of several zones as one source for PromQL. Each series gains the label `zone`.
 
 import { pack, unpack } from '../../../runtime/index.ts';
-import { labelsKey, withLabel } from '../../promql/labels.ts';
-import type { Labels } from '../../promql/labels.ts';
+import { labelsKey, withLabel, type Labels } from '../../promql/labels.ts';
 import { SERIES_LIMIT, stepCount, VALUES_LIMIT } from '../../promql/leaf.ts';
 import type { Fold, LeafQuery, LeafSeries, LeafSource } from '../../promql/leaf.ts';
-import { labelsTest } from '../../promql/matchers.ts';
-import type { Matcher } from '../../promql/matchers.ts';
+import { labelsTest, type Matcher } from '../../promql/matchers.ts';
 import { OverloadError, QueryError } from '../../promql/query-error.ts';
-import { receivedSeries } from '../../promql/query-messages.ts';
-import type { SeriesResponse } from '../../promql/query-messages.ts';
+import { receivedSeries, type SeriesResponse } from '../../promql/query-messages.ts';
 import type { ApiOptions } from '../options.ts';
 import { answerPrometheus } from '../prometheus/prometheus-api.ts';
 import { PROMETHEUS_ROOT } from '../prometheus/prometheus-path.ts';
 import type { ApiRequest, ApiResponse } from '../request/api-request.ts';
 import { noSuchPath } from '../status.ts';
-import { missingOf, missingText, zoneHeaders } from './missing-zones.ts';
-import type { MissingZone } from './missing-zones.ts';
+import { missingOf, missingText, zoneHeaders, type MissingZone } from './missing-zones.ts';
 import { ZONE_SERIES, zoneSeries } from './series-protocol.ts';
-import { isDenied } from './zone-client.ts';
-import type { ZoneClient } from './zone-client.ts';
+import { isDenied, type ZoneClient } from './zone-client.ts';
 import { zonesFor } from './zone-scope.ts';
 
 const ZONE = 'zone';
@@ -119,7 +114,8 @@ function mergedSource(client: ZoneClient, own: LeafSource, absent: MissingZone[]
         }),
       }));
       const series = queries.map((): LeafSeries[] => []);
-      let [count, values] = [0, 0];
+      let count = 0;
+      let values = 0;
       for (const { zone, asked, responses } of zones) {
         for (const response of responses) {
           const at = 'series' in response ? asked[response.question] : undefined;

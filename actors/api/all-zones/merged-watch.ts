@@ -4,8 +4,7 @@
 //                                                    --a zone comes or goes--> ERROR 410: the client lists again
 
 import type { Readable } from 'node:stream';
-import { isObject } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { isObject, type Clock } from '../../../runtime/index.ts';
 import type { ApiEvent, ApiResponse, EventSink } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { flag } from '../request/parameters.ts';

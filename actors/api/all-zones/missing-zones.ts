@@ -3,8 +3,7 @@
 import { z } from 'zod';
 import { warningHeader } from '../reads/revisions.ts';
 import type { Headers } from '../request/api-request.ts';
-import { textIn } from './zone-client.ts';
-import type { ZoneAnswer, ZoneClient } from './zone-client.ts';
+import { textIn, type ZoneAnswer, type ZoneClient } from './zone-client.ts';
 import { ZONES_HEADER } from './zone-scope.ts';
 
 /** Lists `ZONE=REASON` for programs. People get a Warning header. */

@@ -1,11 +1,9 @@
 // Finds the zone that a request about one object belongs to.
 
 import { StatusError, unavailable } from '../status.ts';
-import { missingOf, missingText } from './missing-zones.ts';
-import type { MissingZone } from './missing-zones.ts';
+import { missingOf, missingText, type MissingZone } from './missing-zones.ts';
 import { isSuccess } from './zone-client.ts';
-import { collectionPath, mirroredIn } from './zone-objects.ts';
-import type { ZonesExchange } from './zone-objects.ts';
+import { collectionPath, mirroredIn, type ZonesExchange } from './zone-objects.ts';
 import { shownZone, zonesFor } from './zone-scope.ts';
 
 export interface ObjectLocation {

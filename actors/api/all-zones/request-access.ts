@@ -1,12 +1,10 @@
 // The route of a request and the right that it uses, for the steps that come before this zone's API. Pure.
 
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
-import { attributesOf } from '../authorization/attributes.ts';
-import type { Attributes } from '../authorization/attributes.ts';
+import { attributesOf, type Attributes } from '../authorization/attributes.ts';
 import { isPrometheusPath } from '../prometheus/prometheus-path.ts';
 import type { ApiRequest } from '../request/api-request.ts';
-import { parseRoute } from '../request/route.ts';
-import type { Route } from '../request/route.ts';
+import { parseRoute, type Route } from '../request/route.ts';
 
 export const isLogSearch = (route: Route): boolean =>
   route.type === 'resource' &&

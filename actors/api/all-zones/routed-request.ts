@@ -1,8 +1,7 @@
 // Sends a read, a write or a stream of one object to the zone that has it, and a new object to its home zone.
 
 import { failed, isObject, ok, SkeinError, withInt64Bounds } from '../../../runtime/index.ts';
-import { json, refusal } from '../request/api-request.ts';
-import type { ApiResponse, ProxyTarget } from '../request/api-request.ts';
+import { json, refusal, type ApiResponse, type ProxyTarget } from '../request/api-request.ts';
 import { decodeValue } from '../request/body.ts';
 import { badRequest, StatusError } from '../status.ts';
 import { ownVersion, VERSION_MARK } from './merged-version.ts';
@@ -16,8 +15,8 @@ import {
   objectInZone,
   ZONE_ANNOTATION,
   zoneRequest,
+  type ZonesExchange,
 } from './zone-objects.ts';
-import type { ZonesExchange } from './zone-objects.ts';
 import { refusalOf } from './zone-refusal.ts';
 import { spreadOf, zonesFor } from './zone-scope.ts';
 

@@ -2,8 +2,7 @@
 
 import { z } from 'zod';
 import { pack, unpack } from '../../../runtime/index.ts';
-import { stepCount, VALUES_LIMIT } from '../../promql/leaf.ts';
-import type { LeafSource } from '../../promql/leaf.ts';
+import { stepCount, VALUES_LIMIT, type LeafSource } from '../../promql/leaf.ts';
 import type { Matcher } from '../../promql/matchers.ts';
 import { QueryError } from '../../promql/query-error.ts';
 import { sentSeries, seriesQuery, seriesResponse } from '../../promql/query-messages.ts';

@@ -1,17 +1,14 @@
 // Sends the requests of one user to any zone, this zone included, within limits of time, size and number.
 
-import { duplexPair } from 'node:stream';
-import type { Duplex, Readable } from 'node:stream';
+import { duplexPair, type Duplex, type Readable } from 'node:stream';
 import type { FederationLinks } from '../../../mesh/index.ts';
-import { isObject } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { isObject, type Clock } from '../../../runtime/index.ts';
 import { authorizationOf } from '../authentication.ts';
 import { tenantOf } from '../flow/tenant.ts';
 import type { ApiRequest, User } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { tooManyRequests } from '../status.ts';
-import { connectAsUser } from './user-connections.ts';
-import type { ZoneProblem } from './user-connections.ts';
+import { connectAsUser, type ZoneProblem } from './user-connections.ts';
 import { isIdentityHeader } from './zone-http.ts';
 import type { ZoneHttp, ZoneRequest, ZoneResponse } from './zone-http.ts';
 import type { FederationView } from './zone-scope.ts';

@@ -9,11 +9,9 @@ import type { ApiRequest } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { ResourceRoute } from '../request/route.ts';
 import type { ListSource } from './merged-version.ts';
-import { textIn } from './zone-client.ts';
-import type { ZoneClient } from './zone-client.ts';
+import { textIn, type ZoneClient } from './zone-client.ts';
 import type { ZoneRequest } from './zone-http.ts';
-import { shownZone, spreadOf } from './zone-scope.ts';
-import type { SpreadZones } from './zone-scope.ts';
+import { shownZone, spreadOf, type SpreadZones } from './zone-scope.ts';
 
 /** Responses have this annotation; it is never stored. */
 export const ZONE_ANNOTATION = 'skein.dev/zone';

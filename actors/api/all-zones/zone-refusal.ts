@@ -1,11 +1,9 @@
 // Turns the unsuccessful answers of zones into the error for the client. Pure.
 
 import { isObject } from '../../../runtime/index.ts';
-import { StatusError, unavailable } from '../status.ts';
-import type { StatusDetails } from '../status.ts';
+import { StatusError, unavailable, type StatusDetails } from '../status.ts';
 import { missingOf, missingText } from './missing-zones.ts';
-import { textIn } from './zone-client.ts';
-import type { ZoneAnswer, ZoneClient } from './zone-client.ts';
+import { textIn, type ZoneAnswer, type ZoneClient } from './zone-client.ts';
 
 /** This zone's error is unchanged. Another zone's error names that zone, and the remedy if it refused. */
 export function refusalOf(client: ZoneClient, answer: ZoneAnswer): StatusError {

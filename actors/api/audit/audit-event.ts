@@ -7,8 +7,7 @@ import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
 import { decodeValue, mediaTypeOf } from '../request/body.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { AuditEntry } from './audit-log.ts';
-import { AUDIT_VERSION } from './audit-policy.ts';
-import type { AuditStage } from './audit-policy.ts';
+import { AUDIT_VERSION, type AuditStage } from './audit-policy.ts';
 import type { Recording } from './audit-level.ts';
 
 export interface AuditEvent {

@@ -1,14 +1,13 @@
 // An audit policy in Kubernetes' format, `audit.k8s.io/v1 Policy`: which requests are recorded, and how much of them.
 
-import { failed, isObject, ok, readYaml, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, isObject, ok, readYaml, SkeinError, type Result } from '../../../runtime/index.ts';
 import {
   formatFieldErrors,
   invalid,
   notSupported,
   required,
+  type FieldError,
 } from '../../kinds/rules/field-errors.ts';
-import type { FieldError } from '../../kinds/rules/field-errors.ts';
 import type { JsonObject } from '../request/json-object.ts';
 
 export const AUDIT_VERSION = 'audit.k8s.io/v1';

@@ -1,14 +1,10 @@
 // Records audit events by the audit policy: when a request arrives, when its response begins, and when the response
 // ends.
 
-import { randomUuid } from '../../../runtime/index.ts';
-import type { Clock, Random } from '../../../runtime/index.ts';
-import type { ApiRequest, ApiResponse } from '../request/api-request.ts';
-import { bodyOf, rereadable } from '../request/api-request.ts';
-import { auditEvent, isLong } from './audit-event.ts';
-import type { AuditEvent, Occurrence } from './audit-event.ts';
-import { recordingOf } from './audit-level.ts';
-import type { Recording } from './audit-level.ts';
+import { randomUuid, type Clock, type Random } from '../../../runtime/index.ts';
+import { bodyOf, rereadable, type ApiRequest, type ApiResponse } from '../request/api-request.ts';
+import { auditEvent, isLong, type AuditEvent, type Occurrence } from './audit-event.ts';
+import { recordingOf, type Recording } from './audit-level.ts';
 import type { AuditEntry } from './audit-log.ts';
 import type { AuditPolicy, AuditStage } from './audit-policy.ts';
 

@@ -7,10 +7,14 @@ import type { User } from '../request/api-request.ts';
 import { byRemoteRole, remoteRoleRules, withInvitedUsers } from '../users/invited-roles.ts';
 import type { Attributes, Authorizer, Decision } from './attributes.ts';
 import { authorizeNode, nodeOf } from './node-authorizer.ts';
-import type { RbacIndex } from './rbac-index.ts';
-import { createRbacIndex } from './rbac-index.ts';
+import { createRbacIndex, type RbacIndex } from './rbac-index.ts';
 import { ruleAllows } from './rule-matching.ts';
-import { withZoneAdministrators } from './zone-administrator-roles.ts';
+import type { ServedKinds } from '../../kinds/served-kinds.ts';
+import { isOptionalKind } from '../../objects/federation/mirrored-kinds.ts';
+import {
+  ADMINISTRATORS_BINDING,
+  isBoundAdministrator,
+} from '../../objects/federation/zone-administrators.ts';
 
 const MASTERS = 'system:masters';
 
@@ -73,6 +77,36 @@ const byRoles = (index: RbacIndex, user: User, asked: Attributes): Decision => {
   }
   return byRemoteRole(index, user, asked) ?? { allowed: false, reason: '' };
 };
+
+const optionalRules = ({ ids, stored }: ServedKinds): readonly PolicyRule[] =>
+  ids.filter(isOptionalKind).flatMap((kind) => {
+    const { group, plural, namespaced } = stored(kind)!.names;
+    const resources = [plural, `${plural}/status`, `${plural}/scale`];
+    return namespaced ? [{ apiGroups: [group], resources, verbs: ['*'] }] : [];
+  });
+
+/**
+ * What the administrators of other zones may do in a spread namespace, beyond what RBAC gives them.
+ *
+ * The role `admin` covers neither endpoints nor custom resources, so a chart with those could be installed only in one
+ * zone.
+ */
+function withZoneAdministrators(
+  index: RbacIndex,
+  view: Pick<ObjectView, 'get' | 'kinds'>,
+): RbacIndex {
+  return {
+    ...index,
+    rolesOf: function* (user, namespace) {
+      yield* index.rolesOf(user, namespace);
+      if (!user.name.startsWith('zone:') || !isBoundAdministrator(view, namespace, user)) return;
+      yield {
+        rules: optionalRules(view.kinds()),
+        because: () => `RoleBinding "${ADMINISTRATORS_BINDING}/${namespace}"`,
+      };
+    },
+  };
+}
 
 export function createAuthorization(
   view: Pick<ObjectView, 'get' | 'list' | 'watch' | 'podsOnNode' | 'kinds'>,

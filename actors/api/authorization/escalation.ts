@@ -9,13 +9,10 @@ import type {
 } from 'kubernetes-types/rbac/v1.d.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
-import type { Exchange } from '../exchange.ts';
-import { namesOf } from '../exchange.ts';
+import { namesOf, type Exchange } from '../exchange.ts';
 import type { User } from '../request/api-request.ts';
-import type { Named } from '../status.ts';
-import { forbidden, notFound } from '../status.ts';
-import type { Authorization } from './authorizer.ts';
-import { isMaster } from './authorizer.ts';
+import { forbidden, notFound, type Named } from '../status.ts';
+import { isMaster, type Authorization } from './authorizer.ts';
 import { isMonitor, refuseMonitor } from './monitor-rights.ts';
 import { ruleText, uncovered } from './rule-covering.ts';
 

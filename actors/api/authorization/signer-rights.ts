@@ -2,7 +2,7 @@
 // signer's name.
 
 import type { Requester } from '../../kinds/kind-definition.ts';
-import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, ObjectTypes } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { Authorization } from './authorizer.ts';
 
@@ -16,8 +16,10 @@ export interface SignerWrite {
 
 /** The verb that this write needs on the signer (approve, sign or attest); undefined if it needs none. */
 function verbOf({ kind, subresource, next, old }: SignerWrite): string | undefined {
-  const changes = <K extends KindId>(part: (object: Stored<K>) => unknown): boolean =>
-    old !== undefined && !sameValue(part(next as Stored<K>), part(old as Stored<K>));
+  const changes = <K extends KindId>(
+    part: (object: Readonly<ObjectTypes[K]>) => unknown,
+  ): boolean =>
+    old !== undefined && !sameValue(part(next as ObjectTypes[K]), part(old as ObjectTypes[K]));
   if (kind === 'CertificateSigningRequest') {
     if (subresource === 'approval') return 'approve';
     return changes<typeof kind>(({ status }) => status?.certificate) ? 'sign' : undefined;
@@ -39,7 +41,7 @@ export function refuseForSigner(
 ): string | undefined {
   const verb = verbOf(write);
   if (verb === undefined) return undefined;
-  const signer = (write.next as Stored<'ClusterTrustBundle'>).spec?.signerName ?? '';
+  const signer = (write.next as ObjectTypes['ClusterTrustBundle']).spec?.signerName ?? '';
   if (signer === '') return undefined;
   const ofDomain = `${signer.split('/', 1)[0]}/*`;
   const isAllowed = [signer, ofDomain].some(

@@ -10,20 +10,19 @@ import {
 import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { PartName, Requester } from '../../kinds/kind-definition.ts';
 import { isCustom } from '../../kinds/kinds.ts';
-import type { KindId, KubernetesObject, ObjectTypes } from '../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, ObjectTypes, Stored } from '../../kinds/kinds.ts';
 import { disruptedAs } from '../../kinds/pod/disruption.ts';
 import { formatObjectKey } from '../../objects/store/object-keys.ts';
 import { isCharge } from '../../objects/pod-admission/quota.ts';
-import type { ProposedObject } from '../../objects/store/proposed-writes.ts';
 import {
   boundAs,
   isBinding,
   isSameBut,
   withStatusOf,
+  type ProposedObject,
 } from '../../objects/store/proposed-writes.ts';
-import { builtInKinds } from '../../kinds/served-kinds.ts';
+import { builtInKinds, type ServedKind, type ServedKinds } from '../../kinds/served-kinds.ts';
 import { fieldAt, USUAL_SCALE, withFieldAt } from '../../kinds/scale-paths.ts';
-import type { ServedKind, ServedKinds } from '../../kinds/served-kinds.ts';
 import { metadataByStatus } from '../../kinds/write-preparation.ts';
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 import { SKEIN_VERSION } from '../extra-resources.ts';
@@ -146,11 +145,17 @@ function isCount(action: UserAction, object: ProposedObject, isCreation: boolean
     return (isCreation || action.subresource === 'resize') && isCharge(object);
   }
   const isBudget = key.kind === 'PodDisruptionBudget' && action.subresource === 'eviction';
-  return isBudget && isCountedDown(before() as PodDisruptionBudget, after()!, action.name);
+  return (
+    isBudget && isCountedDown(before() as Stored<'PodDisruptionBudget'>, after()!, action.name)
+  );
 }
 
 /** An eviction uses up one disruption of the pod's budget. In a shared namespace it also reserves or releases the pod. */
-function isCountedDown(old: PodDisruptionBudget, next: KubernetesObject, pod: string): boolean {
+function isCountedDown(
+  old: Stored<'PodDisruptionBudget'>,
+  next: KubernetesObject,
+  pod: string,
+): boolean {
   const { status } = old;
   if (status === undefined) return false;
   if (isReserved(old, pod) && isSameBut(next, withoutReservation(old, pod))) return true;

@@ -6,8 +6,7 @@ import { isCustom } from '../../kinds/kinds.ts';
 import { compareVersions } from '../../kinds/rules/version-order.ts';
 import type { ServedKind, ServedKinds } from '../../kinds/served-kinds.ts';
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
-import type { ExtraResources } from '../extra-resources.ts';
-import { extraGroupVersion } from '../extra-resources.ts';
+import { extraGroupVersion, type ExtraResources } from '../extra-resources.ts';
 
 export interface ServedSubresource {
   readonly name: string;

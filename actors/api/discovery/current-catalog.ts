@@ -2,8 +2,7 @@
 
 import type { ServedKinds } from '../../kinds/served-kinds.ts';
 import type { ExtraResources } from '../extra-resources.ts';
-import type { GroupVersion, ServedResource } from './catalog.ts';
-import { buildCatalog } from './catalog.ts';
+import { buildCatalog, type GroupVersion, type ServedResource } from './catalog.ts';
 
 /** Returns the same value until the kinds change. */
 export type PresentCatalog = () => readonly GroupVersion[];

@@ -1,11 +1,9 @@
 // Answers the API's paths without a resource: health, version and discovery.
 
-import type { ApiRequest, ApiResponse } from '../request/api-request.ts';
-import { json, text } from '../request/api-request.ts';
+import { json, text, type ApiRequest, type ApiResponse } from '../request/api-request.ts';
 import { isKnown, parseAccept, requireAccepted } from '../request/accept.ts';
 import { methodNotAllowed, noSuchPath } from '../status.ts';
-import { answerIssuer } from '../accounts/issuer-discovery.ts';
-import type { IssuerDiscovery } from '../accounts/issuer-discovery.ts';
+import { answerIssuer, type IssuerDiscovery } from '../accounts/issuer-discovery.ts';
 import type { PresentCatalog } from './current-catalog.ts';
 import {
   aggregatedDocument,

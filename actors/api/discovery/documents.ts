@@ -1,7 +1,6 @@
 // The discovery documents, classic (APIResourceList) and aggregated (APIGroupDiscoveryList).
 
-import type { GroupVersion, ServedResource } from './catalog.ts';
-import { groupVersionName } from './catalog.ts';
+import { groupVersionName, type GroupVersion, type ServedResource } from './catalog.ts';
 import { gitVersionOf } from '../../values/kubernetes-version.ts';
 
 /** The Kubernetes release whose API is served, for clients that check versions. */

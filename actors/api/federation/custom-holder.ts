@@ -11,8 +11,7 @@ import { spreadRowOf } from '../../objects/federation/spread-kinds.ts';
 import type { ApiOptions } from '../options.ts';
 import type { ApiRequest, User } from '../request/api-request.ts';
 import type { ResourceRoute } from '../request/route.ts';
-import { forwardingZones } from './remote-kinds.ts';
-import type { RemoteKinds } from './remote-kinds.ts';
+import { forwardingZones, type RemoteKinds } from './remote-kinds.ts';
 import { isPerson } from './remote-user.ts';
 
 export interface AdmittedRequest {

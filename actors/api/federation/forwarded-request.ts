@@ -4,12 +4,10 @@ import type { Duplex } from 'node:stream';
 import { openMessageStream } from '../../../mesh/index.ts';
 import { asSkeinError, SkeinError } from '../../../runtime/index.ts';
 import type { ApiOptions } from '../options.ts';
-import { json } from '../request/api-request.ts';
-import type { ApiEvent, ApiResponse, EventSink } from '../request/api-request.ts';
+import { json, type ApiEvent, type ApiResponse, type EventSink } from '../request/api-request.ts';
 import { StatusError, unavailable } from '../status.ts';
 import type { AdmittedRequest } from './custom-holder.ts';
-import { customResponse } from './custom-protocol.ts';
-import type { CustomRequest, CustomResponse } from './custom-protocol.ts';
+import { customResponse, type CustomRequest, type CustomResponse } from './custom-protocol.ts';
 
 /** The other zone takes up to 7 s for a write. A watch has no timeout once it has started. */
 const RESPONSE_TIMEOUT_MS = 15_000;

@@ -6,22 +6,18 @@
 
 import { isObject } from '../../../runtime/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
-import type { FederationLinks } from '../../../mesh/index.ts';
-import { requestFromZone } from '../../../mesh/index.ts';
+import { requestFromZone, type FederationLinks } from '../../../mesh/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
 import { ownZone, sharingOf } from '../../objects/federation/charter.ts';
 import { syncedNamespacesPrefix } from '../../objects/federation/home-zone.ts';
 import { originsPrefix, readOrigin } from '../../objects/federation/mirror-origins.ts';
-import type { Exchange } from '../exchange.ts';
-import { answer, answerObject } from '../exchange.ts';
+import { answer, answerObject, type Exchange } from '../exchange.ts';
 import { warningHeader } from '../reads/revisions.ts';
 import { lookUp } from '../reads/get.ts';
-import type { ApiResponse } from '../request/api-request.ts';
-import { json, refusal } from '../request/api-request.ts';
+import { json, refusal, type ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { StatusError, unavailable } from '../status.ts';
-import type { Status } from '../status.ts';
+import { StatusError, unavailable, type Status } from '../status.ts';
 import { parseDeleteOptions } from '../writes/delete-options.ts';
 import { dryRunOf } from '../writes/change.ts';
 import { scaleOf } from '../writes/scale.ts';

@@ -80,7 +80,8 @@ const FILLED: Partial<Record<KindId, readonly string[]>> = {
 
 /** An object from another zone with the fields that this zone has filled in `own`. */
 export function withOwnFields(kind: KindId, object: JsonObject, own: KubernetesObject): JsonObject {
-  const [spec, filled] = [object['spec'], (own as JsonObject)['spec']];
+  const spec = object['spec'];
+  const filled = (own as JsonObject)['spec'];
   if (!isObject(spec) || !isObject(filled)) return object;
   const isHeadless = spec['clusterIP'] === 'None' || filled['clusterIP'] === 'None';
   const fields = isHeadless ? [] : (FILLED[kind] ?? []);

@@ -5,8 +5,7 @@ import { requestFromZone } from '../../../mesh/index.ts';
 import { createSingleFlight } from '../../../runtime/index.ts';
 import { charterOf, sharingOf } from '../../objects/federation/charter.ts';
 import { kindsReport } from '../../objects/federation/optional-kinds.ts';
-import { customGroups } from '../discovery/catalog.ts';
-import type { GroupVersion, ServedResource } from '../discovery/catalog.ts';
+import { customGroups, type GroupVersion, type ServedResource } from '../discovery/catalog.ts';
 import type { ApiOptions } from '../options.ts';
 import { customKinds } from './custom-protocol.ts';
 

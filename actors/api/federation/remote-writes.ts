@@ -1,9 +1,7 @@
 // Performs the writes that other zones forward, as the remote user, and never forwards them again.
 
-import type { FederationLinks } from '../../../mesh/index.ts';
-import { openMessageStream } from '../../../mesh/index.ts';
-import type { Logger } from '../../../runtime/index.ts';
-import { asSkeinError } from '../../../runtime/index.ts';
+import { openMessageStream, type FederationLinks } from '../../../mesh/index.ts';
+import { asSkeinError, type Logger } from '../../../runtime/index.ts';
 import type { ApiHandler } from '../api-server.ts';
 import { bodyOf } from '../request/api-request.ts';
 import { remoteUser } from './remote-user.ts';

@@ -6,8 +6,7 @@
 
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { isMirrorable } from '../../objects/federation/mirrored-kinds.ts';
-import { sharingOf } from '../../objects/federation/charter.ts';
-import type { Sharing } from '../../objects/federation/charter.ts';
+import { sharingOf, type Sharing } from '../../objects/federation/charter.ts';
 import { askWhetherMirrored } from '../../objects/federation/mirror-progress.ts';
 import { mirrorModeIn } from '../../objects/federation/optional-kinds.ts';
 import type { Exchange } from '../exchange.ts';

@@ -5,8 +5,7 @@
 
 import type { Clock } from '../../../runtime/index.ts';
 import { tooManyRequests } from '../status.ts';
-import type { FairSeats } from './fair-seats.ts';
-import { createFairSeats } from './fair-seats.ts';
+import { createFairSeats, type FairSeats } from './fair-seats.ts';
 import type { FlowClassification } from './flow-order.ts';
 import type { LevelLimits } from './level-limits.ts';
 
@@ -107,7 +106,8 @@ export function createFlowControl(
   return {
     enter,
     counters: () => {
-      let [seated, waiting] = [0, 0];
+      let seated = 0;
+      let waiting = 0;
       for (const level of levels.values()) {
         const counted = level.counters();
         seated += counted.seated;

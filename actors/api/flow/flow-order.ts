@@ -8,8 +8,7 @@ import type { ObjectView } from '../../objects/objects.ts';
 import type { Attributes } from '../authorization/attributes.ts';
 import type { User } from '../request/api-request.ts';
 import { schemaMatches } from './flow-rules.ts';
-import { levelLimits } from './level-limits.ts';
-import type { LevelLimits } from './level-limits.ts';
+import { levelLimits, type LevelLimits } from './level-limits.ts';
 
 export interface FlowClassification {
   /** The name of the priority level. */
@@ -90,7 +89,8 @@ export function createFlowOrder(view: Pick<ObjectView, 'list' | 'watch'>): FlowO
       // The last FlowSchema matches every user who has a group, and is also the fallback for users without any group.
       const schema = schemas.find((one) => schemaMatches(one, user, asked)) ?? schemas.at(-1)!;
       const level = schema.spec?.priorityLevelConfiguration.name ?? '';
-      const [uid, levelUid] = [schema.metadata?.uid, uids.get(level)];
+      const uid = schema.metadata?.uid;
+      const levelUid = uids.get(level);
       return {
         level,
         flow: flowOf(schema, user, asked),

@@ -2,8 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import { describeCertificate } from '../../objects/users/credentials.ts';
-import type { CertificateFacts } from '../../objects/users/credentials.ts';
+import { describeCertificate, type CertificateFacts } from '../../objects/users/credentials.ts';
 import { remoteUser } from '../federation/remote-user.ts';
 import type { User } from '../request/api-request.ts';
 

@@ -3,8 +3,7 @@
 
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
-import type { ApiRequest, ApiResponse, Headers } from '../request/api-request.ts';
-import { text } from '../request/api-request.ts';
+import { text, type ApiRequest, type ApiResponse, type Headers } from '../request/api-request.ts';
 
 const ROOT = '/ui/';
 const FOLDER = 'dist/program/dashboard';

@@ -1,26 +1,23 @@
 // Proxies an HTTP request to a pod or an extension API server, with streamed bodies and upgrades.
 
-import { request as askHttp } from 'node:http';
-import type {
-  ClientRequest,
-  IncomingMessage,
-  OutgoingHttpHeaders,
-  RequestOptions,
+import {
+  request as askHttp,
+  type ClientRequest,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  type RequestOptions,
 } from 'node:http';
 import type { Http2ServerRequest } from 'node:http2';
 import type { Duplex, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { asSkeinError, SkeinError } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
-import { refusal } from '../request/api-request.ts';
-import type { JsonResponse, ProxyTarget } from '../request/api-request.ts';
+import { asSkeinError, SkeinError, type Clock } from '../../../runtime/index.ts';
+import { refusal, type JsonResponse, type ProxyTarget } from '../request/api-request.ts';
 import { badRequest, statusOfError, tooManyRequests, unavailable } from '../status.ts';
 import { startTls } from '../../objects/routing/services/service-client.ts';
 import { joinConnection } from '../streams/port-forward.ts';
 import { TOKEN_PROTOCOL } from '../authentication.ts';
 import { hasLinks, linkRewriting, throughProxy } from './proxied-html.ts';
-import { createServerAgent } from './server-agent.ts';
-import type { ServerOptions } from './server-agent.ts';
+import { createServerAgent, type ServerOptions } from './server-agent.ts';
 import type { ServerMessage } from './server-message.ts';
 
 /** The most proxied requests at once. */

@@ -1,13 +1,13 @@
 // Limits HTTP/2 connections, and closes them gracefully.
 
 import type { ServerResponse } from 'node:http';
-import type {
-  Http2SecureServer,
-  Http2ServerResponse,
-  SecureServerOptions,
-  ServerHttp2Session,
+import {
+  constants,
+  type Http2SecureServer,
+  type Http2ServerResponse,
+  type SecureServerOptions,
+  type ServerHttp2Session,
 } from 'node:http2';
-import { constants } from 'node:http2';
 import type { Socket } from 'node:net';
 
 /** The most concurrent requests on one connection; a client that needs more opens another connection. */

@@ -2,25 +2,21 @@
 //
 //   listening --close()--> draining: no new connections, watches and logs end --all gone or grace over--> closed
 
-import { createSecureServer } from 'node:http2';
-import type { Http2SecureServer, SecureServerOptions } from 'node:http2';
+import { createSecureServer, type Http2SecureServer, type SecureServerOptions } from 'node:http2';
 import type { Server } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
-import type { Clock, Logger } from '../../../runtime/index.ts';
-import { packageText, SkeinError } from '../../../runtime/index.ts';
+import { packageText, SkeinError, type Clock, type Logger } from '../../../runtime/index.ts';
 import type { ApiHandler } from '../api-server.ts';
 import { StatusError } from '../status.ts';
 import { warningHeader } from '../reads/revisions.ts';
 import { acceptedAuthorities, createCertificateReader } from './client-certificate.ts';
 import type { ClientAuthorities } from './client-certificate.ts';
 import { createDashboardPages } from './dashboard-pages.ts';
-import { proxyToZones } from './zone-proxy.ts';
-import type { OtherZones } from './zone-proxy.ts';
+import { proxyToZones, type OtherZones } from './zone-proxy.ts';
 import type { KubeletListener } from './kubelet-listener.ts';
-import { createRequestReader } from './request-reader.ts';
-import type { ReadRequest } from './request-reader.ts';
+import { createRequestReader, type ReadRequest } from './request-reader.ts';
 import { HTTP2_LIMITS, limitStream, trackSessions } from './http2-sessions.ts';
 import { createRequestServer } from './request-server.ts';
 import { isHttp2, serverMessage } from './server-message.ts';

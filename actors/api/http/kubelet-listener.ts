@@ -2,8 +2,7 @@
 // which then takes over its connections.
 
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { AddressInfo, Server, Socket } from 'node:net';
+import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { Logger } from '../../../runtime/index.ts';
 
 const CONNECTIONS_LIMIT = 1_000;

@@ -1,19 +1,15 @@
 // Serves the requests and upgrades of an HTTP server with the API: reads each, and writes or proxies its response.
 
-import type { Clock, Logger } from '../../../runtime/index.ts';
-import { asSkeinError } from '../../../runtime/index.ts';
+import { asSkeinError, type Clock, type Logger } from '../../../runtime/index.ts';
 import type { ApiHandler } from '../api-server.ts';
-import { refusal } from '../request/api-request.ts';
-import type { OpenConnection } from '../request/api-request.ts';
+import { refusal, type OpenConnection } from '../request/api-request.ts';
 import type { DashboardPages } from './dashboard-pages.ts';
 import { createHttpProxy } from './http-proxy.ts';
 import type { ReadRequest } from './request-reader.ts';
 import { writeResponse } from './response-writer.ts';
 import { createSendBudget, isRefusal } from './send-budget.ts';
-import { isHttp2 } from './server-message.ts';
-import type { ServerMessage } from './server-message.ts';
-import { createStreamUpgrade } from './stream-upgrade.ts';
-import type { StreamUpgrade } from './stream-upgrade.ts';
+import { isHttp2, type ServerMessage } from './server-message.ts';
+import { createStreamUpgrade, type StreamUpgrade } from './stream-upgrade.ts';
 import { createWatchOutbox } from './watch-outbox.ts';
 import { createWriteBatches } from './write-batches.ts';
 

@@ -2,7 +2,6 @@
 
 import type { ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import type { Clock } from '../../../runtime/index.ts';
 import type { ApiResponse, Headers, JsonResponse } from '../request/api-request.ts';
 import { listPieces } from '../request/api-request.ts';
 import { printFrozen } from '../watch/wire.ts';
@@ -10,7 +9,7 @@ import { sendBody, THRESHOLD_BYTES } from './compression.ts';
 import type { SendBudget } from './send-budget.ts';
 import type { ServerMessage } from './server-message.ts';
 import type { WatchOutbox } from './watch-outbox.ts';
-import { createPace, withInt64Bounds } from '../../../runtime/index.ts';
+import { createPace, withInt64Bounds, type Clock } from '../../../runtime/index.ts';
 
 /** How many characters of a list, or bytes of a body, are written together. */
 const CHUNK_LENGTH = 64 * 1024;

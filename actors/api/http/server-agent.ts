@@ -1,7 +1,6 @@
 // Keep-alive connections to extension API servers, reused because each new connection costs a TLS handshake.
 
-import { Agent } from 'node:http';
-import type { ClientRequestArgs } from 'node:http';
+import { Agent, type ClientRequestArgs } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { asSkeinError } from '../../../runtime/index.ts';
 import { startTls } from '../../objects/routing/services/service-client.ts';

@@ -1,15 +1,11 @@
 // Upgrades a request for exec, attach or port-forward to a WebSocket or a SPDY session, once the API server allows it.
 
-import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { STATUS_CODES } from 'node:http';
-import type { ServerOptions, WebSocket } from 'ws';
-import { createWebSocketStream, WebSocketServer } from 'ws';
-import type { Clock, Logger } from '../../../runtime/index.ts';
-import { asSkeinError } from '../../../runtime/index.ts';
+import { STATUS_CODES, type IncomingMessage } from 'node:http';
+import { createWebSocketStream, WebSocketServer, type ServerOptions, type WebSocket } from 'ws';
+import { asSkeinError, type Clock, type Logger } from '../../../runtime/index.ts';
 import type { ApiHandler } from '../api-server.ts';
-import type { ApiResponse, OpenConnection } from '../request/api-request.ts';
-import { refusal } from '../request/api-request.ts';
+import { refusal, type ApiResponse, type OpenConnection } from '../request/api-request.ts';
 import { tooManyRequests } from '../status.ts';
 import { CLOSE } from '../streams/channel-socket.ts';
 import { bridgeCommandSpdy } from '../streams/command-spdy.ts';

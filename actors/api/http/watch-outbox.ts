@@ -3,8 +3,7 @@
 //   event --> waits at its watcher --(its turn)--> socket
 
 import type { ServerResponse } from 'node:http';
-import { createPace } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { createPace, type Clock } from '../../../runtime/index.ts';
 import type { EventSink } from '../request/api-request.ts';
 import { bytesOfEvent } from '../watch/wire.ts';
 import { drained, isGone } from './drain.ts';

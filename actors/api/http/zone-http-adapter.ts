@@ -6,8 +6,7 @@ import type { Clock, Logger } from '../../../runtime/index.ts';
 import { isIdentityHeader } from '../all-zones/zone-http.ts';
 import type { CreateZoneHttp, StreamCaller, ZoneHttp } from '../all-zones/zone-http.ts';
 import { ZONES_HEADER } from '../all-zones/zone-scope.ts';
-import { createRequestReader } from './request-reader.ts';
-import type { ReadRequest } from './request-reader.ts';
+import { createRequestReader, type ReadRequest } from './request-reader.ts';
 import { createRequestServer } from './request-server.ts';
 import { serverMessage } from './server-message.ts';
 

@@ -4,10 +4,8 @@ import type { Pace } from '../../../runtime/index.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { GroupVersion } from '../discovery/catalog.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import type { Assembly, Document } from './assembly.ts';
-import { createAssembly } from './assembly.ts';
-import type { Contents } from './contents.ts';
-import { contentsOf } from './contents.ts';
+import { createAssembly, type Assembly, type Document } from './assembly.ts';
+import { contentsOf, type Contents } from './contents.ts';
 import { pathItemV2 } from './document-v2.ts';
 import { pathItemV3 } from './document-v3.ts';
 import { definitionBytes, headBytes, pathBytes } from './gnostic.ts';
@@ -117,13 +115,15 @@ const members = (all: readonly Document[]): readonly (string | Uint8Array)[] =>
 export const JSON_V2: FormV2 = {
   piece: async (catalog, isCustom, pace) => {
     const contents = await contentsOfPiece(catalog, isCustom, pace);
-    const [paths, definitions] = [createAssembly(pace), createAssembly(pace)];
+    const paths = createAssembly(pace);
+    const definitions = createAssembly(pace);
     await addPaths(paths, contents, pathItemV2);
     await addDefinitions(definitions, contents);
     return finished(paths, definitions, contents.definitions);
   },
   foreign: async ({ paths: items, definitions: schemas }, pace) => {
-    const [paths, definitions] = [createAssembly(pace), createAssembly(pace)];
+    const paths = createAssembly(pace);
+    const definitions = createAssembly(pace);
     await addMembers(paths, items, ({ name, value }) => [name, value]);
     await addMembers(definitions, schemas, ({ name, value }) => [name, value]);
     return finished(paths, definitions, schemas);
@@ -144,7 +144,8 @@ export const JSON_V2: FormV2 = {
 export const PROTOBUF_V2: FormV2 = {
   piece: async (catalog, isCustom, pace) => {
     const contents = await contentsOfPiece(catalog, isCustom, pace);
-    const [paths, definitions] = [createAssembly(pace), createAssembly(pace)];
+    const paths = createAssembly(pace);
+    const definitions = createAssembly(pace);
     for (const path of contents.paths) await paths.add(pathBytes(path.path, pathItemV2(path)));
     for (const { name, make } of contents.definitions) {
       await definitions.add(definitionBytes(name, make()));
@@ -152,7 +153,8 @@ export const PROTOBUF_V2: FormV2 = {
     return finished(paths, definitions, contents.definitions);
   },
   foreign: async ({ paths: items, definitions: schemas }, pace) => {
-    const [paths, definitions] = [createAssembly(pace), createAssembly(pace)];
+    const paths = createAssembly(pace);
+    const definitions = createAssembly(pace);
     for (const { name, value } of items) await paths.add(pathBytes(name, value));
     for (const { name, value } of schemas) await definitions.add(definitionBytes(name, value));
     return finished(paths, definitions, schemas);

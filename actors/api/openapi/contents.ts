@@ -4,10 +4,8 @@ import type { Pace } from '../../../runtime/index.ts';
 import type { GroupVersion } from '../discovery/catalog.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { customSchema } from './custom-schemas.ts';
-import type { GroupVersionKind } from './definition-names.ts';
-import { definitionOf, publishedName } from './definition-names.ts';
-import type { Path } from './operations.ts';
-import { pathsOf } from './operations.ts';
+import { definitionOf, publishedName, type GroupVersionKind } from './definition-names.ts';
+import { pathsOf, type Path } from './operations.ts';
 import type { Dialect } from './schemas.ts';
 import { definitionSchema, listSchema, referencesOf, SCALAR_SCHEMAS } from './schemas.ts';
 

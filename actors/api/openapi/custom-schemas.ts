@@ -1,11 +1,9 @@
 // The OpenAPI schemas of custom kinds: with the fields that all objects have, and for v2 without unsupported keywords.
 
-import { isResource } from '../../kinds/custom/structural-schema.ts';
-import type { WrittenSchema } from '../../kinds/custom/structural-schema.ts';
+import { isResource, type WrittenSchema } from '../../kinds/custom/structural-schema.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { GroupVersionKind } from './definition-names.ts';
-import type { Dialect } from './schemas.ts';
-import { METADATA, METADATA_FIELD, referenceTo } from './schemas.ts';
+import { METADATA, METADATA_FIELD, referenceTo, type Dialect } from './schemas.ts';
 
 /** Clients match on some of the words. */
 const IDENTITY = {

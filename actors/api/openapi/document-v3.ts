@@ -3,8 +3,7 @@
 import type { JsonObject } from '../request/json-object.ts';
 import { WORDS } from './document-v2.ts';
 import type { Operation, Path } from './operations.ts';
-import type { Parameter } from './parameters.ts';
-import { PRETTY } from './parameters.ts';
+import { PRETTY, type Parameter } from './parameters.ts';
 import { referenceTo } from './schemas.ts';
 
 const parameter = ({ in: location, name, type }: Parameter): JsonObject => ({

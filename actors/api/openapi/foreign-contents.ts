@@ -56,7 +56,8 @@ export function foreignContents(
     return undefined;
   }
   if (!isObject(document)) return undefined;
-  const [all, shared] = [objectIn(document, 'definitions'), objectIn(document, 'parameters')];
+  const all = objectIn(document, 'definitions');
+  const shared = objectIn(document, 'parameters');
   const paths = Object.entries(objectIn(document, 'paths')).flatMap(([name, item]) => {
     const value = withParameters(item, shared);
     return name.startsWith(`/apis/${group}/${version}/`) && isObject(value)

@@ -4,10 +4,8 @@ import type { ServedResource, ServedSubresource } from '../discovery/catalog.ts'
 import { schemaFields } from '../../kinds/schema/schema.ts';
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 import { patchTypesFor } from '../patch/apply-patch.ts';
-import type { GroupVersionKind } from './definition-names.ts';
-import { definitionOf } from './definition-names.ts';
-import type { Parameter } from './parameters.ts';
-import { parametersOf, pathParameter, streamParametersOf } from './parameters.ts';
+import { definitionOf, type GroupVersionKind } from './definition-names.ts';
+import { parametersOf, pathParameter, streamParametersOf, type Parameter } from './parameters.ts';
 
 type Method = 'get' | 'put' | 'post' | 'delete' | 'patch';
 

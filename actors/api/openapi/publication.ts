@@ -1,20 +1,16 @@
 // Serves /openapi/v2 and /openapi/v3/…: documents are built in small steps on first request, and cached.
 
-import { createPace } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { createPace, type Clock } from '../../../runtime/index.ts';
 import { createBoundedCache } from '../../values/bounded-cache.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { ExtensionEntry } from '../aggregation/extension-catalog.ts';
-import type { GroupVersion } from '../discovery/catalog.ts';
 import type { PresentCatalog } from '../discovery/current-catalog.ts';
-import { groupVersionName } from '../discovery/catalog.ts';
+import { groupVersionName, type GroupVersion } from '../discovery/catalog.ts';
 import { acceptsJson, parseAccept } from '../request/accept.ts';
-import type { ApiRequest, ApiResponse, Headers } from '../request/api-request.ts';
-import { json } from '../request/api-request.ts';
+import { json, type ApiRequest, type ApiResponse, type Headers } from '../request/api-request.ts';
 import { methodNotAllowed, noSuchPath, notAcceptable } from '../status.ts';
 import type { Document } from './assembly.ts';
-import type { FormV2, Piece } from './builders.ts';
-import { buildV3, JSON_V2, PROTOBUF_V2 } from './builders.ts';
+import { buildV3, JSON_V2, PROTOBUF_V2, type FormV2, type Piece } from './builders.ts';
 import { withoutKnown } from './foreign-contents.ts';
 
 export interface PublicationOptions {

@@ -1,8 +1,7 @@
 // Parses a PATCH body by its content type into a function that changes an object.
 
 import { isObject, mergePatch } from '../../../runtime/index.ts';
-import { isCustom } from '../../kinds/kinds.ts';
-import type { KindId } from '../../kinds/kinds.ts';
+import { isCustom, type KindId } from '../../kinds/kinds.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { decodeValue, mediaTypeOf } from '../request/body.ts';

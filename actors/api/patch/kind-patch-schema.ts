@@ -1,7 +1,6 @@
 // Finds a kind's merge rules in the Kubernetes schema.
 
-import type { SchemaField } from '../../kinds/schema/schema.ts';
-import { schemaFields } from '../../kinds/schema/schema.ts';
+import { schemaFields, type SchemaField } from '../../kinds/schema/schema.ts';
 import type { PatchSchema } from './patch-schema.ts';
 
 /** A cache of the patch schema of each type. */

@@ -3,11 +3,9 @@
 import { isObject } from '../../../runtime/index.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { badRequest } from '../status.ts';
-import type { Identity } from './list-order.ts';
-import { orderElements } from './list-order.ts';
+import { orderElements, type Identity } from './list-order.ts';
 import type { PatchSchema } from './patch-schema.ts';
-import { createSpend } from './patch-work.ts';
-import type { Spend } from './patch-work.ts';
+import { createSpend, type Spend } from './patch-work.ts';
 
 const DIRECTIVE = '$patch';
 const RETAIN_KEYS = '$retainKeys';

@@ -2,8 +2,7 @@
 
 import { isObject } from '../../../runtime/index.ts';
 import type { Authorizer } from '../authorization/attributes.ts';
-import type { ExtraRequest, ExtraResources } from '../extra-resources.ts';
-import { extraGroupVersion } from '../extra-resources.ts';
+import { extraGroupVersion, type ExtraRequest, type ExtraResources } from '../extra-resources.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { User } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
@@ -38,7 +37,8 @@ const partOf = (object: JsonObject, name: string): JsonObject => {
 };
 
 function alertOf(object: JsonObject): FiringAlert {
-  const [spec, status] = [partOf(object, 'spec'), partOf(object, 'status')];
+  const spec = partOf(object, 'spec');
+  const status = partOf(object, 'status');
   const { rule, severity, kind, namespace, name, title, why, remedy } = spec;
   const { since } = status;
   return {
@@ -61,7 +61,7 @@ export async function firingAlerts(
   const action = { verb: 'list', group, resource: PLURAL, subresource: '', name: '' };
   const mayIn = (namespace: string): boolean =>
     authorize(user, { type: 'resource', ...action, namespace }).allowed;
-  const names = view.list('Namespace').map(({ metadata }) => metadata?.name ?? '');
+  const names = view.list('Namespace').map(({ metadata }) => metadata.name);
   const found: FiringAlert[] = [];
   for (const namespace of mayIn('') ? [''] : names.filter(mayIn)) {
     const request: ExtraRequest = {

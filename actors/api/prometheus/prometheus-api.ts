@@ -18,8 +18,7 @@ import { answerZoneSeries, ZONE_SERIES } from '../all-zones/series-protocol.ts';
 import type { ApiOptions } from '../options.ts';
 import { tenantOf } from '../flow/tenant.ts';
 import { createQuerySlots, type TakeSlot } from '../query-slots.ts';
-import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
-import { text } from '../request/api-request.ts';
+import { text, type ApiRequest, type ApiResponse, type User } from '../request/api-request.ts';
 import { methodNotAllowed, noSuchPath } from '../status.ts';
 import { answerPieces, labelsObject, listPieces } from './result-text.ts';
 import { budgetedPieces } from './budgeted-chunks.ts';
@@ -121,10 +120,8 @@ async function found(
 ): Promise<{ series: readonly Labels[]; missing: Missing }> {
   const selectors = selectorsOf(asked);
   if (selectors.length === 0) return { series: [], missing: [] };
-  const [fromMs, untilMs] = [
-    timeIn(asked.form, 'start', 0),
-    timeIn(asked.form, 'end', asked.nowMs),
-  ];
+  const fromMs = timeIn(asked.form, 'start', 0);
+  const untilMs = timeIn(asked.form, 'end', asked.nowMs);
   const result = await asked.source.find(selectors, fromMs, untilMs, only, asked.charged);
   for (const labels of result.series) budget.hold(labelBytes(labels));
   return result;

@@ -52,7 +52,8 @@ export function limitIn(form: URLSearchParams): number {
 export function stepsIn(form: URLSearchParams): Steps {
   const missing = ['start', 'end', 'step'].find((name) => (form.get(name) ?? '') === '');
   if (missing !== undefined) throw new QueryError(`${missing} is missing`);
-  const [startMs, endMs] = [timeIn(form, 'start', 0), timeIn(form, 'end', 0)];
+  const startMs = timeIn(form, 'start', 0);
+  const endMs = timeIn(form, 'end', 0);
   if (endMs < startMs) throw new QueryError('the end is before the start');
   return { startMs, endMs, stepMs: durationIn(form, 'step')! };
 }

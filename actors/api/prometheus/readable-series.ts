@@ -46,8 +46,8 @@ export function readableSeries(
   else {
     const uids = view
       .list('Namespace')
-      .filter(({ metadata }) => mayGet('pods', metadata?.name ?? ''))
-      .flatMap(({ metadata }) => metadata?.uid ?? []);
+      .filter(({ metadata }) => mayGet('pods', metadata.name))
+      .map(({ metadata }) => metadata.uid);
     if (uids.length > 0) readable.push([is(NAMESPACE_UID, '=~', uids.join('|'))]);
   }
   if (nodes) readable.push([is('namespace', '=', ''), is('job', '!=', PEERS)]);

@@ -5,8 +5,7 @@
 import { Reader } from 'protobufjs/minimal.js';
 import { setOwnField } from '../../../runtime/index.ts';
 import { badRequest, StatusError } from '../status.ts';
-import { checkJsonText, tooManyValues } from '../request/body-shape.ts';
-import type { Shape } from '../request/body-shape.ts';
+import { checkJsonText, tooManyValues, type Shape } from '../request/body-shape.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { DELIMITED, FIXED64, VARINT } from './backward-writer.ts';
 import { messageFields, messageOfKind, PROTOBUF_TYPE } from './messages.ts';

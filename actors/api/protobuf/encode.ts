@@ -2,7 +2,6 @@
 
 import { memoized } from '../../values/bounded-cache.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import type { Backward } from './backward-writer.ts';
 import {
   DELIMITED,
   FIXED64,
@@ -15,9 +14,9 @@ import {
   VARINT,
   written,
   writtenBytes,
+  type Backward,
 } from './backward-writer.ts';
-import type { MessageField } from './messages.ts';
-import { messageFields } from './messages.ts';
+import { messageFields, type MessageField } from './messages.ts';
 import { otherShape } from './other-shapes.ts';
 import { putSpecial } from './special-forms.ts';
 

@@ -4,7 +4,6 @@
 //   list    "k8s\0" Unknown { typeMeta, raw: { metadata, item, item, ... } }
 //   event   length of the rest, WatchEvent { type, object { raw: the object as above } }
 
-import type { Backward } from './backward-writer.ts';
 import {
   DELIMITED,
   putBytes,
@@ -14,6 +13,7 @@ import {
   putText,
   written,
   writtenBytes,
+  type Backward,
 } from './backward-writer.ts';
 import { encodeMessage } from './encode.ts';
 import { messageOfKind } from './messages.ts';

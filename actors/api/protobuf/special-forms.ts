@@ -59,7 +59,8 @@ const numberOf = (value: number | Uint8Array | undefined): number => {
 /** Formats a time, with seconds or microseconds. */
 function timeOf(bytes: Uint8Array, micro: boolean): string {
   const fields = new Map(fieldsOf(bytes));
-  const [seconds, nanos] = [numberOf(fields.get(1)), numberOf(fields.get(2))];
+  const seconds = numberOf(fields.get(1));
+  const nanos = numberOf(fields.get(2));
   const isTime = seconds >= FIRST_SECOND && seconds <= LAST_SECOND && nanos >= 0 && nanos < 1e9;
   if (!isTime) throw new Error(`${seconds} s and ${nanos} ns are not a valid time`);
   const whole = new Date(seconds * 1_000).toISOString().slice(0, -'.000Z'.length);

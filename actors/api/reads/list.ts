@@ -1,28 +1,26 @@
 // GET of a collection: all of it, or page by page at one revision.
 
-import type { KeyValue } from '../../../consensus/index.ts';
-import { prefixEnd } from '../../../consensus/index.ts';
+import { prefixEnd, type KeyValue } from '../../../consensus/index.ts';
 import { createPace, SkeinError } from '../../../runtime/index.ts';
 import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { decodeObject, objectText } from '../../objects/store/object-codec.ts';
 import { storePrefix } from '../../objects/store/object-keys.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { inAskedVersion } from '../conversion.ts';
-import type { Exchange } from '../exchange.ts';
-import { answer, presentationOf, warningHeaders } from '../exchange.ts';
+import { answer, presentationOf, warningHeaders, type Exchange } from '../exchange.ts';
 import { encodeItem } from '../protobuf/encode.ts';
 import { messageOfKind } from '../protobuf/messages.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import { versionBound, wholeNumber } from '../request/parameters.ts';
 import { badRequest, expired } from '../status.ts';
-import { encodedList } from './encoded-list.ts';
+import { listFrame, type ListHead } from '../protobuf/frames.ts';
+import { CONTENT_TYPES } from '../request/accept.ts';
 import { mapped } from './mapped.ts';
 import { asksForNodeLeases, nodeLeases } from './node-leases.ts';
 import type { Continuation } from './continue-token.ts';
 import { isOver, parseContinuation, printContinuation } from './continue-token.ts';
 import { awaitFreshness } from './revisions.ts';
-import type { Selection } from './selection.ts';
-import { selectionOf } from './selection.ts';
+import { selectionOf, type Selection } from './selection.ts';
 import { listShape, presentList } from './shapes.ts';
 
 /** How many objects are read from the store at once. */
@@ -202,6 +200,31 @@ const shownForSelection = async (
   texts: readonly KeyValue[],
 ): Promise<ReadonlyMap<KeyValue, KubernetesObject>> =>
   needsAskedVersion ? convertedItems(exchange, texts) : new Map();
+
+/**
+ * Encodes all items first, for their total length. If the list is larger than the cache, its items are encoded again
+ * while it is sent, so that no list needs much memory.
+ */
+async function encodedList(
+  exchange: Exchange,
+  head: ListHead,
+  texts: readonly KeyValue[],
+  itemOf: (text: KeyValue) => Uint8Array,
+): Promise<ApiResponse> {
+  let length = 0;
+  const pace = createPace(exchange.gateway.clock);
+  for (const text of texts) {
+    length += itemOf(text).length;
+    const rest = pace.rest();
+    if (rest !== undefined) await rest;
+  }
+  return {
+    type: 'pieces',
+    status: 200,
+    headers: { 'content-type': CONTENT_TYPES.protobuf, ...warningHeaders(exchange) },
+    chunks: listFrame(head, length, mapped(texts, itemOf)),
+  };
+}
 
 /** Answers a list. */
 export async function list(exchange: Exchange): Promise<ApiResponse> {

@@ -15,7 +15,7 @@ export const asksForNodeLeases = ({ definition, route }: Exchange): boolean =>
 
 /** The lease of a lost node was last renewed when the node was lost. */
 function leaseOf({ metadata, status }: Stored<'Node'>, knownAtMs: number): Stored<'Lease'> {
-  const { name = '', uid = '', creationTimestamp = '', resourceVersion = '' } = metadata ?? {};
+  const { name, uid, creationTimestamp = '', resourceVersion = '' } = metadata;
   const ready = findCondition(status?.conditions, 'Ready');
   const renewedMs =
     ready === undefined || ready.status === 'Unknown'
@@ -49,7 +49,7 @@ export function nodeLeases(exchange: Exchange): readonly Stored<'Lease'>[] {
   const knownAtMs = Math.max(0, gateway.clock.wallMs() - gateway.store.status().staleMs);
   const nodes = route.name === '' ? view.list('Node') : [view.get('Node', '', route.name)];
   return nodes.flatMap((node) =>
-    node === undefined || view.get('Lease', LEASES_NAMESPACE, node.metadata?.name ?? '')
+    node === undefined || view.get('Lease', LEASES_NAMESPACE, node.metadata.name)
       ? []
       : [leaseOf(node, knownAtMs)],
   );

@@ -1,7 +1,6 @@
 // Handles resourceVersion in reads: how fresh a response must be, and what happens when this peer lags.
 
-import type { Store } from '../../../consensus/index.ts';
-import { prefixEnd } from '../../../consensus/index.ts';
+import { prefixEnd, type Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { VersionBound } from '../request/parameters.ts';
 import { revisionTooLarge } from '../status.ts';

@@ -2,8 +2,7 @@
 
 import type { Column } from '../../kinds/kind-definition.ts';
 import type { KindName, KubernetesObject, ObjectTypes } from '../../kinds/kinds.ts';
-import type { ServedKind } from '../../kinds/served-kinds.ts';
-import { asServed } from '../../kinds/served-kinds.ts';
+import { asServed, type ServedKind } from '../../kinds/served-kinds.ts';
 import type { Form } from '../request/accept.ts';
 import { unreachable } from '../../../runtime/index.ts';
 import { badRequest } from '../status.ts';

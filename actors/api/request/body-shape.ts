@@ -1,7 +1,6 @@
 // Limits on the shape of a body or an object. Processing cost depends far more on the number of values than on bytes.
 
-import { badRequest, tooLarge } from '../status.ts';
-import type { StatusError } from '../status.ts';
+import { badRequest, tooLarge, type StatusError } from '../status.ts';
 import { endOfString } from './duplicate-fields.ts';
 
 export interface Shape {

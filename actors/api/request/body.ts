@@ -5,8 +5,7 @@ import type { JsonObject } from './json-object.ts';
 import { decodeProtobuf } from '../protobuf/decode.ts';
 import { PROTOBUF_TYPE } from '../protobuf/messages.ts';
 import { badRequest, tooLarge, unsupportedMediaType } from '../status.ts';
-import { checkJsonText, checkShape, SHAPE_LIMITS } from './body-shape.ts';
-import type { Shape } from './body-shape.ts';
+import { checkJsonText, checkShape, SHAPE_LIMITS, type Shape } from './body-shape.ts';
 
 /** The largest body in bytes, as in Kubernetes. */
 export const BODY_LIMIT_BYTES = 3 * 1024 * 1024;

@@ -45,7 +45,8 @@ function attributesIn(resource: ReviewResource, spec: JsonObject): Attributes {
     const detail = 'exactly one of nonResourceAttributes or resourceAttributes must be specified';
     throw wrong(resource, RESOURCE, 'null', detail);
   }
-  const [verb, at] = [stringAt(path, PATH, 'verb'), stringAt(path, PATH, 'path')];
+  const verb = stringAt(path, PATH, 'verb');
+  const at = stringAt(path, PATH, 'path');
   return { type: 'path', verb, path: at };
 }
 

@@ -3,8 +3,7 @@
 import type { TokenReview } from '../authentication.ts';
 import type { Authorization } from '../authorization/authorizer.ts';
 import { requireAccepted } from '../request/accept.ts';
-import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
-import { json } from '../request/api-request.ts';
+import { json, type ApiRequest, type ApiResponse, type User } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { decodeObject } from '../request/body.ts';
 import type { ResourceRoute } from '../request/route.ts';

@@ -1,7 +1,6 @@
 // The channel protocols of exec and attach over a WebSocket: each message's first byte names its stream.
 
-import type { Result } from '../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 
 /**
  * In order of preference. v5 adds a message that ends standard input, and only v4 and later report an exit code. In

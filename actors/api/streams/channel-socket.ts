@@ -2,8 +2,7 @@
 
 import type { Readable } from 'node:stream';
 import type { RawData, WebSocket } from 'ws';
-import type { ChannelProtocol } from './channel-protocol.ts';
-import { frame, packed } from './channel-protocol.ts';
+import { frame, packed, type ChannelProtocol } from './channel-protocol.ts';
 
 /** When this many bytes wait for the client, no more output is read. */
 const HIGH_WATER_BYTES = 1024 * 1024;

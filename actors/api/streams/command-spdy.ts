@@ -8,11 +8,9 @@ import { finished } from 'node:stream/promises';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExecSession } from '../../objects/containers/pod-streams.ts';
 import { parseResize } from './channel-protocol.ts';
-import type { ExecStreams } from './pod-exec.ts';
-import { exitMessage } from './pod-exec.ts';
+import { exitMessage, type ExecStreams } from './pod-exec.ts';
 import { serveSpdy } from '../../objects/spdy/spdy-connection.ts';
-import type { CommandProtocol } from './stream-transport.ts';
-import { LAST_READ_MS } from './stream-transport.ts';
+import { LAST_READ_MS, type CommandProtocol } from './stream-transport.ts';
 
 /** A client that has not opened its streams after this time is considered gone. */
 const STREAMS_TIMEOUT_MS = 30_000;

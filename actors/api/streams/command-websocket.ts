@@ -3,12 +3,10 @@
 import type { WebSocket } from 'ws';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExecSession } from '../../objects/containers/pod-streams.ts';
-import type { ChannelProtocol } from './channel-protocol.ts';
-import { CHANNEL, frame, packed, parseFrame } from './channel-protocol.ts';
+import { CHANNEL, frame, packed, parseFrame, type ChannelProtocol } from './channel-protocol.ts';
 import { bytesOf, CLOSE, discard, sendOutput } from './channel-socket.ts';
 import { mayBeHasty, untilSettled } from './early-reader.ts';
-import type { ExecStreams } from './pod-exec.ts';
-import { exitMessage } from './pod-exec.ts';
+import { exitMessage, type ExecStreams } from './pod-exec.ts';
 
 /** When this many bytes of standard input wait for the command, the socket is not read. */
 const STDIN_HIGH_WATER_BYTES = 1024 * 1024;

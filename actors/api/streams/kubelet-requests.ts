@@ -9,10 +9,8 @@ import {
 import type { Attributes } from '../authorization/attributes.ts';
 import type { Exchange } from '../exchange.ts';
 import { readNewest } from '../reads/get.ts';
-import { text } from '../request/api-request.ts';
-import type { ApiRequest, ApiResponse } from '../request/api-request.ts';
-import { parseRoute } from '../request/route.ts';
-import type { Route } from '../request/route.ts';
+import { text, type ApiRequest, type ApiResponse } from '../request/api-request.ts';
+import { parseRoute, type Route } from '../request/route.ts';
 import { badRequest, methodNotAllowed, StatusError, unavailable } from '../status.ts';
 import { admitConnection } from './connection-admission.ts';
 import { proxiedName } from './proxy-target.ts';

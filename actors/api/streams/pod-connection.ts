@@ -3,17 +3,13 @@
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { SkeinError } from '../../../runtime/index.ts';
 import type { ExecSession } from '../../objects/containers/pod-streams.ts';
-import type { Exchange } from '../exchange.ts';
-import { namesOf } from '../exchange.ts';
+import { namesOf, type Exchange } from '../exchange.ts';
 import { readNewest } from '../reads/get.ts';
 import { admitConnection } from './connection-admission.ts';
-import type { StatusError } from '../status.ts';
-import { badRequest, fromSkeinError, methodNotAllowed } from '../status.ts';
-import type { ExecStreams } from './pod-exec.ts';
-import { attachOptions, execOptions } from './pod-exec.ts';
+import { badRequest, fromSkeinError, methodNotAllowed, type StatusError } from '../status.ts';
+import { attachOptions, execOptions, type ExecStreams } from './pod-exec.ts';
 import { podTarget } from './pod-log.ts';
-import type { PortDialer } from './port-forward.ts';
-import { forwardedPorts } from './port-forward.ts';
+import { forwardedPorts, type PortDialer } from './port-forward.ts';
 import type { CommandTransport, PortTransport } from './stream-transport.ts';
 import { commandTransport, portTransport } from './stream-transport.ts';
 

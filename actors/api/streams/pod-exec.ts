@@ -4,8 +4,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { AttachOptions, ExecOptions } from '../../objects/containers/pod-streams.ts';
 import { flag } from '../request/parameters.ts';
-import type { Status } from '../status.ts';
-import { badRequest } from '../status.ts';
+import { badRequest, type Status } from '../status.ts';
 import { containerName } from './pod-log.ts';
 
 /** The most arguments of a command, and the most characters in all of them. */

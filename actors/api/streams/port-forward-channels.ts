@@ -4,10 +4,8 @@
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { bytesOf, CLOSE, sendOutput } from './channel-socket.ts';
-import { frame, packed, unpacked } from './channel-protocol.ts';
-import type { ChannelProtocol } from './channel-protocol.ts';
-import type { PortDialer } from './port-forward.ts';
-import { forwardingError } from './port-forward.ts';
+import { frame, packed, unpacked, type ChannelProtocol } from './channel-protocol.ts';
+import { forwardingError, type PortDialer } from './port-forward.ts';
 
 function portBytes(port: number): Buffer {
   const bytes = Buffer.alloc(2);

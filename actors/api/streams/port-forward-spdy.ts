@@ -1,10 +1,8 @@
 // Port forwarding over SPDY: the client opens an error stream and a data stream for each connection.
 
 import type { Duplex } from 'node:stream';
-import { asSkeinError, failed } from '../../../runtime/index.ts';
-import type { Clock, Timer } from '../../../runtime/index.ts';
-import type { PortDialer } from './port-forward.ts';
-import { forwardingError, joinConnection, portNumber } from './port-forward.ts';
+import { asSkeinError, failed, type Clock, type Timer } from '../../../runtime/index.ts';
+import { forwardingError, joinConnection, portNumber, type PortDialer } from './port-forward.ts';
 import type { SpdyHeaders } from '../../objects/spdy/spdy-headers.ts';
 import { serveSpdy } from '../../objects/spdy/spdy-connection.ts';
 

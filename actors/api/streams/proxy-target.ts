@@ -1,8 +1,7 @@
 // Finds the target of pods/NAME/proxy and services/NAME/proxy: which pod, which port, with or without TLS.
 
 import type { Pod, Service } from 'kubernetes-types/core/v1.d.ts';
-import type { Backend } from '../../objects/routing/services/service-backend.ts';
-import { readyBackends } from '../../objects/routing/services/service-backend.ts';
+import { readyBackends, type Backend } from '../../objects/routing/services/service-backend.ts';
 import { slicesOfService } from '../../objects/routing/service-slices.ts';
 import type { Exchange } from '../exchange.ts';
 import { readNewest } from '../reads/get.ts';

@@ -1,8 +1,7 @@
 // Negotiates the protocol of exec, attach and port-forward from the upgrade headers.
 
 import { badRequest, StatusError } from '../status.ts';
-import type { ChannelProtocol } from './channel-protocol.ts';
-import { CHANNEL_PROTOCOLS, chooseProtocol } from './channel-protocol.ts';
+import { CHANNEL_PROTOCOLS, chooseProtocol, type ChannelProtocol } from './channel-protocol.ts';
 
 /**
  * The versions for remote commands over SPDY, best first. Only v4 reports an exit code, and only v3 and v4 can resize.

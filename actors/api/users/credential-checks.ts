@@ -1,8 +1,7 @@
 // Authenticates invited users, refuses revoked credentials, and cuts the open connections of those revoked later.
 
 import { z } from 'zod';
-import { hasLevelFeature, prefixEnd } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, prefixEnd, type Store } from '../../../consensus/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
@@ -15,8 +14,8 @@ import {
   unverifiedClaims,
   whyRevoked,
   withCredentials,
+  type CertificateFacts,
 } from '../../objects/users/credentials.ts';
-import type { CertificateFacts } from '../../objects/users/credentials.ts';
 import { FEDERATED_GROUP, groupOf, invitedName } from '../../objects/users/grants.ts';
 import { isRenewalDue, LOGIN_IDLE_MS } from '../../objects/users/logins.ts';
 import {

@@ -5,8 +5,7 @@ import { RBAC_GROUP } from '../../kinds/rbac/role.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { clusterRolesOf, FEDERATED_GROUP, invitedName } from '../../objects/users/grants.ts';
 import type { Grant } from '../../objects/users/grants.ts';
-import { isMaster } from '../authorization/authorizer.ts';
-import type { Authorization } from '../authorization/authorizer.ts';
+import { isMaster, type Authorization } from '../authorization/authorizer.ts';
 import { escalationOf } from '../authorization/escalation.ts';
 import type { User } from '../request/api-request.ts';
 
@@ -69,7 +68,7 @@ export function whyNotInvite(
   const hasMore = [...objects.list('ClusterRoleBinding'), ...objects.list('RoleBinding')].some(
     ({ metadata, subjects = [], roleRef }) =>
       subjects.some((one) => one.kind === 'User' && one.name === invitedName(name)) &&
-      !mayBind(authorization, inviter, metadata?.namespace ?? '', roleRef),
+      !mayBind(authorization, inviter, metadata.namespace ?? '', roleRef),
   );
   return hasMore
     ? `a role binding gives ${invitedName(name)} permissions that ${inviter.name} may not grant: choose another name`

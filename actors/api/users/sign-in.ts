@@ -3,12 +3,10 @@
 //   GET  /sign-in    the cluster's CA certificates, and its identity providers
 //   POST /sign-in    one step of a sign-in at a provider, for the dashboard and for `skein login`
 
-import type { ApiRequest, ApiResponse } from '../request/api-request.ts';
-import { json } from '../request/api-request.ts';
+import { json, type ApiRequest, type ApiResponse } from '../request/api-request.ts';
 import { decodeObject } from '../request/body.ts';
 import { badRequest, methodNotAllowed, tooManyRequests } from '../status.ts';
-import { oidcRefusal } from './oidc/authenticators.ts';
-import type { OidcAuthenticators } from './oidc/authenticators.ts';
+import { oidcRefusal, type OidcAuthenticators } from './oidc/authenticators.ts';
 import { signInStep } from './oidc/provider.ts';
 
 export const SIGN_IN_PATH = '/sign-in';

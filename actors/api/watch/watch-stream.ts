@@ -3,15 +3,13 @@
 //   initial objects --> initial-events-end --> changes ... bookmarks ... --> end: its time is over, the client
 //   (if asked)          bookmark (if asked)                                  is slow, ERROR 410, or the peer stops
 
-import type { Store } from '../../../consensus/index.ts';
-import { prefixEnd } from '../../../consensus/index.ts';
+import { prefixEnd, type Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { sameJson } from '../../kinds/values/canonical-json.ts';
 import type { ApiEvent, EventSink } from '../request/api-request.ts';
 import { expired } from '../status.ts';
-import type { Matches, ObjectEvent } from './watch-events.ts';
-import { eventFor } from './watch-events.ts';
+import { eventFor, type Matches, type ObjectEvent } from './watch-events.ts';
 
 /** The time between two bookmarks of an idle watch. */
 const BOOKMARK_INTERVAL_MS = 60_000;

@@ -2,10 +2,9 @@
 
 import { apiVersionOf } from '../../kinds/kind-table.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
-import { storePrefix } from '../../objects/store/object-keys.ts';
+import { storePrefix, storeKey } from '../../objects/store/object-keys.ts';
 import { convertingSink } from '../conversion.ts';
-import type { Exchange } from '../exchange.ts';
-import { presentationOf, warningHeaders } from '../exchange.ts';
+import { presentationOf, warningHeaders, type Exchange } from '../exchange.ts';
 import { asksForNodeLeases, LEASE_RENEW_INTERVAL_MS, nodeLeases } from '../reads/node-leases.ts';
 import { awaitFreshness } from '../reads/revisions.ts';
 import { selectionOf } from '../reads/selection.ts';
@@ -14,11 +13,12 @@ import { CONTENT_TYPES } from '../request/accept.ts';
 import type { ApiEvent, ApiResponse, EventSink } from '../request/api-request.ts';
 import { flag, versionBound, wholeNumber } from '../request/parameters.ts';
 import { StatusError } from '../status.ts';
-import { eventEncoder } from './encoded-events.ts';
+import { encodeItem } from '../protobuf/encode.ts';
+import type { EncodedObject, TypeMeta } from '../protobuf/frames.ts';
+import { messageOfKind } from '../protobuf/messages.ts';
 import type { WatchCount } from './watch-count.ts';
 import type { Matches } from './watch-events.ts';
-import type { WatchPlan } from './watch-stream.ts';
-import { startWatch } from './watch-stream.ts';
+import { startWatch, type WatchPlan } from './watch-stream.ts';
 
 /** Without timeoutSeconds, a watch lasts between one and two times this long, so that not all clients return at once. */
 const DEFAULT_LIFETIME_MS = 30 * 60_000;
@@ -51,6 +51,25 @@ function initialEvents({ request }: Exchange): boolean | undefined {
     throw refuseInitialEvents('sendInitialEvents requires resourceVersionMatch NotOlderThan');
   }
   return asked;
+}
+
+/** Returns a function that encodes an event's object. Stored objects use the same cache as lists. */
+function eventEncoder({ definition, encodedItems }: Exchange): (event: ApiEvent) => ApiEvent {
+  const { id: kind } = definition;
+  const itemOf = (object: KubernetesObject & TypeMeta): Uint8Array => {
+    const encode = (): Uint8Array =>
+      encodeItem(messageOfKind(object.apiVersion, object.kind)!, object);
+    const { namespace = '', name = '', resourceVersion } = object.metadata ?? {};
+    // Only stored objects are frozen, and only they can be cached. Any other state, such as a deleted object's last
+    // state, shares its revision with a different state.
+    if (!Object.isFrozen(object) || resourceVersion === undefined) return encode();
+    return encodedItems(storeKey({ kind, namespace, name }), Number(resourceVersion), encode);
+  };
+  return ({ type, object }) => {
+    const given = object as KubernetesObject & TypeMeta;
+    const encoded: EncodedObject = { type: given, item: itemOf(given) };
+    return { type, object: encoded };
+  };
 }
 
 /** Waits until this peer's data is as fresh as requested, then starts the watch. */

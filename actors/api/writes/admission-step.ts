@@ -5,12 +5,12 @@
 //                      mutate --> prepared again, by all rules --> validate --> committed
 
 import { ADMISSION_TIMEOUT_MS } from '../../admission/admission.ts';
-import { isRefusal } from '../../admission/admission-request.ts';
-import type {
-  AdmissionRequest,
-  GroupVersionKind,
-  Operation,
-  Refusal,
+import {
+  isRefusal,
+  type AdmissionRequest,
+  type GroupVersionKind,
+  type Operation,
+  type Refusal,
 } from '../../admission/admission-request.ts';
 import type { Complete } from '../../admission/mutation-rounds.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';

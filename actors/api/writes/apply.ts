@@ -8,8 +8,7 @@ import { fieldAt, USUAL_SCALE, withFieldAt } from '../../kinds/scale-paths.ts';
 import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { attributesOf } from '../authorization/attributes.ts';
 import { mayNot } from '../authorization/refusal.ts';
-import type { Exchange } from '../exchange.ts';
-import { answerObject, namesOf } from '../exchange.ts';
+import { answerObject, namesOf, type Exchange } from '../exchange.ts';
 import {
   checkAppliedFields,
   checkAppliedKind,
@@ -23,15 +22,12 @@ import { apply, trackUpdate } from '../patch/apply/tracking.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { conflict, StatusError } from '../status.ts';
-import type { Changed, Decide } from './change.ts';
-import { change } from './change.ts';
+import { change, type Changed, type Decide } from './change.ts';
 import { ATTEMPTS_LIMIT } from './commit.ts';
 import { createObject } from './create.ts';
-import type { Written } from './managed-fields.ts';
-import { managersOf, ownable, ownedPart, withManagers } from './managed-fields.ts';
-import type { Part } from './preparation.ts';
+import { managersOf, ownable, ownedPart, withManagers, type Written } from './managed-fields.ts';
 import { checkDuplicateFields } from './strict-fields.ts';
-import { prepareChanged, prepareNew, updateOf, writtenOf } from './preparation.ts';
+import { prepareChanged, prepareNew, updateOf, writtenOf, type Part } from './preparation.ts';
 import { checkDecidedFrom, checkNames, namesRevision, withNames } from './update.ts';
 import { checkWriteOptions, isForced, writerOf } from './writer.ts';
 import { limitsOf } from './write-limits.ts';

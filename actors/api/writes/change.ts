@@ -4,14 +4,13 @@ import type { Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import { allocationKey, releaseTransaction } from '../../objects/scheduling/allocation.ts';
 import type { GroupVersionKind } from '../../admission/admission-request.ts';
-import type { KubernetesObject } from '../../kinds/kinds.ts';
+import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { samenessOf } from '../../kinds/sameness.ts';
 import { withLimits } from '../../objects/pod-admission/limit-range.ts';
 import { chargeQuotas, quotaRefusal } from '../../objects/pod-admission/quota.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { inAskedVersion, inStoredVersion } from '../conversion.ts';
-import type { Exchange } from '../exchange.ts';
-import { namesOf } from '../exchange.ts';
+import { namesOf, type Exchange } from '../exchange.ts';
 import { lookUp } from '../reads/get.ts';
 import { isDryRun } from '../request/parameters.ts';
 import { conflict, forbidden, notFound } from '../status.ts';
@@ -23,8 +22,7 @@ import {
   draft,
   mayNeedAdmission,
 } from './admission-step.ts';
-import type { Also } from './commit.ts';
-import { catchUp, commit, ATTEMPTS_LIMIT } from './commit.ts';
+import { catchUp, commit, ATTEMPTS_LIMIT, type Also } from './commit.ts';
 import { namedDefinition } from './definition-writes.ts';
 import { isFinished } from './deletion.ts';
 import { addressChanges, addressRelease } from './service-writes.ts';
@@ -83,7 +81,7 @@ function released(exchange: Exchange, old: KubernetesObject): Also | undefined {
   const { id: kind } = exchange.definition;
   if (kind === 'Service') return addressRelease(exchange, old as Service);
   if (kind !== 'Pod') return undefined;
-  const pod = old as Pod;
+  const pod = old as Stored<'Pod'>;
   const record = exchange.gateway.store.view.get(allocationKey(pod.spec?.nodeName ?? ''));
   return releaseTransaction({ pod, record }).also;
 }

@@ -1,16 +1,14 @@
 // Writes a transaction through the leader in limited time, and turns refusals into errors for the client.
 
 import type { Transaction } from '../../../consensus/index.ts';
-import type { Result } from '../../../runtime/index.ts';
-import { assert, failed, SkeinError } from '../../../runtime/index.ts';
+import { assert, failed, SkeinError, type Result } from '../../../runtime/index.ts';
 import { isConfiguring, underAdmission } from '../../objects/store/admission-record.ts';
 import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { attributesOf } from '../authorization/attributes.ts';
 import { heldHome, remoteStart } from '../federation/shared-write.ts';
 import { awaitReplication } from '../federation/replication-wait.ts';
-import type { Exchange } from '../exchange.ts';
-import { namesOf } from '../exchange.ts';
+import { namesOf, type Exchange } from '../exchange.ts';
 import { fromSkeinError, unavailable } from '../status.ts';
 import { checkDefinition, underDefinition } from './definition-writes.ts';
 

@@ -4,15 +4,13 @@ import type { Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 import { hasLevelFeature } from '../../../consensus/index.ts';
 import { isObject, SkeinError } from '../../../runtime/index.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
-import { isCustom } from '../../kinds/kinds.ts';
-import type { KubernetesObject } from '../../kinds/kinds.ts';
+import { isCustom, type KubernetesObject } from '../../kinds/kinds.ts';
 import { generatedName, randomNameSuffix } from '../../kinds/meta/meta.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { admitPod } from '../../objects/pod-admission/admission.ts';
 import { chargeQuotas } from '../../objects/pod-admission/quota.ts';
 import { inStoredVersion } from '../conversion.ts';
-import type { Exchange } from '../exchange.ts';
-import { answerObject, namesOf } from '../exchange.ts';
+import { answerObject, namesOf, type Exchange } from '../exchange.ts';
 import { lookUp } from '../reads/get.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
@@ -37,8 +35,7 @@ import {
   returned,
 } from './admission-step.ts';
 import { at, dryRunOf } from './change.ts';
-import type { Also } from './commit.ts';
-import { catchUp, commit, ATTEMPTS_LIMIT, NOTHING_ELSE } from './commit.ts';
+import { catchUp, commit, ATTEMPTS_LIMIT, NOTHING_ELSE, type Also } from './commit.ts';
 import { namedDefinition } from './definition-writes.ts';
 import { admitDevices } from './device-admission.ts';
 import { tracked } from './managed-fields.ts';

@@ -1,20 +1,17 @@
 // Writes and CustomResourceDefinitions: a definition gets its accepted names when it is written, and a custom resource
 // is written under the definition that it was validated against, or not at all.
 
-import type { Compare, Transaction } from '../../../consensus/index.ts';
-import { prefixEnd } from '../../../consensus/index.ts';
+import { prefixEnd, type Compare, type Transaction } from '../../../consensus/index.ts';
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { withAcceptedNames } from '../../kinds/custom/accepted-names.ts';
-import { isCustom } from '../../kinds/kinds.ts';
-import type { KubernetesObject } from '../../kinds/kinds.ts';
+import { isCustom, type KubernetesObject } from '../../kinds/kinds.ts';
 import { isConditionTrue } from '../../kinds/meta/conditions.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { sameJson } from '../../kinds/values/canonical-json.ts';
 import { admissionRevision, isConfiguring } from '../../objects/store/admission-record.ts';
 import { storeKey, storePrefix } from '../../objects/store/object-keys.ts';
 import { definitionsOfGroup } from '../../objects/definitions.ts';
-import type { Exchange } from '../exchange.ts';
-import { namesOf } from '../exchange.ts';
+import { namesOf, type Exchange } from '../exchange.ts';
 import { forbidden } from '../status.ts';
 
 const KIND = 'CustomResourceDefinition';

@@ -5,17 +5,14 @@ import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { meantUid, meantVersion } from '../federation/remote-identifiers.ts';
 import { inAskedVersion } from '../conversion.ts';
 import { apiVersionOf } from '../../kinds/kind-table.ts';
-import type { Exchange } from '../exchange.ts';
-import { answer, answerObject, namesOf, presentationOf } from '../exchange.ts';
+import { answer, answerObject, namesOf, presentationOf, type Exchange } from '../exchange.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import { presentList } from '../reads/shapes.ts';
 import { selectionOf } from '../reads/selection.ts';
 import { conflict, forbidden, StatusError, success } from '../status.ts';
-import type { Changed, ChangeOptions, Decide } from './change.ts';
-import { change } from './change.ts';
+import { change, type Changed, type ChangeOptions, type Decide } from './change.ts';
 import { catchUp } from './commit.ts';
-import type { DeleteOptions } from './deletion.ts';
-import { markDeleted, warningOfHaste } from './deletion.ts';
+import { markDeleted, warningOfHaste, type DeleteOptions } from './deletion.ts';
 import { parseDeleteOptions } from './delete-options.ts';
 
 /** How many objects a deletecollection deletes at once. */

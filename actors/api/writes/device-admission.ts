@@ -6,8 +6,7 @@ import type {
   ResourceClaimSpec,
   ResourceClaimTemplate,
 } from '../../kinds/resource/device-kinds.ts';
-import type { Exchange } from '../exchange.ts';
-import { namesOf } from '../exchange.ts';
+import { namesOf, type Exchange } from '../exchange.ts';
 import { forbidden } from '../status.ts';
 
 const GROUP = 'resource.k8s.io';
@@ -36,7 +35,7 @@ export function admitDevices(exchange: Exchange, object: KubernetesObject): void
         : undefined;
   if (!asksForAdmin(spec)) return;
   const namespace = gateway.objects.view.get('Namespace', '', route.namespace);
-  if (namespace?.metadata?.labels?.[ADMIN_LABEL] !== 'true') {
+  if (namespace?.metadata.labels?.[ADMIN_LABEL] !== 'true') {
     const label = `\`${ADMIN_LABEL}: true\``;
     refuse(`admin access to devices requires the ${label} label on the containing namespace`);
   }

@@ -4,20 +4,18 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { isObject } from '../../../runtime/index.ts';
 import { disrupted } from '../../kinds/pod/disruption.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
-import { checkBudget } from '../../objects/replication/disruption-budget.ts';
-import type { BudgetVerdict } from '../../objects/replication/disruption-budget.ts';
+import { checkBudget, type BudgetVerdict } from '../../objects/replication/disruption-budget.ts';
 import {
   needsReservation,
   releaseReservation,
   reserveEviction,
   shortageOf,
+  type BudgetRefusal,
 } from '../../objects/replication/spread-budget.ts';
-import type { BudgetRefusal } from '../../objects/replication/spread-budget.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
 import { soleReplicaRefusal } from '../../objects/storage/replicated-volumes.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
-import type { Exchange } from '../exchange.ts';
-import { answer } from '../exchange.ts';
+import { answer, type Exchange } from '../exchange.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import { decodeObject } from '../request/body.ts';
 import { badRequest, StatusError } from '../status.ts';
@@ -98,7 +96,7 @@ async function clearWithZones(
     checkData(objects.view, pod);
     const { counted } = allowedBy(objects.view, pod);
     if (counted === undefined) return undefined;
-    const { uid } = pod.metadata ?? {};
+    const { uid } = pod.metadata;
     if (isDryRun) {
       const shortage = await shortageOf(ports, counted, 1);
       if (shortage !== undefined) throw refuse(shortage);
@@ -156,7 +154,8 @@ export async function evict(exchange: Exchange): Promise<ApiResponse> {
       const pod = object as Pod;
       // A Raft leader of an older release refuses an eviction that changes the pod's status.
       if (isPodTerminal(pod) || gateway.mayLeaderBeOlder?.() === true) return pod;
-      const [reason, message] = ['EvictionByEvictionAPI', 'Eviction API: evicting'];
+      const reason = 'EvictionByEvictionAPI';
+      const message = 'Eviction API: evicting';
       return disrupted(pod, reason, message, gateway.clock.wallMs());
     },
   }).catch(async (error: unknown) => {

@@ -2,11 +2,9 @@
 // them.
 
 import type { KubernetesObject } from '../../kinds/kinds.ts';
-import { formatFieldError } from '../../kinds/rules/field-errors.ts';
-import type { FieldError } from '../../kinds/rules/field-errors.ts';
+import { formatFieldError, type FieldError } from '../../kinds/rules/field-errors.ts';
 import { isMaster } from '../authorization/authorizer.ts';
-import type { Exchange } from '../exchange.ts';
-import { namesOf } from '../exchange.ts';
+import { namesOf, type Exchange } from '../exchange.ts';
 import { forbidden } from '../status.ts';
 
 /** The query parameter that names one excused field, by its path in the validation error. May be repeated. */

@@ -2,8 +2,7 @@
 
 import { asServed } from '../../kinds/served-kinds.ts';
 import { asRemoteUserSees, inOwnTerms } from '../federation/remote-identifiers.ts';
-import type { Exchange } from '../exchange.ts';
-import { answerObject } from '../exchange.ts';
+import { answerObject, type Exchange } from '../exchange.ts';
 import { isApplyPatch, parsePatch, patchTypesOf } from '../patch/apply-patch.ts';
 import { patchSchemaOf } from '../patch/kind-patch-schema.ts';
 import type { ApiResponse } from '../request/api-request.ts';
@@ -11,9 +10,8 @@ import type { JsonObject } from '../request/json-object.ts';
 import { applyServerSide } from './apply.ts';
 import { change } from './change.ts';
 import { tracked } from './managed-fields.ts';
-import type { Part } from './preparation.ts';
 import { checkDuplicateFields } from './strict-fields.ts';
-import { prepareChanged, updateOf, writtenOf } from './preparation.ts';
+import { prepareChanged, updateOf, writtenOf, type Part } from './preparation.ts';
 import { checkDecidedFrom, checkNames, withNames } from './update.ts';
 import { checkWriteOptions } from './writer.ts';
 import { limitsOf } from './write-limits.ts';

@@ -8,31 +8,28 @@ import type { FieldError } from '../../kinds/rules/field-errors.ts';
 import type { PartName, StatusSubresource } from '../../kinds/kind-definition.ts';
 import { idleFieldsOf } from '../../kinds/effects/idle-fields.ts';
 import { isCustom } from '../../kinds/kinds.ts';
-import type { KindName, KindId, KubernetesObject, ObjectTypes, Stored } from '../../kinds/kinds.ts';
+import type { KindName, KindId, KubernetesObject, ObjectTypes } from '../../kinds/kinds.ts';
 import { randomNameSuffix } from '../../kinds/meta/meta.ts';
 import { finalizerWarnings } from '../../kinds/rules/meta-validation.ts';
 import { readServed } from '../../kinds/served-kinds.ts';
 import { statusWarningsOf, warningsOf } from '../../kinds/warnings/kind-warnings.ts';
-import type { FieldValidation, Prepared } from '../../kinds/object-reading.ts';
 import { prepareCreateOf, prepareUpdateOf } from '../../kinds/write-preparation.ts';
-import { readObject } from '../../kinds/object-reading.ts';
+import { readObject, type FieldValidation, type Prepared } from '../../kinds/object-reading.ts';
 import { withDefaultClass } from '../../objects/ingress/ingress-classes.ts';
 import { checkEscalation } from '../authorization/escalation.ts';
 import { refuseForSigner } from '../authorization/signer-rights.ts';
 import { claimWarnings } from '../../objects/federation/claim-zones.ts';
 import { stayingWarnings } from '../../objects/federation/local-objects.ts';
 import { isPerson } from '../federation/remote-user.ts';
-import type { Exchange } from '../exchange.ts';
-import { addWarnings, namesOf } from '../exchange.ts';
+import { addWarnings, namesOf, type Exchange } from '../exchange.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { copyWarnings } from '../patch/apply/last-applied.ts';
 import { fieldValidation } from '../request/parameters.ts';
-import { checkOnlyDefault } from './default-class.ts';
+import type { PriorityClass } from 'kubernetes-types/scheduling/v1.d.ts';
 import { excuses } from './excused-fields.ts';
 import type { AdmissionView } from './change.ts';
 import type { Written } from './managed-fields.ts';
-import type { StatusCause, StatusError } from '../status.ts';
-import { badRequest, forbidden, invalid } from '../status.ts';
+import { badRequest, forbidden, invalid, type StatusCause, type StatusError } from '../status.ts';
 
 /** The part of an object that a write may change. */
 export type Part = 'object' | 'finalize' | StatusSubresource | PartName;
@@ -131,8 +128,23 @@ export function prepareNew(exchange: Exchange, body: JsonObject): KubernetesObje
   checkNew(exchange, object);
   if (definition.id === 'Pod') return withEmptyOverhead(object as Pod, body);
   return definition.id === 'Ingress'
-    ? withDefaultClass(object as Stored<'Ingress'>, gateway.objects.view)
+    ? withDefaultClass(object as ObjectTypes['Ingress'], gateway.objects.view)
     : object;
+}
+
+/**
+ * Throws 403 for a second default PriorityClass. If two are created concurrently, both stay, and the lower value wins.
+ */
+function checkOnlyDefault(exchange: Exchange, next: KubernetesObject): void {
+  if (exchange.definition.id !== 'PriorityClass') return;
+  if ((next as PriorityClass).globalDefault !== true) return;
+  const name = next.metadata?.name ?? '';
+  const other = exchange.gateway.objects.view
+    .list('PriorityClass')
+    .find(({ metadata, globalDefault }) => globalDefault === true && metadata.name !== name);
+  if (other === undefined) return;
+  const why = `PriorityClass ${other.metadata.name} is already marked as default. Only one default can exist`;
+  throw forbidden(namesOf(exchange), name, why);
 }
 
 function checkNew(exchange: Exchange, object: KubernetesObject): void {

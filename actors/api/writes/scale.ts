@@ -11,11 +11,10 @@ import {
   formatSelector,
   selectorOf,
   selectorOfLabels,
+  type Selector,
 } from '../../kinds/values/label-selectors.ts';
-import type { Selector } from '../../kinds/values/label-selectors.ts';
 import { asRemoteUserSees } from '../federation/remote-identifiers.ts';
-import type { Exchange } from '../exchange.ts';
-import { answer, namesOf } from '../exchange.ts';
+import { answer, namesOf, type Exchange } from '../exchange.ts';
 import { isApplyPatch, parsePatch } from '../patch/apply-patch.ts';
 import { checkAppliedKind, readAppliedBody } from '../patch/apply/applied-body.ts';
 import { readNewest } from '../reads/get.ts';
@@ -24,8 +23,7 @@ import type { JsonObject } from '../request/json-object.ts';
 import { decodeObject } from '../request/body.ts';
 import { badRequest, invalid } from '../status.ts';
 import { applied } from './apply.ts';
-import type { AdmissionView } from './change.ts';
-import { change } from './change.ts';
+import { change, type AdmissionView } from './change.ts';
 import { tracked } from './managed-fields.ts';
 import { invalidPatch, prepareAgain, prepareChanged } from './preparation.ts';
 import { checkDecidedFrom, checkNames } from './update.ts';

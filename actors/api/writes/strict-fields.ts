@@ -10,8 +10,7 @@ import { decodeObject, isYaml, mediaTypeOf, repeatedYamlKeys, textOf } from '../
 import { duplicateField, duplicateFields, strictFaults } from '../request/duplicate-fields.ts';
 import { fieldValidation } from '../request/parameters.ts';
 import { roundedNumbers } from '../request/rounded-numbers.ts';
-import type { StatusError } from '../status.ts';
-import { badRequest } from '../status.ts';
+import { badRequest, type StatusError } from '../status.ts';
 import { invalidPatch } from './preparation.ts';
 import { limitsOf } from './write-limits.ts';
 

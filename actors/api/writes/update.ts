@@ -3,17 +3,15 @@
 import { isObject } from '../../../runtime/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { inOwnTerms, meantUid, meantVersion } from '../federation/remote-identifiers.ts';
-import type { Exchange } from '../exchange.ts';
-import { answerObject, namesOf } from '../exchange.ts';
+import { answerObject, namesOf, type Exchange } from '../exchange.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { decodeObject } from '../request/body.ts';
 import { badRequest, conflict, invalid } from '../status.ts';
 import { change } from './change.ts';
 import { tracked } from './managed-fields.ts';
-import type { Part } from './preparation.ts';
 import { checkDuplicateFields } from './strict-fields.ts';
-import { checkReadable, prepareChanged, updateOf, writtenOf } from './preparation.ts';
+import { checkReadable, prepareChanged, updateOf, writtenOf, type Part } from './preparation.ts';
 import { checkWriteOptions } from './writer.ts';
 import { limitsOf } from './write-limits.ts';
 

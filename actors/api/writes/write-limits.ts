@@ -3,8 +3,7 @@
 import { storeKey } from '../../objects/store/object-keys.ts';
 import type { Exchange } from '../exchange.ts';
 import { lookUp } from '../reads/get.ts';
-import { limitsAround, SHAPE_LIMITS } from '../request/body-shape.ts';
-import type { Shape } from '../request/body-shape.ts';
+import { limitsAround, SHAPE_LIMITS, type Shape } from '../request/body-shape.ts';
 import { heapFor } from '../flow/large-requests.ts';
 import type { ApiOptions } from '../options.ts';
 import type { ApiRequest } from '../request/api-request.ts';

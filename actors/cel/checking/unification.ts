@@ -1,7 +1,6 @@
 // Type unification: whether one type is assignable to another, and what that binds type parameters to.
 
-import { DYN, isSameType, typeText } from '../value-type.ts';
-import type { ValueType } from '../value-type.ts';
+import { DYN, isSameType, typeText, type ValueType } from '../value-type.ts';
 
 const isOpen = ({ kind }: ValueType): boolean => kind === 'dyn' || kind === 'error';
 /** The kinds of types that may be null. */
@@ -37,7 +36,8 @@ function withParts(type: ValueType, change: (part: ValueType) => ValueType): Val
       return items === type.items ? type : { ...type, items };
     }
     case 'map': {
-      const [keys, values] = [change(type.keys), change(type.values)];
+      const keys = change(type.keys);
+      const values = change(type.values);
       return keys === type.keys && values === type.values ? type : { ...type, keys, values };
     }
     case 'opaque':
@@ -55,7 +55,8 @@ function isAsGeneral(one: ValueType, two: ValueType): boolean {
   if (one.kind === 'dyn' || one.kind === 'parameter') return true;
   if (two.kind === 'dyn' || two.kind === 'parameter' || one.kind !== two.kind) return false;
   if (one.kind === 'type') return true;
-  const [parts, others] = [partsOf(one), partsOf(two)];
+  const parts = partsOf(one);
+  const others = partsOf(two);
   if (parts.length === 0) return isSameType(one, two);
   if (one.kind === 'opaque' && two.kind === 'opaque' && one.name !== two.name) return false;
   return parts.length === others.length && parts.every((part, i) => isAsGeneral(part, others[i]!));
@@ -118,7 +119,8 @@ export class Unification {
     if (one.kind === 'type') return true;
     if (one.kind === 'object' && two.kind === 'object') return one.name === two.name;
     if (one.kind === 'opaque' && two.kind === 'opaque' && one.name !== two.name) return false;
-    const [parts, others] = [partsOf(one), partsOf(two)];
+    const parts = partsOf(one);
+    const others = partsOf(two);
     return parts.length === others.length && parts.every((part, i) => this.#fits(part, others[i]!));
   }
 

@@ -1,12 +1,10 @@
 // Validates well-typed literals: invalid durations and timestamps, mixed lists, and the arguments of format().
 
 import type { Problem } from '../syntax/syntax-error.ts';
-import { childrenOf } from '../syntax/syntax-tree.ts';
-import type { CallNode, Node } from '../syntax/syntax-tree.ts';
+import { childrenOf, type CallNode, type Node } from '../syntax/syntax-tree.ts';
 import { parseDuration, parseTimestamp, timestampOf } from '../times.ts';
 import { userPattern } from '../../values/user-pattern.ts';
-import { heldBy, typeText } from '../value-type.ts';
-import type { ValueType } from '../value-type.ts';
+import { heldBy, typeText, type ValueType } from '../value-type.ts';
 import type { Value } from '../values.ts';
 import type { Checked } from './checker.ts';
 
@@ -55,7 +53,8 @@ function formatProblem({ name, target, args, at }: CallNode): Problem | undefine
     const message = 'could not parse formatting clause: there are %s %d %f %e %b %x %X %o %%';
     return { at, message };
   }
-  const [wanted, found] = [clauses.length, given.items.length];
+  const wanted = clauses.length;
+  const found = given.items.length;
   if (found < wanted) return { at, message: `index ${found} out of range` };
   const counts = `(expected ${wanted}, got ${found})`;
   const message = `too many arguments supplied to string.format ${counts}`;
@@ -74,7 +73,8 @@ function* mixedParts(parts: readonly Part[], typeOf: Checked['typeOf']): Generat
     return isOptional ? (heldBy(type) ?? type) : type;
   });
   for (const [i, type] of types.entries()) {
-    const [expected, found] = [typeText(types[0]!), typeText(type)];
+    const expected = typeText(types[0]!);
+    const found = typeText(type);
     if (expected === found) continue;
     yield { at: parts[i]!.node.at, message: `expected type '${expected}' but found '${found}'` };
   }

@@ -1,10 +1,8 @@
 // Static bounds: what is known of a CEL subexpression before it is evaluated.
 
-import { heldBy } from '../value-type.ts';
-import type { ValueType } from '../value-type.ts';
+import { heldBy, type ValueType } from '../value-type.ts';
 import type { Value } from '../values.ts';
-import { ANY_SIZE, exactly } from './size-range.ts';
-import type { SizeRange } from './size-range.ts';
+import { ANY_SIZE, exactly, type SizeRange } from './size-range.ts';
 
 export interface Bound {
   readonly cost: number;

@@ -2,8 +2,7 @@
 
 import { lengthOf } from '../characters.ts';
 import type { LoopName } from '../syntax/syntax-tree.ts';
-import { List, MapValue, Optional } from '../values.ts';
-import type { Value } from '../values.ts';
+import { List, MapValue, Optional, type Value } from '../values.ts';
 
 /** The cost of reading a variable or a field. */
 export const NAME_COST = 1;

@@ -5,13 +5,10 @@
 
 import type { Checked } from '../checking/checker.ts';
 import type { CallNode, LoopNode, Node } from '../syntax/syntax-tree.ts';
-import { heldBy } from '../value-type.ts';
-import type { ValueType } from '../value-type.ts';
-import { declaredSize, isScalar, itemsOf } from './bound.ts';
-import type { Bound } from './bound.ts';
+import { heldBy, type ValueType } from '../value-type.ts';
+import { declaredSize, isScalar, itemsOf, type Bound } from './bound.ts';
 import { LIST_COST, LOOP_COSTS, MAP_COST, NAME_COST, OBJECT_COST, sizeOf } from './prices.ts';
-import { ANY_SIZE, either, exactly, UNBOUNDED } from './size-range.ts';
-import type { SizeRange } from './size-range.ts';
+import { ANY_SIZE, either, exactly, UNBOUNDED, type SizeRange } from './size-range.ts';
 
 export interface WorstCost {
   readonly cost: number;
@@ -82,10 +79,8 @@ class Estimate {
         };
       }
       case 'map': {
-        const [keys, items] = [
-          node.entries.map(({ key }) => own(key)),
-          node.entries.map(({ value }) => own(value)),
-        ];
+        const keys = node.entries.map(({ key }) => own(key));
+        const items = node.entries.map(({ value }) => own(value));
         const cost = sum(keys) + sum(items) + MAP_COST;
         return { cost, size: exactly(items.length), keys: span(keys), items: span(items) };
       }

@@ -14,8 +14,8 @@ import {
   Timestamp,
   TypeValue,
   Uint,
+  type Value,
 } from '../values.ts';
-import type { Value } from '../values.ts';
 import type { Step } from './frame.ts';
 
 type Test = (value: Value) => boolean;

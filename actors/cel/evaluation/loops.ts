@@ -3,8 +3,7 @@
 import { LOOP_COSTS } from '../cost/prices.ts';
 import { BudgetSpentError, ExpressionError, noSuchOverload } from '../expression-error.ts';
 import type { LoopName } from '../syntax/syntax-tree.ts';
-import { Entries, List, MapValue, typeNameOf } from '../values.ts';
-import type { Value } from '../values.ts';
+import { Entries, List, MapValue, typeNameOf, type Value } from '../values.ts';
 import type { Frame, Step } from './frame.ts';
 
 export interface Loop {

@@ -2,12 +2,10 @@
 
 import type { Bound } from '../cost/bound.ts';
 import { perCharacter } from '../cost/prices.ts';
-import { together, UNBOUNDED } from '../cost/size-range.ts';
-import type { SizeRange } from '../cost/size-range.ts';
+import { together, UNBOUNDED, type SizeRange } from '../cost/size-range.ts';
 import { ExpressionError } from '../expression-error.ts';
 import { durationOf, timestampOf } from '../times.ts';
-import { checkedInt, Double, Uint } from '../values.ts';
-import type { Duration, Timestamp } from '../values.ts';
+import { checkedInt, Double, Uint, type Duration, type Timestamp } from '../values.ts';
 import { mergedLists } from './merged-lists.ts';
 import type { Implementation } from './signature.ts';
 

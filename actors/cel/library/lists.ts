@@ -1,19 +1,16 @@
 // Functions of lists: sum, min, max, isSorted, indexOf, sort, distinct, flatten, slice and others.
 
 import type { Budget } from '../budget.ts';
-import { itemSizeOf, itemsOf } from '../cost/bound.ts';
-import type { Bound } from '../cost/bound.ts';
+import { itemSizeOf, itemsOf, type Bound } from '../cost/bound.ts';
 import { LIST_COST, ITEM_COST, perCharacter } from '../cost/prices.ts';
 import { exactly, UNBOUNDED } from '../cost/size-range.ts';
 import { areEqual, compareValues } from '../equality.ts';
 import { ExpressionError, noSuchOverload } from '../expression-error.ts';
 import { MACROS } from '../syntax/macros.ts';
-import { Double, Duration, List, typeNameOf, Uint } from '../values.ts';
-import type { Value } from '../values.ts';
+import { Double, Duration, List, typeNameOf, Uint, type Value } from '../values.ts';
 import { ARITHMETIC } from './arithmetic.ts';
 import type { Library } from './library.ts';
-import { overloadsOf } from './signature.ts';
-import type { Implementation } from './signature.ts';
+import { overloadsOf, type Implementation } from './signature.ts';
 
 const ZEROS = {
   int: 0,

@@ -4,8 +4,7 @@ import type { Budget } from '../budget.ts';
 import { ITEM_COST } from '../cost/prices.ts';
 import { areEqual } from '../equality.ts';
 import { JsonList } from '../json-values.ts';
-import { List, MapValue } from '../values.ts';
-import type { Value } from '../values.ts';
+import { List, MapValue, type Value } from '../values.ts';
 
 /** Whether two items have the same identity in the merged list. */
 function sameness(

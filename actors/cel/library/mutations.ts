@@ -4,10 +4,8 @@
 import { BuiltObject } from '../built-object.ts';
 import { perCharacter } from '../cost/prices.ts';
 import { ExpressionError } from '../expression-error.ts';
-import { DYN, objectOf, STRING } from '../value-type.ts';
-import type { ObjectType } from '../value-type.ts';
-import { List, MapValue } from '../values.ts';
-import type { Value } from '../values.ts';
+import { DYN, objectOf, STRING, type ObjectType } from '../value-type.ts';
+import { List, MapValue, type Value } from '../values.ts';
 import type { Library } from './library.ts';
 import { overloadsOf } from './signature.ts';
 

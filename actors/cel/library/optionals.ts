@@ -2,8 +2,7 @@
 
 import { ExpressionError } from '../expression-error.ts';
 import { MACROS } from '../syntax/macros.ts';
-import { Double, Duration, List, MapValue, Optional, Uint } from '../values.ts';
-import type { Value } from '../values.ts';
+import { Double, Duration, List, MapValue, Optional, Uint, type Value } from '../values.ts';
 import type { Library } from './library.ts';
 import { compiledInPlace, overloadsOf } from './signature.ts';
 

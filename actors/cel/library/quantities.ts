@@ -5,8 +5,8 @@ import {
   compareQuantities,
   parseQuantity,
   QUANTITY_PROBLEM,
+  type Quantity,
 } from '../../values/quantity.ts';
-import type { Quantity } from '../../values/quantity.ts';
 import { perCharacter } from '../cost/prices.ts';
 import { ExpressionError } from '../expression-error.ts';
 import { Double, intOf, OpaqueValue } from '../values.ts';

@@ -21,8 +21,8 @@ import {
   STRING,
   TIMESTAMP,
   UINT,
+  type ValueType,
 } from '../value-type.ts';
-import type { ValueType } from '../value-type.ts';
 import type { Value } from '../values.ts';
 
 export interface Cost {

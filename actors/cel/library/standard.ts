@@ -6,15 +6,13 @@ import { PATTERN_COST, perCharacter } from '../cost/prices.ts';
 import { areEqual, compareValues } from '../equality.ts';
 import { ExpressionError } from '../expression-error.ts';
 import { MACROS } from '../syntax/macros.ts';
-import { userPattern } from '../../values/user-pattern.ts';
-import type { UserPattern } from '../../values/user-pattern.ts';
+import { userPattern, type UserPattern } from '../../values/user-pattern.ts';
 import type { List, MapValue, Value } from '../values.ts';
 import { ARITHMETIC } from './arithmetic.ts';
 import { CALENDAR } from './calendar.ts';
 import { CONVERSIONS } from './conversions.ts';
 import type { Library } from './library.ts';
-import { compiledInPlace, overloadsOf } from './signature.ts';
-import type { Implementation } from './signature.ts';
+import { compiledInPlace, overloadsOf, type Implementation } from './signature.ts';
 
 /** The cost of a comparison, which stops at the end of the shorter value. */
 const perPair = (one: number, two: number): number => perCharacter(Math.min(one, two));

@@ -2,11 +2,9 @@
 
 import type { Budget } from '../budget.ts';
 import { lengthOf, unitIndexOf } from '../characters.ts';
-import { itemSizeOf } from '../cost/bound.ts';
-import type { Bound } from '../cost/bound.ts';
+import { itemSizeOf, type Bound } from '../cost/bound.ts';
 import { CHARACTER_COST, perCharacter } from '../cost/prices.ts';
-import { product, together, UNBOUNDED } from '../cost/size-range.ts';
-import type { SizeRange } from '../cost/size-range.ts';
+import { product, together, UNBOUNDED, type SizeRange } from '../cost/size-range.ts';
 import { ExpressionError, noSuchOverload } from '../expression-error.ts';
 import { List } from '../values.ts';
 import type { Library } from './library.ts';
@@ -69,7 +67,8 @@ function replace(budget: Budget, text: string, part: string, by: string, limit =
   // The result may be much longer than the arguments, so its growth is charged too.
   budget.spend(Math.max(0, Math.floor((count * by.length - text.length) * CHARACTER_COST)));
   if (text === '' && part === '') return count > 0 ? by : '';
-  const [start, rest] = [pieces.slice(0, count + 1), pieces.slice(count + 1)];
+  const start = pieces.slice(0, count + 1);
+  const rest = pieces.slice(count + 1);
   return [start.join(by), ...rest].join(part);
 }
 

@@ -13,8 +13,8 @@ import {
   typeNameOf,
   TypeValue,
   Uint,
+  type Value,
 } from '../values.ts';
-import type { Value } from '../values.ts';
 import { doubleText, textOfBytes } from './conversions.ts';
 
 const PRECISION = 6;

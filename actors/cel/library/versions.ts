@@ -23,7 +23,8 @@ function completed(text: string): string {
 function compareStages(one: string, other: string | undefined): number {
   if (other === undefined) return 1;
   if (one === other) return 0;
-  const [isNumber, isOtherNumber] = [/^\d+$/.test(one), /^\d+$/.test(other)];
+  const isNumber = /^\d+$/.test(one);
+  const isOtherNumber = /^\d+$/.test(other);
   if (isNumber !== isOtherNumber) return isNumber ? -1 : 1;
   if (isNumber) return BigInt(one) < BigInt(other) ? -1 : 1;
   return one < other ? -1 : 1;
@@ -57,7 +58,8 @@ export class Version extends OpaqueValue {
   }
 
   compareTo(other: Version): number {
-    const [one, two] = [this.numbers, other.numbers];
+    const one = this.numbers;
+    const two = other.numbers;
     const at = one.findIndex((number, i) => number !== two[i]);
     if (at !== -1) return one[at]! < two[at]! ? -1 : 1;
     if (this.stages.length === 0 || other.stages.length === 0) {

@@ -1,7 +1,6 @@
 // Parses CEL literals: numbers within their limits, and strings with their escapes.
 
-import { Double, intOf, Uint } from '../values.ts';
-import type { Value } from '../values.ts';
+import { Double, intOf, Uint, type Value } from '../values.ts';
 import { SyntaxProblem } from './syntax-error.ts';
 import type { Token } from './tokens.ts';
 

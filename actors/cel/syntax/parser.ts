@@ -1,17 +1,12 @@
 // The CEL parser: turns the text of an expression into a syntax tree.
 
-import { BOOL, BYTES, DOUBLE, INT, NULL, STRING, UINT } from '../value-type.ts';
-import type { ValueType } from '../value-type.ts';
+import { BOOL, BYTES, DOUBLE, INT, NULL, STRING, UINT, type ValueType } from '../value-type.ts';
 import type { Value } from '../values.ts';
 import { bytesOf, numberOf, textOf } from './literals.ts';
-import { expandMacro } from './macros.ts';
-import type { MacroName } from './macros.ts';
-import { SyntaxProblem } from './syntax-error.ts';
-import type { Problem } from './syntax-error.ts';
-import { childrenOf } from './syntax-tree.ts';
-import type { Node, ObjectNode } from './syntax-tree.ts';
-import { tokensOf } from './tokens.ts';
-import type { Token } from './tokens.ts';
+import { expandMacro, type MacroName } from './macros.ts';
+import { SyntaxProblem, type Problem } from './syntax-error.ts';
+import { childrenOf, type Node, type ObjectNode } from './syntax-tree.ts';
+import { tokensOf, type Token } from './tokens.ts';
 
 /** How deep an expression may be nested. */
 export const DEPTH_LIMIT = 250;

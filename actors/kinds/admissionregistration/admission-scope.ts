@@ -1,12 +1,10 @@
 // The CEL scope of admission webhooks and policies: the variables that expressions may use, and their result types.
 
-import { compileExpression } from '../../cel/expression.ts';
-import type { Compiled } from '../../cel/expression.ts';
+import { compileExpression, type Compiled } from '../../cel/expression.ts';
 import { AUTHORIZER_TYPE, RESOURCE_CHECK_TYPE } from '../../cel/library/authorizer.ts';
 import { KUBERNETES, KUBERNETES_MUTATIONS } from '../../cel/library/kubernetes.ts';
 import { mutationType } from '../../cel/library/mutations.ts';
-import { nameExpressions } from '../../cel/named-expressions.ts';
-import type { NamedExpressions } from '../../cel/named-expressions.ts';
+import { nameExpressions, type NamedExpressions } from '../../cel/named-expressions.ts';
 import type { Scope } from '../../cel/scope.ts';
 import {
   BOOL,
@@ -18,8 +16,8 @@ import {
   STRING,
   TIMESTAMP,
   typeText,
+  type ValueType,
 } from '../../cel/value-type.ts';
-import type { ValueType } from '../../cel/value-type.ts';
 import type { PolicyVariable } from './admission-kinds.ts';
 
 export interface AdmissionScope {

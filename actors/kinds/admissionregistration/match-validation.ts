@@ -5,8 +5,7 @@ import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, validateLabelSelector } from '../rules/field-rules.ts';
 import { pathSegmentProblems, qualifiedNameProblems } from '../../values/name-rules.ts';
 import type { AdmissionRule, MatchCondition, MatchResources } from './admission-kinds.ts';
-import { compileAdmission } from './admission-scope.ts';
-import type { AdmissionScope } from './admission-scope.ts';
+import { compileAdmission, type AdmissionScope } from './admission-scope.ts';
 import { firstIndex, listHas } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];

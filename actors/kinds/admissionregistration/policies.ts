@@ -1,8 +1,7 @@
 // ValidatingAdmissionPolicy and MutatingAdmissionPolicy: rules in CEL that a write must fulfil, or that change it.
 
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { CLIENT_METADATA } from '../kind-definition.ts';
-import type { KindDefinition } from '../kind-definition.ts';
+import { CLIENT_METADATA, type KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import type { MatchResources, PolicySpec } from './admission-kinds.ts';
 import { validateMutatingPolicy, validateValidatingPolicy } from './policy-validation.ts';

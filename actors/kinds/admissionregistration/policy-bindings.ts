@@ -3,8 +3,7 @@
 
 import { ageColumn, column, nameColumn, selectorText } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { duplicate, forbidden, invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, forbidden, invalid, required, type FieldError } from '../rules/field-errors.ts';
 import {
   invalidBecause,
   oneOf,
@@ -12,8 +11,7 @@ import {
   validateLabelSelector,
 } from '../rules/field-rules.ts';
 import { pathSegmentProblems, subdomainProblems } from '../../values/name-rules.ts';
-import { isNonEmpty } from './admission-kinds.ts';
-import type { ParamRef, PolicyBinding } from './admission-kinds.ts';
+import { isNonEmpty, type ParamRef, type PolicyBinding } from './admission-kinds.ts';
 import { validateMatchResources, validateMutatedOperations } from './match-validation.ts';
 import { setResourceDefaults } from './policies.ts';
 import { admissionNames } from './webhook-configurations.ts';

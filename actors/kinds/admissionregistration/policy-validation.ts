@@ -8,19 +8,18 @@ import {
   qualifiedNameProblems,
   subdomainProblems,
 } from '../../values/name-rules.ts';
-import { isNonEmpty } from './admission-kinds.ts';
-import type {
-  AuditAnnotation,
-  MutatingAdmissionPolicy,
-  Mutation,
-  ParamKind,
-  PolicySpec,
-  PolicyVariable,
-  ValidatingAdmissionPolicy,
-  Validation,
+import {
+  isNonEmpty,
+  type AuditAnnotation,
+  type MutatingAdmissionPolicy,
+  type Mutation,
+  type ParamKind,
+  type PolicySpec,
+  type PolicyVariable,
+  type ValidatingAdmissionPolicy,
+  type Validation,
 } from './admission-kinds.ts';
-import { nameVariables, withVariables } from './admission-scope.ts';
-import type { AdmissionScope } from './admission-scope.ts';
+import { nameVariables, withVariables, type AdmissionScope } from './admission-scope.ts';
 import {
   expressionErrors,
   FAILURE_POLICIES,

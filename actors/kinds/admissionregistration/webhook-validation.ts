@@ -1,16 +1,15 @@
 // Validates webhook configurations: each webhook's address, match rules and other settings.
 
-import { duplicate, invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, validateLabelSelector } from '../rules/field-rules.ts';
 import { label1035Problems, portProblems, subdomainProblems } from '../../values/name-rules.ts';
-import type {
-  ServiceReference,
-  Webhook,
-  WebhookClientConfig,
-  WebhookConfiguration,
+import {
+  isNonEmpty,
+  type ServiceReference,
+  type Webhook,
+  type WebhookClientConfig,
+  type WebhookConfiguration,
 } from './admission-kinds.ts';
-import { isNonEmpty } from './admission-kinds.ts';
 import {
   FAILURE_POLICIES,
   MATCH_POLICIES,

@@ -3,8 +3,7 @@
 
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import type { Condition } from '../meta/conditions.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 
 type Definition = Readonly<CustomResourceDefinition>;
 

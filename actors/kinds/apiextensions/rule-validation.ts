@@ -5,8 +5,7 @@ import { leastSize, REQUEST_LIMIT, typeOfSchema } from '../../cel/schema-type.ts
 import type { Expression } from '../../cel/expression.ts';
 import { compileRule } from '../custom/compiled-rule.ts';
 import { isResource } from '../custom/structural-schema.ts';
-import { forbidden, invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, type FieldError } from '../rules/field-errors.ts';
 import type { PlacedSchema } from './schema-position.ts';
 
 /** The worst-case cost limit of one rule, over all values that it is evaluated for, and of all rules of one schema. */

@@ -1,12 +1,15 @@
 // Validates the schema of one version of a definition.
 
-import type { WrittenSchema } from '../custom/structural-schema.ts';
-import { forbidden, invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
-import { defaultErrors } from './default-validation.ts';
+import type { WrittenSchema, StructuralSchema } from '../custom/structural-schema.ts';
+import { forbidden, invalid, type FieldError } from '../rules/field-errors.ts';
+import { embeddedErrors } from '../custom/embedded-resources.ts';
+import { isFullyKnown } from '../custom/object-pruning.ts';
+import { compileRules, ruleErrors } from '../custom/object-rules.ts';
+import { uniquenessErrors } from '../custom/unique-items.ts';
+import { schemaErrors } from '../custom/value-checks.ts';
 import { ruleVerdict, totalCostErrors } from './rule-validation.ts';
 import { schemaFormErrors } from './schema-form.ts';
-import { placedSchemas } from './schema-position.ts';
+import { placedSchemas, type SchemaPosition } from './schema-position.ts';
 import { structuralErrors } from './structural-form.ts';
 
 /**
@@ -52,6 +55,22 @@ function rootErrors(schema: WrittenSchema, path: string, hasStatus: boolean) {
     errors.push(forbidden(`${path}.nullable`, 'nullable cannot be true at the root'));
   }
   return errors;
+}
+
+/** A default must be a value that the schema accepts, or each object without the field would be refused. */
+function defaultErrors(schema: StructuralSchema, position: SchemaPosition): readonly FieldError[] {
+  const { default: value = null } = schema;
+  if (value === null || position.isNested) return [];
+  const at = `${position.path}.default`;
+  const isKnown = position.ofIdentity || isFullyKnown(schema, value);
+  const errors = [
+    ...(isKnown ? [] : [invalid(at, value, 'must not have unknown fields')]),
+    ...embeddedErrors(schema, value, at),
+    ...schemaErrors(schema, value, undefined, at),
+    ...uniquenessErrors(schema, value, at),
+  ];
+  const rules = errors.length > 0 ? undefined : compileRules(schema);
+  return rules === undefined ? errors : ruleErrors(rules, value, undefined, at);
 }
 
 export function schemaProblems(

@@ -3,8 +3,7 @@
 
 import { userPattern } from '../../values/user-pattern.ts';
 import type { WrittenSchema } from '../custom/structural-schema.ts';
-import { forbidden, invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { sameJson } from '../values/canonical-json.ts';
 import type { SchemaPosition } from './schema-position.ts';
 

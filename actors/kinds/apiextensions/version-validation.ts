@@ -8,8 +8,7 @@ import type {
 } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { findField } from '../custom/field-path.ts';
 import type { WrittenSchema } from '../custom/structural-schema.ts';
-import { duplicate, invalid, required, tooMany } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, invalid, required, tooMany, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
 import { label1035Problems } from '../../values/name-rules.ts';
 import { schemaProblems } from './schema-check.ts';

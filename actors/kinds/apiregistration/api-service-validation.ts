@@ -1,7 +1,6 @@
 // Validates an APIService: name, priorities, and the Service that it names.
 
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
 import { label1035Problems, portProblems, subdomainProblems } from '../../values/name-rules.ts';
 import type { APIService } from './api-service-fields.ts';

@@ -1,8 +1,7 @@
 // APIService: which server answers for a group and version of the API.
 
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { CLIENT_METADATA } from '../kind-definition.ts';
-import type { KindDefinition } from '../kind-definition.ts';
+import { CLIENT_METADATA, type KindDefinition } from '../kind-definition.ts';
 import { findCondition } from '../meta/conditions.ts';
 import { oneOf } from '../rules/field-rules.ts';
 import { pathSegmentProblems } from '../../values/name-rules.ts';

@@ -1,8 +1,7 @@
 // Validates a DaemonSet.
 
 import type { DaemonSet, DaemonSetSpec } from 'kubernetes-types/apps/v1.d.ts';
-import { invalid, notSupported, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, notSupported, required, type FieldError } from '../rules/field-errors.ts';
 import { notNegative } from '../rules/field-rules.ts';
 import { isZeroShare, validateShare } from '../pod/share-validation.ts';
 import { validateCounts } from '../status-counts.ts';
@@ -29,7 +28,8 @@ function validateUpdateStrategy(strategy: DaemonSetSpec['updateStrategy']): Erro
     ...validateShare(`${at}.maxUnavailable`, maxUnavailable, 100),
     ...validateShare(`${at}.maxSurge`, maxSurge, 100),
   ];
-  const [down, up] = [!isZeroShare(maxUnavailable), !isZeroShare(maxSurge)];
+  const down = !isZeroShare(maxUnavailable);
+  const up = !isZeroShare(maxSurge);
   if (down && up) {
     const detail = 'may not be set when maxUnavailable is non-zero';
     errors.push(invalid(`${at}.maxSurge`, maxSurge, detail));

@@ -1,8 +1,7 @@
 // Validates a Deployment.
 
 import type { Deployment, DeploymentSpec } from 'kubernetes-types/apps/v1.d.ts';
-import { forbidden, invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, type FieldError } from '../rules/field-errors.ts';
 import { notNegative, oneOf } from '../rules/field-rules.ts';
 import { isZeroShare, validateShare } from '../pod/share-validation.ts';
 import { validateWorkload } from './workload-validation.ts';

@@ -1,8 +1,7 @@
 // Validates a StatefulSet.
 
 import type { StatefulSet, StatefulSetSpec } from 'kubernetes-types/apps/v1.d.ts';
-import { invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, type FieldError } from '../rules/field-errors.ts';
 import { notNegative, oneOf, optionalName, unchanged } from '../rules/field-rules.ts';
 import { labelProblems } from '../../values/name-rules.ts';
 import { validateClaimSpec } from '../core/persistent-volume-claim-validation.ts';

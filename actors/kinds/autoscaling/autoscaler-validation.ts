@@ -5,8 +5,7 @@ import type {
   HPAScalingRules,
   HorizontalPodAutoscaler,
 } from 'kubernetes-types/autoscaling/v2.d.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
 import { parseQuantity } from '../../values/quantity.ts';
 import { validateCounts } from '../status-counts.ts';

@@ -104,7 +104,8 @@ function validateResource(
     ...(name === '' ? [required(`${path}.name`, 'must specify a resource name')] : []),
     ...validateTarget(target, `${path}.target`),
   ];
-  const [share, value] = [target?.averageUtilization, target?.averageValue];
+  const share = target?.averageUtilization;
+  const value = target?.averageValue;
   if (share === undefined && value === undefined) {
     const detail = 'must set either a target raw value or a target utilization';
     errors.push(required(`${path}.target.averageUtilization`, detail));

@@ -1,8 +1,7 @@
 // Validates a reference to an object of any kind.
 
 import type { CrossVersionObjectReference } from 'kubernetes-types/autoscaling/v2.d.ts';
-import { invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, type FieldError } from '../rules/field-errors.ts';
 import { requiredName } from '../rules/field-rules.ts';
 import { pathSegmentProblems } from '../../values/name-rules.ts';
 

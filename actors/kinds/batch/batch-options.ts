@@ -5,8 +5,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectMeta, OwnerReference } from 'kubernetes-types/meta/v1.d.ts';
 import { findCondition } from '../meta/conditions.ts';
 import { controllerOf } from '../meta/meta.ts';
-import { notSupported } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { notSupported, type FieldError } from '../rules/field-errors.ts';
 import { parseIndexRanges } from './index-ranges.ts';
 
 /** With `"true"`, a Job's parallel pods start together or not at all. */

@@ -1,8 +1,7 @@
 // CronJob: creates Jobs on a schedule.
 
 import type { CronJobSpec } from 'kubernetes-types/batch/v1.d.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { notNegative, oneOf } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';

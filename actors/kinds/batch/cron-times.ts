@@ -69,7 +69,8 @@ export function zonedTimestamp(atMs: number, timeZone = 'UTC'): string {
 /** `dayMs` is local midnight, expressed as if local time were UTC. */
 function isDueOn({ days, months, weekdays, isEitherDay }: CronFields, dayMs: number): boolean {
   const date = new Date(dayMs);
-  const [isDay, isWeekday] = [days.has(date.getUTCDate()), weekdays.has(date.getUTCDay())];
+  const isDay = days.has(date.getUTCDate());
+  const isWeekday = weekdays.has(date.getUTCDay());
   return (
     months.has(date.getUTCMonth() + 1) && (isEitherDay ? isDay || isWeekday : isDay && isWeekday)
   );

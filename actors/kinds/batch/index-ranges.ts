@@ -15,7 +15,8 @@ export function parseIndexRanges(text: string, completions: number): IndexRanges
     if (match === null) {
       return `cannot convert string to integer for index: ${JSON.stringify(part)}`;
     }
-    const [first, end] = [Number(match[1]), Number(match[2] ?? match[1])];
+    const first = Number(match[1]);
+    const end = Number(match[2] ?? match[1]);
     if (first >= completions) return `too large index: ${JSON.stringify(match[1])}`;
     if (end >= completions) return `too large index: ${JSON.stringify(match[2])}`;
     if (first <= last) return `non-increasing order, previous: ${last}, current: ${first}`;

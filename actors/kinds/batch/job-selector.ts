@@ -1,8 +1,7 @@
 // Generates the selector of a Job from its uid, so that it matches no other Job's pods.
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { matchesLabels, selectorOf } from '../values/label-selectors.ts';
 
 const CONTROLLER_UID = 'batch.kubernetes.io/controller-uid';

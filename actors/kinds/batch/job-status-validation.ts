@@ -1,8 +1,7 @@
 // Validates a Job's status.
 
 import type { Job, JobStatus } from 'kubernetes-types/batch/v1.d.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { parseTimestamp } from '../meta/meta.ts';
 import { validateCounts } from '../status-counts.ts';
 
@@ -13,7 +12,8 @@ const holds = (status: JobStatus | undefined, type: string): boolean =>
 
 export function validateJobStatus(next: Readonly<Job>, old: Readonly<Job>): Errors {
   const { status } = next;
-  const [isComplete, isFailed] = [holds(status, 'Complete'), holds(status, 'Failed')];
+  const isComplete = holds(status, 'Complete');
+  const isFailed = holds(status, 'Failed');
   const errors = [
     ...validateCounts(status, ['active', 'succeeded', 'failed', 'ready', 'terminating']),
     ...validateTimes(status, isComplete),

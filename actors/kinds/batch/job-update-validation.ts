@@ -2,8 +2,7 @@
 
 import type { Job, JobSpec, JobStatus } from 'kubernetes-types/batch/v1.d.ts';
 import type { Container, PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
-import { invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, type FieldError } from '../rules/field-errors.ts';
 import { sameValue, unchanged } from '../rules/field-rules.ts';
 
 type Errors = readonly FieldError[];
@@ -18,7 +17,8 @@ const IMMUTABLE = [
 ] as const;
 
 export function validateJobUpdate(next: Readonly<Job>, old: Readonly<Job>): Errors {
-  const [spec, was] = [next.spec, old.spec];
+  const spec = next.spec;
+  const was = old.spec;
   if (spec === undefined || was === undefined) return [];
   return [
     ...validateCompletions(spec, was),
@@ -55,7 +55,8 @@ const isSuspended = ({ conditions = [] }: JobStatus): boolean =>
 /** The new template with the old resources, labels, annotations and scheduling settings. */
 function withOldMutableFields(next: PodTemplateSpec, old: PodTemplateSpec): PodTemplateSpec {
   const spec: PodSpec = { ...next.spec! };
-  const [nodeAffinity, others] = [old.spec?.affinity?.nodeAffinity, { ...next.spec?.affinity }];
+  const nodeAffinity = old.spec?.affinity?.nodeAffinity;
+  const others = { ...next.spec?.affinity };
   delete others.nodeAffinity;
   const affinity = nodeAffinity === undefined ? others : { ...others, nodeAffinity };
   if (Object.keys(affinity).length === 0) delete spec.affinity;

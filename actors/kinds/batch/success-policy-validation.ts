@@ -1,8 +1,7 @@
 // Validates a Job's successPolicy: the rules by which a Job succeeds before all of its pods did.
 
 import type { JobSpec, SuccessPolicyRule } from 'kubernetes-types/batch/v1.d.ts';
-import { invalid, required, tooLong, tooMany } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, tooLong, tooMany, type FieldError } from '../rules/field-errors.ts';
 import { notNegative } from '../rules/field-rules.ts';
 import { parseIndexRanges } from './index-ranges.ts';
 

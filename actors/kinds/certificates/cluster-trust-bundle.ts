@@ -2,8 +2,7 @@
 
 import { column, nameColumn } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { invalid, tooLong } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, tooLong, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, unchanged } from '../rules/field-rules.ts';
 import { pathSegmentProblems, subdomainProblems } from '../../values/name-rules.ts';
 import type { ClusterTrustBundle } from './certificate-kinds.ts';
@@ -43,7 +42,8 @@ export const clusterTrustBundleKind: KindDefinition<'ClusterTrustBundle'> = {
     nameProblems: pathSegmentProblems,
     setDefaults: () => undefined,
     validate: (bundle) => {
-      const [name, signer] = [bundle.metadata?.name ?? '', signerOf(bundle)];
+      const name = bundle.metadata?.name ?? '';
+      const signer = signerOf(bundle);
       return [
         ...invalidBecause('metadata.name', name, bundleNameProblems(name, signer)),
         ...(signer === '' ? [] : validateSignerName(signer, 'spec.signerName')),

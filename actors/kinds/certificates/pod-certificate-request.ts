@@ -1,8 +1,7 @@
 // PodCertificateRequest: a node asks a signer for the certificate of one of its pods.
 
 import { column, nameColumn } from '../columns.ts';
-import type { KindDefinition } from '../kind-definition.ts';
-import { CLIENT_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA, type KindDefinition } from '../kind-definition.ts';
 import { invalid, invalidWithout, required, tooLong } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { requiredName, unchanged } from '../rules/field-rules.ts';

@@ -1,9 +1,7 @@
 // Extracts the public key of a pod's certificate request, if its type is allowed and the request is signed with it.
 
-import { createPublicKey, verify } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
-import { requestParts } from './request-shape.ts';
-import type { RequestParts } from './request-shape.ts';
+import { createPublicKey, verify, type KeyObject } from 'node:crypto';
+import { requestParts, type RequestParts } from './request-shape.ts';
 
 const CURVES = ['prime256v1', 'secp384r1', 'secp521r1'];
 const MODULUS_BITS = [3_072, 4_096];

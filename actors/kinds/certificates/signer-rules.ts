@@ -1,7 +1,6 @@
 // Validates a signer's name, and the options that a pod passes to a signer.
 
-import { invalid, required, tooLong } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, tooLong, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
 import { ANNOTATIONS_LIMIT_BYTES } from '../rules/meta-validation.ts';
 import { qualifiedNameProblems, subdomainProblems } from '../../values/name-rules.ts';
@@ -20,7 +19,8 @@ export const longestLifetimeSeconds = (signer: string): number =>
 export function validateSignerName(name: string, path: string): Errors {
   if (name === '') return [required(path)];
   const slash = name.indexOf('/');
-  const [domain, rest] = [name.slice(0, slash), name.slice(slash + 1)];
+  const domain = name.slice(0, slash);
+  const rest = name.slice(slash + 1);
   if (slash < 0 || rest === '' || rest.includes('/')) {
     const detail =
       "must be a fully qualified domain and path of the form 'example.com/signer-name'";

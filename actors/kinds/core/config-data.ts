@@ -1,7 +1,6 @@
 // Validation that ConfigMaps and Secrets share: keys, sizes, and immutable data.
 
-import { forbidden } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, sameValue } from '../rules/field-rules.ts';
 
 type Errors = readonly FieldError[];

@@ -1,8 +1,7 @@
 // ConfigMap: configuration for pods.
 
 import type { ConfigMap } from 'kubernetes-types/core/v1.d.ts';
-import { invalid, tooLong } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, tooLong, type FieldError } from '../rules/field-errors.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';

@@ -6,8 +6,7 @@ import type {
   Endpoints,
   EndpointSubset,
 } from 'kubernetes-types/core/v1.d.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import {
   invalidBecause,
   oneOf,

@@ -1,8 +1,7 @@
 // Converts Events to events.k8s.io/v1, which renames some fields and validates new Events more strictly.
 
 import type { Event } from 'kubernetes-types/core/v1.d.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
 import type { OtherForm } from '../kind-definition.ts';
 import { qualifiedNameProblems } from '../../values/name-rules.ts';
@@ -39,7 +38,7 @@ function impliedTime({
   lastTimestamp,
   metadata,
 }: Readonly<Event>): string | undefined {
-  const ms = parseTimestamp(firstTimestamp ?? lastTimestamp ?? metadata?.creationTimestamp);
+  const ms = parseTimestamp(firstTimestamp ?? lastTimestamp ?? metadata.creationTimestamp);
   return ms === undefined ? undefined : timestamp(ms).replace('Z', '.000000Z');
 }
 

@@ -6,7 +6,19 @@ import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageSince, column, wideColumn } from '../columns.ts';
 import { componentNames } from './event-components.ts';
 import { eventForm } from './event-form.ts';
-import { validateEvent } from './event-validation.ts';
+import { invalid, type FieldError } from '../rules/field-errors.ts';
+
+/** The namespace for events about objects without a namespace. */
+const CLUSTER_NAMESPACE = 'default';
+
+/** Validates an Event. */
+function validateEvent(event: Readonly<Event>): readonly FieldError[] {
+  const { metadata, involvedObject } = event;
+  const about = involvedObject?.namespace ?? '';
+  const expected = about === '' ? [CLUSTER_NAMESPACE, 'kube-system'] : [about];
+  if (metadata.namespace === undefined || expected.includes(metadata.namespace)) return [];
+  return [invalid('involvedObject.namespace', about, 'does not match event.namespace')];
+}
 
 export const eventKind: KindDefinition<'Event'> = {
   names: {

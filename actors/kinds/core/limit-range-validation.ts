@@ -1,8 +1,7 @@
 // Validates a LimitRange.
 
 import type { LimitRange, LimitRangeItem } from 'kubernetes-types/core/v1.d.ts';
-import { duplicate, forbidden, invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, forbidden, invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause } from '../rules/field-rules.ts';
 import { qualifiedNameProblems } from '../../values/name-rules.ts';
 import { parseQuantity } from '../../values/quantity.ts';
@@ -84,7 +83,8 @@ function wordsFor(low: Field, high: Field): readonly [string, string] {
 function validateOrder(path: string, item: LimitRangeItem, name: string): Errors {
   const errors: FieldError[] = [];
   for (const [low, high, told, shown] of ORDER) {
-    const [left, right] = [item[low]?.[name], item[high]?.[name]];
+    const left = item[low]?.[name];
+    const right = item[high]?.[name];
     if (left === undefined || right === undefined || nanosOf(left) <= nanosOf(right)) continue;
     const [lowWord, highWord] = wordsFor(low, high);
     const detail = `${lowWord} value ${left} is greater than ${highWord} value ${right}`;

@@ -2,8 +2,7 @@
 
 import type { Node, Taint } from 'kubernetes-types/core/v1.d.ts';
 import { CIDR_PROBLEM, parseCidr } from '../../values/cidr.ts';
-import { duplicate, forbidden, invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, forbidden, invalid, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, sameValue } from '../rules/field-rules.ts';
 import { labelValueProblems, qualifiedNameProblems } from '../../values/name-rules.ts';
 import { parseQuantity } from '../../values/quantity.ts';

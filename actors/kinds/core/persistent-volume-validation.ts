@@ -1,8 +1,7 @@
 // Validates a PersistentVolume.
 
 import type { PersistentVolume, PersistentVolumeSpec } from 'kubernetes-types/core/v1.d.ts';
-import { forbidden, notSupported, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, notSupported, required, type FieldError } from '../rules/field-errors.ts';
 import { oneOf, optionalName, sameValue, unchanged } from '../rules/field-rules.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { validateNodeSelectorTerms } from '../pod/affinity-validation.ts';

@@ -4,8 +4,7 @@ import type { PodTemplateSpec, ReplicationController } from 'kubernetes-types/co
 import { forbidden, invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { notNegative } from '../rules/field-rules.ts';
-import { matchesLabels, selectorOfLabels } from '../values/label-selectors.ts';
-import type { Selector } from '../values/label-selectors.ts';
+import { matchesLabels, selectorOfLabels, type Selector } from '../values/label-selectors.ts';
 import { validatePodTemplate } from '../apps/workload-validation.ts';
 
 type Errors = readonly FieldError[];

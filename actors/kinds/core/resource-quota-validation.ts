@@ -5,8 +5,7 @@ import type {
   ResourceQuotaSpec,
   ScopedResourceSelectorRequirement,
 } from 'kubernetes-types/core/v1.d.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { validateAmounts } from '../pod/resource-validation.ts';
 import { isQuotaBeyondPods, quotaResourceProblems } from './resource-names.ts';
 

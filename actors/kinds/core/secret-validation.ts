@@ -1,8 +1,7 @@
 // Validates a Secret, without its values in any message.
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
-import { invalid, required, tooLong } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, tooLong, type FieldError } from '../rules/field-errors.ts';
 import { DATA_LIMIT_BYTES, decodedBytes, validateKeys } from './config-data.ts';
 
 type Errors = readonly FieldError[];

@@ -1,8 +1,7 @@
 // Limits how many nftables entries one Service creates on every node.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
-import { forbidden } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, type FieldError } from '../rules/field-errors.ts';
 
 /** Each port is combined with each external IP and each source range. */
 const COMBINATIONS_LIMIT = 20_000;

@@ -120,7 +120,8 @@ function dropOldTypeFields(
 
 /** An update without the allocated addresses and ports keeps them, as long as the type needs them. */
 function keepAddresses(next: Service, old: Readonly<Service>): void {
-  const [spec, was] = [next.spec, old.spec];
+  const spec = next.spec;
+  const was = old.spec;
   if (spec === undefined || was === undefined) return;
   const headless = was.clusterIP === 'None';
   if (spec.type !== 'ExternalName' && was.type !== 'ExternalName') {

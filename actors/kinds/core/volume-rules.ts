@@ -1,7 +1,6 @@
 // Constants and rules that PersistentVolumes and PersistentVolumeClaims share.
 
-import { forbidden, invalid, notSupported } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, notSupported, type FieldError } from '../rules/field-errors.ts';
 import type { KubernetesObject } from '../kinds.ts';
 import { parseQuantity } from '../../values/quantity.ts';
 

@@ -5,8 +5,7 @@ import type {
   CustomResourceDefinitionNames,
 } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { approvalCondition } from '../apiextensions/api-approval.ts';
-import type { Condition } from '../meta/conditions.ts';
-import { isConditionTrue, withCondition } from '../meta/conditions.ts';
+import { isConditionTrue, withCondition, type Condition } from '../meta/conditions.ts';
 
 type Definition = Readonly<CustomResourceDefinition>;
 

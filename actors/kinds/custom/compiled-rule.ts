@@ -1,10 +1,8 @@
 // One compiled rule of `x-kubernetes-validations`: its condition and its error message.
 
 import type { ValidationRule } from 'kubernetes-types/apiextensions/v1.d.ts';
-import { compileExpression } from '../../cel/expression.ts';
-import type { Compiled, Expression } from '../../cel/expression.ts';
-import { optionalOf } from '../../cel/value-type.ts';
-import type { ValueType } from '../../cel/value-type.ts';
+import { compileExpression, type Compiled, type Expression } from '../../cel/expression.ts';
+import { optionalOf, type ValueType } from '../../cel/value-type.ts';
 import { findField } from './field-path.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 

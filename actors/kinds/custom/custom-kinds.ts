@@ -4,20 +4,23 @@ import type {
   CustomResourceDefinition,
   CustomResourceDefinitionVersion,
   CustomResourceSubresourceScale,
+  SelectableField,
 } from 'kubernetes-types/apiextensions/v1.d.ts';
-import type { ObjectSchema, Strategy } from '../kind-definition.ts';
-import { CLIENT_METADATA } from '../kind-definition.ts';
+import {
+  CLIENT_METADATA,
+  type ObjectSchema,
+  type Strategy,
+  type KindForm,
+} from '../kind-definition.ts';
 import type { CustomKind, KindNames } from '../kinds.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
-import type { ScalePaths } from '../scale-paths.ts';
 import type { ServedKind } from '../served-kinds.ts';
 import { isEstablished } from './accepted-names.ts';
 import { customColumns } from './custom-columns.ts';
-import { compileSchema } from './custom-schema.ts';
-import type { CustomSchema, VersionSchema } from './custom-schema.ts';
-import { scaleProblems } from './scale-problems.ts';
-import { plainPath, selectablePaths } from './selectable-paths.ts';
-import { deprecationOfVersion } from './version-deprecation.ts';
+import { compileSchema, type CustomSchema, type VersionSchema } from './custom-schema.ts';
+import { invalid, type FieldError } from '../rules/field-errors.ts';
+import { fieldAt, textAt, type ScalePaths } from '../scale-paths.ts';
+import { compareVersions } from '../rules/version-order.ts';
 
 type Definition = Readonly<CustomResourceDefinition>;
 type Version = Readonly<CustomResourceDefinitionVersion>;
@@ -39,6 +42,37 @@ export function customKindsOf(
     .map((version) => versionOf(definition, version, definedAt, reload));
   return [stored, ...others];
 }
+
+type Spec = Readonly<CustomResourceDefinition['spec']>;
+
+/** Undefined for a version that is not deprecated. */
+function deprecationOfVersion(
+  { group, names, versions }: Spec,
+  version: Readonly<Spec['versions'][number]>,
+): string | undefined {
+  if (version.deprecated !== true) return undefined;
+  if (version.deprecationWarning !== undefined) return version.deprecationWarning;
+  const [better] = versions
+    .filter(({ served, deprecated }) => served && deprecated !== true)
+    .map(({ name }) => name)
+    .filter((name) => compareVersions(name, version.name) < 0)
+    .toSorted(compareVersions);
+  const old = `${group}/${version.name} ${names.kind} is deprecated`;
+  return better === undefined ? old : `${old}; use ${group}/${better} ${names.kind}`;
+}
+
+/** Splits a selectable field's path, which consists only of field names, such as `.spec.colour`. */
+const plainPath = (path: string): readonly string[] => path.replace(/^\./, '').split('.');
+
+const selectablePaths = (
+  fields: readonly Readonly<SelectableField>[] = [],
+): KindForm<CustomKind>['selectableFields'] =>
+  Object.fromEntries(
+    fields.map(({ jsonPath }) => {
+      const path = plainPath(jsonPath);
+      return [path.join('.'), (object: object) => textAt(object, path)];
+    }),
+  );
 
 function versionOf(
   definition: Definition,
@@ -113,6 +147,34 @@ const namesOf = (
   categories: categories ?? [],
   namespaced,
 });
+
+const REPLICAS_LIMIT = 2 ** 31 - 1;
+
+function replicasError(object: object, path: readonly string[]): readonly FieldError[] {
+  const value = fieldAt(object, path);
+  if (value === undefined) return [];
+  const at = `.${path.join('.')}`;
+  if (!Number.isInteger(value)) {
+    return [invalid(at, value, `${at} accessor error: it must be a whole number`)];
+  }
+  if (Number(value) < 0) return [invalid(at, value, 'should be a non-negative integer')];
+  return Number(value) > REPLICAS_LIMIT
+    ? [invalid(at, value, `should be less than or equal to ${REPLICAS_LIMIT}`)]
+    : [];
+}
+
+/** Validates that the replica counts in a custom resource are numbers that a Scale can hold. */
+function scaleProblems(object: object, scale: ScalePaths | undefined): readonly FieldError[] {
+  if (scale === undefined) return [];
+  const selector = scale.selector === undefined ? undefined : fieldAt(object, scale.selector);
+  const at = `.${(scale.selector ?? []).join('.')}`;
+  const isText = selector === undefined || typeof selector === 'string';
+  return [
+    ...replicasError(object, scale.wanted),
+    ...replicasError(object, scale.present),
+    ...(isText ? [] : [invalid(at, selector, `${at} accessor error: it must be a string`)]),
+  ];
+}
 
 function strategyOf(
   schema: CustomSchema,

@@ -3,8 +3,7 @@
 
 import { isObject } from '../../../runtime/index.ts';
 import { sameJson } from '../values/canonical-json.ts';
-import type { StructuralSchema } from './structural-schema.ts';
-import { schemaOfField } from './structural-schema.ts';
+import { schemaOfField, type StructuralSchema } from './structural-schema.ts';
 
 export interface Earlier {
   readonly value: unknown;

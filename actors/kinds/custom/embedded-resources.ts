@@ -1,12 +1,10 @@
 // Validates embedded resources, such as a template: they need a kind, an apiVersion, and valid metadata.
 
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { validateBareFinalizers, validateMetadata } from '../rules/meta-validation.ts';
 import { label1035Problems, pathSegmentProblems } from '../../values/name-rules.ts';
-import { isResource, schemaOfField } from './structural-schema.ts';
-import type { StructuralSchema } from './structural-schema.ts';
+import { isResource, schemaOfField, type StructuralSchema } from './structural-schema.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,6 @@
 // Paths to a field that a schema names, such as `.spec.size` and `.spec['a.b']`.
 
-import { schemaOfField } from './structural-schema.ts';
-import type { StructuralSchema } from './structural-schema.ts';
+import { schemaOfField, type StructuralSchema } from './structural-schema.ts';
 
 export interface FoundField {
   readonly ok: true;

@@ -1,12 +1,9 @@
 // Pruning: copies the fields of an object that its schema knows, and reports the unknown ones.
 
 import { isObject, setOwnField } from '../../../runtime/index.ts';
-import { wrongType } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
-import { checkAgainstSchema } from '../schema/schema-validation.ts';
-import type { SchemaVerdict } from '../schema/schema-validation.ts';
-import { isResource, schemaOfField } from './structural-schema.ts';
-import type { StructuralSchema } from './structural-schema.ts';
+import { wrongType, type FieldError } from '../rules/field-errors.ts';
+import { checkAgainstSchema, type SchemaVerdict } from '../schema/schema-validation.ts';
+import { isResource, schemaOfField, type StructuralSchema } from './structural-schema.ts';
 import { cloneJson } from '../values/canonical-json.ts';
 
 interface Walk {

@@ -9,12 +9,9 @@ import { typeOfSchema } from '../../cel/schema-type.ts';
 import { Optional } from '../../cel/values.ts';
 import { duplicate, forbidden, invalidWithout, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import { compileRule } from './compiled-rule.ts';
-import type { CompiledRule } from './compiled-rule.ts';
-import { earlierField, earlierItems, isUnchanged } from './earlier-value.ts';
-import type { Earlier } from './earlier-value.ts';
-import { isResource } from './structural-schema.ts';
-import type { StructuralSchema } from './structural-schema.ts';
+import { compileRule, type CompiledRule } from './compiled-rule.ts';
+import { earlierField, earlierItems, isUnchanged, type Earlier } from './earlier-value.ts';
+import { isResource, type StructuralSchema } from './structural-schema.ts';
 
 /** The run-time cost limits of one rule, and of all rules of one object. */
 export const CALL_COST_LIMIT = 1_000_000;

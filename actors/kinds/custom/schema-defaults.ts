@@ -1,8 +1,7 @@
 // Defaulting: fills in a schema's defaults for missing fields, at any depth.
 
 import { setOwnField } from '../../../runtime/index.ts';
-import type { StructuralSchema } from './structural-schema.ts';
-import { schemaOfField } from './structural-schema.ts';
+import { schemaOfField, type StructuralSchema } from './structural-schema.ts';
 
 /** Whether the value is a null that the schema's default replaces. */
 const needsDefault = (value: unknown, schema: StructuralSchema | undefined): boolean =>

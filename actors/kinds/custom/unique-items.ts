@@ -1,11 +1,9 @@
 // Checks lists of type `set` for duplicate items, and lists of type `map` for duplicate keys.
 
 import { isObject } from '../../../runtime/index.ts';
-import { duplicate, invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, invalid, type FieldError } from '../rules/field-errors.ts';
 import { canonicalJson } from '../values/canonical-json.ts';
-import { schemaOfField } from './structural-schema.ts';
-import type { StructuralSchema } from './structural-schema.ts';
+import { schemaOfField, type StructuralSchema } from './structural-schema.ts';
 
 /** The index of each value's second occurrence; further occurrences are not reported. */
 function repeated(values: readonly unknown[]): readonly number[] {

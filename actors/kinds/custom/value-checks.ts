@@ -6,8 +6,7 @@ import { lengthOf } from '../../cel/characters.ts';
 import { userPattern } from '../../values/user-pattern.ts';
 import { invalid, notAmong, required, tooLong, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import { earlierField, earlierItems, isUnchanged } from './earlier-value.ts';
-import type { Earlier } from './earlier-value.ts';
+import { earlierField, earlierItems, isUnchanged, type Earlier } from './earlier-value.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 import { fitsFormat, isKnownFormat } from './text-formats.ts';
 

@@ -1,8 +1,7 @@
 // Validates an EndpointSlice.
 
 import type { Endpoint, EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
-import { duplicate, invalid, required, tooMany } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, invalid, required, tooMany, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, optionalName, nameIfSet, unchanged } from '../rules/field-rules.ts';
 import { isIpv4, isIpv6, withoutLeadingZeros } from '../../values/ip-addresses.ts';
 import {

@@ -2,8 +2,7 @@
 
 import { memoized } from '../../values/bounded-cache.ts';
 import { kindDefinition } from '../kind-table.ts';
-import { isCustom } from '../kinds.ts';
-import type { KindId, KindName, KubernetesObject } from '../kinds.ts';
+import { isCustom, type KindId, type KindName, type KubernetesObject } from '../kinds.ts';
 import { sameValue } from '../rules/field-rules.ts';
 import { schemaFields } from '../schema/schema.ts';
 import { ADMISSION_EFFECTS } from './admission-effects.ts';

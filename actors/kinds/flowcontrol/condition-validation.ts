@@ -1,7 +1,6 @@
 // Validates the conditions of a FlowSchema or PriorityLevelConfiguration: each has a type, and none comes twice.
 
-import { duplicate, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, required, type FieldError } from '../rules/field-errors.ts';
 import { firstIndex } from '../values/first-index.ts';
 
 export function validateConditionTypes(

@@ -1,7 +1,6 @@
 // FlowSchema: which requests to the API belong to which priority level.
 
-import { CLIENT_METADATA } from '../kind-definition.ts';
-import type { KindDefinition } from '../kind-definition.ts';
+import { CLIENT_METADATA, type KindDefinition } from '../kind-definition.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { validateConditionTypes } from './condition-validation.ts';

@@ -5,8 +5,7 @@ import type {
   PriorityLevelConfiguration,
   QueuingConfiguration,
 } from 'kubernetes-types/flowcontrol/v1.d.ts';
-import { CLIENT_METADATA } from '../kind-definition.ts';
-import type { KindDefinition } from '../kind-definition.ts';
+import { CLIENT_METADATA, type KindDefinition } from '../kind-definition.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { validateConditionTypes } from './condition-validation.ts';

@@ -47,6 +47,7 @@ export const withoutCondition = <C extends Condition>(
 ): readonly C[] => (conditions ?? []).filter((condition) => condition.type !== type);
 
 function sameFields(left: object, right: object): boolean {
-  const [one, other] = [Object.entries(left), new Map(Object.entries(right))];
+  const one = Object.entries(left);
+  const other = new Map(Object.entries(right));
   return one.length === other.size && one.every(([key, value]) => other.get(key) === value);
 }

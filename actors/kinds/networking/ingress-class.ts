@@ -4,8 +4,7 @@ import type {
   IngressClass,
   IngressClassParametersReference,
 } from 'kubernetes-types/networking/v1.d.ts';
-import { forbidden, required, tooLong } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, required, tooLong, type FieldError } from '../rules/field-errors.ts';
 import { oneOf, optionalName, requiredName, nameIfSet, unchanged } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import {

@@ -7,8 +7,7 @@ import type {
   IngressServiceBackend,
   IngressTLS,
 } from 'kubernetes-types/networking/v1.d.ts';
-import { invalid, notSupported, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, notSupported, required, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, optionalName, requiredName, nameIfSet } from '../rules/field-rules.ts';
 import { isIpAddress, isOldIpAddress, IP_PROBLEM } from '../../values/ip-addresses.ts';
 import {
@@ -109,7 +108,8 @@ function validateBackend(backend: IngressBackend | undefined, path: string): Err
 
 function validateService({ name, port }: Readonly<IngressServiceBackend>, path: string): Errors {
   const errors = [...requiredName(`${path}.service.name`, name, labelProblems)];
-  const [portName, number] = [port?.name ?? '', port?.number ?? 0];
+  const portName = port?.name ?? '';
+  const number = port?.number ?? 0;
   if (portName !== '' && number !== 0) {
     errors.push(invalid(path, '', 'cannot set both port name & port number'));
   } else if (portName !== '') {

@@ -1,8 +1,7 @@
 // IPAddress: an allocated address and the object that uses it. Its name is the address.
 
 import { formatAddress, parseAddress } from '../../values/cidr.ts';
-import { required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { required, type FieldError } from '../rules/field-errors.ts';
 import { optionalName, requiredName, unchanged } from '../rules/field-rules.ts';
 import { IP_PROBLEM } from '../../values/ip-addresses.ts';
 import type { KindDefinition } from '../kind-definition.ts';

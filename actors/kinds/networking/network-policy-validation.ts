@@ -7,8 +7,7 @@ import type {
   NetworkPolicyPort,
 } from 'kubernetes-types/networking/v1.d.ts';
 import { CIDR_PROBLEM, cidrContains, parseCidr } from '../../values/cidr.ts';
-import { forbidden, invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { oneOf, portNumberOrName, validateLabelSelector } from '../rules/field-rules.ts';
 
 type Errors = readonly FieldError[];

@@ -1,11 +1,9 @@
 // ServiceCIDR: a range from which Services get their addresses.
 
 import { CIDR_PROBLEM, formatCidr, parseCidr } from '../../values/cidr.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { unchanged } from '../rules/field-rules.ts';
-import { CLIENT_METADATA } from '../kind-definition.ts';
-import type { KindDefinition } from '../kind-definition.ts';
+import { CLIENT_METADATA, type KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import type { ServiceCIDR } from './address-kinds.ts';

@@ -7,8 +7,7 @@ import type {
   NodeSelectorTerm,
   PodAffinityTerm,
 } from 'kubernetes-types/core/v1.d.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import {
   invalidBecause,
   requiredName,

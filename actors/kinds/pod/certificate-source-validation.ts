@@ -10,8 +10,7 @@ import {
   validateSignerName,
   validateSignerNotes,
 } from '../certificates/signer-rules.ts';
-import { invalid, notAmong, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, notAmong, required, type FieldError } from '../rules/field-errors.ts';
 import { requiredName, validateLabelSelector } from '../rules/field-rules.ts';
 import { validateFile } from './path-validation.ts';
 

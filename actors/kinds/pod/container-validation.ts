@@ -1,12 +1,10 @@
 // Validates a pod's containers.
 
 import type { Container, ContainerPort, PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import { duplicate, forbidden, invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, forbidden, invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, optionalName, requiredName } from '../rules/field-rules.ts';
 import { labelProblems, portNameProblems, portProblems } from '../../values/name-rules.ts';
-import { validateDevices, validateMounts, volumesOf } from './mount-validation.ts';
-import type { Volumes } from './mount-validation.ts';
+import { validateDevices, validateMounts, volumesOf, type Volumes } from './mount-validation.ts';
 import { validateLifecycle, validateProbes } from './probe-validation.ts';
 import { validateResources } from './resource-validation.ts';
 import { validateRestarts } from './restart-validation.ts';

@@ -1,8 +1,7 @@
 // The claims through which a pod gets devices, and which of its containers use them. Pure.
 
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import { duplicate, invalid, notFound, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, invalid, notFound, required, type FieldError } from '../rules/field-errors.ts';
 import { optionalName, requiredName, nameIfSet } from '../rules/field-rules.ts';
 import { labelProblems, subdomainProblems } from '../../values/name-rules.ts';
 import { firstIndex } from '../values/first-index.ts';

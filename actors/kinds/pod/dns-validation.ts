@@ -1,8 +1,7 @@
 // Validates a pod's DNS settings.
 
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
 import { isOldIpAddress, IP_PROBLEM } from '../../values/ip-addresses.ts';
 

@@ -1,8 +1,7 @@
 // Validates ephemeral containers, which are added to a running pod for debugging and never removed.
 
 import type { EphemeralContainer, Pod } from 'kubernetes-types/core/v1.d.ts';
-import { duplicate, forbidden, notFound } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, forbidden, notFound, type FieldError } from '../rules/field-errors.ts';
 import { sameValue } from '../rules/field-rules.ts';
 import type { PartStrategy } from '../kind-definition.ts';
 import { validateContainer } from './container-validation.ts';

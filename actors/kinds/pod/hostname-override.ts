@@ -2,8 +2,7 @@
 
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
-import { forbidden, tooLong } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, tooLong, type FieldError } from '../rules/field-errors.ts';
 import { nameIfSet } from '../rules/field-rules.ts';
 
 /** The longest hostname that the kernel accepts. */

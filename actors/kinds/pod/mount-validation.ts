@@ -1,8 +1,7 @@
 // Validates a container's volume mounts and volume devices.
 
 import type { Container, Volume, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
-import { forbidden, invalid, notFound, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, notFound, required, type FieldError } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
 import { validateDescending, validateNoBacksteps } from './path-validation.ts';
 import { firstIndex } from '../values/first-index.ts';

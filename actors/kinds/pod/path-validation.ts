@@ -1,7 +1,6 @@
 // Validates paths below a volume or a directory of the node: no path may escape its parent.
 
-import { invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, type FieldError } from '../rules/field-errors.ts';
 
 type Errors = readonly FieldError[];
 

@@ -1,8 +1,7 @@
 // The subresource pods/resize: changes the CPU and memory of a running pod's containers, and nothing else.
 
 import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
-import { forbidden, invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, type FieldError } from '../rules/field-errors.ts';
 import { sameValue } from '../rules/field-rules.ts';
 import type { PartStrategy } from '../kind-definition.ts';
 import { isMirror } from './mirror-pod.ts';
@@ -51,7 +50,8 @@ function validateResize(next: Readonly<Pod>, old: Readonly<Pod>): readonly Field
   if (sameValue(next.spec, old.spec)) return [];
   if (isMirror(old)) return [forbidden('', 'static pods cannot be resized')];
   const errors: FieldError[] = [...removals(next, old)];
-  const [now, was] = [qosClassOf(next), qosClassOf(old)];
+  const now = qosClassOf(next);
+  const was = qosClassOf(old);
   if (now !== was) {
     const detail = 'Pod QOS Class may not change as a result of resizing';
     errors.push(invalid('spec', now, detail));

@@ -6,8 +6,7 @@ import type {
   Toleration,
   TopologySpreadConstraint,
 } from 'kubernetes-types/core/v1.d.ts';
-import { duplicate, invalid, required, tooMany } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, invalid, required, tooMany, type FieldError } from '../rules/field-errors.ts';
 import {
   atLeast,
   invalidBecause,

@@ -1,8 +1,7 @@
 // Validates an update of a pod: nearly nothing may change, since it may be running.
 
 import type { Container, Pod, PodSpec, Toleration } from 'kubernetes-types/core/v1.d.ts';
-import { forbidden, invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, type FieldError } from '../rules/field-errors.ts';
 import { sameValue } from '../rules/field-rules.ts';
 import { fixedWithGates, validateGates } from './scheduling-gates.ts';
 import { SINGLE_WRITER } from './single-writer.ts';
@@ -16,7 +15,8 @@ const MUTABLE = [
 ].join(',');
 
 export function validatePodUpdate(next: Readonly<Pod>, old: Readonly<Pod>): readonly FieldError[] {
-  const [spec, was] = [next.spec, old.spec];
+  const spec = next.spec;
+  const was = old.spec;
   if (spec === undefined || was === undefined) return [];
   for (const list of ['containers', 'initContainers'] as const) {
     if ((spec[list] ?? []).length === (was[list] ?? []).length) continue;
@@ -62,7 +62,8 @@ function validateSingleWriter(next: Readonly<Pod>, old: Readonly<Pod>): readonly
 
 /** A deadline may be added or shortened, but not removed or extended. */
 function validateDeadline(spec: Readonly<PodSpec>, was: Readonly<PodSpec>): readonly FieldError[] {
-  const [next, old] = [spec.activeDeadlineSeconds, was.activeDeadlineSeconds];
+  const next = spec.activeDeadlineSeconds;
+  const old = was.activeDeadlineSeconds;
   const path = 'spec.activeDeadlineSeconds';
   if (old === undefined) return [];
   if (next === undefined) {

@@ -8,8 +8,7 @@ import type {
   Probe,
   TCPSocketAction,
 } from 'kubernetes-types/core/v1.d.ts';
-import { forbidden, invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, required, type FieldError } from '../rules/field-errors.ts';
 import {
   atLeast,
   invalidBecause,

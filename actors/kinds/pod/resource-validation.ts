@@ -98,7 +98,8 @@ function validateRequest(
     const detail = 'Limit must be set for non overcommitable resources';
     return isShareable(name) ? [] : [required(`${path}.limits`, detail)];
   }
-  const [request, limit] = [parseQuantity(amount), parseQuantity(most)];
+  const request = parseQuantity(amount);
+  const limit = parseQuantity(most);
   if (request === undefined || limit === undefined) return [];
   const order = compareQuantities(request, limit);
   if (order === 0 || (order < 0 && isShareable(name))) return [];

@@ -1,8 +1,7 @@
 // Validates when a container starts again: after it has ended, and when it is resized.
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
-import { duplicate, required, tooMany } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, required, tooMany, type FieldError } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
 import { firstIndex } from '../values/first-index.ts';
 

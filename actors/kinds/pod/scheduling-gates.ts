@@ -2,8 +2,7 @@
 // only be narrowed.
 
 import type { NodeSelectorTerm, Pod, PodCondition, PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import { forbidden, invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, type FieldError } from '../rules/field-errors.ts';
 import { sameValue } from '../rules/field-rules.ts';
 
 const isGated = ({ schedulingGates = [] }: Readonly<PodSpec>): boolean =>
@@ -72,7 +71,8 @@ const termsOf = ({ affinity }: Readonly<PodSpec>): readonly NodeSelectorTerm[] =
   affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];
 
 function validateAffinity(spec: Readonly<PodSpec>, was: Readonly<PodSpec>): readonly FieldError[] {
-  const [terms, old] = [termsOf(spec), termsOf(was)];
+  const terms = termsOf(spec);
+  const old = termsOf(was);
   const path =
     'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms';
   if (old.length === 0) return [];

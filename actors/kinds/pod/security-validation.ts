@@ -1,8 +1,7 @@
 // Validates the security settings of a pod and its containers: users, groups, profiles, sysctls.
 
 import type { PodSpec, SecurityContext, Sysctl } from 'kubernetes-types/core/v1.d.ts';
-import { duplicate, forbidden, invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, forbidden, invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { oneOf, within } from '../rules/field-rules.ts';
 import { validateDescending } from './path-validation.ts';
 import { firstIndex } from '../values/first-index.ts';

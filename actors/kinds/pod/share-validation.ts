@@ -1,7 +1,6 @@
 // Validates a number of pods that may also be a percentage, such as maxUnavailable.
 
-import { invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, type FieldError } from '../rules/field-errors.ts';
 import { notNegative } from '../rules/field-rules.ts';
 
 /** A missing value counts as zero. */

@@ -9,8 +9,7 @@ import type {
   PersistentVolumeSpec,
   Volume,
 } from 'kubernetes-types/core/v1.d.ts';
-import { invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, optionalName, requiredName, within } from '../rules/field-rules.ts';
 import { labelProblems } from '../../values/name-rules.ts';
 import { parseQuantity } from '../../values/quantity.ts';

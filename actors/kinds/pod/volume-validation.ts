@@ -6,13 +6,11 @@ import type {
   ProjectedVolumeSource,
   Volume,
 } from 'kubernetes-types/core/v1.d.ts';
-import { duplicate, forbidden, invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, forbidden, invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { requiredName, within } from '../rules/field-rules.ts';
 import { labelProblems } from '../../values/name-rules.ts';
 import { validateClaimSpec } from '../core/persistent-volume-claim-validation.ts';
-import { CERTIFICATE_PATHS } from '../certificates/certificate-kinds.ts';
-import type { ProjectedSource } from '../certificates/certificate-kinds.ts';
+import { CERTIFICATE_PATHS, type ProjectedSource } from '../certificates/certificate-kinds.ts';
 import {
   validateBundleSource,
   validateCertificateSource,

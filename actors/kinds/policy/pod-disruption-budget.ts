@@ -1,8 +1,7 @@
 // PodDisruptionBudget: how many pods of an application may be evicted at once.
 
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
-import { invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, type FieldError } from '../rules/field-errors.ts';
 import { oneOf, validateLabelSelector } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';

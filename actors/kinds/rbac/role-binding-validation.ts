@@ -1,8 +1,7 @@
 // Validates a RoleBinding or ClusterRoleBinding: the role and the subjects that it names.
 
 import type { RoleRef, Subject } from 'kubernetes-types/rbac/v1.d.ts';
-import type { FieldError } from '../rules/field-errors.ts';
-import { notSupported, required } from '../rules/field-errors.ts';
+import { notSupported, required, type FieldError } from '../rules/field-errors.ts';
 import { requiredName, unchanged } from '../rules/field-rules.ts';
 import { pathSegmentProblems, subdomainProblems } from '../../values/name-rules.ts';
 import { RBAC_GROUP } from './role.ts';

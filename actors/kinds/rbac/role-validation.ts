@@ -1,8 +1,7 @@
 // Validates the rules of a Role or ClusterRole.
 
 import type { AggregationRule, PolicyRule } from 'kubernetes-types/rbac/v1.d.ts';
-import type { FieldError } from '../rules/field-errors.ts';
-import { invalid, required } from '../rules/field-errors.ts';
+import { invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { validateLabelSelector } from '../rules/field-rules.ts';
 
 type Errors = readonly FieldError[];

@@ -1,7 +1,6 @@
 // Validates how the capacity of a device may be divided. Pure.
 
-import { forbidden, invalid, required, tooMany } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, required, tooMany, type FieldError } from '../rules/field-errors.ts';
 import { parseQuantity } from '../../values/quantity.ts';
 import type { CapacityPolicy, CapacityRange } from './device-kinds.ts';
 import type { Errors } from './device-rules.ts';
@@ -68,7 +67,9 @@ function validateRange(
   const check = (field: string, value: string, isInvalid: boolean, detail: string): void => {
     if (isInvalid) errors.push(invalid(`${path}.${field}`, value, detail));
   };
-  const [least, most, chosen] = [nanosOf(min), nanosOf(max ?? whole), nanosOf(usual)];
+  const least = nanosOf(min);
+  const most = nanosOf(max ?? whole);
+  const chosen = nanosOf(usual);
   check('min', min, least > nanosOf(whole), `min is larger than capacity value: ${whole}`);
   check('min', usual, chosen < least, `default is less than min: ${min}`);
   if (max !== undefined) {

@@ -1,7 +1,6 @@
 // Validates what the scheduler and drivers write into the status of a claim. Pure.
 
-import { forbidden, invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { oneOf, sameValue, unchanged } from '../rules/field-rules.ts';
 import { validateNodeSelectorTerms } from '../pod/affinity-validation.ts';
 import { requestNames, REQUESTS_LIMIT, validateRequestNames } from './claim-validation.ts';
@@ -12,7 +11,6 @@ import type {
   DeviceStatus,
   ResourceClaim,
 } from './device-kinds.ts';
-import type { Errors } from './device-rules.ts';
 import {
   validateDriver,
   validateLabelName,
@@ -21,6 +19,7 @@ import {
   validateRawObject,
   validateSet,
   validateSettings,
+  type Errors,
 } from './device-rules.ts';
 
 const CONSUMERS_LIMIT = 256;

@@ -10,7 +10,6 @@ import type {
   DeviceRequestOption,
   ResourceClaimSpec,
 } from './device-kinds.ts';
-import type { Errors } from './device-rules.ts';
 import {
   validateFullName,
   validateLabelName,
@@ -19,6 +18,7 @@ import {
   validateSet,
   validateSettings,
   validateTolerations,
+  type Errors,
 } from './device-rules.ts';
 
 export const REQUESTS_LIMIT = 32;

@@ -5,8 +5,7 @@ import { invalidBecause } from '../rules/field-rules.ts';
 import { qualifiedNameProblems, subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, nameColumn } from '../columns.ts';
 import type { DeviceClass } from './device-kinds.ts';
-import type { Errors } from './device-rules.ts';
-import { validateList, validateSelectors, validateSettings } from './device-rules.ts';
+import { validateList, validateSelectors, validateSettings, type Errors } from './device-rules.ts';
 
 const SETTINGS_LIMIT = 32;
 

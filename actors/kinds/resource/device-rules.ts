@@ -7,8 +7,8 @@ import {
   required,
   tooLong,
   tooMany,
+  type FieldError,
 } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, optionalName, requiredName } from '../rules/field-rules.ts';
 import {
   labelProblems,

@@ -1,19 +1,18 @@
 // DeviceTaintRule: taints devices independently of the driver that publishes them.
 
 import { ageColumn, ageSince, column, nameColumn } from '../columns.ts';
-import type { KindDefinition } from '../kind-definition.ts';
-import { CLIENT_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA, type KindDefinition } from '../kind-definition.ts';
 import { duplicate, required } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import type { DeviceTaintRule } from './device-kinds.ts';
-import type { Errors } from './device-rules.ts';
 import {
   validateDriver,
   validateLabelName,
   validateList,
   validatePool,
   validateTaint,
+  type Errors,
 } from './device-rules.ts';
 
 const CONDITIONS_LIMIT = 8;

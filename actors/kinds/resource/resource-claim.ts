@@ -1,7 +1,6 @@
 // ResourceClaim: devices that pods need, and those that the claim was given.
 
-import { CLIENT_METADATA } from '../kind-definition.ts';
-import type { KindDefinition } from '../kind-definition.ts';
+import { CLIENT_METADATA, type KindDefinition } from '../kind-definition.ts';
 import { unchanged } from '../rules/field-rules.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
@@ -54,7 +53,8 @@ function dropReturnedDevices(next: ResourceClaim, old: Readonly<ResourceClaim>):
   if (status?.devices === undefined) return;
   const keysOf = ({ status: one }: Readonly<ResourceClaim>): ReadonlySet<string> =>
     new Set((one?.allocation?.devices?.results ?? []).map(deviceKey));
-  const [had, has] = [keysOf(old), keysOf(next)];
+  const had = keysOf(old);
+  const has = keysOf(next);
   const left = status.devices.filter((one) => !had.has(deviceKey(one)) || has.has(deviceKey(one)));
   if (left.length > 0) status.devices = left;
   else delete status.devices;

@@ -2,8 +2,7 @@
 
 import { Amount } from '../../cel/library/quantities.ts';
 import { Version } from '../../cel/library/versions.ts';
-import { Entries, MapValue } from '../../cel/values.ts';
-import type { Value } from '../../cel/values.ts';
+import { Entries, MapValue, type Value } from '../../cel/values.ts';
 import type { Device, DeviceAttribute } from './device-kinds.ts';
 
 /** `example.com/name` is `name` in the domain `example.com`; a name alone belongs to the driver. */

@@ -1,13 +1,11 @@
 // Validates ResourceSlices. Pure.
 
-import { forbidden, invalid, required, tooLong } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, invalid, required, tooLong, type FieldError } from '../rules/field-errors.ts';
 import { atLeast, invalidBecause, notNegative, unchanged } from '../rules/field-rules.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { validateNodeSelectorTerms } from '../pod/affinity-validation.ts';
 import { validateCapacityPolicy } from './capacity-validation.ts';
 import type { Device, DeviceAttribute, DeviceReach, ResourceSlice } from './device-kinds.ts';
-import type { Errors } from './device-rules.ts';
 import {
   validateDriver,
   validateFieldName,
@@ -16,6 +14,7 @@ import {
   validatePool,
   validateSet,
   validateTaint,
+  type Errors,
 } from './device-rules.ts';
 import { Version } from '../../cel/library/versions.ts';
 

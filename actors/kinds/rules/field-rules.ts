@@ -1,8 +1,7 @@
 // Small validation rules that several kinds share.
 
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
-import { invalid, forbidden, notSupported, required } from './field-errors.ts';
-import type { FieldError } from './field-errors.ts';
+import { invalid, forbidden, notSupported, required, type FieldError } from './field-errors.ts';
 import {
   labelValueProblems,
   portProblems,
@@ -148,7 +147,8 @@ export function sameValue(left: unknown, right: unknown): boolean {
   if (left === null || right === null || Array.isArray(left) !== Array.isArray(right)) {
     return isNothing(left, right);
   }
-  const [one, other] = [left as Record<string, unknown>, right as Record<string, unknown>];
+  const one = left as Record<string, unknown>;
+  const other = right as Record<string, unknown>;
   for (const key of Object.keys(one)) if (!sameValue(one[key], other[key])) return false;
   // Fields that only the other object has must be empty.
   for (const key of Object.keys(other)) {

@@ -1,8 +1,7 @@
 // Validates an object's metadata.
 
 import type { ObjectMeta, OwnerReference } from 'kubernetes-types/meta/v1.d.ts';
-import { forbidden, invalid, required, tooLong } from './field-errors.ts';
-import type { FieldError } from './field-errors.ts';
+import { forbidden, invalid, required, tooLong, type FieldError } from './field-errors.ts';
 import { invalidBecause, validateLabels } from './field-rules.ts';
 import { labelProblems, qualifiedNameProblems } from '../../values/name-rules.ts';
 
@@ -120,7 +119,8 @@ export function validateMetadataUpdate(
 ): readonly FieldError[] {
   const errors: FieldError[] = [];
   for (const field of ['name', 'namespace', 'uid'] as const) {
-    const [next, was] = [metadata[field] ?? '', old[field] ?? ''];
+    const next = metadata[field] ?? '';
+    const was = old[field] ?? '';
     if (next !== was) errors.push(invalid(`metadata.${field}`, next, 'field is immutable'));
   }
   if (old.deletionTimestamp === undefined) return errors;

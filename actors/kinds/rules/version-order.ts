@@ -13,7 +13,8 @@ function rankOf(version: string): Rank | undefined {
 
 /** Compares two versions for sorting, the preferred one first. */
 export function compareVersions(left: string, right: string): number {
-  const [one, other] = [rankOf(left), rankOf(right)];
+  const one = rankOf(left);
+  const other = rankOf(right);
   if (one === undefined || other === undefined) {
     if (one !== other) return one === undefined ? 1 : -1;
     return left < right ? -1 : left > right ? 1 : 0;

@@ -1,8 +1,7 @@
 // PriorityClass: a name for a pod priority.
 
 import type { PriorityClass } from 'kubernetes-types/scheduling/v1.d.ts';
-import { forbidden } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, type FieldError } from '../rules/field-errors.ts';
 import { oneOf, unchanged } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';

@@ -1,11 +1,9 @@
 // Checks a value against the schema: right types, required fields, no unknown fields.
 
 import { isObject, setOwnField, toInt64 } from '../../../runtime/index.ts';
-import { required, wrongType, invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { required, wrongType, invalid, type FieldError } from '../rules/field-errors.ts';
 import { canonicalAmount, canonicalQuantity, QUANTITY_PROBLEM } from '../../values/quantity.ts';
-import { schemaFields } from './schema.ts';
-import type { SchemaField } from './schema.ts';
+import { schemaFields, type SchemaField } from './schema.ts';
 import { memoized } from '../../values/bounded-cache.ts';
 import { cloneJson } from '../values/canonical-json.ts';
 

@@ -1,8 +1,7 @@
 // CSIDriver: the abilities and needs of a storage driver.
 
 import type { CSIDriver, CSIDriverSpec } from 'kubernetes-types/storage/v1.d.ts';
-import { duplicate, invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, invalid, type FieldError } from '../rules/field-errors.ts';
 import { oneOf, unchanged } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';

@@ -1,8 +1,7 @@
 // CSINode: the storage drivers of a node.
 
 import type { CSINode, CSINodeDriver } from 'kubernetes-types/storage/v1.d.ts';
-import { duplicate, invalid, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, invalid, required, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, notNegative, requiredName, sameValue } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { qualifiedNameProblems, subdomainProblems } from '../../values/name-rules.ts';

@@ -1,8 +1,7 @@
 // CSIStorageCapacity: how much space a storage class has left in a part of the cluster.
 
 import type { CSIStorageCapacity } from 'kubernetes-types/storage/v1.d.ts';
-import { invalid } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, type FieldError } from '../rules/field-errors.ts';
 import { requiredName, unchanged, validateLabelSelector } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';

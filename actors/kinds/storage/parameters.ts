@@ -1,7 +1,6 @@
 // Validates the parameters of a storage class, which are passed to the driver.
 
-import { invalid, tooLong, tooMany } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { invalid, tooLong, tooMany, type FieldError } from '../rules/field-errors.ts';
 
 const COUNT_LIMIT = 512;
 /** The most bytes in keys and values together. */

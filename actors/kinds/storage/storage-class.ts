@@ -2,8 +2,7 @@
 
 import type { StorageClass } from 'kubernetes-types/storage/v1.d.ts';
 import type { TopologySelectorTerm } from 'kubernetes-types/core/v1.d.ts';
-import { duplicate, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { duplicate, required, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, oneOf, requiredName, unchanged } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { qualifiedNameProblems, subdomainProblems } from '../../values/name-rules.ts';

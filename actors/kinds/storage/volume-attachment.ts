@@ -1,11 +1,9 @@
 // VolumeAttachment: a volume that is to be attached to a node.
 
 import type { VolumeAttachment } from 'kubernetes-types/storage/v1.d.ts';
-import { forbidden, required } from '../rules/field-errors.ts';
-import type { FieldError } from '../rules/field-errors.ts';
+import { forbidden, required, type FieldError } from '../rules/field-errors.ts';
 import { requiredName, unchanged } from '../rules/field-rules.ts';
-import { CLIENT_METADATA } from '../kind-definition.ts';
-import type { KindDefinition } from '../kind-definition.ts';
+import { CLIENT_METADATA, type KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { validateInlineVolume } from '../core/persistent-volume-validation.ts';

@@ -3,8 +3,7 @@
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { isConditionTrue } from '../meta/conditions.ts';
-import type { FieldError } from '../rules/field-errors.ts';
-import { required } from '../rules/field-errors.ts';
+import { required, type FieldError } from '../rules/field-errors.ts';
 import { unchanged } from '../rules/field-rules.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import type { StorageVersionMigration } from './migration-fields.ts';

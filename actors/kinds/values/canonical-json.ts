@@ -22,7 +22,8 @@ export function sameJson(a: unknown, b: unknown): boolean {
     const areLists = Array.isArray(a) && Array.isArray(b) && a.length === b.length;
     return areLists && a.every((one, index) => sameJson(one, b[index]));
   }
-  const [one, other] = [a as Record<string, unknown>, b as Record<string, unknown>];
+  const one = a as Record<string, unknown>;
+  const other = b as Record<string, unknown>;
   return (
     Object.keys(one).every((key) => sameJson(one[key], ownField(other, key))) &&
     Object.keys(other).every((key) => other[key] === undefined || Object.hasOwn(one, key))

@@ -1,7 +1,6 @@
 // Field selectors such as `status.phase!=Failed,spec.nodeName=n1`, on the fields that the kind table names.
 
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { FieldValue, NamedKind } from '../kind-definition.ts';
 import type { KindId, ObjectTypes } from '../kinds.ts';
 

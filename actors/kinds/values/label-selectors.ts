@@ -1,8 +1,7 @@
 // Label selectors: as text (`app=web,tier in (a,b),!old`) and as objects (matchLabels, matchExpressions).
 
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
-import { failed, ok, SkeinError, unreachable } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, unreachable, type Result } from '../../../runtime/index.ts';
 import { labelValueProblems, qualifiedNameProblems } from '../../values/name-rules.ts';
 import { listHas } from './first-index.ts';
 

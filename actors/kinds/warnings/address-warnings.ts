@@ -36,7 +36,8 @@ export function rangeWarnings(text: string | undefined, path: string): Warnings 
   if (range === undefined) return [];
   const quoted = JSON.stringify(text);
   const first = firstAddress(range);
-  const [own, network] = [plainText(range.address), plainText(first)];
+  const own = plainText(range.address);
+  const network = plainText(first);
   const better = `${network}/${range.bits - (isMapped(first) ? MAPPED_BITS : 0)}`;
   const found: string[] = [];
   if (own !== network) {

@@ -40,8 +40,10 @@ interface Port {
 
 /** Compares two ports with the same number and protocol. */
 function between({ port }: Port, { port: other, path }: Port): Warnings {
-  const [hostPort, otherHostPort] = [port.hostPort ?? 0, other.hostPort ?? 0];
-  const [hostIp, otherHostIp] = [port.hostIP ?? '', other.hostIP ?? ''];
+  const hostPort = port.hostPort ?? 0;
+  const otherHostPort = other.hostPort ?? 0;
+  const hostIp = port.hostIP ?? '';
+  const otherHostIp = other.hostIP ?? '';
   if (hostIp === otherHostIp && hostPort === otherHostPort) {
     return [`duplicate port definition with ${path}`];
   }

@@ -4,6 +4,7 @@ import type {
   PersistentVolume,
   PersistentVolumeClaimSpec,
   PodTemplateSpec,
+  ResourceQuota,
 } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import type { CSIDriverSpec } from 'kubernetes-types/storage/v1.d.ts';
@@ -16,7 +17,7 @@ import { fractionWarnings } from './amount-warnings.ts';
 import { definitionWarnings } from './definition-warnings.ts';
 import type { Warnings } from './deprecated-names.ts';
 import { annotationWarnings, labelAt, selectorWarnings, termWarnings } from './deprecated-names.ts';
-import { jobWarnings } from './job-warnings.ts';
+import type { JobSpec } from 'kubernetes-types/batch/v1.d.ts';
 import {
   balancerWarnings,
   endpointsWarnings,
@@ -25,7 +26,7 @@ import {
   sliceWarnings,
 } from './network-warnings.ts';
 import { podWarnings } from './pod-warnings.ts';
-import { quotaWarnings } from './quota-warnings.ts';
+import { formatQuantity, parseQuantity } from '../../values/quantity.ts';
 import { secretWarnings } from './secret-warnings.ts';
 import { serviceWarnings } from './service-warnings.ts';
 import { pluginWarnings } from './volume-warnings.ts';
@@ -101,6 +102,35 @@ interface WithTemplate extends WithMetadata {
   readonly spec?: { readonly template?: PodTemplateSpec };
 }
 const ofTemplate = onSpecs<WithTemplate>(({ spec }) => podWarnings(spec?.template, SPEC_TEMPLATE));
+
+const COMPLETIONS = 100_000;
+const PARALLELISM = 10_000;
+
+/** Warns of Jobs with so many indexes that failures may go unrecorded, and of problems in their pod templates. */
+function jobWarnings(spec: JobSpec | undefined, path: string): Warnings {
+  const { completionMode, completions = 0, parallelism = 0, template } = spec ?? {};
+  const isLarge =
+    completionMode === 'Indexed' && completions > COMPLETIONS && parallelism > PARALLELISM;
+  const why =
+    'In Indexed Jobs with a number of completions higher than 10^5 and a parallelism higher than 10^4, Kubernetes might not be able to track completedIndexes when a big number of indexes fail';
+  return [...(isLarge ? [`${path}: ${why}`] : []), ...podWarnings(template, `${path}.template.`)];
+}
+
+/** Warns of ResourceQuotas whose quota for requests exceeds the quota for limits. */
+function quotaWarnings({ spec }: Readonly<ResourceQuota>): Warnings {
+  const hard: Readonly<Record<string, string>> = spec?.hard ?? {};
+  return ['cpu', 'memory', 'storage', 'ephemeral-storage'].flatMap((name) => {
+    // Only for `cpu` and `memory` does the bare resource name mean the requests.
+    const isShort = hard[`requests.${name}`] === undefined && ['cpu', 'memory'].includes(name);
+    const asked = isShort ? name : `requests.${name}`;
+    const request = parseQuantity(hard[asked] ?? '');
+    const limit = parseQuantity(hard[`limits.${name}`] ?? '');
+    if (request === undefined || limit === undefined || request.nanos <= limit.nanos) return [];
+    const more = formatQuantity(request);
+    const less = formatQuantity(limit);
+    return [`ResourceQuota ${asked} (${more}) should be less than limits.${name} (${less})`];
+  });
+}
 
 const KINDS: { readonly [K in KindName]?: WarningRule<ObjectTypes[K]> } = {
   // Pods get warnings only at creation: they are rarely edited by hand, and their status changes all the time.

@@ -1,17 +1,17 @@
 // Warns of pod settings that are valid but probably a mistake, or deprecated. Also for pod templates. Pure.
 
-import type { PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { PodSpec, PodTemplateSpec, AppArmorProfile } from 'kubernetes-types/core/v1.d.ts';
 import { addressWarnings } from './address-warnings.ts';
 import { fractionWarnings } from './amount-warnings.ts';
-import { appArmorWarnings } from './apparmor-warnings.ts';
+import { APPARMOR_ANNOTATION, notedProfile } from '../pod/apparmor-annotation.ts';
 import { containersOf, containerWarnings } from './container-warnings.ts';
-import type { Warnings } from './deprecated-names.ts';
 import {
   annotationWarnings,
   labelAt,
   labelNamed,
   preferenceWarnings,
   termWarnings,
+  type Warnings,
 } from './deprecated-names.ts';
 import { volumeWarnings } from './volume-warnings.ts';
 import { firstIndex } from '../values/first-index.ts';
@@ -83,6 +83,26 @@ function seccompWarnings({ metadata }: PodTemplateSpec, spec: PodSpec, path: str
   ];
   const messages = Object.fromEntries(names.map((name) => [name, SECCOMP]));
   return annotationWarnings(metadata.annotations, path, messages);
+}
+
+const isSame = (one: AppArmorProfile | undefined, other: AppArmorProfile | undefined): boolean =>
+  one?.type === other?.type && one?.localhostProfile === other?.localhostProfile;
+
+/**
+ * An annotation causes no warning if the container sets the field too, or if the annotation matches the pod's field.
+ */
+function appArmorWarnings({ metadata, spec }: PodTemplateSpec, path: string): Warnings {
+  const annotations = metadata?.annotations;
+  if (annotations === undefined) return [];
+  const own = spec?.securityContext?.appArmorProfile;
+  return containersOf(spec!, '').flatMap(({ container }) => {
+    const name = `${APPARMOR_ANNOTATION}${container.name}`;
+    const isFine =
+      container.securityContext?.appArmorProfile !== undefined ||
+      (own !== undefined && isSame(notedProfile(annotations[name]), own));
+    const why = 'deprecated since v1.30; use the "appArmorProfile" field instead';
+    return isFine ? [] : annotationWarnings(annotations, path, { [name]: why });
+  });
 }
 
 /** `prefix` is empty for a pod, and `spec.template.` for a template. */

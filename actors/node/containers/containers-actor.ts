@@ -5,8 +5,7 @@
 //   pod deleted: grace period --> containers ended --> last status written --> directory removed --> object removed
 //   object removed, or bound to another node --> containers ended --> directory removed
 
-import { unreachable } from '../../../runtime/index.ts';
-import type { Actor, Result } from '../../../runtime/index.ts';
+import { unreachable, type Actor, type Result } from '../../../runtime/index.ts';
 import { allocationKey, hasAllocation } from '../../objects/scheduling/allocation.ts';
 import { isHeldByFinalizer } from '../../objects/finalizers.ts';
 import { CLUSTER_DOMAIN } from '../../objects/routing/cluster-addresses.ts';
@@ -56,14 +55,11 @@ import {
   readStatics,
   staticsRead,
 } from './containers-statics.ts';
-import { findPods, podUidOf, withChange } from './found-pods.ts';
-import type { DriverChange } from './found-pods.ts';
+import { findPods, podUidOf, withChange, type DriverChange } from './found-pods.ts';
 import { refusalOf } from './pod-admission.ts';
 import { podActor } from './pod/pod-actor.ts';
-import { initialLifecycle } from './pod/pod-adoption.ts';
-import type { FoundPod } from './pod/pod-adoption.ts';
-import { graceMsOf, isServing } from './pod/pod-state.ts';
-import type { Ending, PodLifecycle } from './pod/pod-state.ts';
+import { initialLifecycle, type FoundPod } from './pod/pod-adoption.ts';
+import { graceMsOf, isServing, type Ending, type PodLifecycle } from './pod/pod-state.ts';
 import { createStartQueue } from './pod/start-queue.ts';
 import {
   withActualResources,
@@ -256,7 +252,7 @@ function handleOpened(
   state.found = new Map([...outcome.value].filter(([uid]) => !state.pods.has(uid)));
   for (const change of missed) driverChanged(state, change);
   for (const pod of state.objects.view.podsOnNode(state.nodeName)) {
-    const uid = pod.metadata?.uid ?? '';
+    const uid = pod.metadata.uid;
     if (!state.pods.has(uid) && !isMirror(pod) && isHere(state, pod, uid)) adopt(state, pod, ctx);
   }
   readStatics(state, ctx);
@@ -275,10 +271,10 @@ function adopt(
   ctx: ActorContext,
   hasWaited: boolean = false,
 ): void {
-  const uid = pod.metadata?.uid ?? '';
+  const uid = pod.metadata.uid;
   const found = state.found.get(uid);
   const isOver = pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
-  const isEnding = pod.metadata?.deletionTimestamp !== undefined;
+  const isEnding = pod.metadata.deletionTimestamp !== undefined;
   // The pod has finished on this peer before, and its remains were lost or removed, so it does not run again.
   if (isOver && found === undefined && !isEnding) return;
   // This peer has released the pod, and only a finalizer still keeps it.
@@ -318,7 +314,7 @@ function adopt(
   });
   const begun = { sandbox: undefined, containers: [] };
   const lifecycle = initialLifecycle(pod, begun, false, ctx.clock.wallMs());
-  const { namespace = '', name = '' } = pod.metadata ?? {};
+  const { namespace, name } = pod.metadata;
   state.pods.set(uid, { ref, namespace, name, lifecycle, isGone: false, isLeaving: false, given });
   resizePod(state, pod, driverOf(state, pod), ctx);
 }
@@ -326,11 +322,11 @@ function adopt(
 /** Node admission: why a new pod cannot run beside the pods already on this node. Static pods always run. */
 function admissionFailure(state: ContainersState, pod: Stored<'Pod'>): Ending['failure'] {
   const { nodeName, objects, store, pods, found } = state;
-  const uid = pod.metadata?.uid ?? '';
+  const uid = pod.metadata.uid;
   if (isStaticUid(uid)) return undefined;
   const others = (): readonly Stored<'Pod'>[] =>
     objects.view.podsOnNode(nodeName).filter((other) => {
-      const known = other.metadata?.uid ?? '';
+      const known = other.metadata.uid;
       const isHolding =
         found.has(known) || pods.get(known)?.lifecycle.ending?.failure === undefined;
       const isHere = found.has(known) || pods.has(known);
@@ -345,8 +341,8 @@ function podChanged(state: ContainersState, change: ObjectChange, ctx: ActorCont
   if (!state.isOpen) return;
   const { object, previous } = change as ObjectChange<'Pod'>;
   if (isMirror(object ?? previous ?? {})) return mirrorChanged(state, object, ctx);
-  const uidBefore = previous?.metadata?.uid;
-  const uid = object?.metadata?.uid;
+  const uidBefore = previous?.metadata.uid;
+  const uid = object?.metadata.uid;
   if (previous !== undefined && uidBefore !== undefined && !isHere(state, object, uidBefore)) {
     handlePodGone(state, previous, uidBefore, ctx);
   }
@@ -358,7 +354,7 @@ function podChanged(state: ContainersState, change: ObjectChange, ctx: ActorCont
   restoreReadiness(state, [object], ctx);
   entry.ref.tell({ type: 'pod-changed', pod: withActualResources(object, entry.given) });
   resizePod(state, object, driverOf(state, object), ctx);
-  if (object.metadata?.deletionTimestamp !== undefined) {
+  if (object.metadata.deletionTimestamp !== undefined) {
     const isServed = isPodServed(state.objects.view, uid);
     const event = { type: 'end', graceMs: graceMsOf(object), isServed } as const;
     entry.ref.tell({ type: 'happened', event });

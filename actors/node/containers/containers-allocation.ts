@@ -5,8 +5,7 @@
 import type { Result } from '../../../runtime/index.ts';
 import { allocationKey, readAllocation } from '../../objects/scheduling/allocation.ts';
 import { releasePods } from '../../objects/containers/pod-release.ts';
-import { retryMs } from './containers-state.ts';
-import type { ContainersState, ActorContext } from './containers-state.ts';
+import { retryMs, type ContainersState, type ActorContext } from './containers-state.ts';
 
 /**
  * Releases the allocations of all deleted pods, one write at a time. Works from the allocation record, so it also finds

@@ -1,7 +1,6 @@
 // Pod cleanup: releases pods that have terminated, and removes orphans that are no longer in the store.
 
-import { ok } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { ok, type Result } from '../../../runtime/index.ts';
 import { allocationKey, releaseTransaction } from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isStaticUid } from '../../kinds/pod/mirror-pod.ts';

@@ -1,7 +1,6 @@
 // What the containers actor reports to the store: pod statuses in batches, Events, and pods that listen on all addresses.
 
-import { randomUuid } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { randomUuid, type Result } from '../../../runtime/index.ts';
 import type { PodStatus } from 'kubernetes-types/core/v1.d.ts';
 import {
   allocationKey,
@@ -86,7 +85,7 @@ export function restoreReadiness(
   if (isConsideredLost(state)) return;
   for (const { metadata, status } of pods) {
     if (findCondition(status?.conditions, 'Ready')?.reason !== NODE_NOT_READY) continue;
-    state.dirty.add(metadata?.uid ?? '');
+    state.dirty.add(metadata.uid);
     flushSoon(ctx);
   }
 }
@@ -97,7 +96,7 @@ function statusOf(
   pod: Stored<'Pod'>,
   ctx: ActorContext,
 ): PodStatus | undefined {
-  const uid = pod.metadata?.uid ?? '';
+  const uid = pod.metadata.uid;
   const entry = state.pods.get(uid);
   if (entry === undefined || entry.isGone || !isHere(state, pod, uid)) return undefined;
   const nowMs = ctx.clock.wallMs();
@@ -107,12 +106,7 @@ function statusOf(
     wildcardPorts: state.wildcards.get(uid) ?? [],
     nowMs,
   });
-  return withResize(
-    withZoneMark(state, pod, status),
-    entry.resize,
-    pod.metadata?.generation,
-    nowMs,
-  );
+  return withResize(withZoneMark(state, pod, status), entry.resize, pod.metadata.generation, nowMs);
 }
 
 export function handleWritten(
@@ -159,7 +153,8 @@ export function handleInspected(
   const before = state.wildcards;
   state.wildcards = found;
   for (const uid of new Set([...before.keys(), ...found.keys()])) {
-    const [was, is] = [before.get(uid)?.join() ?? '', found.get(uid)?.join() ?? ''];
+    const was = before.get(uid)?.join() ?? '';
+    const is = found.get(uid)?.join() ?? '';
     if (was === is) continue;
     state.dirty.add(uid);
     flushSoon(ctx);

@@ -1,8 +1,7 @@
 // In-place pod resize: first reserves capacity on the node, then updates the containers.
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import {
   allocationKey,
@@ -19,10 +18,9 @@ import {
   desiredResources,
   needsRestart,
   resizedContainers,
+  type ActualResources,
 } from './resizing/given-resources.ts';
-import type { ActualResources } from './resizing/given-resources.ts';
-import { decideResize, withResize } from './resizing/resize-decision.ts';
-import type { Resize } from './resizing/resize-decision.ts';
+import { decideResize, withResize, type Resize } from './resizing/resize-decision.ts';
 
 const RETRY_SOON_MS = 200;
 
@@ -50,7 +48,7 @@ export function resizePod(
   driver: ContainerDriver,
   ctx: ActorContext,
 ): void {
-  const uid = pod.metadata?.uid ?? '';
+  const uid = pod.metadata.uid;
   const entry = state.pods.get(uid);
   if (entry === undefined || entry.isResizing) return;
   const containers = resizedContainers(pod, entry.given);
@@ -62,7 +60,7 @@ export function resizePod(
   if (typeof verdict !== 'string') return say(state, uid, { type: 'pending', ...verdict }, ctx);
   entry.isResizing = true;
   if (verdict === 'promised') return change(state, entry, pod, containers, driver, ctx);
-  const { generation } = pod.metadata ?? {};
+  const { generation } = pod.metadata;
   const nowMs = ctx.clock.wallMs();
   const status = withResize(pod.status ?? {}, { type: 'under-way' }, generation, nowMs);
   const { writes, also } = resizeTransaction(pod, status, record);
@@ -99,7 +97,7 @@ function change(
   driver: ContainerDriver,
   ctx: ActorContext,
 ): void {
-  const uid = pod.metadata?.uid ?? '';
+  const uid = pod.metadata.uid;
   say(state, uid, { type: 'under-way' }, ctx);
   const { given, lifecycle } = entry;
   const running = containers.flatMap((container) => {
@@ -133,7 +131,7 @@ async function resizeContainer(
   const resources = resourcesOf(pod, container, { memoryBytes });
   const limit = resources.memoryLimitBytes;
   const used = (await driver.usage()).find(
-    ({ podUid, name }) => podUid === pod.metadata?.uid && name === container.name,
+    ({ podUid, name }) => podUid === pod.metadata.uid && name === container.name,
   )?.memoryBytes;
   if (limit !== undefined && used !== undefined && used > limit) {
     // The kernel would OOM-kill the container.

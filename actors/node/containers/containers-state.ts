@@ -178,7 +178,7 @@ export function isHere(
   uid: string,
 ): boolean {
   return (
-    pod?.metadata?.uid === uid && pod.spec?.nodeName === nodeName && !runsOnFormerPeer(pod, peer)
+    pod?.metadata.uid === uid && pod.spec?.nodeName === nodeName && !runsOnFormerPeer(pod, peer)
   );
 }
 

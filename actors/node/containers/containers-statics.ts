@@ -4,22 +4,20 @@
 //                       `--> mirror pod: the same pod as an object, written once the store has a quorum, and again if deleted
 
 import { isDeepStrictEqual } from 'node:util';
-import { ok } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { ok, type Result } from '../../../runtime/index.ts';
 import {
   allocationKey,
   mirrorTransaction,
   releaseTransaction,
+  type ObjectTransaction,
 } from '../../objects/scheduling/allocation.ts';
 import { isMirror, isStaticUid } from '../../kinds/pod/mirror-pod.ts';
-import type { ObjectTransaction } from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { endOrphan } from './containers-departure.ts';
 import { flushSoon } from './containers-state.ts';
 import type { ContainersState, ActorContext, Statics } from './containers-state.ts';
 import type { PodConfig } from './driver/pod-config.ts';
-import { readStaticPods } from './static/static-pod.ts';
-import type { StaticFile, UnreadFile } from './static/static-pod.ts';
+import { readStaticPods, type StaticFile, type UnreadFile } from './static/static-pod.ts';
 
 /** How often the files are read. */
 const READ_INTERVAL_MS = 5_000;
@@ -78,7 +76,7 @@ export function staticsRead(
       ctx.log.warn('failed to read a static pod manifest; its running pods are kept', { ...file });
   }
   const pods = [...statics.files.values()].flatMap((file) => file.pods);
-  statics.pods = new Map(pods.map((pod) => [pod.metadata?.uid ?? '', pod]));
+  statics.pods = new Map(pods.map((pod) => [pod.metadata.uid, pod]));
   statics.isRead ||= isWhole;
   if (isWhole) endRemoved(state, ctx, keeping);
   for (const [uid, pod] of statics.pods) {
@@ -108,12 +106,12 @@ function readFile(
  */
 function isAwaited({ pods, found }: ContainersState, { metadata }: Stored<'Pod'>): boolean {
   const isSame = ({ name, namespace }: Pick<PodConfig, 'name' | 'namespace'>): boolean =>
-    name === metadata?.name && namespace === metadata.namespace;
+    name === metadata.name && namespace === metadata.namespace;
   return (
     [...pods.values()].some(isSame) ||
     [...found].some(
       ([uid, { sandbox }]) =>
-        uid !== metadata?.uid && sandbox !== undefined && isSame(sandbox.config),
+        uid !== metadata.uid && sandbox !== undefined && isSame(sandbox.config),
     )
   );
 }
@@ -121,7 +119,7 @@ function isAwaited({ pods, found }: ContainersState, { metadata }: Stored<'Pod'>
 /** Ends the pods whose files were removed, even while the peer was down. */
 function endRemoved(state: ContainersState, ctx: ActorContext, { adopt, gone }: PodHandlers): void {
   for (const pod of state.objects.view.podsOnNode(state.nodeName)) {
-    const uid = pod.metadata?.uid ?? '';
+    const uid = pod.metadata.uid;
     if (!isMirror(pod) || state.statics.pods.has(uid)) continue;
     if (!state.pods.has(uid)) adopt(state, pod, ctx);
     gone(state, pod, uid, ctx);
@@ -134,7 +132,7 @@ function endRemoved(state: ContainersState, ctx: ActorContext, { adopt, gone }: 
 
 /** The pod from its file, with its last known status. */
 function withStatus({ objects }: ContainersState, pod: Stored<'Pod'>): Stored<'Pod'> {
-  const status = objects.view.getByUid('Pod', pod.metadata?.uid ?? '')?.status;
+  const status = objects.view.getByUid('Pod', pod.metadata.uid)?.status;
   return status === undefined ? pod : { ...pod, status };
 }
 
@@ -154,16 +152,15 @@ function nextMirroring(state: ContainersState): ObjectTransaction | undefined {
   const { objects, statics, store, nodeName, pods } = state;
   const record = store.view.get(allocationKey(nodeName));
   const stale = objects.view.podsOnNode(nodeName).find((pod) => {
-    const uid = pod.metadata?.uid ?? '';
+    const uid = pod.metadata.uid;
     if (!isMirror(pod)) return false;
     // Either a user deleted the mirror pod, which does not end the static pod, or the file was removed and the pod has
     // ended.
-    return statics.pods.has(uid) ? pod.metadata?.deletionTimestamp !== undefined : !pods.has(uid);
+    return statics.pods.has(uid) ? pod.metadata.deletionTimestamp !== undefined : !pods.has(uid);
   });
   if (stale !== undefined) return releaseTransaction({ pod: stale, record });
   const missing = [...statics.pods.values()].find(
-    ({ metadata }) =>
-      objects.view.get('Pod', metadata?.namespace ?? '', metadata?.name ?? '') === undefined,
+    ({ metadata }) => objects.view.get('Pod', metadata.namespace, metadata.name) === undefined,
   );
   return missing === undefined ? undefined : mirrorTransaction(missing, record);
 }
@@ -185,7 +182,7 @@ export function mirrorChanged(
   object: Stored<'Pod'> | undefined,
   ctx: ActorContext,
 ): void {
-  const uid = object?.metadata?.uid ?? '';
+  const uid = object?.metadata.uid ?? '';
   const pod = state.statics.pods.get(uid);
   if (pod !== undefined) {
     state.pods.get(uid)?.ref.tell({ type: 'pod-changed', pod: withStatus(state, pod) });

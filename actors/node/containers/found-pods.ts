@@ -1,7 +1,6 @@
 // Finds the pods that earlier runs of this peer left in the driver, and terminates the orphans among them.
 
-import { ok } from '../../../runtime/index.ts';
-import type { Logger, Result } from '../../../runtime/index.ts';
+import { ok, type Logger, type Result } from '../../../runtime/index.ts';
 import type { ContainerDriver, ContainerStatus, PodSandbox } from './driver/container-driver.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
 

@@ -9,8 +9,8 @@ import {
   ok,
   SkeinError,
   writeFileAtomic,
+  type Logger,
 } from '../../../runtime/index.ts';
-import type { Logger } from '../../../runtime/index.ts';
 import type { MachineRecords } from './machine-records.ts';
 
 const VERSION = 1;

@@ -52,7 +52,7 @@ export function refusalOf({
     );
   const lacks = (): readonly string[] => {
     if (isPromised || hasStarted || node === undefined) return [];
-    const held = others().map((other) => [other.metadata?.uid ?? '', podRequests(other)] as const);
+    const held = others().map((other) => [other.metadata.uid, podRequests(other)] as const);
     return insufficientResources(node, Object.fromEntries(held), [podRequests(pod)]);
   };
   const message = wanted.length > 0 && isTaken() ? PORTS_TAKEN : lacks()[0];

@@ -47,7 +47,7 @@ export function nextBatch(
     }
     const isOver = status.phase === 'Succeeded' || status.phase === 'Failed';
     // The allocation of a pod that is being deleted is released a moment later, together with its deletion.
-    const isReleased = isOver && pod.metadata?.deletionTimestamp === undefined;
+    const isReleased = isOver && pod.metadata.deletionTimestamp === undefined;
     if (isReleased && source.isHolding(uid)) {
       over ??= { pod, status };
     } else if (isSame(pod.status, status)) {
@@ -59,7 +59,7 @@ export function nextBatch(
   }
   // Finished pods come last, when no other status is waiting.
   if (writes.length > 0 || over === undefined) return { writes, over: undefined, uids, settled };
-  return { writes, over, uids: [over.pod.metadata?.uid ?? ''], settled };
+  return { writes, over, uids: [over.pod.metadata.uid], settled };
 }
 
 /** Undefined fields and missing ones are stored in the same way. */

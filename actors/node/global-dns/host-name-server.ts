@@ -6,8 +6,7 @@ import { get } from 'node:http';
 import { get as getTls } from 'node:https';
 import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { failed, ok, packageProgram, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, packageProgram, SkeinError, type Result } from '../../../runtime/index.ts';
 import { spawnUnprotected } from '../../objects/containers/processes/peer-protection.ts';
 import { PROBE_PATH } from '../../objects/global-dns/delegated-domain.ts';
 import { hasAnswers, isReplyTo, printQuestion } from '../routing/dns/dns-message.ts';
@@ -60,7 +59,9 @@ function startChild(args: readonly string[], ended: (why: string) => void): Runn
       env: {},
     }),
   );
-  let [output, sent, newest] = ['', '', ''];
+  let output = '';
+  let sent = '';
+  let newest = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     output = (output + text).slice(0, TEXT_LIMIT);
   });

@@ -9,19 +9,15 @@ import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import { charterKey, charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { DelegatedDomain } from '../../objects/global-dns/delegated-domain.ts';
 import { challengeRecords } from '../../objects/global-dns/dns-challenges.ts';
-import { domainsOf } from '../../objects/global-dns/domains.ts';
-import type { ZoneEndpoint } from '../../objects/global-dns/domains.ts';
+import { domainsOf, type ZoneEndpoint } from '../../objects/global-dns/domains.ts';
 import { CHALLENGES_SECRET } from '../../objects/ingress/acme-challenges.ts';
 import type { RouteWatch } from '../../objects/ingress/route-watch.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
-import { domainData, groupNames, targetsOf } from './domain-plan.ts';
-import type { NameGroup } from './domain-plan.ts';
-import { healthAfter, targetKey } from './endpoint-selection.ts';
-import type { HealthTable } from './endpoint-selection.ts';
+import { domainData, groupNames, targetsOf, type NameGroup } from './domain-plan.ts';
+import { healthAfter, targetKey, type HealthTable } from './endpoint-selection.ts';
 import type { DomainData, NameServerHost, ProbeTarget, RunningNameServer } from './name-server.ts';
-import { publicNames } from './public-names.ts';
-import type { PublicName } from './public-names.ts';
+import { publicNames, type PublicName } from './public-names.ts';
 
 const PROBE_INTERVAL_MS = 2_000;
 /** Changes within this time are handled together. */
@@ -150,7 +146,7 @@ export function namesOf(
   { store, view, routes }: DomainSources,
   domain: DelegatedDomain,
 ): readonly PublicName[] {
-  const namespaces = view.list('Namespace').map(({ metadata }) => metadata?.name ?? '');
+  const namespaces = view.list('Namespace').map(({ metadata }) => metadata.name);
   return publicNames(store.view, domain, routes.table(), namespaces);
 }
 

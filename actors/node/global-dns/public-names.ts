@@ -1,11 +1,9 @@
 // The host names of a delegated domain, from the routes of Ingresses and Gateways and from namespaces. Pure.
 
 import type { StoreView } from '../../../consensus/index.ts';
-import { isWithin } from '../../objects/global-dns/delegated-domain.ts';
-import type { DelegatedDomain } from '../../objects/global-dns/delegated-domain.ts';
+import { isWithin, type DelegatedDomain } from '../../objects/global-dns/delegated-domain.ts';
 import { whyNotServed } from '../../objects/global-dns/domains.ts';
-import { ownerName } from '../../objects/ingress/http-routes.ts';
-import type { HttpRoutes, ListenPort } from '../../objects/ingress/http-routes.ts';
+import { ownerName, type HttpRoutes, type ListenPort } from '../../objects/ingress/http-routes.ts';
 import type { ProbePort } from './name-server.ts';
 
 export interface PublicName {

@@ -103,7 +103,8 @@ function chooseRecords(zones: readonly (readonly Buffer[])[], turn: number): rea
   const chosen: Buffer[] = [];
   for (let i = 0; i < zones.length * ADDRESSES_LIMIT && chosen.length < ADDRESSES_LIMIT; i++) {
     const records = zones[(turn + i) % zones.length]!;
-    const [first, round] = [Math.floor(turn / zones.length), Math.floor(i / zones.length)];
+    const first = Math.floor(turn / zones.length);
+    const round = Math.floor(i / zones.length);
     if (round < records.length) chosen.push(records[(first + round) % records.length]!);
   }
   return chosen;

@@ -3,8 +3,7 @@
 import { receiverChecksOf, question } from '../../../runtime/index.ts';
 import type { Actor, ActorRef, Protocol } from '../../../runtime/index.ts';
 import type { MachineSurvey } from './machine-survey.ts';
-import { peerReportOf } from './peer-report.ts';
-import type { PeerReportSource, PeerReport } from './peer-report.ts';
+import { peerReportOf, type PeerReportSource, type PeerReport } from './peer-report.ts';
 
 export interface DoctorMessage {
   readonly type: 'account';

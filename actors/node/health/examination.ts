@@ -19,16 +19,11 @@ import type { StoreStatus } from '../../../consensus/index.ts';
 import { AWAITING_FENCE, FENCE_UNKNOWN } from '../../kinds/pod/single-writer.ts';
 import { degradedClaims, unfitForReplicas } from '../../objects/storage/replicated-volumes.ts';
 import type { DegradedClaim, UnfitNode } from '../../objects/storage/replicated-volumes.ts';
-import { localClaims } from '../../objects/storage/lost-claims.ts';
-import type { LocalClaim } from '../../objects/storage/lost-claims.ts';
-import { doctorProtocol } from './doctor-actor.ts';
-import type { DoctorMessage } from './doctor-actor.ts';
-import { extensionServers } from './extension-servers.ts';
-import type { ExtensionServer } from './extension-servers.ts';
-import { readPeerReport } from './peer-report.ts';
-import type { PeerReport } from './peer-report.ts';
-import { sandboxFailures } from './sandbox-failures.ts';
-import type { SandboxFailure } from './sandbox-failures.ts';
+import { localClaims, type LocalClaim } from '../../objects/storage/lost-claims.ts';
+import { doctorProtocol, type DoctorMessage } from './doctor-actor.ts';
+import { extensionServers, type ExtensionServer } from './extension-servers.ts';
+import { readPeerReport, type PeerReport } from './peer-report.ts';
+import { sandboxFailures, type SandboxFailure } from './sandbox-failures.ts';
 
 /** The annotation of a Node that names its peer. */
 const PEER_ID = 'skein.dev/peer-id';
@@ -240,7 +235,7 @@ function zoneOf(
   const { leader, voters, witnesses } = register.status();
   const members = new Set(register.members().map(({ peer }) => peer));
   const isHere = (peer: PeerId): boolean => mesh.member(peer)?.status === 'alive';
-  const nodes = new Set(view.list('Node').map(({ metadata }) => metadata?.annotations?.[PEER_ID]));
+  const nodes = new Set(view.list('Node').map(({ metadata }) => metadata.annotations?.[PEER_ID]));
   const ofZone = answered.filter(({ peer }) => members.has(peer) && !witnesses.includes(peer));
   return {
     unseen: [...members].filter((peer) => mesh.member(peer) === undefined),
@@ -258,15 +253,15 @@ const unreached = (
   view.list('AlertReceiver').flatMap(({ metadata, status }) => {
     const reached = findCondition(status?.conditions, REACHED);
     if (reached?.status !== 'False') return [];
-    return [{ receiver: metadata?.name ?? '', why: reached.message ?? '' }];
+    return [{ receiver: metadata.name, why: reached.message ?? '' }];
   });
 
 function heldVolumes(
   view: Pick<ObjectView, 'list' | 'listContaining'>,
 ): NonNullable<Examination['heldVolumes']> {
-  const nodes = new Map(view.list('Node').map((node) => [node.metadata?.name ?? '', node]));
+  const nodes = new Map(view.list('Node').map((node) => [node.metadata.name, node]));
   const get = ((kind: KindId, _namespace: string, name: string) =>
-    view.list(kind).find(({ metadata }) => metadata?.name === name)) as ObjectView['get'];
+    view.list(kind).find(({ metadata }) => metadata.name === name)) as ObjectView['get'];
   const isLost = (name: string): boolean => {
     const node = nodes.get(name);
     return node === undefined || !isNodeReady(node);
@@ -276,7 +271,7 @@ function heldVolumes(
       .filter((node) => !isForManyNodes(volume) && isLost(node))
       .filter((node) => !isCutOff({ get }, volume, node))
       .map((node) => ({
-        volume: volume.metadata?.name ?? '',
+        volume: volume.metadata.name,
         node,
         hasNode: nodes.has(node),
       })),
@@ -298,7 +293,7 @@ const waitingWriters = (
   view.list('Pod').flatMap((pod) => {
     const condition = findCondition(pod.status?.conditions, AWAITING_FENCE);
     if (condition?.reason !== FENCE_UNKNOWN) return [];
-    const { name, namespace } = pod.metadata ?? {};
+    const { name, namespace } = pod.metadata;
     const remedy = `make sure that the machine is off, then kubectl delete pod ${name} -n ${namespace} --force --grace-period=0`;
     return [{ pod: qualifiedName(pod), node: pod.spec?.nodeName ?? '', remedy }];
   });

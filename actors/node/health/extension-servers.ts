@@ -33,10 +33,10 @@ export function extensionServers(view: Pick<ObjectView, 'list'>): readonly Exten
     .flatMap((kind) => view.list(kind).map((configuration) => ({ kind, ...configuration })))
     .flatMap(({ kind, metadata, webhooks: all = [] }) =>
       (all as readonly Webhook[]).map(({ name, clientConfig }) => ({
-        object: `${kind.toLowerCase()} ${metadata?.name}`,
+        object: `${kind.toLowerCase()} ${metadata.name}`,
         server: serverOf(clientConfig),
         webhook: {
-          id: `${kind}/${metadata?.name}/${name}`,
+          id: `${kind}/${metadata.name}/${name}`,
           title: `webhook ${JSON.stringify(name)}`,
         },
         isDispensable: true,
@@ -44,13 +44,13 @@ export function extensionServers(view: Pick<ObjectView, 'list'>): readonly Exten
     );
   const converters = view.list('CustomResourceDefinition').flatMap(({ metadata, spec }) => {
     const client = spec.conversion?.webhook?.clientConfig;
-    const object = `customresourcedefinition ${metadata?.name}`;
-    const webhook = { id: converterId(metadata?.name ?? ''), title: 'the conversion webhook' };
+    const object = `customresourcedefinition ${metadata.name}`;
+    const webhook = { id: converterId(metadata.name), title: 'the conversion webhook' };
     return client === undefined ? [] : [{ object, server: serverOf(client), webhook }];
   });
   const apis = view.list('APIService').flatMap((service) => {
     const target = serviceOfServer(service);
-    const object = `apiservice ${service.metadata?.name}`;
+    const object = `apiservice ${service.metadata.name}`;
     if (target === undefined) return [];
     const server = serverOf({ service: target });
     const available = findCondition(service.status?.conditions ?? [], AVAILABLE);

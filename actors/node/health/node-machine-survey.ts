@@ -88,7 +88,8 @@ async function readFirewall(
     outputOf('iptables-save'),
   ]);
   const chains = baseChains(ruleset, saved);
-  const [closed, blocking] = [closedPorts(chains, ports), blockingChain(chains)];
+  const closed = closedPorts(chains, ports);
+  const blocking = blockingChain(chains);
   return {
     ...(closed.length > 0 && { closedPorts: [...closed] }),
     ...(refusesForwarding(chains) && { refusesForwarding: true }),

@@ -3,10 +3,8 @@
 import type { Store } from '../../../consensus/index.ts';
 import type { LinkReport, Member, Mesh, PeerId } from '../../../mesh/index.ts';
 import { z } from 'zod';
-import { extensionSchema } from './extension-memory.ts';
-import type { ExtensionMemory } from './extension-memory.ts';
-import { machineSchema } from './machine-survey.ts';
-import type { MachineSurvey, SurveyMachine } from './machine-survey.ts';
+import { extensionSchema, type ExtensionMemory } from './extension-memory.ts';
+import { machineSchema, type MachineSurvey, type SurveyMachine } from './machine-survey.ts';
 
 /** The most links without a direct path that are listed; further ones are only counted. */
 const LISTED_LINKS_LIMIT = 64;

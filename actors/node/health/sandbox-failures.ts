@@ -25,7 +25,7 @@ export function sandboxFailures(
     .listContaining('Event', [REASON])
     .filter(({ reason, count = 1 }) => reason === REASON && count >= MIN_FAILURES);
   if (events.length === 0) return [];
-  const pods = new Map(view.list('Pod').map((pod) => [pod.metadata?.uid, pod]));
+  const pods = new Map(view.list('Pod').map((pod) => [pod.metadata.uid, pod]));
   const lastStartMs = new Map<string, number>();
   for (const { spec, status } of pods.values()) {
     const node = spec?.nodeName ?? '';
@@ -37,7 +37,7 @@ export function sandboxFailures(
   }
   const failures = new Map<string, SandboxFailure>();
   for (const { involvedObject, firstTimestamp, message: why = '' } of events) {
-    const pod = pods.get(involvedObject.uid);
+    const pod = pods.get(involvedObject.uid ?? '');
     const node = pod?.spec?.nodeName ?? '';
     const hasStartedSince = (lastStartMs.get(node) ?? 0) >= (parseTimestamp(firstTimestamp) ?? 0);
     if (pod?.status?.phase !== 'Pending' || hasStartedSince) continue;

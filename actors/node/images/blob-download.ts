@@ -6,8 +6,7 @@
 // The last chunk is withheld until the hash is verified, so no reader mistakes corrupt bytes for the whole blob.
 
 import { createHash } from 'node:crypto';
-import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
 import type { BlobFile } from './blob-files.ts';
 

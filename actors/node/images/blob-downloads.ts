@@ -1,10 +1,8 @@
 // Tracks this machine's blob downloads, one per digest, and briefly caches finished ones.
 
-import { createSingleFlight } from '../../../runtime/index.ts';
-import type { Clock, Result, Timer } from '../../../runtime/index.ts';
+import { createSingleFlight, type Clock, type Result, type Timer } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
-import { startDownload } from './blob-download.ts';
-import type { BlobDownload, BlobSource } from './blob-download.ts';
+import { startDownload, type BlobDownload, type BlobSource } from './blob-download.ts';
 import type { BlobFile, BlobFiles } from './blob-files.ts';
 
 /**

@@ -6,8 +6,8 @@ import {
   failed,
   ok,
   SkeinError,
+  type Result,
 } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import { receiveChunk } from './image-loading.ts';

@@ -7,8 +7,7 @@ import { z } from 'zod';
 import type { Mesh } from '../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, ErrorCode, Result } from '../../../runtime/index.ts';
-import { isDigest } from '../../objects/images/engine-content.ts';
-import type { OpenBlob } from '../../objects/images/engine-content.ts';
+import { isDigest, type OpenBlob } from '../../objects/images/engine-content.ts';
 import { createCongestionWindow } from './congestion-window.ts';
 
 export const BLOB_PROTOCOL = '/skein/image-blob/1';

@@ -3,11 +3,9 @@
 
 import type { Duplex } from 'node:stream';
 import type { Mesh } from '../../../mesh/index.ts';
-import { failed, SkeinError } from '../../../runtime/index.ts';
-import type { Clock, Result } from '../../../runtime/index.ts';
+import { failed, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
-import { requestBlob, serveBlob } from './blob-protocol.ts';
-import type { BlobRequest } from './blob-protocol.ts';
+import { requestBlob, serveBlob, type BlobRequest } from './blob-protocol.ts';
 
 const RECEIVERS_LIMIT = 8;
 /** Deeper than the tree of the largest zone. */

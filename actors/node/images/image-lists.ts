@@ -3,8 +3,7 @@
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
 import type { Mesh } from '../../../mesh/index.ts';
-import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { EngineContent } from '../../objects/images/engine-content.ts';
 import type { HeldImage, ImageStore } from '../../objects/images/image-store.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';

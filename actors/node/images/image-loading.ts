@@ -1,11 +1,9 @@
 // Receives the blobs of an image that a user uploads, chunk by chunk, and checks that the image is complete.
 
-import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
-import { MANIFEST_LIMIT_BYTES, partsOf, readManifest } from './manifest.ts';
-import type { Part } from './manifest.ts';
+import { MANIFEST_LIMIT_BYTES, partsOf, readManifest, type Part } from './manifest.ts';
 
 /** The maximum number of descriptors in all manifests of an image together. Each descriptor costs a disk access. */
 const DESCRIPTORS_LIMIT = 20_000;
@@ -54,7 +52,8 @@ export async function blobsOf(
 ): Promise<Result<LoadedImage['blobs']>> {
   const found = new Map<string, number>();
   const waiting = [root];
-  let [images, descriptors] = [0, 0];
+  let images = 0;
+  let descriptors = 0;
   for (let digest = waiting.pop(); digest !== undefined; digest = waiting.pop()) {
     const parts = await manifestOf(blobs, digest).catch(asSkeinError);
     if (parts instanceof SkeinError) return failed(parts);

@@ -3,14 +3,11 @@
 //   the asked peer --> up to 16 live peers: "store this digest if you should" --> each responds once it has, or after 1 s
 
 import type { Mesh } from '../../../mesh/index.ts';
-import { ok, withTimeout } from '../../../runtime/index.ts';
-import type { Clock, Result } from '../../../runtime/index.ts';
+import { ok, withTimeout, type Clock, type Result } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
-import { fetchImage } from './blob-fetcher.ts';
-import type { FetchBlob } from './blob-fetcher.ts';
+import { fetchImage, type FetchBlob } from './blob-fetcher.ts';
 import { LOADED_IMAGE_REPLICAS, holdsLoadedImage, rankPeers } from './blob-sources.ts';
-import { requestImageList } from './image-lists.ts';
-import type { ImageList } from './image-lists.ts';
+import { requestImageList, type ImageList } from './image-lists.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
 
 /** A transfer goes on after this time, and the client asks again. */

@@ -6,8 +6,7 @@
 import { unreachable } from '../../../runtime/index.ts';
 import type { Actor, Context, Result, SkeinError } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
-import { fetchImage } from './blob-fetcher.ts';
-import type { FetchBlob } from './blob-fetcher.ts';
+import { fetchImage, type FetchBlob } from './blob-fetcher.ts';
 import { holdsLoadedImage } from './blob-sources.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
 

@@ -1,7 +1,6 @@
 // Finds the blobs that an engine lacks of an image that it has: it skips the download of a layer that it has unpacked.
 
-import { asSkeinError, failed, ok } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { asSkeinError, failed, ok, type Result } from '../../../runtime/index.ts';
 import type { EngineContent } from '../../objects/images/engine-content.ts';
 import { partsOf, readManifest } from './manifest.ts';
 

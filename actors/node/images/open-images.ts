@@ -1,8 +1,7 @@
 // Wires up peer-to-peer image sharing: registries, other peers, the local registry server, and the zone's record of
 // images.
 
-import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../runtime/index.ts';
@@ -13,21 +12,17 @@ import { imageSettings } from '../../objects/images/image-settings.ts';
 import type { ImageStore } from '../../objects/images/image-store.ts';
 import { knownImage, rememberImage } from '../../objects/images/known-images.ts';
 import { imageReferenceIn, keptImage, keptImages } from '../../objects/federation/spread-images.ts';
-import { loadedImages } from '../../objects/images/loaded-images.ts';
-import type { LoadedImage } from '../../objects/images/loaded-images.ts';
+import { loadedImages, type LoadedImage } from '../../objects/images/loaded-images.ts';
 import { credentialsIn } from '../../objects/images/registry-secrets.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { BlobFiles } from './blob-files.ts';
 import { createBlobDownloads } from './blob-downloads.ts';
-import { createBlobFetcher } from './blob-fetcher.ts';
-import type { FetchBlob } from './blob-fetcher.ts';
+import { createBlobFetcher, type FetchBlob } from './blob-fetcher.ts';
 import { requestBlob } from './blob-protocol.ts';
-import { withCredentialProviders } from './credential-providers.ts';
-import type { CredentialPlugins } from './credential-providers.ts';
+import { withCredentialProviders, type CredentialPlugins } from './credential-providers.ts';
 import { LIST_PROTOCOL, listImages, requestedReplica, serveImageList } from './image-lists.ts';
 import type { ImageList } from './image-lists.ts';
-import { createImageReplicas } from './image-replicas.ts';
-import type { ImageReplicas } from './image-replicas.ts';
+import { createImageReplicas, type ImageReplicas } from './image-replicas.ts';
 import { blobOrder, loadedImageHolders } from './blob-sources.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
 import type { OpenImageServer } from './image-server.ts';
@@ -138,7 +133,7 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
       const isHere = status?.images?.some(({ names }) =>
         names?.some((name) => name.endsWith(`@${digest}`)),
       );
-      const peer = isHere === true ? mesh.memberNamed(metadata?.name ?? '')?.peer : undefined;
+      const peer = isHere === true ? mesh.memberNamed(metadata.name)?.peer : undefined;
       return peer ?? [];
     }),
   ];

@@ -16,11 +16,9 @@ import type { EngineContent, OpenBlob } from '../../objects/images/engine-conten
 import type { RegistryCredentials } from '../../objects/images/image-store.ts';
 import type { BlobDownload, BlobSource } from './blob-download.ts';
 import type { BlobDownloads } from './blob-downloads.ts';
-import { blobOrder } from './blob-sources.ts';
-import type { BlobStep } from './blob-sources.ts';
-import { BLOB_PROTOCOL } from './blob-protocol.ts';
+import { blobOrder, type BlobStep } from './blob-sources.ts';
+import { BLOB_PROTOCOL, type BlobRequest } from './blob-protocol.ts';
 import { createBlobServer, requestRelayedBlob } from './blob-relays.ts';
-import type { BlobRequest } from './blob-protocol.ts';
 import { parseBlobRequest, localImageName, passwordOf } from './registry-request.ts';
 import type { RequestedBlob, ImageServerRequest } from './registry-request.ts';
 import type { ImageServerResponse, OpenImageServer } from './image-server.ts';

@@ -1,13 +1,12 @@
 // Decides which servers this machine asks for a registry's images, and with which credentials.
 
 import { createHash } from 'node:crypto';
-import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { ImageSettings } from '../../objects/images/image-settings.ts';
 import type { ImageStore } from '../../objects/images/image-store.ts';
-import { defaultServer } from '../../objects/images/registry-host.ts';
-import type { RegistryHost } from '../../objects/images/registry-host.ts';
+import { defaultServer, type RegistryHost } from '../../objects/images/registry-host.ts';
 import { credentialsIn } from '../../objects/images/registry-secrets.ts';
 import type { RegistryLocation } from './registry.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 
 export interface RegistryServer extends RegistryHost {
   readonly credentials: RegistryLocation['credentials'];
@@ -27,7 +26,7 @@ export const createRegistryLocator =
   (
     engine: Pick<ImageStore, 'overridesRegistry' | 'registryHosts'>,
     settings: () => ImageSettings,
-    secretNamed: (name: string | undefined) => Readonly<Secret> | undefined,
+    secretNamed: (name: string | undefined) => Stored<'Secret'> | undefined,
   ): LocateRegistry =>
   async ({ registry, repository, credentials: shown }) => {
     const credentials = shown && { username: shown.username, password: shown.password };

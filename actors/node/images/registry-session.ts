@@ -10,8 +10,8 @@ import {
   refusalDetails,
   requestedWaitMs,
   SkeinError,
+  type ExternalRequest,
 } from '../../../runtime/index.ts';
-import type { ExternalRequest } from '../../../runtime/index.ts';
 import { defaultServer } from '../../objects/images/registry-host.ts';
 import { readBody } from './manifest.ts';
 import type { RegistryServer } from './registry-location.ts';
@@ -66,7 +66,8 @@ function createCache<T>() {
 }
 
 export function createRegistrySession(): AskRegistry {
-  const [tokens, holds] = [createCache<string>(), createCache<SkeinError>()];
+  const tokens = createCache<string>();
+  const holds = createCache<SkeinError>();
   const authorizing = createSingleFlight<string | undefined>();
 
   const exchange = async (key: string, ...[server, location, request]: Parameters<AskRegistry>) => {

@@ -1,10 +1,10 @@
 // The port for external image registries.
 
-import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
 import type { RegistryCredentials } from '../../objects/images/image-store.ts';
 import type { RegistryHost } from '../../objects/images/registry-host.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 
 export interface RegistryLocation {
   readonly registry: string;
@@ -13,7 +13,7 @@ export interface RegistryLocation {
   readonly mirrors: readonly string[];
   readonly credentials?: Pick<RegistryCredentials, 'username' | 'password'> | undefined;
   /** The zone's Secret for its mirrors. */
-  readonly secret?: Readonly<Secret> | undefined;
+  readonly secret?: Stored<'Secret'> | undefined;
   /** The servers that the container engine is configured with. Default: the registry, over HTTPS. */
   readonly engineHosts?: readonly RegistryHost[] | undefined;
   /** Identifies these servers, if they are others than the registry. A tag may then mean another image. */

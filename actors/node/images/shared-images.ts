@@ -13,8 +13,7 @@ import type { Clock, Logger, Result } from '../../../runtime/index.ts';
 import { fullImageName, parseImageReference } from '../../kinds/values/image-reference.ts';
 import type { ImageSettings } from '../../objects/images/image-settings.ts';
 import { isDigest } from '../../objects/images/engine-content.ts';
-import { isOpenTo } from '../../objects/images/known-images.ts';
-import type { KnownImage } from '../../objects/images/known-images.ts';
+import { isOpenTo, type KnownImage } from '../../objects/images/known-images.ts';
 import type {
   HeldImage,
   ImageStore,

@@ -3,12 +3,10 @@
 //   digest, offset -->  <-- the blob's size, then its bytes in chunks
 
 import { z } from 'zod';
-import { openMessageStream } from '../../../mesh/index.ts';
-import type { FederationLinks } from '../../../mesh/index.ts';
+import { openMessageStream, type FederationLinks } from '../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
-import { isDigest } from '../../objects/images/engine-content.ts';
-import type { OpenBlob } from '../../objects/images/engine-content.ts';
+import { isDigest, type OpenBlob } from '../../objects/images/engine-content.ts';
 
 /** A transfer is given up when nothing arrives for this long. It resumes later. */
 const IDLE_TIMEOUT_MS = 30_000;

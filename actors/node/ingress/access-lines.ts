@@ -7,8 +7,7 @@ import type {
   RouteSettings,
 } from '../../objects/ingress/route-settings.ts';
 import { AUTH_COOKIES_LIMIT, AUTH_SOCKET, SELF_SOCKET } from './proxy-script.ts';
-import { digest, literal, patternWord, quoted, sourceLines } from './proxy-text.ts';
-import type { Formatter } from './proxy-text.ts';
+import { digest, literal, patternWord, quoted, sourceLines, type Formatter } from './proxy-text.ts';
 
 /** Each pass through the proxy to a host that may be the proxy itself adds a character to this header. */
 const HOPS = 'x-skein-hops';

@@ -18,8 +18,7 @@ import {
   partyOfPod,
   plainAddress,
 } from '../routing/policies/policies-in-view.ts';
-import { partyAt, refusalIn } from '../routing/policies/policy-evaluator.ts';
-import type { PolicyView } from '../routing/policies/policy-evaluator.ts';
+import { partyAt, refusalIn, type PolicyView } from '../routing/policies/policy-evaluator.ts';
 import type { ConnectionEnd, PolicyDenial } from '../routing/policies/verdict.ts';
 
 /** Besides loopback and link-local addresses: "this network", multicast, and the metadata services of clouds. */
@@ -55,7 +54,8 @@ export function mayUseRemotePods(
   const isAllowed = (group: EndpointGroup): boolean => {
     const port = group.served.find(({ name }) => name === portName)?.port;
     if (port === undefined) return true;
-    const [from, to] = [anyPodOf(view, client), remotePodEnd(view, network, namespace, group)];
+    const from = anyPodOf(view, client);
+    const to = remotePodEnd(view, network, namespace, group);
     return to.pod !== undefined && !refusalIn(view, { from, to, port, protocol: 'TCP' });
   };
   return groups?.every(isAllowed) ?? false;
@@ -68,8 +68,9 @@ export function crossNamespaceRefusal(
   pod: Stored<'Pod'>,
   port: number,
 ): PolicyDenial | undefined {
-  if (pod.metadata?.namespace === client) return undefined;
-  const [from, to] = [anyPodOf(view, client), partyOfPod(view, pod)];
+  if (pod.metadata.namespace === client) return undefined;
+  const from = anyPodOf(view, client);
+  const to = partyOfPod(view, pod);
   return refusalIn(view, { from, to, port, protocol: 'TCP' });
 }
 
@@ -101,6 +102,7 @@ export function mayConnect(
   // An authentication server is often published by an Ingress of the same cluster.
   if (isOfCluster && !(isAuthServer && [80, 443].includes(port))) return false;
   if (client === undefined) return true;
-  const [from, to] = [anyPodOf(view, client), partyAt(view, address)];
+  const from = anyPodOf(view, client);
+  const to = partyAt(view, address);
   return refusalIn(view, { from, to, port, protocol: 'TCP' }) === undefined;
 }

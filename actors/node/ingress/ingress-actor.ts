@@ -4,14 +4,12 @@
 //   Ingress, class, Service, Secret --> routes --+
 //   slice, member, path to a pod ----> servers --+--> site --> proxy --done--> status; rejected parts are left out
 
-import { ok, unreachable } from '../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import { ok, unreachable, type Actor, type Context, type Result } from '../../../runtime/index.ts';
 import { challengeResponses } from '../../objects/ingress/acme-challenges.ts';
 import { readClaimRecords } from '../../objects/ingress/claims.ts';
 import { readIngressConfig } from '../../objects/ingress/nginx/zone-config.ts';
 import type { Rejection } from '../../objects/ingress/rejections.ts';
-import { httpRoutes } from '../../objects/ingress/route-table.ts';
-import type { RouteTable } from '../../objects/ingress/route-table.ts';
+import { httpRoutes, type RouteTable } from '../../objects/ingress/route-table.ts';
 import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
 import type { IngressReadiness } from '../../objects/ingress/ingress-readiness.ts';
 import { withProbeResponse } from '../../objects/global-dns/public-addresses.ts';
@@ -20,17 +18,14 @@ import {
   topologyZoneOf,
   createEndpointHealthTracker,
   nodeHealthOf,
+  type EndpointHealthTracker,
 } from '../routing/endpoint-health.ts';
-import type { EndpointHealthTracker } from '../routing/endpoint-health.ts';
 import { externalUses, resolveHosts, unreachableUses } from './external-hosts.ts';
 import type { ExternalUse, HostAddresses } from './external-hosts.ts';
 import type { HttpProxy } from './http-proxy.ts';
-import { watchChanges } from './ingress-changes.ts';
-import type { IngressSources, PendingChanges } from './ingress-changes.ts';
-import { serversOf } from './proxy-servers.ts';
-import type { ServerReachability } from './proxy-servers.ts';
-import { portMark, portOfMark, siteOf } from './proxy-site.ts';
-import type { ProxyServer } from './proxy-site.ts';
+import { watchChanges, type IngressSources, type PendingChanges } from './ingress-changes.ts';
+import { serversOf, type ServerReachability } from './proxy-servers.ts';
+import { portMark, portOfMark, siteOf, type ProxyServer } from './proxy-site.ts';
 import { currentStatus, statusAfterError, statusWithOldConfiguration } from './proxy-status.ts';
 
 /** Changes within this time are handled together. */

@@ -30,7 +30,7 @@ function backendsOf(
   const found = named.flatMap((backend) => {
     const { name, port = {} } = backend?.service ?? {};
     if (service !== undefined && name !== service) return [];
-    const one = name && serviceBackend(view, ingress.metadata?.namespace ?? '', name, port);
+    const one = name && serviceBackend(view, ingress.metadata.namespace, name, port);
     return one && !('problem' in one) ? one : [];
   });
   if (service !== undefined) return found.slice(0, SAMPLE_LIMIT);

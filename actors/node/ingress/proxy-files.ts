@@ -1,17 +1,14 @@
 // Generates HAProxy's files: its configuration, and the maps and certificates that it refers to. Pure.
 
-import type { ListenPort } from '../../objects/ingress/http-routes.ts';
-import { TLS_PORT, wildcardOf } from '../../objects/ingress/http-routes.ts';
+import { TLS_PORT, wildcardOf, type ListenPort } from '../../objects/ingress/http-routes.ts';
 import { clientLines, connectionLines } from './client-lines.ts';
 import { HASHING } from './proxy-lines.ts';
 import { AUTH_SOCKET, SCRIPT, SCRIPT_FILE, scriptLines, SELF_SOCKET } from './proxy-script.ts';
 import { digest, mapFile, pemFile, quoted } from './proxy-text.ts';
-import { certificateFile, parseSiteName } from './proxy-site.ts';
-import type { ProxyServer } from './proxy-site.ts';
+import { certificateFile, parseSiteName, type ProxyServer } from './proxy-site.ts';
 import { isStreamListener, STREAM_DEFAULTS, streamParts, webSocket } from './proxy-streams.ts';
 import { LATENCY_MAP, LATENCY_MAP_TEXT, LATENCY_RULES, LATENCY_TABLE } from './proxy-traffic.ts';
-import { hasExact, MAPS, slotName } from './proxy-update.ts';
-import type { LoadedSection, LoadedSite } from './proxy-update.ts';
+import { hasExact, MAPS, slotName, type LoadedSection, type LoadedSite } from './proxy-update.ts';
 
 /** Where a proxy listens and keeps its files. */
 export interface ProxyEnvironment {

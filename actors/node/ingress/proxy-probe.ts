@@ -77,7 +77,8 @@ const PARTS_PER_RUN = 1_000;
 /** The marks of the parts that HAProxy rejects. Faults without a line number are found by bisection. */
 export async function findRejected(parts: readonly SitePart[], probe: Probe): Promise<string[]> {
   const rejected: string[] = [];
-  let [start, size] = [0, PARTS_PER_RUN];
+  let start = 0;
+  let size = PARTS_PER_RUN;
   while (start < parts.length) {
     const batch = parts.slice(start, start + size);
     const numbers = await probe(probeText(batch));

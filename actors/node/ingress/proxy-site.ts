@@ -136,7 +136,8 @@ export function siteOf(
   };
   const streamSectionOf = ({ owner, backends: all }: StreamRoute): string => {
     const name = `stream_${sectionName({ backends: all, settings: {} })}`;
-    const [{ namespace }, backends] = [owner, isRefused(name, owner, 'settings') ? [] : all];
+    const { namespace } = owner;
+    const backends = isRefused(name, owner, 'settings') ? [] : all;
     sections.set(name, { name, lines: [], isStream: true, serverOptions: '', namespace, backends });
     return name;
   };
@@ -144,7 +145,8 @@ export function siteOf(
   const choices: (readonly string[])[] = [];
   const patterns = new Set<string>();
   for (const host of hosts) {
-    const [site, isPlain] = [siteName(host), !hasConditions(host)];
+    const site = siteName(host);
+    const isPlain = !hasConditions(host);
     for (const route of host.routes) {
       const { owner, path } = route;
       const own = patternsOf(route);

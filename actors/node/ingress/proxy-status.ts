@@ -3,8 +3,7 @@
 import type { SkeinError } from '../../../runtime/index.ts';
 import { readinessWithout } from '../../objects/ingress/ingress-readiness.ts';
 import type { IngressReadiness } from '../../objects/ingress/ingress-readiness.ts';
-import { formatRejections } from '../../objects/ingress/rejections.ts';
-import type { Rejection } from '../../objects/ingress/rejections.ts';
+import { formatRejections, type Rejection } from '../../objects/ingress/rejections.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 
 interface ServingState {

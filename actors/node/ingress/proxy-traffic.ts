@@ -119,7 +119,8 @@ export function addTraffic(
 ): TrafficTotals {
   const next = new Map(totals);
   for (const { name, service = '' } of sections) {
-    const [total, counts] = [next.get(service), now.sections.get(name)];
+    const total = next.get(service);
+    const counts = now.sections.get(name);
     if (total === undefined || counts === undefined) continue;
     const earlier = before.pid === now.pid ? before.sections.get(name) : undefined;
     const added = counts.map((count, i) => {

@@ -5,8 +5,7 @@
 //                 `-> the inbox is small --> compressed in ten minutes, with whatever arrives until then
 
 import type { Mesh } from '../../../mesh/index.ts';
-import { unreachable } from '../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import { unreachable, type Actor, type Context, type Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { CompressReport } from './archive-tasks.ts';
@@ -72,7 +71,7 @@ export const archiveActor: Actor<ArchiveMessage, ArchiveState, ArchiveOptions> =
       const pod = (object ?? previous) as Stored<'Pod'> | undefined;
       if (pod?.spec?.nodeName !== node) return;
       if (object !== undefined) ctx.self.tell({ type: 'pod', pod });
-      else ctx.self.tell({ type: 'gone', uid: pod.metadata?.uid ?? '' });
+      else ctx.self.tell({ type: 'gone', uid: pod.metadata.uid });
     });
     const stopArrivals = archive.isKept
       ? archive.watch(() => ctx.self.tell({ type: 'arrived' }))
@@ -174,7 +173,7 @@ function archiveEvent(
   event: Stored<'Event'>,
   ctx: ActorContext,
 ): void {
-  const { uid = '', namespace = '', managedFields: _, ...metadata } = event.metadata ?? {};
+  const { uid, namespace, managedFields: _, ...metadata } = event.metadata;
   if (!archive.isKept || !isEventHolder(uid, mesh.self, mesh.members())) return;
   const record = recordOfEvents(namespace, view);
   const text = JSON.stringify({ ...event, metadata: { ...metadata, uid, namespace } });

@@ -13,15 +13,12 @@ import {
 } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeFileAtomicSync } from '../../../runtime/index.ts';
-import type { Logger } from '../../../runtime/index.ts';
+import { writeFileAtomicSync, type Logger } from '../../../runtime/index.ts';
 import { criTime, formatCriLine } from '../../objects/logs/cri-log.ts';
 import { countInbox } from '../../objects/logs/inbox-space.ts';
-import { isLossNote, handOverTo } from '../../objects/logs/log-inbox.ts';
-import type { LogInbox } from '../../objects/logs/log-inbox.ts';
+import { isLossNote, handOverTo, type LogInbox } from '../../objects/logs/log-inbox.ts';
 import { rotateFiles } from '../../objects/logs/rotated-files.ts';
-import { archivePaths, replicasIn, EVENTS_CONTAINER } from './archive-paths.ts';
-import type { LiveLog } from './archive-paths.ts';
+import { archivePaths, replicasIn, EVENTS_CONTAINER, type LiveLog } from './archive-paths.ts';
 import type { CompressReport, ShrinkReport } from './archive-tasks.ts';
 import { allLogReplicas } from './worker/replica-metadata.ts';
 import { createLogWorkers } from './log-workers.ts';
@@ -30,8 +27,7 @@ import { createDiskOwnLogs } from './replicas/disk/disk-own-logs.ts';
 import { createLokiTarget } from './exports/loki-target.ts';
 import type { LogArchive } from './log-archive.ts';
 import type { PeerLogQuery } from './peer-query.ts';
-import { mergeRecords, podRecord } from './pod-record.ts';
-import type { PodRecord } from './pod-record.ts';
+import { mergeRecords, podRecord, type PodRecord } from './pod-record.ts';
 
 /** A file of Events is moved to the inbox at this size. */
 const EVENTS_FILE_BYTES = 1024 * 1024;

@@ -1,7 +1,6 @@
 // Parses the parameters of a log search, as given to the API. Pure.
 
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { userPattern } from '../../values/user-pattern.ts';
 import { parseLabelSelector } from '../../kinds/values/label-selectors.ts';
 import { patternSize } from '../../values/pattern-size.ts';
@@ -88,7 +87,9 @@ export function readLogQuery(query: URLSearchParams, nowMs: number): Result<LogQ
     return refuse(`unknown parameter "${unknown}": the parameters are ${PARAMETERS.join(', ')}`);
   }
   const texts = (name: string): string[] => query.getAll(name).filter((text) => text !== '');
-  const [contains, not, regexp] = [texts('contains'), texts('not'), texts('regexp')];
+  const contains = texts('contains');
+  const not = texts('not');
+  const regexp = texts('regexp');
   const all = [...contains, ...not, ...regexp];
   if (all.join('').length > TEXTS_LIMIT) {
     return refuse(`the search texts exceed ${TEXTS_LIMIT} characters in total`);
@@ -104,7 +105,8 @@ export function readLogQuery(query: URLSearchParams, nowMs: number): Result<LogQ
     const pattern = userPattern(text);
     if (!pattern.ok) return refuse(`regexp=${JSON.stringify(text)}: ${pattern.problem}`);
   }
-  const [kind, name] = [query.get('kind') ?? '', query.get('name') ?? ''];
+  const kind = query.get('kind') ?? '';
+  const name = query.get('name') ?? '';
   if ((kind === '') !== (name === '')) {
     return refuse('kind and name must be given together, as in kind=Deployment&name=web');
   }

@@ -3,22 +3,16 @@
 //   each node is queried --responds--> merged by time
 //                           `--unreachable--> the holders of its log replicas are queried instead
 
-import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { Readable } from 'node:stream';
+import { Readable, type Duplex } from 'node:stream';
 import type { Member, Mesh } from '../../../mesh/index.ts';
-import { SkeinError } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { SkeinError, type Clock } from '../../../runtime/index.ts';
 import { jsonLines } from '../../objects/logs/json-lines.ts';
-import { findLogReplicas } from './replicas/replica-lookup.ts';
-import type { ReplicaLocation } from './replicas/replica-lookup.ts';
+import { findLogReplicas, type ReplicaLocation } from './replicas/replica-lookup.ts';
 import type { HeldLogReplicas } from './replicas/held-replicas.ts';
-import { resultPart, replicaHead } from './found-line.ts';
-import type { ResultEnd, FoundLine } from './found-line.ts';
-import { peerLogQuery } from './peer-query.ts';
-import type { PeerLogQuery } from './peer-query.ts';
-import { mergeInto, NO_RESULTS } from './merged-results.ts';
-import type { MergedResults, PeerResults } from './merged-results.ts';
+import { resultPart, replicaHead, type ResultEnd, type FoundLine } from './found-line.ts';
+import { peerLogQuery, type PeerLogQuery } from './peer-query.ts';
+import { mergeInto, NO_RESULTS, type MergedResults, type PeerResults } from './merged-results.ts';
 
 const SEARCH_PROTOCOL = '/skein/log-search/1';
 /** The timeout for every peer's first lines. It applies again to the remaining lines and the replicas. */

@@ -3,14 +3,12 @@
 //   none --task--> busy --done--> idle --task--> busy
 //                   `-- the caller has gone --> killed        idle --unused for a minute--> stopped
 
-import { spawn } from 'node:child_process';
-import type { ChildProcessByStdio } from 'node:child_process';
+import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import { constants, setPriority } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { packageProgram, SkeinError } from '../../../runtime/index.ts';
 import { jsonLines } from '../../objects/logs/json-lines.ts';
-import { isTaskEnd } from './archive-tasks.ts';
-import type { ArchiveTask } from './archive-tasks.ts';
+import { isTaskEnd, type ArchiveTask } from './archive-tasks.ts';
 import { spawnUnprotected } from '../../objects/containers/processes/peer-protection.ts';
 
 const PROGRAM = 'dist/program/archivist.js';

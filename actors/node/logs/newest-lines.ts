@@ -32,13 +32,15 @@ export function createNewestLines<T extends PositionedLine>(
   limitBytes: number,
 ): NewestLines<T> {
   let retained: T[] = [];
-  let [fresh, freshBytes] = [0, 0];
+  let fresh = 0;
+  let freshBytes = 0;
   let floorMs = -Infinity;
   let isCut = false;
 
   const settle = (): void => {
     if (fresh === 0) return;
-    [fresh, freshBytes] = [0, 0];
+    fresh = 0;
+    freshBytes = 0;
     retained.sort(newerFirst);
     let bytes = 0;
     const fits = retained.findIndex((line, index) => {

@@ -30,10 +30,10 @@ type View = Pick<ObjectView, 'get' | 'getByUid'>;
 const OWNED_OWNERS = ['ReplicaSet', 'Job'] as const;
 
 function ownersOf({ metadata }: Stored<'Pod'>, view: View): readonly Owner[] {
-  const first = metadata?.ownerReferences?.find(({ controller }) => controller === true);
+  const first = metadata.ownerReferences?.find(({ controller }) => controller === true);
   if (first === undefined) return [];
   const kind = OWNED_OWNERS.find((one) => one === first.kind);
-  const above = kind && view.getByUid(kind, first.uid)?.metadata?.ownerReferences;
+  const above = kind && view.getByUid(kind, first.uid)?.metadata.ownerReferences;
   const second = above?.find(({ controller }) => controller === true);
   return [first, ...(second === undefined ? [] : [second])].map((one) => ({
     kind: one.kind,
@@ -45,7 +45,7 @@ const COPIES_KEY = 'skein.dev/log-copies';
 const EVENTS = 'events-';
 
 export function recordOfPod(pod: Stored<'Pod'>, view: View): PodRecord {
-  const { uid = '', namespace = '', name = '', labels = {}, annotations } = pod.metadata ?? {};
+  const { uid, namespace, name, labels = {}, annotations } = pod.metadata;
   const { [COPIES_KEY]: copies = '1' } = annotations ?? {};
   return {
     uid,

@@ -2,19 +2,14 @@
 
 import { createTurns, failed, SkeinError, wait } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
-import { labelsKey } from '../../promql/labels.ts';
-import type { Labels } from '../../promql/labels.ts';
-import { createDescriptions } from './descriptions.ts';
-import type { Descriptions } from './descriptions.ts';
-import { metricsFindings } from './metrics-findings.ts';
-import type { MetricsState } from './metrics-findings.ts';
+import { labelsKey, type Labels } from '../../promql/labels.ts';
+import { createDescriptions, type Descriptions } from './descriptions.ts';
+import { metricsFindings, type MetricsState } from './metrics-findings.ts';
 import { scrapeOrder } from './scrape/scrape-order.ts';
 import type { Scrape, ScrapePlan, ScrapeProblem, ScrapeTarget } from './scrape/scrape-target.ts';
 import { readExported } from './scrape/scrape-text.ts';
-import { createSeriesQuota } from './series-quota.ts';
-import type { SeriesQuota } from './series-quota.ts';
-import { openTable } from './store/series-head.ts';
-import type { Reading, SeriesHead } from './store/series-head.ts';
+import { createSeriesQuota, type SeriesQuota } from './series-quota.ts';
+import { openTable, type Reading, type SeriesHead } from './store/series-head.ts';
 import type { SeriesStore } from './store/series-store.ts';
 
 /** What this peer measures, in Prometheus' text format. */

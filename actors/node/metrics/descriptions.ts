@@ -41,7 +41,8 @@ const ownerOf = ({ labels, isOwn }: Teller): string =>
 export function createDescriptions(): Descriptions {
   const known = new Map<string, Map<string, MetricDescription>>();
   /** The owners of the tables that were read in the previous cycle and in this one. */
-  let [before, now] = [new Map<string, string>(), new Map<string, string>()];
+  let before = new Map<string, string>();
+  let now = new Map<string, string>();
   return {
     learn: (table, text, hasNewSeries) => {
       const owner = ownerOf(table);
@@ -57,7 +58,8 @@ export function createDescriptions(): Descriptions {
     endTurn: () => {
       const owners = new Set(now.values());
       for (const owner of known.keys()) if (!owners.has(owner)) known.delete(owner);
-      [before, now] = [now, new Map()];
+      before = now;
+      now = new Map();
     },
     of: (name, source) => {
       const its = known.get(ownerOf(source));

@@ -1,11 +1,11 @@
 // What `skein doctor` says about the metrics of a peer. Pure.
 
 import type { ScrapeProblem } from './scrape/scrape-target.ts';
-import { POD_SERIES_LIMIT } from './series-quota.ts';
-import type { NamespaceUsage } from './series-quota.ts';
+import { POD_SERIES_LIMIT, type NamespaceUsage } from './series-quota.ts';
 
 /** A machine survey with more sentences, or longer ones, is rejected as a whole. */
-const [SENTENCES_LIMIT, LENGTH_LIMIT] = [16, 512];
+const SENTENCES_LIMIT = 16;
+const LENGTH_LIMIT = 512;
 /** How many namespaces a sentence names. */
 const NAMED = 4;
 /** From this share of the limit on, the largest users are named. */

@@ -7,8 +7,7 @@
 import { fairShare } from '../../kinds/values/fair-share.ts';
 import { labelValue } from '../../promql/labels.ts';
 import { NO_VALUE } from '../../promql/leaf.ts';
-import { weightOf } from './store/series-head.ts';
-import type { Reading, SeriesHead, SeriesTable } from './store/series-head.ts';
+import { weightOf, type Reading, type SeriesHead, type SeriesTable } from './store/series-head.ts';
 
 export const POD_SERIES_LIMIT = 50_000;
 
@@ -87,7 +86,8 @@ function forEachLive(
  * The total weight of the series that the namespace would record, and the part of that weight that cannot be dropped.
  */
 function demandOf(head: SeriesHead, account: Account): { total: number; fixed: number } {
-  let [fixed, others] = [0, 0];
+  let fixed = 0;
+  let others = 0;
   for (const { added } of account.offered) for (const [text] of added) fixed += weightOf(text);
   forEachLive(head, account, (text) => {
     if (isHealth(text)) fixed++;
@@ -152,7 +152,8 @@ export function createSeriesQuota(head: SeriesHead, limit = POD_SERIES_LIMIT): S
         const series = Math.round(Math.max(fixed, Math.min(total, share)));
         return { namespace, series, dropped: account.dropped };
       });
-      const [stored, live] = [sum(weights()), sum(usage.map(({ series }) => series))];
+      const stored = sum(weights());
+      const live = sum(usage.map(({ series }) => series));
       return {
         readings: all.flatMap(({ account }) => account.offered.map(readingOf)),
         usage: usage.sort((a, b) => b.series - a.series),

@@ -4,8 +4,7 @@
 //   record --changed--> a local route for each new range --> the sets of the rules
 
 import type { Store } from '../../../consensus/index.ts';
-import { ok } from '../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import { ok, type Actor, type Context, type Result } from '../../../runtime/index.ts';
 import { widestRanges } from '../../values/cidr.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import { addedRanges, addedRangesKey } from '../../objects/routing/added-ranges.ts';

@@ -1,8 +1,7 @@
 // The load balancer: the order in which a route's endpoints are tried, round robin or by client address.
 
 import { hash32 } from '../../kinds/values/stable-hash.ts';
-import { DEFAULT_AFFINITY_SECONDS } from './route-table.ts';
-import type { Endpoint, Route } from './route-table.ts';
+import { DEFAULT_AFFINITY_SECONDS, type Endpoint, type Route } from './route-table.ts';
 
 /** How many clients are remembered per route. The most recent stay; the others are routed by their hash. */
 const CLIENTS_LIMIT = 65_536;

@@ -39,7 +39,7 @@ export function nodeHealthOf(
 }
 
 export const topologyZoneOf = (view: ObjectView, node: string): string | undefined =>
-  view.get('Node', '', node)?.metadata?.labels?.['topology.kubernetes.io/zone'];
+  view.get('Node', '', node)?.metadata.labels?.['topology.kubernetes.io/zone'];
 
 /** The peer id and the node name for `renew`, if this event may change where connections are routed. */
 export function namesAffectedBy(event: MemberEvent): readonly string[] {

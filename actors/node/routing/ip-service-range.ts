@@ -8,8 +8,8 @@ import {
   runProgram,
   SkeinError,
   unwrap,
+  type Result,
 } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
 import { networkInRange, usedText } from '../../objects/routing/range-choice.ts';
 import { networksInUse } from './networks/machine-networks.ts';
 

@@ -1,9 +1,7 @@
 // Decides which userspace proxy listeners this peer opens for each route. Pure.
 
-import { ANY_PORT } from './route-table.ts';
-import type { Route } from './route-table.ts';
-import { directAddress, familyOf, needsProxy } from './services/frontends.ts';
-import type { Side } from './services/frontends.ts';
+import { ANY_PORT, type Route } from './route-table.ts';
+import { directAddress, familyOf, needsProxy, type Side } from './services/frontends.ts';
 
 export interface ListenAddresses {
   /** The loopback address, which only this machine can reach. */

@@ -112,7 +112,7 @@ export function routesOf(
 ): readonly Route[] {
   const { type, clusterIP = '', sessionAffinity, ports = [], ...spec } = service.spec ?? {};
   if (type === 'ExternalName' || clusterIP === 'None') return [];
-  const { namespace = '', name = '' } = service.metadata ?? {};
+  const { namespace, name } = service.metadata;
   // There is one health check port for the whole Service.
   const asked = ports.findIndex(({ protocol }) => protocol !== 'SCTP');
   const frontends = {
@@ -252,7 +252,7 @@ const mayRouteTo = (service: Stored<'Service'>, address: string, isHere: boolean
   specialIpProblems(address).length === 0 || (isApi(service) && isHere);
 
 const isApi = ({ metadata }: Stored<'Service'>): boolean =>
-  metadata?.namespace === API_SERVICE.namespace && metadata.name === API_SERVICE.name;
+  metadata.namespace === API_SERVICE.namespace && metadata.name === API_SERVICE.name;
 
 /** A route before and after a change; undefined where it does not exist. */
 export interface RouteChange {
@@ -280,7 +280,8 @@ export function createRouteTable(): RouteTable {
       const wanted = new Map(routes.map((route) => [route.key, route]));
       const changes: RouteChange[] = [];
       for (const key of new Set([...(keysOf.get(service) ?? []), ...wanted.keys()])) {
-        const [old, next] = [table.get(key), wanted.get(key)];
+        const old = table.get(key);
+        const next = wanted.get(key);
         if (sameValue(old, next)) continue;
         if (next === undefined) table.delete(key);
         else table.set(key, next);

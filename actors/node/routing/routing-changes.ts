@@ -26,7 +26,7 @@ export interface PendingChanges {
 }
 
 export const allServices = (view: ObjectView): readonly string[] =>
-  view.list('Service').map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`);
+  view.list('Service').map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
 
 /** Collects changes, and sends the actor one message for them. */
 export function watchChanges(

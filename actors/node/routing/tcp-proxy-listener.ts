@@ -1,8 +1,7 @@
 // Adapter: the userspace proxy's TCP listener.
 
 import { createServer } from 'node:net';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { ErrorCode } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type ErrorCode } from '../../../runtime/index.ts';
 import type { ProxyListener } from './proxy-listener.ts';
 
 /** The most connections to one socket at a time; others wait in the kernel's queue or are refused. */

@@ -8,8 +8,7 @@ import { failed, ok, randomUuid, SkeinError } from '../../../runtime/index.ts';
 import type { Random, Result } from '../../../runtime/index.ts';
 import { apiVersionOf } from '../../kinds/kind-table.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
-import { asDefined } from '../../kinds/served-kinds.ts';
-import type { ServedKind } from '../../kinds/served-kinds.ts';
+import { asDefined, type ServedKind } from '../../kinds/served-kinds.ts';
 import { createBoundedCache } from '../../values/bounded-cache.ts';
 import { readReview, reviewOf } from './conversion-review.ts';
 

@@ -36,13 +36,13 @@ export const deploymentsMounting = (
 /** The zones that the user has chosen for the claim. Unknown zone names are ignored, so that a typo blocks nothing. */
 export function chosenZones(records: Records, { metadata }: Claim): readonly string[] {
   const { zones = {} } = charterOf(records) ?? {};
-  const names = (metadata?.annotations?.[CLAIM_ZONES] ?? '').split(',').map((name) => name.trim());
+  const names = (metadata.annotations?.[CLAIM_ZONES] ?? '').split(',').map((name) => name.trim());
   return [...new Set(names)].filter((name) => Object.hasOwn(zones, name)).sort();
 }
 
 /** The zones that have a volume for the claim. A removed zone counts until another zone has a volume for the claim. */
 export function zonesWithVolume(records: Records, claim: Claim): readonly string[] {
-  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const { namespace, name } = claim.metadata;
   const writers = writersOf(records, namespace);
   if (replicatedClaim(writers, name) !== undefined) return [writers!.zone];
   const self = ownZone(records) ?? '';
@@ -65,7 +65,7 @@ export function primaryZoneOf(
   records: Records,
   claim: Claim,
 ): string | undefined {
-  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const { namespace, name } = claim.metadata;
   const writers = writersOf(records, namespace);
   if (writers === undefined) return undefined;
   const isNew = (): boolean =>
@@ -80,10 +80,10 @@ function deploymentZones(
   records: Records,
   claim: Claim,
 ): readonly string[] | undefined {
-  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const { namespace, name } = claim.metadata;
   const zones = new Set<string>();
   for (const { metadata } of deploymentsMounting(view, namespace, name)) {
-    const shared = { resource: 'deployments', namespace, name: metadata?.name ?? '' } as const;
+    const shared = { resource: 'deployments', namespace, name: metadata.name } as const;
     const distribution = distributionOf(records, shared);
     if (distribution === undefined) return undefined;
     const isPinned = distribution.claims !== undefined;
@@ -97,7 +97,7 @@ function deploymentZones(
 }
 
 export const chooseZoneCommand = ({ metadata }: Claim, zone: string): string =>
-  `skein annotate pvc ${metadata?.name} -n ${metadata?.namespace} --overwrite ${CLAIM_ZONES}=${zone}`;
+  `skein annotate pvc ${metadata.name} -n ${metadata.namespace} --overwrite ${CLAIM_ZONES}=${zone}`;
 
 /**
  * Why this zone may neither provision a volume for the claim nor start a pod that uses the claim; undefined if it may
@@ -110,7 +110,7 @@ export function zoneRefusal(
 ): string | undefined {
   const self = ownZone(records);
   if (self === undefined || isEphemeral(claim)) return undefined;
-  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const { namespace, name } = claim.metadata;
   if (primaryZoneOf(view, records, claim) !== undefined) {
     const why = writeRefusal(records, writersOf(records, namespace)!);
     return why && `persistentvolumeclaim "${name}" ${why}`;

@@ -117,7 +117,7 @@ export function describePod({ metadata, spec }: Stored<'Pod'>): PodDescription {
       })),
     ),
   );
-  const labels = labelsSchema.safeParse(metadata?.labels ?? {}).data;
+  const labels = labelsSchema.safeParse(metadata.labels ?? {}).data;
   if (spec?.hostNetwork === true) return { declared };
   return labels === undefined ? { isForeignPod: true, declared } : { labels, declared };
 }
@@ -140,7 +140,7 @@ export function groupOf(
   namespace: string,
 ): Omit<EndpointGroup, 'served'> {
   if (pod === undefined) return { id: 0, declared: [] };
-  if (pod.metadata?.namespace !== namespace) return { id: 1, isForeignPod: true, declared: [] };
+  if (pod.metadata.namespace !== namespace) return { id: 1, isForeignPod: true, declared: [] };
   const known = descriptions.get(pod);
   if (known !== undefined) return known;
   const description = describePod(pod);
@@ -188,7 +188,7 @@ export function reportEndpoints(
   { metadata, spec }: Stored<'Service'>,
   slices: readonly Slice[],
 ): EndpointReport {
-  const { namespace = '' } = metadata ?? {};
+  const { namespace } = metadata;
   const groups = new Map<number, EndpointGroup>();
   const pods = new Map<string, EndpointReport['pods'][number]>();
   let bytes = 0;
@@ -198,7 +198,7 @@ export function reportEndpoints(
   });
   for (const { endpoint, pod, group } of describeEndpoints(view, network, namespace, slices)) {
     const { hostname, conditions } = endpoint;
-    const name = pod?.metadata?.namespace === namespace ? pod.metadata.name : undefined;
+    const name = pod?.metadata.namespace === namespace ? pod.metadata.name : undefined;
     const hasName = spec?.clusterIP === 'None' || hostname !== undefined;
     const given = { name, hostname, isReady: conditions?.ready !== false, group: group.id };
     const named = hasName && !pods.has(name ?? '') ? podSchema.safeParse(given).data : undefined;

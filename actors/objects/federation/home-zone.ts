@@ -10,8 +10,7 @@
 // never run twice tracks the leases directly.
 
 import type { StoreView } from '../../../consensus/index.ts';
-import { charterOf, ownZone, zonesPrefix } from './charter.ts';
-import type { Charter } from './charter.ts';
+import { charterOf, ownZone, zonesPrefix, type Charter } from './charter.ts';
 
 /**
  * The prefix of keys that exist while another zone is reachable. Each is attached to the lease which that zone holds in
@@ -76,7 +75,8 @@ export function handoverOf(view: Records): Handover | undefined {
 
 /** Whether this zone may write the namespace. Also `no` for a namespace that is not shared. */
 export function holdsHome(view: Records, namespace: string): HomeRight {
-  const [charter, self] = [charterOf(view), ownZone(view)];
+  const charter = charterOf(view);
+  const self = ownZone(view);
   if (charter === undefined || self === undefined) return 'no';
   const isConfirmed = view.get(confirmedKey) !== undefined;
   return homeRight({ self, charter, given: handoverOf(view), isConfirmed }, namespace);

@@ -11,7 +11,7 @@ import { z } from 'zod';
 import { hasLevelFeature, levelKey, prefixEnd } from '../../../consensus/index.ts';
 import type { Compare, KeyValue, Store, StoreView } from '../../../consensus/index.ts';
 import { isManagedHere } from '../../kinds/batch/job.ts';
-import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { PLACEMENT_NAME } from '../../kinds/skein/placement.ts';
 import type { Placement } from '../../kinds/skein/placement-fields.ts';
@@ -168,19 +168,22 @@ export const runsJobsAnywhere = (records: Records, namespace: string): boolean =
   zonesWithoutAssignments(records, namespace).length === 0;
 
 /** Whether this zone created the Job, and must record an assignment before the Job controller acts on it. */
-export const needsAssignment = (records: Records, job: Job): boolean =>
+export const needsAssignment = (records: Records, job: Stored<'Job'>): boolean =>
   isNewJob(job) &&
   isManagedHere(job) &&
   isMirrorable('Job', job) &&
   !runsElsewhere(records, objectKey('Job', job)) &&
-  runsJobsAnywhere(records, job.metadata?.namespace ?? '');
+  runsJobsAnywhere(records, job.metadata.namespace);
 
 /** Whether the assignment is about this very object, and not about a mirror of the Job that was deleted since. */
-export const isAcceptedAs = (records: Records, job: Job, { revision }: Assignment): boolean =>
-  revision === records.get(jobKey(job))?.createRevision;
+export const isAcceptedAs = (
+  records: Records,
+  job: Stored<'Job'>,
+  { revision }: Assignment,
+): boolean => revision === records.get(jobKey(job))?.createRevision;
 
-export const hasBoundPod = (view: ObjectView, { metadata }: Job): boolean =>
-  view.listOwnedBy('Pod', metadata?.uid ?? '').some(({ spec }) => (spec?.nodeName ?? '') !== '');
+export const hasBoundPod = (view: ObjectView, { metadata }: Stored<'Job'>): boolean =>
+  view.listOwnedBy('Pod', metadata.uid).some(({ spec }) => (spec?.nodeName ?? '') !== '');
 
 /** Whether the workload has an assignment, or is about to get one. */
 export function isAssignable(records: Records, kind: KindId, workload: KubernetesObject): boolean {

@@ -9,8 +9,7 @@ import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import { canonicalAddress } from '../../values/cidr.ts';
 import type { ObjectView } from '../objects.ts';
 import { isWithin } from '../routing/foreign-addresses.ts';
-import { networkOf } from '../routing/zone-network.ts';
-import type { ZoneNetwork } from '../routing/zone-network.ts';
+import { networkOf, type ZoneNetwork } from '../routing/zone-network.ts';
 import { sharingOf } from './charter.ts';
 
 type Slice = Stored<'EndpointSlice'>;
@@ -23,7 +22,7 @@ export function localSlices(
   slices: readonly Slice[],
 ): readonly Slice[] {
   const hasSelector = Object.keys(spec?.selector ?? {}).length > 0;
-  const sharing = hasSelector ? undefined : sharingOf(records, metadata?.namespace ?? '');
+  const sharing = hasSelector ? undefined : sharingOf(records, metadata.namespace);
   if (sharing === undefined) return slices;
   const { pods } = networkOf(records);
   const isLocal = ({ targetRef, nodeName, addresses }: Slice['endpoints'][number]): boolean => {
@@ -44,7 +43,7 @@ export function podAtAddress(
   const address = canonicalAddress(text) ?? '';
   const node = view.list('Node').find(({ spec }) => isWithin(spec?.podCIDRs ?? [], address));
   if (node === undefined) return undefined;
-  return view.podsOnNode(node.metadata?.name ?? '').find((pod) => {
+  return view.podsOnNode(node.metadata.name).find((pod) => {
     const { podIP, podIPs = [] } = pod.status ?? {};
     return !isPodTerminal(pod) && (podIP === address || podIPs.some(({ ip }) => ip === address));
   });

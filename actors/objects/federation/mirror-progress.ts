@@ -1,8 +1,7 @@
 // Asks another zone whether it has mirrored this zone up to a revision.
 
 import { z } from 'zod';
-import { requestFromZone } from '../../../mesh/index.ts';
-import type { FederationLinks } from '../../../mesh/index.ts';
+import { requestFromZone, type FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 
 /** How long the request waits for the other zone to catch up. */

@@ -2,14 +2,12 @@
 
 import type { Endpoints, PersistentVolumeClaim, Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
-import { isCustom } from '../../kinds/kinds.ts';
-import type { KindId, KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
+import { isCustom, type KindId, type KubernetesObject, type ObjectKey } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { ACME_MARK } from '../ingress/acme-challenges.ts';
 import { API_SERVICE } from '../routing/cluster-addresses.ts';
 import { isEnding } from '../finalizers.ts';
-import { kindsHandled, spreadRowOf } from './spread-kinds.ts';
-import type { SpreadHandling } from './spread-kinds.ts';
+import { kindsHandled, spreadRowOf, type SpreadHandling } from './spread-kinds.ts';
 
 export type MirrorMode = Extract<SpreadHandling, 'everywhere' | 'home'> | 'own';
 

@@ -5,14 +5,11 @@
 
 import { z } from 'zod';
 import type { StoreView } from '../../../consensus/index.ts';
-import { isCustom } from '../../kinds/kinds.ts';
-import type { KindId } from '../../kinds/kinds.ts';
+import { isCustom, type KindId } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
 import { sharingOf } from './charter.ts';
-import { isOptionalKind, mirrorModeOf } from './mirrored-kinds.ts';
-import type { MirrorMode } from './mirrored-kinds.ts';
-import { namespaceReport, reportedName } from './namespace-reports.ts';
-import type { NamespaceReport } from './namespace-reports.ts';
+import { isOptionalKind, mirrorModeOf, type MirrorMode } from './mirrored-kinds.ts';
+import { namespaceReport, reportedName, type NamespaceReport } from './namespace-reports.ts';
 import { kindsHandled, spreadRowOf } from './spread-kinds.ts';
 
 type Records = Pick<StoreView, 'get'>;
@@ -31,8 +28,8 @@ export function supportedKinds(
 ): readonly KindId[] {
   const optedIn = view
     .definitionHeads()
-    .filter(({ metadata }) => metadata?.annotations?.[MIRROR_ANNOTATION] === 'true')
-    .map(({ metadata }) => metadata?.name as KindId)
+    .filter(({ metadata }) => metadata.annotations?.[MIRROR_ANNOTATION] === 'true')
+    .map(({ metadata }) => metadata.name as KindId)
     .filter((kind) => spreadRowOf(kind) === undefined);
   return [...kindsHandled('optional'), ...optedIn].filter(
     (kind) => !isCustom(kind) || view.kinds().stored(kind)?.names.namespaced === true,

@@ -16,12 +16,11 @@ import {
   loadedImage,
   loadedImages,
   loadedImageSchema,
+  type LoadedImage,
 } from '../images/loaded-images.ts';
-import type { LoadedImage } from '../images/loaded-images.ts';
 import type { ObjectView } from '../objects.ts';
 import { charterOf, sharingOf } from './charter.ts';
-import { namespaceReport, reportedName } from './namespace-reports.ts';
-import type { NamespaceReport } from './namespace-reports.ts';
+import { namespaceReport, reportedName, type NamespaceReport } from './namespace-reports.ts';
 import { isZoneAdministrator } from './zone-administrators.ts';
 
 type Records = Pick<StoreView, 'get' | 'range'>;

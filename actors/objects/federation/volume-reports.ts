@@ -4,8 +4,7 @@
 //
 // They are stored among the counts, which peers of 0.2.0 mirror without reading them. Zones of 0.2.0 report nothing.
 
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { Store, StoreView } from '../../../consensus/index.ts';
+import { prefixEnd, type Store, type StoreView } from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { watchAlways } from '../store/resumable-watch.ts';
@@ -32,13 +31,13 @@ export const isEphemeral = (claim: Claim): boolean => controllerOf(claim)?.kind 
 
 /** A volume that is being provisioned counts, too. */
 export const hasVolume = ({ spec, metadata }: Claim): boolean =>
-  (spec?.volumeName ?? '') !== '' || metadata?.annotations?.[SELECTED_NODE] !== undefined;
+  (spec?.volumeName ?? '') !== '' || metadata.annotations?.[SELECTED_NODE] !== undefined;
 
 /**
  * Distinguishes a claim from an earlier claim of the same name. The uid cannot, because a zone that has adopted a claim
  * keeps its own uid.
  */
-export const creationOf = ({ metadata }: Claim): string => metadata?.creationTimestamp ?? '';
+export const creationOf = ({ metadata }: Claim): string => metadata.creationTimestamp ?? '';
 
 /** The zones from which this zone has counts, including zones that were removed from the charter. */
 function reportingZones(records: Records): readonly string[] {

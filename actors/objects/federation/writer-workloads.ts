@@ -21,8 +21,8 @@ export function hasGeoClass(view: Pick<ObjectView, 'list'>, claim: PersistentVol
       ({ metadata, provisioner }) =>
         provisioner === GEO_PROVISIONER &&
         (named === undefined
-          ? metadata?.annotations?.[DEFAULT_MARK] === 'true'
-          : metadata?.name === named),
+          ? metadata.annotations?.[DEFAULT_MARK] === 'true'
+          : metadata.name === named),
     );
 }
 
@@ -47,7 +47,7 @@ export function geoWorkloads(
     kind: GeoWorkload['kind'],
     workload: Stored<'StatefulSet'> | Stored<'Deployment'>,
   ): GeoWorkload => {
-    const { name = '' } = workload.metadata ?? {};
+    const { name } = workload.metadata;
     const {
       volumeClaimTemplates = [],
       replicas = 1,

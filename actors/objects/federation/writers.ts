@@ -3,12 +3,10 @@
 //   replicating --skein move--> catching up --> writers stopped --final snapshots--> the standby is the primary zone
 //               --the writer leases expire, and the data is recent enough----------> the standby is the primary zone
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
-import type { ObjectKey } from '../../kinds/kinds.ts';
+import type { ObjectKey, Stored } from '../../kinds/kinds.ts';
 import { termOf } from '../storage/geo-protocol.ts';
-import { charterOf, ownZone } from './charter.ts';
-import type { Charter, ReplicatedClaim, Writers } from './charter.ts';
+import { charterOf, ownZone, type Charter, type ReplicatedClaim, type Writers } from './charter.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -53,7 +51,7 @@ export function writersOfWorkload(
 }
 
 /** The replicated claims that the pod mounts for writing. */
-export const writtenClaims = ({ spec }: Readonly<Pod>, writers: Writers): readonly string[] =>
+export const writtenClaims = ({ spec }: Stored<'Pod'>, writers: Writers): readonly string[] =>
   (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: source }) =>
     source !== undefined && source.readOnly !== true && replicatedClaim(writers, source.claimName)
       ? source.claimName

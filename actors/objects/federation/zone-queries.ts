@@ -3,8 +3,7 @@
 
 import { z } from 'zod';
 import { levelWith } from '../../../consensus/index.ts';
-import { requestFromZone } from '../../../mesh/index.ts';
-import type { FederationLinks } from '../../../mesh/index.ts';
+import { requestFromZone, type FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 
 const QUERY_TIMEOUT_MS = 3_000;

@@ -5,8 +5,7 @@
 //   standings   which zones are unreachable or returning        written by the zone failover duty
 
 import type { z } from 'zod';
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { Operation, StoreView } from '../../../consensus/index.ts';
+import { prefixEnd, type Operation, type StoreView } from '../../../consensus/index.ts';
 import { ownZone, zonesPrefix } from './charter.ts';
 
 type Records = Pick<StoreView, 'get'>;

@@ -2,11 +2,9 @@
 
 import type { StoreView } from '../../../consensus/index.ts';
 import type { PublicEndpoint } from '../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
-import { charterOf, ownZone, sharingOf } from '../federation/charter.ts';
-import type { Charter } from '../federation/charter.ts';
+import { charterOf, ownZone, sharingOf, type Charter } from '../federation/charter.ts';
 import { CLUSTER_DOMAIN } from '../routing/cluster-addresses.ts';
 import { DOMAINS_LIMIT, isWithin, SERVERS_LIMIT } from './delegated-domain.ts';
 import type { DelegatedDomain, DomainServer } from './delegated-domain.ts';

@@ -3,8 +3,7 @@
 // Only names that pods use are recorded, once per change, and the oldest records are evicted for new ones.
 
 import { z } from 'zod';
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { StoreView, Transaction } from '../../../consensus/index.ts';
+import { prefixEnd, type StoreView, type Transaction } from '../../../consensus/index.ts';
 import { fullImageName } from '../../kinds/values/image-reference.ts';
 import { podImages } from '../../kinds/pod/pod-images.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';

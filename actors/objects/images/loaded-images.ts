@@ -1,8 +1,7 @@
 // Images that users loaded from a file, and the blobs they consist of. The zone retains them until a user removes them.
 
 import { z } from 'zod';
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { StoreView } from '../../../consensus/index.ts';
+import { prefixEnd, type StoreView } from '../../../consensus/index.ts';
 import { fullImageName, parseImageReference } from '../../kinds/values/image-reference.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import { isDigest } from './engine-content.ts';

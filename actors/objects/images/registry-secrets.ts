@@ -1,8 +1,8 @@
 // Reads registry credentials from image pull secrets. Pure.
 
-import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import { parseImageReference } from '../../kinds/values/image-reference.ts';
 import type { RegistryCredentials } from './image-store.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 
 /** An entry in a docker configuration, such as `registry.example:5000/team` or `*.example.com`. */
 interface Entry {
@@ -12,7 +12,7 @@ interface Entry {
 
 /** The credentials for an image, the most specific first, without duplicates. */
 export function credentialsIn(
-  secrets: readonly Readonly<Secret>[],
+  secrets: readonly Stored<'Secret'>[],
   image: string,
 ): readonly RegistryCredentials[] {
   const fitting = secrets
@@ -29,9 +29,8 @@ export function credentialsIn(
 }
 
 /** Parses kubernetes.io/dockerconfigjson, and the older kubernetes.io/dockercfg, which consists only of its `auths`. */
-function entriesOf({ data, metadata }: Readonly<Secret>): readonly Entry[] {
-  const { uid, resourceVersion } = metadata ?? {};
-  const from = uid === undefined ? {} : { source: `${uid}/${resourceVersion}` };
+function entriesOf({ data, metadata }: Stored<'Secret'>): readonly Entry[] {
+  const source = `${metadata.uid}/${metadata.resourceVersion}`;
   const whole = fieldsOf(parsed(data?.['.dockerconfigjson']));
   const auths =
     data?.['.dockerconfigjson'] === undefined ? parsed(data?.['.dockercfg']) : whole['auths'];
@@ -39,7 +38,7 @@ function entriesOf({ data, metadata }: Readonly<Secret>): readonly Entry[] {
     const credentials = credentialsOf(fieldsOf(entry));
     return credentials === undefined
       ? []
-      : [{ place: pattern, credentials: { ...credentials, ...from } }];
+      : [{ place: pattern, credentials: { ...credentials, source } }];
   });
 }
 

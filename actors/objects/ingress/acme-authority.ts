@@ -28,7 +28,7 @@ export interface AcmeAuthority {
 }
 
 const given = ({ metadata }: Stored<'IngressClass'>, name: string): string =>
-  metadata?.annotations?.[name]?.trim() ?? '';
+  metadata.annotations?.[name]?.trim() ?? '';
 
 /** The ACME authority of an IngressClass; undefined if the class names no authority, or an unusable authority. */
 export function authorityOf(ingressClass: Stored<'IngressClass'>): AcmeAuthority | undefined {
@@ -45,8 +45,9 @@ export function authorityOf(ingressClass: Stored<'IngressClass'>): AcmeAuthority
 
 /** Why the authority that the class names is not used, as a message that says what to do. */
 export function authorityProblem(ingressClass: Stored<'IngressClass'>): string | undefined {
-  const [server, terms] = [given(ingressClass, SERVER), given(ingressClass, TERMS)];
-  const name = `IngressClass ${ingressClass.metadata?.name}`;
+  const server = given(ingressClass, SERVER);
+  const terms = given(ingressClass, TERMS);
+  const name = `IngressClass ${ingressClass.metadata.name}`;
   if (server === '') return undefined;
   if (KNOWN_SERVERS[server] === undefined && !/^https?:$/.test(protocolOf(server))) {
     const known = Object.keys(KNOWN_SERVERS).join(', ');

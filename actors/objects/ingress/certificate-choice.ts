@@ -48,7 +48,8 @@ export function chooseCertificates(
   }
   for (const { claim } of chosen.values()) claim.take();
   for (const { certificate, place: hostPort } of all) {
-    const [{ owner }, first] = [certificate, chosen.get(hostPortKey(hostPort))!.certificate];
+    const { owner } = certificate;
+    const first = chosen.get(hostPortKey(hostPort))!.certificate;
     if (first.owner.namespace === owner.namespace) continue;
     const message = `${hostPort.host || 'any host'} keeps the certificate of ${ownerName(first.owner)}, which claimed it first`;
     problems.push({ owner, reason: 'CertificateTaken', message });
@@ -56,7 +57,8 @@ export function chooseCertificates(
   // A host that is served with the default certificate keeps it when another namespace adds a wildcard certificate.
   for (const hostPort of served) {
     const at = (host: string): Choice | undefined => chosen.get(hostPortKey({ ...hostPort, host }));
-    const [wildcard, standard] = [at(wildcardOf(hostPort.host)), at('')];
+    const wildcard = at(wildcardOf(hostPort.host));
+    const standard = at('');
     if (at(hostPort.host) !== undefined || wildcard === undefined || standard === undefined)
       continue;
     const hostOwner = owners.ownerOf(hostPort) ?? '';

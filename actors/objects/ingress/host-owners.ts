@@ -2,10 +2,8 @@
 // Pure.
 
 import type { Claim, Claims } from './claims.ts';
-import { DEFAULT_LISTEN_PORTS, wildcardOf } from './http-routes.ts';
-import type { HostPort } from './http-routes.ts';
-import { reservedFor } from './reservations.ts';
-import type { Reservations } from './reservations.ts';
+import { DEFAULT_LISTEN_PORTS, wildcardOf, type HostPort } from './http-routes.ts';
+import { reservedFor, type Reservations } from './reservations.ts';
 
 /** Why a namespace may not use a host. */
 export interface HostRefusal {

@@ -51,7 +51,8 @@ export function applyHostSettings(
   const add = (from: HostSettings, name: SettingName, host: string): void => {
     if (host === '') return;
     const { namespace } = from.owner;
-    const [key, hostPort] = [`${name} ${host}`, { port: 80, host }];
+    const key = `${name} ${host}`;
+    const hostPort = { port: 80, host };
     const claim = claims.declare(namespace, `${ownerKey(from.owner)} ${key}`);
     if (claim.isInherited) claim.take();
     const ticket = claim.isInherited ? -Infinity : owners.ticketOf(namespace, hostPort);
@@ -67,7 +68,8 @@ export function applyHostSettings(
     for (const host of one.guards.length === 0 ? [] : one.hosts) add(one, 'guard', host);
   }
   const find = (route: HttpRoute, name: SettingName, host: string): HostSettings | undefined => {
-    const [key, { namespace }] = [`${name} ${host}`, route.owner];
+    const key = `${name} ${host}`;
+    const { namespace } = route.owner;
     const first = earliest.get(key);
     if (first === undefined) return undefined;
     const reaches = first.ticket < owners.ticketOf(namespace, route);

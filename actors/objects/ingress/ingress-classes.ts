@@ -1,5 +1,6 @@
 // Which Ingresses this cluster serves itself, and which it leaves to other controllers.
 
+import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import type { ObjectView } from '../objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 
@@ -20,7 +21,7 @@ export function servedClassOf(
   { metadata, spec }: Stored<'Ingress'>,
   view: Pick<ObjectView, 'get' | 'list'>,
 ): Stored<'IngressClass'> | undefined {
-  const name = spec?.ingressClassName ?? metadata?.annotations?.[OLD_CLASS];
+  const name = spec?.ingressClassName ?? metadata.annotations?.[OLD_CLASS];
   const found =
     name === undefined
       ? (markedClass(view) ?? view.get('IngressClass', '', INGRESS_CLASS))
@@ -33,7 +34,7 @@ export function missingClassOf(
   { metadata, spec }: Stored<'Ingress'>,
   view: Pick<ObjectView, 'get'>,
 ): string | undefined {
-  const name = spec?.ingressClassName ?? metadata?.annotations?.[OLD_CLASS];
+  const name = spec?.ingressClassName ?? metadata.annotations?.[OLD_CLASS];
   return name !== undefined && view.get('IngressClass', '', name) === undefined ? name : undefined;
 }
 
@@ -41,13 +42,10 @@ export function missingClassOf(
  * Sets the default class on a new Ingress that names none, because other controllers serve only Ingresses that name
  * their class.
  */
-export function withDefaultClass(
-  ingress: Stored<'Ingress'>,
-  view: Pick<ObjectView, 'list'>,
-): Stored<'Ingress'> {
+export function withDefaultClass(ingress: Ingress, view: Pick<ObjectView, 'list'>): Ingress {
   const { metadata, spec } = ingress;
   if ((spec?.ingressClassName ?? metadata?.annotations?.[OLD_CLASS]) !== undefined) return ingress;
-  const name = markedClass(view)?.metadata?.name;
+  const name = markedClass(view)?.metadata.name;
   return name === undefined ? ingress : { ...ingress, spec: { ...spec, ingressClassName: name } };
 }
 
@@ -58,8 +56,8 @@ export function withDefaultClass(
 const markedClass = (view: Pick<ObjectView, 'list'>): Stored<'IngressClass'> | undefined =>
   view
     .list('IngressClass')
-    .filter(({ metadata }) => metadata?.annotations?.[DEFAULT_MARK] === 'true')
+    .filter(({ metadata }) => metadata.annotations?.[DEFAULT_MARK] === 'true')
     .sort((a, b) => createdAt(b).localeCompare(createdAt(a)))[0];
 
 const createdAt = ({ metadata }: Stored<'IngressClass'>): string =>
-  metadata?.creationTimestamp ?? '';
+  metadata.creationTimestamp ?? '';

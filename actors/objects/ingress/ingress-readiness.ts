@@ -69,7 +69,7 @@ export const closedNodes = (nodes: readonly Stored<'Node'>[]): readonly ClosedNo
     const condition = findCondition(status?.conditions, INGRESS_CONDITION);
     if (condition?.status !== 'False') return [];
     const { reason = '', message = '' } = condition;
-    return [{ node: metadata?.name ?? '', reason, message }];
+    return [{ node: metadata.name, reason, message }];
   });
 
 /** The status of a machine that serves all ports except these, with the reason for each. */
@@ -86,7 +86,7 @@ export const closedPorts = (nodes: readonly Stored<'Node'>[]): readonly ClosedNo
     if (condition?.reason !== 'AnswersInPart') return [];
     return [...(condition.message ?? '').matchAll(/port (\d+): ([^;]+)/g)].map(
       ([, port, message]) => ({
-        node: metadata?.name ?? '',
+        node: metadata.name,
         reason: 'PortTaken',
         message: message!,
         port: Number(port),
@@ -119,7 +119,7 @@ export function portsOfOthers(
       const message = `port ${port} belongs to ${rivals[0]}`;
       return rivals.length === 0
         ? []
-        : { node: node.metadata?.name ?? '', reason: 'PortTaken', message, port };
+        : { node: node.metadata.name, reason: 'PortTaken', message, port };
     }),
   );
 }
@@ -132,7 +132,7 @@ export function addressesFor(
 ): readonly string[] {
   const taken = new Set(closed.map(({ node, port }) => `${node} ${port}`));
   const open = nodes.filter(({ metadata }) =>
-    ports.some((port) => !taken.has(`${metadata?.name} ${port}`)),
+    ports.some((port) => !taken.has(`${metadata.name} ${port}`)),
   );
   return [...new Set(open.flatMap(servingAddressesOf))].sort();
 }

@@ -8,8 +8,8 @@ import {
   EXTERNAL_HOST_ENTRIES,
   SECTION_ENTRIES,
   textEntries,
+  type Expense,
 } from './budget.ts';
-import type { Expense } from './budget.ts';
 import { pemOf } from './certificates.ts';
 import { refuseReserved } from './host-owners.ts';
 import type { HostSettings } from './host-settings.ts';
@@ -20,14 +20,12 @@ import {
   TLS_PORT,
   DEFAULT_LISTEN_PORTS,
   withoutEndSlashes,
-} from './http-routes.ts';
-import type {
-  Certificate,
-  HttpBackend,
-  HttpRoute,
-  PathMatch,
-  RouteOwner,
-  RouteProblem,
+  type Certificate,
+  type HttpBackend,
+  type HttpRoute,
+  type PathMatch,
+  type RouteOwner,
+  type RouteProblem,
 } from './http-routes.ts';
 import type { AnnotatedSettings } from './nginx/annotations.ts';
 import { CANARY_ROUTES_LIMIT } from './nginx/canaries.ts';
@@ -80,7 +78,7 @@ export function readIngress(
   annotated: AnnotatedSettings,
   inputs: IngressInputs,
 ): ReadIngress {
-  const { namespace = '', name = '' } = ingress.metadata ?? {};
+  const { namespace, name } = ingress.metadata;
   const { rules: written = [], tls = [], defaultBackend } = ingress.spec ?? {};
   const owner: RouteOwner = { kind: 'Ingress', namespace, name };
   const problems: RouteProblem[] = [];
@@ -293,7 +291,8 @@ function reportAnnotations({ idle, missingGuards }: AnnotatedSettings, report: R
  * prefix. A path that only another Ingress turns into a regular expression stays a prefix if it is not a valid one.
  */
 function pathOf(given: HTTPIngressPath, isPattern: boolean, isOwnPattern: boolean): PathMatch {
-  const [path, { pathType }] = [decodeNonAscii(given.path ?? ''), given];
+  const path = decodeNonAscii(given.path ?? '');
+  const { pathType } = given;
   if (pathType === 'Exact') return { type: 'exact', path };
   const pattern: PathMatch = { type: 'regex', path: path || '/' };
   if (isOwnPattern || (isPattern && isUsable(pattern))) return pattern;

@@ -1,8 +1,7 @@
 // Combines the Ingresses that fit into the budget: their claims, the settings of their hosts, and the default backend. Pure.
 
 import { certificateClaim } from './certificate-choice.ts';
-import { compareTickets } from './claims.ts';
-import type { Claims } from './claims.ts';
+import { compareTickets, type Claims } from './claims.ts';
 import type { HostOwners } from './host-owners.ts';
 import { applyHostSettings } from './host-settings.ts';
 import { ownerKey, ownerName, TLS_PORT, DEFAULT_LISTEN_PORTS } from './http-routes.ts';

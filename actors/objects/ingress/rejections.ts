@@ -3,8 +3,7 @@
 import type { Stored } from '../../kinds/kinds.ts';
 import { findCondition } from '../../kinds/meta/conditions.ts';
 import type { ObjectView } from '../objects.ts';
-import { ownerKey } from './http-routes.ts';
-import type { RouteOwner, RouteProblem } from './http-routes.ts';
+import { ownerKey, type RouteOwner, type RouteProblem } from './http-routes.ts';
 import { servingAddressesOf, INGRESS_CONDITION } from './ingress-readiness.ts';
 
 const MESSAGES = {
@@ -41,7 +40,7 @@ export function formatRejections(
     .sort((a, b) => a.turn - b.turn);
   const before = view
     .list('Node')
-    .filter((one) => (one.metadata?.name ?? '') < node && servingAddressesOf(one).length > 0);
+    .filter((one) => one.metadata.name < node && servingAddressesOf(one).length > 0);
   if (before.length >= LISTING_NODES) return `${HEADING} some objects`;
   let bytes = 0;
   const listed = items.filter(({ text }) => (bytes += text.length + 1) <= LIST_BYTES_LIMIT);

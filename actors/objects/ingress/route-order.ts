@@ -1,9 +1,7 @@
 // Sorts routes into their hosts, and decides between routes that claim the same path. Pure.
 
-import { compareTickets } from './claims.ts';
-import type { Claim, Claims } from './claims.ts';
-import { hostKey } from './host-owners.ts';
-import type { HostOwners } from './host-owners.ts';
+import { compareTickets, type Claim, type Claims } from './claims.ts';
+import { hostKey, type HostOwners } from './host-owners.ts';
 import { ownerKey, ownerName, withoutEndSlashes } from './http-routes.ts';
 import type {
   HostPort,

@@ -3,11 +3,9 @@
 //   objects --read--> costs --budget--> claims of hosts --expanded--> routes, streams, certificates, problems
 
 import type { ObjectView } from '../objects.ts';
-import { divideBudget } from './budget.ts';
-import type { Budget, Expense, NamespaceUsage } from './budget.ts';
+import { divideBudget, type Budget, type Expense, type NamespaceUsage } from './budget.ts';
 import { chooseCertificates } from './certificate-choice.ts';
-import { createClaims, NO_CLAIMS } from './claims.ts';
-import type { ClaimRecords, Claims, Tickets } from './claims.ts';
+import { createClaims, NO_CLAIMS, type ClaimRecords, type Claims, type Tickets } from './claims.ts';
 import { sortByAge } from './gateway/gateway-kinds.ts';
 import { deepWildcard, readGateways } from './gateway/gateway-routes.ts';
 import type { ReadGateway, ReadGateways } from './gateway/gateway-routes.ts';
@@ -21,29 +19,24 @@ import {
   DEFAULT_LISTEN_PORTS,
   TLS_PORT,
   wildcardOf,
-} from './http-routes.ts';
-import type {
-  ListenPort,
-  HostPort,
-  HostRoutes,
-  HttpRoute,
-  HttpRoutes,
-  ProxyOptions,
-  RouteProblem,
-  StreamRoute,
+  type ListenPort,
+  type HostPort,
+  type HostRoutes,
+  type HttpRoute,
+  type HttpRoutes,
+  type ProxyOptions,
+  type RouteProblem,
+  type StreamRoute,
 } from './http-routes.ts';
 import { servedClassOf } from './ingress-classes.ts';
-import { readIngress } from './ingress-routes.ts';
-import type { ReadIngress } from './ingress-routes.ts';
-import { claimIngressHosts, ingressTable } from './ingress-table.ts';
-import type { IngressTable } from './ingress-table.ts';
+import { readIngress, type ReadIngress } from './ingress-routes.ts';
+import { claimIngressHosts, ingressTable, type IngressTable } from './ingress-table.ts';
 import { readAnnotations } from './nginx/annotations.ts';
 import { withAlternatives } from './nginx/canaries.ts';
 import { sharedHostsOf } from './nginx/shared-hosts.ts';
 import { ANNOTATION_HEADER_LIMIT_BYTES, NO_CONFIG, proxyOptionsOf } from './nginx/zone-config.ts';
 import type { IngressConfig } from './nginx/zone-config.ts';
-import { readReservations, reservedFor } from './reservations.ts';
-import type { Reservations } from './reservations.ts';
+import { readReservations, reservedFor, type Reservations } from './reservations.ts';
 import { arrangeRoutes } from './route-order.ts';
 
 export interface RouteTable extends HttpRoutes, Pick<IngressTable, 'certifiableHosts'> {

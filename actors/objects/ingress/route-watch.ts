@@ -8,13 +8,11 @@ import { watchAlways } from '../store/resumable-watch.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
 import { CLAIMS_END, CLAIMS_KEY, claimsKeyOf, formatNumbers, readClaimRecords } from './claims.ts';
 import { GATEWAY_KINDS } from './gateway/gateway-kinds.ts';
-import { ownerKey } from './http-routes.ts';
-import type { RouteOwner, RouteProblem } from './http-routes.ts';
+import { ownerKey, type RouteOwner, type RouteProblem } from './http-routes.ts';
 import { servingAddressesOf } from './ingress-readiness.ts';
 import { ingressConfigKey, readIngressConfig } from './nginx/zone-config.ts';
 import { readRejections, rejectionText } from './rejections.ts';
-import { httpRoutes } from './route-table.ts';
-import type { RouteTable } from './route-table.ts';
+import { httpRoutes, type RouteTable } from './route-table.ts';
 
 export type ClaimStore = Pick<Store, 'view' | 'watch'>;
 

@@ -6,8 +6,7 @@
 import { copyFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { reserveInboxSpace } from './inbox-space.ts';
-import { filesOfLog } from './rotated-files.ts';
-import type { DisposeFile } from './rotated-files.ts';
+import { filesOfLog, type DisposeFile } from './rotated-files.ts';
 
 export interface LogInbox {
   readonly path: string;

@@ -6,12 +6,12 @@ import type {
   Pod,
   ResourceRequirements,
 } from 'kubernetes-types/core/v1.d.ts';
-import type { Quantity } from '../../values/quantity.ts';
 import {
   addQuantities,
   compareQuantities,
   formatQuantity,
   parseQuantity,
+  type Quantity,
 } from '../../values/quantity.ts';
 import type { Admission } from './pod-admission.ts';
 

@@ -2,12 +2,10 @@
 
 import type { PersistentVolumeClaim, Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 import { kindDefinition } from '../../kinds/kind-table.ts';
-import { isCustom } from '../../kinds/kinds.ts';
-import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
+import { isCustom, type KindId, type KubernetesObject } from '../../kinds/kinds.ts';
 import { isSuperseded } from '../../kinds/pod/pod-status.ts';
 import type { ResourceClaim } from '../../kinds/resource/device-kinds.ts';
-import type { Quantity } from '../../values/quantity.ts';
-import { addQuantities, parseQuantity } from '../../values/quantity.ts';
+import { addQuantities, parseQuantity, type Quantity } from '../../values/quantity.ts';
 import { podAmounts } from './limit-range.ts';
 
 export type Usage = ReadonlyMap<string, Quantity>;

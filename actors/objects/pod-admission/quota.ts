@@ -12,12 +12,12 @@ import { isCustom } from '../../kinds/kinds.ts';
 import type { CustomKind, KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectView, ObjectWrite } from '../objects.ts';
 import type { ProposedObject } from '../store/proposed-writes.ts';
-import type { Quantity } from '../../values/quantity.ts';
 import {
   addQuantities,
   compareQuantities,
   formatQuantity,
   parseQuantity,
+  type Quantity,
 } from '../../values/quantity.ts';
 import { isScoped } from './quota-scopes.ts';
 import { countName, mayUse, usageOf } from './quota-usage.ts';
@@ -63,7 +63,7 @@ export function sumsOf(view: Pick<ObjectView, 'list'>, quota: Stored<'ResourceQu
     (kind) => kindDefinition(kind).names.namespaced && names.some((name) => mayUse(kind, name)),
   );
   for (const kind of [...builtIn, ...names.flatMap(customKindIn)]) {
-    for (const object of view.list(kind, quota.metadata?.namespace) as KubernetesObject[]) {
+    for (const object of view.list(kind, quota.metadata.namespace) as KubernetesObject[]) {
       add(used, names, quota, { kind, object });
     }
   }
@@ -107,7 +107,7 @@ export function chargeQuotas(
   if (creations.length === 0) return writes;
   for (const quota of view.list('ResourceQuota', namespace)) {
     const hard = quota.spec?.hard ?? {};
-    const name = quota.metadata?.name ?? '';
+    const name = quota.metadata.name;
     const requested = new Map<string, Quantity>();
     for (const creation of creations) {
       const unspecified = unspecifiedResources(quota, creation);
@@ -158,7 +158,8 @@ export function quotaRefusal(
 /** Whether a write only raises the quota's count, as the creation of objects does. */
 export function isCharge(quota: ProposedObject): boolean {
   if (quota.type !== 'update' || !quota.isOfStatus()) return false;
-  const [old, next] = [quota.before() as ResourceQuota, quota.after() as ResourceQuota];
+  const old = quota.before() as ResourceQuota;
+  const next = quota.after() as ResourceQuota;
   if (!sameValue(next.status?.hard, next.spec?.hard)) return false;
   // Until the quota controller has first counted the usage, there is nothing to compare the write with.
   if (!sameValue(old.status?.hard, old.spec?.hard)) return true;

@@ -19,7 +19,7 @@ const FILE_MODE = 0o644;
  */
 function hasContainers({ view }: PodAdmissionContext): boolean {
   for (const { name } of view.keys('Node')) {
-    const drivers = view.get('Node', '', name)?.metadata?.annotations?.['skein.dev/drivers'] ?? '';
+    const drivers = view.get('Node', '', name)?.metadata.annotations?.['skein.dev/drivers'] ?? '';
     if (drivers.split(',').includes('cri')) return true;
   }
   return false;

@@ -44,8 +44,8 @@ export function checkBudget(view: ObjectView, pod: Pod): BudgetVerdict {
 
 function askOne(budget: Stored<'PodDisruptionBudget'>): BudgetVerdict {
   const { metadata, status } = budget;
-  const name = metadata?.name ?? '';
-  if ((status?.observedGeneration ?? 0) < (metadata?.generation ?? 0)) {
+  const name = metadata.name;
+  if ((status?.observedGeneration ?? 0) < (metadata.generation ?? 0)) {
     const why = `The disruption budget ${name} is still being processed by the server.`;
     return { type: 'refused', why, isCounted: false };
   }

@@ -1,8 +1,7 @@
 // The zone's eviction policy: how long the pods of an unreachable node wait before they are replaced and deleted. Pure.
 
 import { z } from 'zod';
-import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { StoreView } from '../../../consensus/index.ts';
+import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 
 export const evictionPolicyKey = '/skein/eviction-policy';

@@ -7,18 +7,15 @@
 // Of two simultaneous evictions, at least one sees the other's reservation. If both do, the zone that comes first in
 // name order waits for the other to give way.
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { z } from 'zod';
-import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { StoreView } from '../../../consensus/index.ts';
+import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
 import { wait } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { controllerOf, timestamp } from '../../kinds/meta/meta.ts';
 import { isPodReady, isPodTerminating } from '../../kinds/pod/pod-status.ts';
 import { selectorOf } from '../../kinds/values/label-selectors.ts';
 import { sharingOf } from '../federation/charter.ts';
-import { queryZones } from '../federation/zone-queries.ts';
-import type { ZoneQueryPorts } from '../federation/zone-queries.ts';
+import { queryZones, type ZoneQueryPorts } from '../federation/zone-queries.ts';
 import { countsOf } from '../federation/zone-records.ts';
 import type { ObjectView, ObjectWrite } from '../objects.ts';
 
@@ -35,15 +32,18 @@ const count = z.int().min(0).max(1_000_000);
 export const budgetCount = z.object({ healthy: count, reserved: count });
 export type BudgetCount = z.infer<typeof budgetCount>;
 
-export const podsOfBudget = (view: ObjectView, { metadata, spec }: Budget): readonly Pod[] =>
-  view.listSelected('Pod', metadata?.namespace ?? '', selectorOf(spec?.selector));
+export const podsOfBudget = (
+  view: ObjectView,
+  { metadata, spec }: Budget,
+): readonly Stored<'Pod'>[] =>
+  view.listSelected('Pod', metadata.namespace, selectorOf(spec?.selector));
 
 export function countBudget(view: ObjectView, budget: Budget): BudgetCount {
   const { disruptedPods = {} } = budget.status ?? {};
   const ready = podsOfBudget(view, budget).filter(
     (pod) => isPodReady(pod) && !isPodTerminating(pod),
   );
-  const reserved = ready.filter(({ metadata }) => Object.hasOwn(disruptedPods, metadata!.name!));
+  const reserved = ready.filter(({ metadata }) => Object.hasOwn(disruptedPods, metadata.name));
   return { healthy: ready.length - reserved.length, reserved: reserved.length };
 }
 
@@ -52,9 +52,9 @@ export function availableIn(
   view: ObjectView,
   records: Records,
   zone: string,
-  pods: readonly Pod[],
+  pods: readonly Stored<'Pod'>[],
 ): number {
-  const namespace = pods[0]?.metadata?.namespace ?? '';
+  const namespace = pods[0]?.metadata.namespace ?? '';
   const names = pods.flatMap((pod) => {
     const set = view.get('ReplicaSet', namespace, controllerOf(pod)?.name ?? '');
     const owner = set && controllerOf(set);
@@ -112,7 +112,7 @@ export async function shortageOf(
   needed: number,
 ): Promise<BudgetRefusal | undefined> {
   const { view, records, clock } = ports;
-  const { namespace = '', name = '' } = budget.metadata ?? {};
+  const { namespace, name } = budget.metadata;
   const { self = '' } = sharingOf(records, namespace) ?? {};
   for (let counts = 1; ; counts++) {
     const zones = otherZonesOf(records, namespace);
@@ -153,7 +153,7 @@ export async function releaseReservation(
   pod: string,
 ): Promise<void> {
   for (let tries = 0; tries < COUNTS_LIMIT; tries++) {
-    const budget = view.get('PodDisruptionBudget', metadata!.namespace!, metadata!.name!);
+    const budget = view.get('PodDisruptionBudget', metadata.namespace, metadata.name);
     if (budget === undefined || !isReserved(budget, pod)) return;
     if (await write(update(withoutReservation(budget, pod)))) return;
   }

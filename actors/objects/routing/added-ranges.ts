@@ -1,8 +1,7 @@
 // The Service IP ranges that users add to the zone's own, as ServiceCIDRs. Pure.
 
 import type { StoreView } from '../../../consensus/index.ts';
-import { cidrContains, parseAddress, parseCidr } from '../../values/cidr.ts';
-import type { Cidr } from '../../values/cidr.ts';
+import { cidrContains, parseAddress, parseCidr, type Cidr } from '../../values/cidr.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import { networkOf } from './zone-network.ts';
 

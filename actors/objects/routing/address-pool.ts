@@ -2,19 +2,17 @@
 //
 //   192.0.2.50    192.0.2.64/28    192.0.2.50-192.0.2.60    and the same of IPv6
 
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { StoreView } from '../../../consensus/index.ts';
+import { prefixEnd, type StoreView } from '../../../consensus/index.ts';
 import {
   addressAt,
   firstAddress,
   formatAddress,
   parseAddress,
   parseCidr,
+  type Address,
 } from '../../values/cidr.ts';
-import type { Address } from '../../values/cidr.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
-import { contains, familyOf } from './range-rules.ts';
-import type { IpFamily } from './range-rules.ts';
+import { contains, familyOf, type IpFamily } from './range-rules.ts';
 import type { ZoneNetwork } from './zone-network.ts';
 
 /** The maximum number of addresses in one pool entry. */

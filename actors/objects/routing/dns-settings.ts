@@ -2,8 +2,7 @@
 
 import { z } from 'zod';
 import type { StoreView } from '../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { canonicalAddress } from '../../values/cidr.ts';
 import { isIpAddress } from '../../values/ip-addresses.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
@@ -104,7 +103,8 @@ export function changedDnsSettings(
     const limits = LIMITS[field];
     const entries = new Map(Object.entries(old[field]));
     for (const [given, texts] of Object.entries(change[field] ?? {})) {
-      const [name, values] = [normalName(given), [...new Set(texts.map(normalName))]];
+      const name = normalName(given);
+      const values = [...new Set(texts.map(normalName))];
       const shown = JSON.stringify(given.slice(0, 300));
       if (values.length === 0) {
         entries.delete(name);

@@ -4,6 +4,7 @@ import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { sameJson } from '../../kinds/values/canonical-json.ts';
 import { parseAddress, formatAddress } from '../../values/cidr.ts';
 import type { ZoneNetwork } from './zone-network.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 
 /** The loadBalancerClass of Services that get their addresses from Skein, regardless of the zone's settings. */
 const OWN_CLASS = 'skein.dev/load-balancer';
@@ -23,9 +24,9 @@ const ADDRESS_ANNOTATIONS = [
 ];
 
 /** Whether an API client wrote the Service's load balancer addresses. Skein's own writes are not in `managedFields`. */
-function isWrittenByOthers({ metadata, status }: Readonly<Service>): boolean {
+function isWrittenByOthers({ metadata, status }: Stored<'Service'>): boolean {
   if ((status?.loadBalancer?.ingress ?? []).length === 0) return false;
-  return (metadata?.managedFields ?? []).some(
+  return (metadata.managedFields ?? []).some(
     ({ fieldsV1 }) =>
       (fieldsV1 as Record<string, Record<string, unknown>> | undefined)?.['f:status']?.[
         'f:loadBalancer'
@@ -35,20 +36,20 @@ function isWrittenByOthers({ metadata, status }: Readonly<Service>): boolean {
 
 /** Whether another controller assigns this Service's addresses, in which case Skein leaves them alone. */
 export function isLeftToOthers(
-  service: Readonly<Service>,
+  service: Stored<'Service'>,
   { loadBalancers }: Pick<ZoneNetwork, 'loadBalancers'>,
 ): boolean {
   const named = service.spec?.loadBalancerClass;
   if (named !== undefined) return named !== OWN_CLASS;
-  const cloud = service.metadata?.annotations?.[CLOUD_TYPE] ?? '';
+  const cloud = service.metadata.annotations?.[CLOUD_TYPE] ?? '';
   return loadBalancers === 'others' || CLOUD_TYPES.includes(cloud) || isWrittenByOthers(service);
 }
 
 /** The addresses that a Service requests in `spec.loadBalancerIP`, or in the annotations of MetalLB and kube-vip. */
-export function wantedAddresses({ metadata, spec }: Readonly<Service>): readonly string[] {
+export function wantedAddresses({ metadata, spec }: Stored<'Service'>): readonly string[] {
   const texts = [
     spec?.loadBalancerIP,
-    ...ADDRESS_ANNOTATIONS.map((key) => metadata?.annotations?.[key]),
+    ...ADDRESS_ANNOTATIONS.map((key) => metadata.annotations?.[key]),
   ];
   return texts
     .flatMap((text) => (text ?? '').split(','))
@@ -68,11 +69,11 @@ export const sharingKeyOf = ({ metadata }: Readonly<Service>): string | undefine
 
 /** Why a Service cannot share the address of `holder`; undefined if it can. */
 export function sharingProblem(
-  service: Readonly<Service>,
-  holder: Readonly<Service>,
+  service: Stored<'Service'>,
+  holder: Stored<'Service'>,
 ): string | undefined {
   const key = sharingKeyOf(service);
-  const isNeighbour = service.metadata?.namespace === holder.metadata?.namespace;
+  const isNeighbour = service.metadata.namespace === holder.metadata.namespace;
   if (key !== sharingKeyOf(holder) || (key === undefined && !isNeighbour)) {
     return `to share it, give both the same annotation ${SHARING_ANNOTATIONS[0]}`;
   }

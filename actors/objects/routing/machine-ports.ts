@@ -1,6 +1,6 @@
 // The ports that stay reserved for the machines themselves, whatever Services request. Pure.
 
-import type { Stored } from '../../kinds/kinds.ts';
+import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
 
 /** A Service that took the SSH port on every machine would lock all users out. */
@@ -27,7 +27,7 @@ export const publicAddressesOf = (node: Stored<'Node'> | undefined): readonly st
     .filter(({ type }) => type === 'ExternalIP')
     .map(({ address }) => address);
 
-export const isExcludedFromBalancers = ({ metadata }: Pick<Stored<'Node'>, 'metadata'>): boolean =>
+export const isExcludedFromBalancers = ({ metadata }: KubernetesObject): boolean =>
   metadata?.labels?.['node.kubernetes.io/exclude-from-external-load-balancers'] !== undefined;
 
 export const isLoopback = (address: string): boolean => /^(127\.|::1$)/.test(address);

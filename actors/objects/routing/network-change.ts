@@ -5,8 +5,7 @@ import type { RecordRule } from '../store/proposed-writes.ts';
 import { isInPool, poolProblem } from './address-pool.ts';
 import { POD_RANGES_DUTY } from './node-ranges.ts';
 import { contains, doOverlap, rangeProblem } from './range-rules.ts';
-import { networkKey } from './zone-network.ts';
-import type { ZoneNetwork } from './zone-network.ts';
+import { networkKey, type ZoneNetwork } from './zone-network.ts';
 
 /** The API resource through which users change the settings. */
 export const NETWORKS = 'networks';

@@ -1,11 +1,9 @@
 // Pod CIDR allocation: one record for each node's range of pod addresses, so that no two nodes have the same range.
 
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { StoreView } from '../../../consensus/index.ts';
+import { prefixEnd, type StoreView } from '../../../consensus/index.ts';
 import { addressAt, formatAddress, parseCidr } from '../../values/cidr.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
-import { familyOf, NODE_BITS } from './range-rules.ts';
-import type { IpFamily } from './range-rules.ts';
+import { familyOf, NODE_BITS, type IpFamily } from './range-rules.ts';
 
 export const POD_RANGES_DUTY = 'pod-ranges';
 /** The prefix of the allocation keys. Each value is the name of the node that holds the range. */

@@ -3,11 +3,9 @@
 import { isPodLink } from '../../../mesh/index.ts';
 import { formatCidr, parseCidr, widestRanges } from '../../values/cidr.ts';
 import { RANGES_LIMIT } from './network-change.ts';
-import { POD_RANGES } from './range-choice.ts';
-import type { UsedNetwork } from './range-choice.ts';
+import { POD_RANGES, type UsedNetwork } from './range-choice.ts';
 import { doOverlap, familyOf } from './range-rules.ts';
-import { FIRST_NETWORK } from './zone-network.ts';
-import type { ZoneNetwork } from './zone-network.ts';
+import { FIRST_NETWORK, type ZoneNetwork } from './zone-network.ts';
 
 const RANGE_BITS = 16;
 /** The most networks that one machine advertises, as in `mesh/facts/fact-values.ts`. */

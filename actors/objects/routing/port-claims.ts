@@ -1,7 +1,7 @@
 // The ports that Services, pods, Ingresses and Gateways claim outside the cluster network. Pure.
 
 import type { StoreView } from '../../../consensus/index.ts';
-import type { KindId, Stored } from '../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { hostPortsOf } from '../../kinds/pod/host-ports.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
@@ -46,7 +46,7 @@ export interface PortClaim {
   readonly createdAt: string;
 }
 
-const sourceOf = (kind: KindId, { metadata }: Pick<Stored<'Pod'>, 'metadata'>) => ({
+const sourceOf = (kind: KindId, { metadata }: KubernetesObject) => ({
   kind,
   namespace: metadata?.namespace ?? '',
   name: metadata?.name ?? '',
@@ -60,7 +60,7 @@ export const serviceClaimant = (namespace: string, name: string): string =>
 export function isBalancedHere(service: Stored<'Service'>, records: StoreView): boolean {
   return (
     service.spec?.type === 'LoadBalancer' &&
-    service.metadata?.deletionTimestamp === undefined &&
+    service.metadata.deletionTimestamp === undefined &&
     !isLeftToOthers(service, networkOf(records))
   );
 }
@@ -100,7 +100,7 @@ export function serviceClaims(service: Stored<'Service'>, records: StoreView): P
 
 /** A pod claims ports in the name of its workload, so that a rollout does not pass a port to a waiting claimant. */
 export function podClaimant(pod: Stored<'Pod'>): string {
-  const { namespace, name, labels } = pod.metadata ?? {};
+  const { namespace, name, labels } = pod.metadata;
   const owner = controllerOf(pod);
   if (owner === undefined) return `Pod ${namespace}/${name}`;
   const hash = `-${labels?.['pod-template-hash']}`;

@@ -6,8 +6,7 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import { LOAD_BALANCER_DUTY } from './address-pool.ts';
-import { WORKLOAD } from './port-claims.ts';
-import type { PortClaim } from './port-claims.ts';
+import { WORKLOAD, type PortClaim } from './port-claims.ts';
 
 export const portOrderKey = '/skein/ports/order';
 /**

@@ -2,10 +2,8 @@
 
 import type { Stored } from '../../kinds/kinds.ts';
 import { addressesOfNode, isExcludedFromBalancers, isLoopback } from './machine-ports.ts';
-import { PROXY } from './port-claims.ts';
-import type { PortClaim } from './port-claims.ts';
-import { claimKey, portKey, ticketsOf } from './port-order.ts';
-import type { PortOrder } from './port-order.ts';
+import { PROXY, type PortClaim } from './port-claims.ts';
+import { claimKey, portKey, ticketsOf, type PortOrder } from './port-order.ts';
 
 export interface AddressPort {
   readonly address: string;
@@ -55,7 +53,7 @@ export function portTableOf(
     if (claim.type === 'loadBalancer') return !isExcludedFromBalancers(node);
     // Machines with a loopback address run pods as plain processes, and their ingress proxy listens on other ports.
     if (claim.type === 'proxy') return !isLoopback(address);
-    return claim.node === undefined || claim.node === node.metadata?.name;
+    return claim.node === undefined || claim.node === node.metadata.name;
   };
   /**
    * Under release 0.2.0, other claimants could use the port on machines where a Service with the traffic policy `Local`

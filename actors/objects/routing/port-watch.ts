@@ -3,16 +3,14 @@
 import type { Store } from '../../../consensus/index.ts';
 import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
-import { GATEWAY_KINDS, listGateway } from '../ingress/gateway/gateway-kinds.ts';
-import type { Gateway } from '../ingress/gateway/gateway-kinds.ts';
+import { GATEWAY_KINDS, listGateway, type Gateway } from '../ingress/gateway/gateway-kinds.ts';
 import { watchAlways } from '../store/resumable-watch.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
 import { addressesOfNode, isExcludedFromBalancers } from './machine-ports.ts';
 import { gatewayClaims, ingressClaims, podClaims, serviceClaims } from './port-claims.ts';
 import type { PortClaim } from './port-claims.ts';
 import { claimKey, portKey, portOrderKey, readPortOrder } from './port-order.ts';
-import { portTableOf } from './port-table.ts';
-import type { PortTable } from './port-table.ts';
+import { portTableOf, type PortTable } from './port-table.ts';
 import { networkKey } from './zone-network.ts';
 
 export interface PortWatch {
@@ -53,7 +51,8 @@ export function createPortWatch(
    */
   const update = (kind: KindId, object: KubernetesObject, exists = true): boolean => {
     const id = `${kind}/${object.metadata?.namespace}/${object.metadata?.name}`;
-    const [old, next] = [claims!.get(id) ?? [], exists ? claimsOf(kind, object) : []];
+    const old = claims!.get(id) ?? [];
+    const next = exists ? claimsOf(kind, object) : [];
     if (sameValue(old, next)) return false;
     if (next.length === 0) claims!.delete(id);
     else claims!.set(id, next);
@@ -92,9 +91,7 @@ export function createPortWatch(
     if (kind === GATEWAY_CLASS) return updateGateways();
     if (kind === 'Node') return machineOf(object) !== machineOf(previous);
     const changed = (object ?? previous)!;
-    const isOfGateway = changed.metadata?.ownerReferences?.some(
-      (owner) => owner.kind === 'Gateway',
-    );
+    const isOfGateway = changed.metadata.ownerReferences?.some((owner) => owner.kind === 'Gateway');
     return [
       update(kind, changed, object !== undefined),
       isOfGateway === true && updateGateways(),
@@ -103,7 +100,9 @@ export function createPortWatch(
   return {
     table: () => (isWatched ? (table ??= read()) : read()),
     watch: (changed) => {
-      [isWatched, claims, table] = [true, undefined, undefined];
+      isWatched = true;
+      claims = undefined;
+      table = undefined;
       const invalidate = (): void => {
         if (table === undefined) return;
         table = undefined;

@@ -1,8 +1,7 @@
 // Chooses a new zone's Service and pod ranges, so that they overlap no network that its first machine uses. Pure.
 
 import { isPodLink } from '../../../mesh/index.ts';
-import { randomHex, SkeinError } from '../../../runtime/index.ts';
-import type { Random } from '../../../runtime/index.ts';
+import { randomHex, SkeinError, type Random } from '../../../runtime/index.ts';
 import { formatCidr, parseCidr } from '../../values/cidr.ts';
 import { contains, doOverlap, familyOf, rangeProblem } from './range-rules.ts';
 import type { IpFamily, Ranges } from './range-rules.ts';

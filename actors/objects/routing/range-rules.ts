@@ -26,7 +26,8 @@ const SIZES: Readonly<Record<keyof Ranges, Readonly<Record<IpFamily, readonly [n
 
 /** Whether `outer` contains all of the range or address `inner`. */
 export function contains(outer: string, inner: string): boolean {
-  const [whole, part] = [parseCidr(outer), parseCidr(inner)];
+  const whole = parseCidr(outer);
+  const part = parseCidr(inner);
   return whole !== undefined && part !== undefined && cidrContains(whole, part);
 }
 

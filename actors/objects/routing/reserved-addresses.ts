@@ -1,7 +1,6 @@
 // The addresses that a machine knows to be reserved in its subnets: routers, and each subnet's first and last address.
 // Pure.
 
-import type { Node } from 'kubernetes-types/core/v1.d.ts';
 import {
   addressAt,
   firstAddress,
@@ -12,6 +11,7 @@ import {
 import type { ObjectView } from '../objects.ts';
 import { isPodLink } from '../../../mesh/index.ts';
 import type { UsedNetwork } from './range-choice.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 
 /** The Node annotation with the reserved addresses that its peer saw at startup, separated by commas. */
 export const RESERVED_KEY = 'skein.dev/reserved-addresses';
@@ -38,8 +38,8 @@ export function reservedIn(used: readonly UsedNetwork[]): readonly string[] {
   return [...new Set(found)].slice(0, RESERVED_LIMIT);
 }
 
-const reservedBy = ({ metadata }: Readonly<Node>): readonly string[] =>
-  (metadata?.annotations?.[RESERVED_KEY] ?? '')
+const reservedBy = ({ metadata }: Stored<'Node'>): readonly string[] =>
+  (metadata.annotations?.[RESERVED_KEY] ?? '')
     .split(',')
     .flatMap((text) => parseAddress(text) ?? [])
     .map(formatAddress);
@@ -52,7 +52,7 @@ export const reservedAddresses = (view: Pick<ObjectView, 'list'>): ReadonlySet<s
 export const takenByMachines = (view: Pick<ObjectView, 'list'>): ReadonlyMap<string, string> =>
   new Map(
     view.list('Node').flatMap((node) => {
-      const name = node.metadata?.name ?? '';
+      const name = node.metadata.name;
       const why = `is a router of ${name}, or the first or last address of its network`;
       return [
         ...reservedBy(node).map((address) => [address, why] as const),

@@ -19,10 +19,8 @@ import type { ObjectView } from '../objects.ts';
 import { API_SERVICE, DNS_SERVICE } from './cluster-addresses.ts';
 import { addedRanges, addedRangesKey } from './added-ranges.ts';
 import { familyOf } from './range-rules.ts';
-import { apiAddressOf, dnsAddressOf, networkOf } from './zone-network.ts';
-import type { ZoneNetwork } from './zone-network.ts';
-import type { RecordRule } from '../store/proposed-writes.ts';
-import { writesUid } from '../store/proposed-writes.ts';
+import { apiAddressOf, dnsAddressOf, networkOf, type ZoneNetwork } from './zone-network.ts';
+import { writesUid, type RecordRule } from '../store/proposed-writes.ts';
 import { requestedAddresses, familiesOf, refuse } from './service-families.ts';
 
 /** The offset in a range of the first address for Services. The API has the address before it. */
@@ -213,7 +211,8 @@ export function allocateAlias(
   context: AllocationContext,
   taken: ReadonlySet<string>,
 ): { readonly address: string; readonly allocation: Allocation } | undefined {
-  const [range, network] = [parseCidr(name)!, networkOf(context.view)];
+  const range = parseCidr(name)!;
+  const network = networkOf(context.view);
   const reserved = new Set(
     [dnsAddressOf(network), apiAddressOf(network), ...taken].map(addressKey),
   );

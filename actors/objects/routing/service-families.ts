@@ -2,8 +2,7 @@
 
 import type { ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
 import { SkeinError } from '../../../runtime/index.ts';
-import { familyOf } from './range-rules.ts';
-import type { IpFamily } from './range-rules.ts';
+import { familyOf, type IpFamily } from './range-rules.ts';
 
 export type Families = Required<Pick<ServiceSpec, 'ipFamilies' | 'ipFamilyPolicy'>>;
 

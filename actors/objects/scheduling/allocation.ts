@@ -2,8 +2,7 @@
 
 import type { PodStatus } from 'kubernetes-types/core/v1.d.ts';
 import type { Compare, KeyValue, Operation } from '../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { withCondition } from '../../kinds/meta/conditions.ts';
 import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 import { nodeAllocatable } from '../../kinds/core/node-status.ts';
@@ -12,8 +11,7 @@ import { objectKey, storeKey } from '../store/object-keys.ts';
 import type { ObjectWrite } from '../objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isAnyTaken, PORTS_TAKEN } from '../../kinds/pod/host-ports.ts';
-import { podRequests } from '../../kinds/pod/pod-requests.ts';
-import type { PodAllocation } from '../../kinds/pod/pod-requests.ts';
+import { podRequests, type PodAllocation } from '../../kinds/pod/pod-requests.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 
 /** The resources by pod uid. Bind and release compare the store revision of the record. */
@@ -129,10 +127,10 @@ export interface Bind {
  * deleted), overloaded (not enough resources, with the reasons).
  */
 export function bindTransaction({ pods, node, record, now }: Bind): Result<ObjectTransaction> {
-  const name = node.metadata?.name ?? '';
+  const name = node.metadata.name;
   const taken = pods.find(
     ({ spec, metadata }) =>
-      (spec?.nodeName ?? '') !== '' || metadata?.deletionTimestamp !== undefined,
+      (spec?.nodeName ?? '') !== '' || metadata.deletionTimestamp !== undefined,
   );
   if (taken !== undefined) {
     const message = `Pod ${qualifiedName(taken)} is already bound or is terminating`;
@@ -144,7 +142,7 @@ export function bindTransaction({ pods, node, record, now }: Bind): Result<Objec
     return failed(new SkeinError('conflict', message));
   }
   const allocation = readAllocation(record);
-  const wanted = pods.map((pod) => [pod.metadata?.uid ?? '', podRequests(pod)] as const);
+  const wanted = pods.map((pod) => [pod.metadata.uid, podRequests(pod)] as const);
   const reasons = insufficientResources(
     node,
     allocation,
@@ -186,7 +184,7 @@ export function mirrorTransaction(
   record: KeyValue | undefined,
 ): ObjectTransaction {
   const node = pod.spec?.nodeName ?? '';
-  const held = { ...readAllocation(record), [pod.metadata?.uid ?? '']: podRequests(pod) };
+  const held = { ...readAllocation(record), [pod.metadata.uid]: podRequests(pod) };
   return {
     writes: [{ type: 'create', kind: 'Pod', object: pod }],
     also: { compare: [unchangedRecord(node, record)], success: [putRecord(node, held)] },
@@ -200,7 +198,7 @@ export function resizeTransaction(
   record: KeyValue | undefined,
 ): ObjectTransaction {
   const node = pod.spec?.nodeName ?? '';
-  const held = { ...readAllocation(record), [pod.metadata?.uid ?? '']: podRequests(pod) };
+  const held = { ...readAllocation(record), [pod.metadata.uid]: podRequests(pod) };
   return {
     writes: [{ type: 'update', kind: 'Pod', object: { ...pod, status } }],
     also: { compare: [unchangedRecord(node, record)], success: [putRecord(node, held)] },
@@ -223,7 +221,7 @@ export function releaseTransaction({ pod, record, status }: Release): ObjectTran
   const write: ObjectWrite =
     status === undefined ? endOf(pod) : { type: 'update', kind: 'Pod', object: { ...pod, status } };
   const node = pod.spec?.nodeName ?? '';
-  const uid = pod.metadata?.uid ?? '';
+  const uid = pod.metadata.uid;
   if (!hasAllocation(record, uid)) {
     const isDone = status === undefined && write.type === 'update' && isHeldByFinalizer(pod);
     return { writes: isDone ? [] : [write], also: { compare: [], success: [] } };

@@ -6,8 +6,7 @@
 import { Duplex } from 'node:stream';
 import type { Clock } from '../../../runtime/index.ts';
 import type { SpdyHeaders } from './spdy-headers.ts';
-import { createSpdySession } from './spdy-session.ts';
-import type { SpdyEvent, SpdySide } from './spdy-session.ts';
+import { createSpdySession, type SpdyEvent, type SpdySide } from './spdy-session.ts';
 
 /**
  * Reading stops when this many bytes are queued for sending, so that the remote end cannot cause unlimited replies to

@@ -16,10 +16,9 @@ import {
   encodeSynStream,
   GO_AWAY,
   RESET,
+  type SpdyFrame,
 } from './spdy-frames.ts';
-import type { SpdyFrame } from './spdy-frames.ts';
-import { createHeaderReader, createHeaderWriter } from './spdy-headers.ts';
-import type { SpdyHeaders } from './spdy-headers.ts';
+import { createHeaderReader, createHeaderWriter, type SpdyHeaders } from './spdy-headers.ts';
 
 /** The most open streams; a port-forward needs two for each connection. */
 export const STREAMS_LIMIT = 1_024;

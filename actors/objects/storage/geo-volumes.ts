@@ -1,11 +1,6 @@
 // The PersistentVolumes of the class geo-replicated. Each is on one node, and has the same name in every zone. Pure.
 
-import type {
-  Node,
-  ObjectReference,
-  PersistentVolume,
-  PersistentVolumeClaim,
-} from 'kubernetes-types/core/v1.d.ts';
+import type { ObjectReference, PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
 import {
   GEO_PROVISIONER,
   isBoundTo,
@@ -13,6 +8,7 @@ import {
   PROVISIONED_BY,
   VOLUME_PROTECTION,
 } from './volume-claims.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 
 export const GEO_CLASS = 'geo-replicated';
 export { GEO_PROVISIONER };
@@ -26,11 +22,11 @@ const MIB = 1024 ** 2;
 const LEAST_SPARE_BYTES = 256 * MIB;
 const HOSTNAME = 'kubernetes.io/hostname';
 
-export const isGeoVolume = ({ metadata }: Readonly<PersistentVolume>): boolean =>
+export const isGeoVolume = ({ metadata }: PersistentVolume): boolean =>
   metadata?.annotations?.[PROVISIONED_BY] === GEO_PROVISIONER;
 
 /** Undefined for a volume of another provisioner. */
-export const nodeOfGeoVolume = (volume: Readonly<PersistentVolume>): string | undefined =>
+export const nodeOfGeoVolume = (volume: Stored<'PersistentVolume'>): string | undefined =>
   isGeoVolume(volume)
     ? volume.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values?.[0]
     : undefined;
@@ -40,15 +36,15 @@ export const reservedBytes = (claimBytes: number): number =>
   Math.ceil((claimBytes + Math.max(claimBytes / 2, LEAST_SPARE_BYTES)) / MIB) * MIB;
 
 /** Why the node cannot have these volumes; undefined if it can. */
-export const geoRefusal = ({ metadata }: Readonly<Node>): string | undefined =>
-  metadata?.labels?.[GEO_CAPABLE] === 'true'
+export const geoRefusal = ({ metadata }: Stored<'Node'>): string | undefined =>
+  metadata.labels?.[GEO_CAPABLE] === 'true'
     ? undefined
-    : (metadata?.annotations?.[GEO_MISSING_KEY] ?? 'the peer has not reported Btrfs support');
+    : (metadata.annotations?.[GEO_MISSING_KEY] ?? 'the peer has not reported Btrfs support');
 
 /** The volume that waits for this claim, as on a standby. Such a claim must never get a new, empty volume. */
-export const reservedGeoVolume = <V extends Readonly<PersistentVolume>>(
+export const reservedGeoVolume = <V extends Stored<'PersistentVolume'>>(
   volumes: readonly V[],
-  claim: Readonly<PersistentVolumeClaim>,
+  claim: Stored<'PersistentVolumeClaim'>,
 ): V | undefined => volumes.find((volume) => isGeoVolume(volume) && isBoundTo(volume, claim));
 
 export interface GeoVolumeFields {

@@ -17,7 +17,7 @@ import {
 
 /** Undefined for a node that provides no local volumes. */
 export const localCapacityBytes = ({ metadata }: Stored<'Node'>): number | undefined => {
-  const annotation = metadata?.annotations?.[LOCAL_STORAGE_KEY];
+  const annotation = metadata.annotations?.[LOCAL_STORAGE_KEY];
   return annotation === undefined ? undefined : quantityUnits(annotation);
 };
 
@@ -35,7 +35,7 @@ export function freeGeoBytes(
 ): number | undefined {
   const capacityBytes = localCapacityBytes(node);
   if (capacityBytes === undefined || geoRefusal(node) !== undefined) return undefined;
-  return capacityBytes - (promised.get(node.metadata?.name ?? '') ?? 0);
+  return capacityBytes - (promised.get(node.metadata.name) ?? 0);
 }
 
 /** The storage committed on each node: the size of its existing local volumes plus the volumes planned for it. */
@@ -46,12 +46,12 @@ export function promisedStorage(view: Pick<ObjectView, 'get' | 'list'>): Map<str
   };
   for (const volume of view.list('PersistentVolume')) {
     const sizeBytes = storageBytes(volume.spec?.capacity);
-    const provisioner = volume.metadata?.annotations?.[PROVISIONED_BY];
+    const provisioner = volume.metadata.annotations?.[PROVISIONED_BY];
     add(nodeOfLocalVolume(volume), diskBytes(provisioner, sizeBytes));
     for (const node of nodesWithReplicas(volume)) add(node, sizeBytes);
   }
   for (const claim of view.list('PersistentVolumeClaim')) {
-    const node = claim.metadata?.annotations?.[SELECTED_NODE];
+    const node = claim.metadata.annotations?.[SELECTED_NODE];
     if (node === undefined || (claim.spec?.volumeName ?? '') !== '') continue;
     const { provisioner } = view.get('StorageClass', '', storageClassOf(claim)) ?? {};
     if (!isNodeProvisioner(provisioner)) continue;

@@ -1,7 +1,7 @@
 // Claims whose data was in a directory of a machine that was removed, or replaced under the same name. Pure.
 
-import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
 import { nodeOfLocalVolume } from './volume-claims.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 
 export interface LocalClaim {
   readonly namespace: string;
@@ -11,12 +11,14 @@ export interface LocalClaim {
 }
 
 /** The claims that are bound to a directory of one node. */
-export const localClaims = (volumes: readonly PersistentVolume[]): readonly LocalClaim[] =>
+export const localClaims = (
+  volumes: readonly Stored<'PersistentVolume'>[],
+): readonly LocalClaim[] =>
   volumes.flatMap((volume) => {
     const node = nodeOfLocalVolume(volume);
     if (node === undefined || volume.status?.phase !== 'Bound') return [];
     const { namespace = '', name: claim = '' } = volume.spec?.claimRef ?? {};
-    return [{ namespace, claim, volume: volume.metadata?.name ?? '', node }];
+    return [{ namespace, claim, volume: volume.metadata.name, node }];
   });
 
 export const lostClaimRemedy = ({ namespace, claim }: LocalClaim): string =>

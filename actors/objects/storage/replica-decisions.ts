@@ -8,8 +8,7 @@
 // every older proposal fail.
 
 import type { StoreView } from '../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
 import { leaseKeys } from '../../kinds/pod/single-writer.ts';
 import { OUT_OF_SERVICE } from './volume-holders.ts';
@@ -19,8 +18,8 @@ import {
   VOLUME_REPLICAS_PREFIX,
   decodeVolumeReplicas,
   encodeVolumeReplicas,
+  type VolumeReplicas,
 } from './volume-replicas.ts';
-import type { VolumeReplicas } from './volume-replicas.ts';
 
 export type ReplicaDecision =
   /** This node becomes the writer. It may take over from a lost machine. */

@@ -37,14 +37,14 @@ export const isReplicated = ({ metadata }: Readonly<PersistentVolume>): boolean 
   metadata?.annotations?.[PROVISIONED_BY] === REPLICATED_PROVISIONER;
 
 /** The nodes that have a replica, or are creating one. */
-export const nodesWithReplicas = ({ metadata }: Readonly<PersistentVolume>): readonly string[] =>
-  metadata?.annotations?.[REPLICAS_ON_KEY]?.split(',') ?? [];
+export const nodesWithReplicas = ({ metadata }: Stored<'PersistentVolume'>): readonly string[] =>
+  metadata.annotations?.[REPLICAS_ON_KEY]?.split(',') ?? [];
 
 export const replicationAddress = ({ metadata }: Stored<'Node'>): string | undefined =>
-  metadata?.annotations?.[REPLICAS_ADDRESS_KEY];
+  metadata.annotations?.[REPLICAS_ADDRESS_KEY];
 
 export const makesClones = ({ metadata }: Stored<'Node'>): boolean =>
-  metadata?.annotations?.[REPLICAS_CLONE_KEY] === 'true';
+  metadata.annotations?.[REPLICAS_CLONE_KEY] === 'true';
 
 /**
  * Why no replicated volume can be created for the claim, regardless of the available machines; undefined if the claim
@@ -92,26 +92,26 @@ export function unfitForReplicas(view: Pick<ObjectView, 'list'>): readonly Unfit
   const classes = view
     .list('StorageClass')
     .filter(({ provisioner }) => provisioner === REPLICATED_PROVISIONER);
-  const names = new Set(classes.map(({ metadata }) => metadata?.name));
+  const names = new Set(classes.map(({ metadata }) => metadata.name));
   const isWanted = view
     .list('PersistentVolumeClaim')
     .some((claim) => names.has(storageClassOf(claim)));
   if (!isWanted) return [];
   return view.list('Node').flatMap(({ metadata }) => {
-    const missing = metadata?.annotations?.[REPLICAS_MISSING_KEY];
-    return missing === undefined ? [] : [{ node: metadata?.name ?? '', missing }];
+    const missing = metadata.annotations?.[REPLICAS_MISSING_KEY];
+    return missing === undefined ? [] : [{ node: metadata.name, missing }];
   });
 }
 
 /** Why the machine may not be removed yet: it has the only current replica of these volumes. Undefined if it may. */
 export function soleReplicaRefusal(
-  volumes: readonly Readonly<PersistentVolume>[],
+  volumes: readonly Stored<'PersistentVolume'>[],
   node: string,
 ): string | undefined {
   const only = volumes.filter((volume) => currentNodes(volume).join() === node);
   const names = only.map(({ spec, metadata }) => {
     const { namespace, name } = spec?.claimRef ?? {};
-    return name === undefined ? `volume ${metadata?.name}` : `claim ${namespace}/${name}`;
+    return name === undefined ? `volume ${metadata.name}` : `claim ${namespace}/${name}`;
   });
   return names.length === 0
     ? undefined
@@ -121,7 +121,7 @@ export function soleReplicaRefusal(
 const HOSTNAME = 'kubernetes.io/hostname';
 
 /** The nodes on which pods can use a replicated volume; none for other volumes. */
-export const currentNodes = (volume: Readonly<PersistentVolume>): readonly string[] =>
+export const currentNodes = (volume: Stored<'PersistentVolume'>): readonly string[] =>
   isReplicated(volume)
     ? (volume.spec?.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.find(
         ({ key }) => key === HOSTNAME,

@@ -3,7 +3,7 @@
 // A machine may still be flushing data that killed processes have left. So a single-node volume moves to the next node
 // only when the previous one has unmounted it, or has certainly stopped writing.
 
-import type { CSIDriver } from 'kubernetes-types/storage/v1.d.ts';
+import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
 import { MOUNTED_ON } from '../../kinds/core/volume-rules.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -26,10 +26,11 @@ export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
  */
 const MACHINE_OFF = 'skein.dev/machine-off';
 
-const namesIn = ({ metadata }: StorageVolume, annotation: string): readonly string[] =>
+const namesIn = ({ metadata }: PersistentVolume, annotation: string): readonly string[] =>
   (metadata?.annotations?.[annotation] ?? '').split(',').filter((name) => name !== '');
 
-export const holdersOf = (volume: StorageVolume): readonly string[] => namesIn(volume, MOUNTED_ON);
+export const holdersOf = (volume: PersistentVolume): readonly string[] =>
+  namesIn(volume, MOUNTED_ON);
 
 /**
  * Sets the nodes that have the volume mounted. Clears earlier declarations that machines are powered off, since they
@@ -40,13 +41,13 @@ export function withHolders(volume: StorageVolume, nodes: readonly string[]): St
     [MOUNTED_ON]: _before,
     [MACHINE_OFF]: _dropped,
     ...others
-  } = volume.metadata?.annotations ?? {};
+  } = volume.metadata.annotations ?? {};
   const annotations = nodes.length === 0 ? others : { ...others, [MOUNTED_ON]: nodes.join() };
   return { ...volume, metadata: { ...volume.metadata, annotations } };
 }
 
 /** Whether several nodes may mount the volume at once. */
-export const isForManyNodes = ({ spec }: StorageVolume): boolean =>
+export const isForManyNodes = ({ spec }: PersistentVolume): boolean =>
   (spec?.accessModes ?? []).some((mode) => mode === 'ReadWriteMany' || mode === 'ReadOnlyMany');
 
 /**
@@ -69,8 +70,8 @@ export const declareOffInstruction = (volume: string, node: string, hasNode: boo
     ? `kubectl taint nodes ${node} ${OUT_OF_SERVICE}=nodeshutdown:NoExecute`
     : `kubectl annotate --overwrite pv ${volume} ${MACHINE_OFF}=${node}`;
 
-export const endsWrites = (driver: Readonly<CSIDriver> | undefined): boolean =>
-  driver?.metadata?.annotations?.[ENDS_WRITES] === 'true';
+export const endsWrites = (driver: Stored<'CSIDriver'> | undefined): boolean =>
+  driver?.metadata.annotations?.[ENDS_WRITES] === 'true';
 
 /** Whether this node is certain to write no more to the volume, although it has not reported unmounting it. */
 export function isCutOff(
@@ -93,7 +94,7 @@ export function heldElsewhere(
   if (isForManyNodes(volume)) return undefined;
   const other = holdersOf(volume).find((name) => name !== here && !isCutOff(view, volume, name));
   if (other === undefined) return undefined;
-  const name = volume.metadata?.name ?? '';
+  const name = volume.metadata.name;
   const what = `volume "${name}" is still mounted on node ${other}`;
   const node = view.get('Node', '', other);
   return node !== undefined && isNodeReady(node)

@@ -1,8 +1,7 @@
 // The store's record of a replicated volume: where its replicas are, which are current, and which node may write.
 
 import { z } from 'zod';
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { Compare, StoreView } from '../../../consensus/index.ts';
+import { prefixEnd, type Compare, type StoreView } from '../../../consensus/index.ts';
 
 export const VOLUME_REPLICAS_PREFIX = '/skein/copies/';
 

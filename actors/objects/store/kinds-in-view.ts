@@ -2,12 +2,12 @@
 
 import type { KeyValue } from '../../../consensus/index.ts';
 import { customKindsOf } from '../../kinds/custom/custom-kinds.ts';
-import type { ObjectTypes } from '../../kinds/kinds.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 import { builtInKinds, servedKindsOf } from '../../kinds/served-kinds.ts';
 import type { ServedKind, ServedKinds } from '../../kinds/served-kinds.ts';
-import { parseObject } from './object-codec.ts';
+import { parseStored } from './object-codec.ts';
 
-type Definition = ObjectTypes['CustomResourceDefinition'];
+type Definition = Stored<'CustomResourceDefinition'>;
 
 interface DefinedKinds {
   readonly modRevision: number;
@@ -26,7 +26,7 @@ export interface KindsInView {
 
 /** The frequently read parts of a definition: names, versions and status. */
 function headOf({ metadata, spec, ...rest }: Definition): Definition {
-  const { managedFields: _, ...known } = metadata ?? {};
+  const { managedFields: _, ...known } = metadata;
   const versions = spec.versions.map(({ name, served, storage }) => ({ name, served, storage }));
   return { ...rest, metadata: known, spec: { ...spec, versions } };
 }
@@ -40,7 +40,7 @@ export function createKindsInView(definitions: () => readonly KeyValue[]): Kinds
   const definedBy = (kv: KeyValue): DefinedKinds => {
     const known = defined.get(kv.key);
     if (known?.modRevision === kv.modRevision) return known;
-    const read = (): Definition => parseObject(kv) as Definition;
+    const read = (): Definition => parseStored(kv) as Definition;
     const definition = read();
     const kinds = customKindsOf(definition, kv.modRevision, read);
     return { modRevision: kv.modRevision, kinds, head: headOf(definition) };

@@ -3,13 +3,13 @@
 import type { KeyValue } from '../../../consensus/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import { kindDefinition, apiVersionOf } from '../../kinds/kind-table.ts';
-import { isCustom } from '../../kinds/kinds.ts';
-import type {
-  KindId,
-  KindNames,
-  KubernetesObject,
-  ObjectTypes,
-  Stored,
+import {
+  isCustom,
+  type KindId,
+  type KindNames,
+  type KubernetesObject,
+  type ObjectTypes,
+  type Stored,
 } from '../../kinds/kinds.ts';
 
 /**
@@ -40,7 +40,14 @@ export function objectText(names: KindNames, kv: KeyValue): string | undefined {
 export function decodeObject(kv: KeyValue): Stored<KindId> {
   const parsed = parseObject(kv);
   parsed.metadata = { ...parsed.metadata, resourceVersion: String(kv.modRevision) };
-  return deepFreeze(parsed);
+  return deepFreeze(parsed as Stored<KindId>);
+}
+
+/** As `parseObject`, for a committed value. One without metadata gets some, since it must not stop every peer. */
+export function parseStored(kv: KeyValue): Stored<KindId> {
+  const parsed = parseObject(kv);
+  parsed.metadata ??= {};
+  return parsed as Stored<KindId>;
 }
 
 /** The object as it is stored, not frozen and without a resourceVersion: only for internal checks. */

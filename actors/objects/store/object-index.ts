@@ -1,13 +1,11 @@
 // The index of all stored objects, by kind, uid, owner, node and mark. It holds texts and keys, not parsed objects.
 
 import sortedBtree from 'sorted-btree';
-import { prefixEnd, weightOf } from '../../../consensus/index.ts';
-import type { KeyValue } from '../../../consensus/index.ts';
+import { prefixEnd, weightOf, type KeyValue } from '../../../consensus/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { lastWrittenMs } from '../event-recording.ts';
 import type { KindId, ObjectTypes, Stored } from '../../kinds/kinds.ts';
-import { marksOf } from './object-marks.ts';
-import type { Mark } from './object-marks.ts';
+import { marksOf, type Mark } from './object-marks.ts';
 import { createTermIndex } from './term-index.ts';
 
 /** The index entry of one stored object. */
@@ -65,12 +63,12 @@ const NOBODY: readonly string[] = [];
 export function indexEntry(kv: KeyValue, kind: KindId, object: Stored<KindId>): IndexEntry {
   const spec = (object as ObjectTypes['Pod']).spec;
   const ownerUid = controllerOf(object)?.uid ?? '';
-  const others = (object.metadata?.ownerReferences ?? []).filter(({ uid }) => uid !== ownerUid);
-  const isLiveEvent = kind === 'Event' && object.metadata?.deletionTimestamp === undefined;
+  const others = (object.metadata.ownerReferences ?? []).filter(({ uid }) => uid !== ownerUid);
+  const isLiveEvent = kind === 'Event' && object.metadata.deletionTimestamp === undefined;
   return {
     kind,
     kv,
-    uid: object.metadata?.uid ?? '',
+    uid: object.metadata.uid ?? '',
     ownerUid,
     otherOwnerUids: others.length === 0 ? NOBODY : others.map(({ uid }) => uid),
     node: kind === 'Pod' ? (spec?.nodeName ?? '') : '',

@@ -12,7 +12,7 @@ const POD_MARKS = {
   /** Has no node, has ended, or was superseded by a replacement. */
   unplaced: (pod) => !isPodHolding(pod) || isSuperseded(pod),
   job: (pod) => jobOf(pod) !== undefined,
-  finalizers: ({ metadata }) => (metadata?.finalizers ?? []).length > 0,
+  finalizers: ({ metadata }) => (metadata.finalizers ?? []).length > 0,
   priority: ({ spec }) => (spec?.priority ?? 0) !== 0,
   'pod-affinity': ({ spec }) =>
     spec?.affinity?.podAffinity !== undefined || spec?.affinity?.podAntiAffinity !== undefined,
@@ -45,6 +45,6 @@ export function marksOf(kind: KindId, object: Stored<KindId>): readonly Mark[] {
     kind === 'Pod' ? podMarks.filter((mark) => POD_MARKS[mark](object as Pod)) : [];
   if (kind === 'Service')
     marks.push(...serviceMarks.filter((mark) => SERVICE_MARKS[mark](object as Stored<'Service'>)));
-  if (object.metadata?.deletionTimestamp !== undefined) marks.push('ending');
+  if (object.metadata.deletionTimestamp !== undefined) marks.push('ending');
   return marks.length === 0 ? NONE : marks;
 }

@@ -1,16 +1,16 @@
 // Typed objects on top of the store: a view that follows it, and writes that fail if the object changed meanwhile.
 
-import type {
-  Compare,
-  KeyValue,
-  Operation,
-  Store,
-  StoreView,
-  Transaction,
-  WriteOptions,
+import {
+  OPERATIONS_LIMIT,
+  type Compare,
+  type KeyValue,
+  type Operation,
+  type Store,
+  type StoreView,
+  type Transaction,
+  type WriteOptions,
 } from '../../../consensus/index.ts';
-import { OPERATIONS_LIMIT } from '../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Clock } from '../../../runtime/index.ts';
 import {
   admissionChange,
   admissionRevision,
@@ -18,16 +18,13 @@ import {
   isUnderAdmission,
   underAdmission,
 } from './admission-record.ts';
-import { formatBehalf } from './write-origin.ts';
-import type { Behalf } from './write-origin.ts';
+import { formatBehalf, type Behalf } from './write-origin.ts';
 import { encodeObject } from './object-codec.ts';
 import { formatObjectKey, objectKey, storeKey } from './object-keys.ts';
-import { createObjectView } from './object-view.ts';
+import { createObjectView, type FollowingView } from './object-view.ts';
 import { gatedByView } from './view-gate.ts';
 import type { Objects, ObjectWrite } from '../objects.ts';
 import type { ObjectKey } from '../../kinds/kinds.ts';
-import type { FollowingView } from './object-view.ts';
-import type { Clock } from '../../../runtime/index.ts';
 
 interface PreparedWrite {
   readonly key: ObjectKey;

@@ -22,9 +22,12 @@ const FIRST_KEY = '\u0000';
 const LAST_KEY = '\uffff';
 const PAGE_KEYS = 50;
 /** The work of one turn, in characters to parse. Indexing an object and comparing a key count as the other two. */
-const [STEP_WORK, OBJECT_WORK, KEY_WORK] = [1_000_000, 1_000, 100];
+const STEP_WORK = 1_000_000;
+const OBJECT_WORK = 1_000;
+const KEY_WORK = 100;
 /** A replay takes one turn. If it would have more revisions than this, all keys are compared again, a few times at most. */
-const [REPLAYED_REVISIONS, PASSES_LIMIT] = [20, 5];
+const REPLAYED_REVISIONS = 20;
+const PASSES_LIMIT = 5;
 
 /*
  *   (new) --> catching up --> following --- stopped / close ---> closed
@@ -116,7 +119,8 @@ export function createObjectView(
         listeners.announce(changes);
         return catchUp(stepClock, pass + 1);
       }
-      [revision, isCatchingUp] = [beganAt, false];
+      revision = beganAt;
+      isCatchingUp = false;
       listeners.announce(changes);
       if (!closed) watch();
       wakeWaiting();
@@ -126,7 +130,8 @@ export function createObjectView(
   };
 
   const watch = (): void => {
-    let [isOpening, hasEnded] = [true, false];
+    let isOpening = true;
+    let hasEnded = false;
     const stop = store.watch(FIRST_KEY, LAST_KEY, revision, {
       events: follow,
       // A light peer gets no events for the revisions that change nothing in its slice.

@@ -2,19 +2,16 @@
 
 import type { KeyValue } from '../../../consensus/index.ts';
 import type { KindId, KubernetesObject, ObjectKey, Stored } from '../../kinds/kinds.ts';
-import { createObjectCache, LARGE_LENGTH } from './object-cache.ts';
-import { decodeObject, parseObject } from './object-codec.ts';
+import { createObjectCache, LARGE_LENGTH, type ObjectCache } from './object-cache.ts';
+import { decodeObject, parseStored } from './object-codec.ts';
 import { createKindsInView } from './kinds-in-view.ts';
-import { createObjectIndex, indexEntry } from './object-index.ts';
-import type { IndexEntry } from './object-index.ts';
+import { createObjectIndex, indexEntry, type IndexEntry } from './object-index.ts';
 import { parseStoreKey, storeKey, storePrefix } from './object-keys.ts';
 import { isClosed } from './sealing/closed-secret.ts';
 import { createSelectionIndex, leadsTo, ownSelector } from './selection-index.ts';
 import type { LabelledKind, RoutingKind, RoutingTarget, SelectingKind } from './selection-index.ts';
-import { matchesLabels } from '../../kinds/values/label-selectors.ts';
-import type { Labels, Selector } from '../../kinds/values/label-selectors.ts';
+import { matchesLabels, type Labels, type Selector } from '../../kinds/values/label-selectors.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
-import type { ObjectCache } from './object-cache.ts';
 
 export interface ParsedObjects {
   readonly reads: Omit<ObjectView, 'revision' | 'watch'>;
@@ -42,7 +39,8 @@ const keyOf = ({ kv }: IndexEntry): ObjectKey => parseStoreKey(kv.key)!;
 export function createParsedObjects(listedLimit: number, otherLimit = listedLimit): ParsedObjects {
   const index = createObjectIndex();
   const selections = createSelectionIndex();
-  const [listedCache, otherCache] = [createObjectCache(listedLimit), createObjectCache(otherLimit)];
+  const listedCache = createObjectCache(listedLimit);
+  const otherCache = createObjectCache(otherLimit);
   const cacheOf = (key: string): ObjectCache => (isOftenListed(key) ? listedCache : otherCache);
   let objectsRead = 0;
   const kinds = createKindsInView(() =>
@@ -90,7 +88,7 @@ export function createParsedObjects(listedLimit: number, otherLimit = listedLimi
             .map((key) => index.get(key)!);
     return entries
       .map((entry) => objectOf<K>(entry))
-      .filter(({ metadata }) => matchesLabels(selector, metadata?.labels));
+      .filter(({ metadata }) => matchesLabels(selector, metadata.labels));
   };
 
   const enter = (kv: KeyValue, key: ObjectKey, object: Stored<KindId>): void => {
@@ -125,7 +123,7 @@ export function createParsedObjects(listedLimit: number, otherLimit = listedLimi
     if (key === undefined) return;
     if (key.kind === DEFINITIONS) kinds.changed();
     cacheOf(kv.key).delete(kv.key);
-    if (exists) enter(kv, key, parseObject(kv));
+    if (exists) enter(kv, key, parseStored(kv));
     else remove(kv.key);
   };
 
@@ -133,13 +131,13 @@ export function createParsedObjects(listedLimit: number, otherLimit = listedLimi
     reads: {
       kinds: kinds.get,
       definitionHeads: kinds.heads,
-      get: (kind, namespace, name) => {
+      get: <K extends KindId>(kind: K, namespace: string, name: string) => {
         const entry = index.get(storeKey({ kind, namespace, name }));
-        return entry && objectOf(entry);
+        return entry && objectOf<K>(entry);
       },
-      getByUid: (kind, uid) => {
+      getByUid: <K extends KindId>(kind: K, uid: string) => {
         const entry = index.byUid(uid);
-        return entry?.kind === kind ? objectOf(entry) : undefined;
+        return entry?.kind === kind ? objectOf<K>(entry) : undefined;
       },
       list: <K extends KindId>(kind: K, namespace?: string) => {
         const entries = index.ofKind(kind, storePrefix(kind, namespace));
@@ -184,7 +182,7 @@ export function createParsedObjects(listedLimit: number, otherLimit = listedLimi
         ),
       listLeadingTo: <K extends RoutingKind>(kind: K, target: RoutingTarget) =>
         objectsAt<K>(selections.leadingTo(kind, target)).filter((object) =>
-          leadsTo(kind, object, target),
+          leadsTo(kind, object as Stored<RoutingKind>, target),
         ),
       eventsAbout: (uid) => index.byRegarding(uid).map((entry) => objectOf<'Event'>(entry)),
       eventBytes: index.eventBytes,

@@ -90,7 +90,7 @@ function targetsOf(kind: RoutingKind, object: Stored<KindId>): readonly RoutingT
       return address === undefined ? [] : [{ address }];
     });
     const aliases = dnsAliasesOf(object as Stored<'Service'>).map((alias) => ({
-      dnsAlias: `${alias}.${object.metadata?.namespace}`,
+      dnsAlias: `${alias}.${object.metadata.namespace}`,
     }));
     return [...addresses, ...aliases];
   }
@@ -103,7 +103,11 @@ function targetsOf(kind: RoutingKind, object: Stored<KindId>): readonly RoutingT
   );
 }
 
-export function leadsTo(kind: RoutingKind, object: Stored<KindId>, target: RoutingTarget): boolean {
+export function leadsTo(
+  kind: RoutingKind,
+  object: Stored<RoutingKind>,
+  target: RoutingTarget,
+): boolean {
   const [[field, name]] = Object.entries(target) as [[string, string]];
   return targetsOf(kind, object).some(
     (one: Readonly<Record<string, string>>) => one[field] === name,
@@ -138,7 +142,7 @@ export function createSelectionIndex(): SelectionIndex {
   return {
     put: (at, { kind, namespace }, object) => {
       if (labelled.has(kind)) {
-        const own = Object.entries(object.metadata?.labels ?? {});
+        const own = Object.entries(object.metadata.labels ?? {});
         labels.put(
           at,
           own.map(([label, value]) => labelTerm(kind, namespace, label, value)),

@@ -1,8 +1,7 @@
 // Keeps a peer from acting on a view that has not caught up with its store, as after the snapshot of a large zone.
 
 import type { Store } from '../../../consensus/index.ts';
-import { failed, SkeinError, withTimeout } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { failed, SkeinError, withTimeout, type Clock } from '../../../runtime/index.ts';
 import type { FollowingView } from './object-view.ts';
 
 const stillIndexing = (): SkeinError =>

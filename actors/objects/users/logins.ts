@@ -1,8 +1,7 @@
 // The logins of an invited user: their tokens, how long they last, and how many a user may have. Pure.
 
 import type { Random } from '../../../runtime/index.ts';
-import { DAY_MS, idOf } from './records.ts';
-import type { Login, UserRecord } from './records.ts';
+import { DAY_MS, idOf, type Login, type UserRecord } from './records.ts';
 
 /** A login expires when it has not been used for this long. */
 export const LOGIN_IDLE_MS = 90 * DAY_MS;

@@ -1,9 +1,7 @@
 // Writes the records of users and credentials, each by compare-and-swap.
 
-import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { inNameOf } from '../store/object-store.ts';
 import type { Behalf } from '../store/write-origin.ts';
 import { withRenewal } from './logins.ts';

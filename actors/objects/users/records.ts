@@ -2,8 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { KeyValue, StoreView } from '../../../consensus/index.ts';
+import { prefixEnd, type KeyValue, type StoreView } from '../../../consensus/index.ts';
 import { charterOf, ownZone } from '../federation/charter.ts';
 import { ROLES } from './grants.ts';
 

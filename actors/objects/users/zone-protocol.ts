@@ -1,8 +1,7 @@
 // The link service `users`, by which zones mirror each other's users and revoked certificates.
 
 import { z } from 'zod';
-import { requestFromZone } from '../../../mesh/index.ts';
-import type { FederationLinks } from '../../../mesh/index.ts';
+import { requestFromZone, type FederationLinks } from '../../../mesh/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 
 const REQUEST_TIMEOUT_MS = 5_000;

@@ -16,8 +16,7 @@ import type { BackupLabel, OpenBackup, VolumeManifest } from '../../zone/backup/
 import type { BackupLock } from '../../zone/backup/backup-key.ts';
 import { openedText } from '../../objects/store/sealing/sealing-store.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
-import { secretKeysIn } from './backup-source.ts';
-import type { BackupManifest } from './backup-source.ts';
+import { secretKeysIn, type BackupManifest } from './backup-source.ts';
 import { asNew, inOrder, isRestored } from './restored-objects.ts';
 
 /** Errors: not-found, invalid (no backup), unsupported (a newer one), corrupt. */

@@ -1,12 +1,10 @@
 // A backup as an API resource: the response to a create is the backup's bytes.
 
-import { failed, ok } from '../../../runtime/index.ts';
-import type { Logger } from '../../../runtime/index.ts';
+import { failed, ok, type Logger } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { backupLock } from '../../zone/backup/backup-key.ts';
 import { withIdleTimeout } from './idle-timeout-stream.ts';
-import { takeBackup } from './backup-source.ts';
-import type { BackupSource } from './backup-source.ts';
+import { takeBackup, type BackupSource } from './backup-source.ts';
 import { refuse } from '../resources/extra-replies.ts';
 
 /**

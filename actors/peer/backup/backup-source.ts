@@ -3,14 +3,11 @@
 import type { Mesh } from '../../../mesh/index.ts';
 import { currentAddresses } from '../../zone/federation/charter/own-entry.ts';
 import type { StoreView } from '../../../consensus/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
-import { encodeAuthority } from '../../zone/pki/certificate-authority.ts';
-import type { Authority } from '../../zone/pki/certificate-authority.ts';
+import { encodeAuthority, type Authority } from '../../zone/pki/certificate-authority.ts';
 import { base64 } from '../../zone/pki/base64.ts';
 import {
   clusterKey,
@@ -18,11 +15,10 @@ import {
   parsePeer,
   peersEnd,
   peersPrefix,
+  type ClusterRecord,
 } from '../../zone/pki/records.ts';
-import type { ClusterRecord } from '../../zone/pki/records.ts';
 import type { BackupLock } from '../../zone/backup/backup-key.ts';
-import { writeBackup } from '../../zone/backup/backup-file.ts';
-import type { BackupLabel } from '../../zone/backup/backup-file.ts';
+import { writeBackup, type BackupLabel } from '../../zone/backup/backup-file.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 
 /** What a backup contains beside the state, encrypted like it. */

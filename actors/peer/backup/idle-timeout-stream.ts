@@ -1,8 +1,7 @@
 // A stream with an idle timeout: its source holds memory, so the stream fails when the client stops reading.
 
 import { Readable } from 'node:stream';
-import type { Clock, Timer } from '../../../runtime/index.ts';
-import { SkeinError } from '../../../runtime/index.ts';
+import { SkeinError, type Clock, type Timer } from '../../../runtime/index.ts';
 
 /** The largest chunk, so that the progress of a slow reader can be seen. */
 const CHUNK_BYTES = 64 * 1024;

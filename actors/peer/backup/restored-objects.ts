@@ -3,9 +3,8 @@
 // Fields that only the server sets are left out, and so are references to nodes, volumes and owners that are gone.
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
-import type { PersistentVolumeClaim, Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
-import type { KindId, KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, ObjectKey, Stored } from '../../kinds/kinds.ts';
 import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 import { isEnding } from '../../objects/finalizers.ts';
 import { unbound } from '../../objects/storage/volume-claims.ts';
@@ -33,7 +32,7 @@ export const isRestored = ({ key, object }: BackedUpObject): boolean =>
   !NEVER.has(key.kind) &&
   controllerOf(object) === undefined &&
   !isEnding(object) &&
-  !(key.kind === 'Pod' && isMirror(object as Pod));
+  !(key.kind === 'Pod' && isMirror(object as Stored<'Pod'>));
 
 const rankOf = ({ key }: BackedUpObject): number => {
   const rank = FIRST.indexOf(key.kind);
@@ -61,26 +60,26 @@ export function asNew({ key, object }: BackedUpObject): KubernetesObject {
 function bare(kind: KindId, object: KubernetesObject): KubernetesObject {
   switch (kind) {
     case 'Pod':
-      return withoutNode(object as Pod);
+      return withoutNode(object as Stored<'Pod'>);
     case 'PersistentVolumeClaim':
-      return unbound(object as PersistentVolumeClaim);
+      return unbound(object as Stored<'PersistentVolumeClaim'>);
     case 'Service':
-      return withoutAddress(object as Service);
+      return withoutAddress(object as Stored<'Service'>);
     case 'Job':
-      return withoutSelector(object as Job);
+      return withoutSelector(object as Stored<'Job'>);
     default:
       return object;
   }
 }
 
 /** A pod cannot be created with ephemeral containers. */
-function withoutNode(pod: Pod): Pod {
+function withoutNode(pod: Stored<'Pod'>): Stored<'Pod'> {
   const { nodeName: _node, ephemeralContainers: _added, ...spec } = pod.spec!;
   return { ...pod, spec };
 }
 
 /** Another Service may have the cluster IP by now. Node ports stay, because external clients know them. */
-function withoutAddress(service: Service): Service {
+function withoutAddress(service: Stored<'Service'>): Stored<'Service'> {
   const { clusterIP, clusterIPs: _all, healthCheckNodePort: _port, ...spec } = service.spec ?? {};
   return { ...service, spec: { ...spec, ...(clusterIP === 'None' && { clusterIP }) } };
 }

@@ -1,8 +1,7 @@
 // The schedule of backups as an API resource. There is one for the whole zone, named `zone`.
 
 import { writeRecords } from '../resources/zone-settings.ts';
-import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { Operation, Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, type Operation, type Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import {

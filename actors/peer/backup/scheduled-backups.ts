@@ -1,8 +1,7 @@
 // The dependencies of the backup duty: the state of the zone, and the files of claims from any node.
 
 import { addAbortSignal } from 'node:stream';
-import { randomUuid, SkeinError, wait } from '../../../runtime/index.ts';
-import type { Random, Result } from '../../../runtime/index.ts';
+import { randomUuid, SkeinError, wait, type Random, type Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isConditionTrue } from '../../kinds/meta/conditions.ts';
 import { isPodActive } from '../../kinds/pod/pod-status.ts';
@@ -20,8 +19,7 @@ import type { BackupWork } from '../../zone/backup/backup-actor.ts';
 import { openBackupDestination } from '../../zone/backup/destinations/open-destination.ts';
 import type { ClaimReading } from '../../zone/backup/volume-backups.ts';
 import type { OpenedParts, NodeParts } from '../peer-parts.ts';
-import { takeBackup } from './backup-source.ts';
-import type { BackupSource } from './backup-source.ts';
+import { takeBackup, type BackupSource } from './backup-source.ts';
 import { withoutTrailer } from './stream-trailer.ts';
 import { readVolume, VOLUME_PROTOCOL } from './volume-reading.ts';
 import { snapshotReader } from './volume-snapshots.ts';
@@ -64,7 +62,7 @@ async function* readClaim(
   reading: ClaimReading,
 ): AsyncGenerator<Uint8Array> {
   const { view } = options.parts.objects;
-  const { namespace = '', name = '', uid = '' } = reading.claim.metadata ?? {};
+  const { namespace, name, uid } = reading.claim.metadata;
   // The name is fixed, so that the next attempt removes a holder pod that a dead peer left behind.
   const holder = `skein-holds-${hash32(uid).toString(16)}`;
   const user = view
@@ -94,7 +92,7 @@ async function startHolder(
 ): Promise<Stored<'Pod'>> {
   const { parts, clock, random } = options;
   const { view } = parts.objects;
-  const { namespace = '', name: claimName = '' } = claim.metadata ?? {};
+  const { namespace, name: claimName } = claim.metadata;
   const node = nodeOfClaim(view, claim);
   if (node !== undefined && !isAlive(options, node)) {
     throw new SkeinError('unavailable', `its data is on node ${node}, which cannot be reached`);
@@ -124,8 +122,8 @@ async function* readFrom(
   { claim, freeze, signal }: ClaimReading,
 ): AsyncGenerator<Uint8Array> {
   const { nodeName: node = '', volumes = [] } = pod.spec ?? {};
-  const volume = volumes.find((one) => claimNameOf(pod, one) === claim.metadata?.name)?.name ?? '';
-  const request = { podUid: pod.metadata?.uid ?? '', volume, freeze };
+  const volume = volumes.find((one) => claimNameOf(pod, one) === claim.metadata.name)?.name ?? '';
+  const request = { podUid: pod.metadata.uid, volume, freeze };
   const own = node === name ? work() : undefined;
   if (own !== undefined) {
     const files = await readVolume({ ...own, view: objects.view, clock }, request);

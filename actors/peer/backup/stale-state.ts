@@ -19,7 +19,7 @@ import { podRangeKey } from '../../node/containers/node-status/pod-range.ts';
 import { allocationKey } from '../../objects/scheduling/allocation.ts';
 import { nodeRangeKey } from '../../objects/routing/node-ranges.ts';
 import { deletionOf } from '../../objects/finalizers.ts';
-import { encodeObject, parseObject } from '../../objects/store/object-codec.ts';
+import { encodeObject, parseStored } from '../../objects/store/object-codec.ts';
 import { storePrefix } from '../../objects/store/object-keys.ts';
 import { withPendingRestore } from '../../objects/storage/pending-restore.ts';
 import { isReplicated } from '../../objects/storage/replicated-volumes.ts';
@@ -31,8 +31,8 @@ import {
   parsePeer,
   peersEnd,
   peersPrefix,
+  type PeerRecord,
 } from '../../zone/pki/records.ts';
-import type { PeerRecord } from '../../zone/pki/records.ts';
 import { DUTY_PREFIX } from '../../zone/duties/duty.ts';
 
 /** All keys with these prefixes belong to a machine. */
@@ -60,14 +60,14 @@ export function* removeStaleState(
   for (const kv of view.range(peersPrefix, peersEnd).kvs) yield endedMember(kv, nowMs);
   for (const kv of objectsOf(view, 'Pod')) yield withoutNode(kv, nowMs);
   const lost = objectsOf(view, 'PersistentVolume').filter((kv) => {
-    const volume = parseObject(kv) as PersistentVolume;
+    const volume = parseStored(kv) as PersistentVolume;
     return isProvisionedHere(volume) || isReplicated(volume);
   });
-  const names = new Set(lost.map((kv) => parseObject(kv).metadata?.name));
+  const names = new Set(lost.map((kv) => parseStored(kv).metadata.name));
   for (const { key } of lost) yield [{ type: 'delete', key }];
   for (const kv of objectsOf(view, 'PersistentVolumeClaim')) {
-    const claim = parseObject(kv) as PersistentVolumeClaim;
-    if (names.has(claim.spec?.volumeName)) {
+    const claim = parseStored(kv) as PersistentVolumeClaim;
+    if (names.has(claim.spec?.volumeName ?? '')) {
       const { namespace = '', name = '' } = claim.metadata ?? {};
       const marked = hasData(namespace, name) ? withPendingRestore(claim) : claim;
       yield [put('PersistentVolumeClaim', kv, unbound(marked))];
@@ -93,7 +93,7 @@ function endedMember(kv: KeyValue, nowMs: number): readonly Operation[] {
 }
 
 function withoutNode(kv: KeyValue, nowMs: number): readonly Operation[] {
-  const pod = parseObject(kv) as Pod;
+  const pod = parseStored(kv) as Pod;
   if ((pod.spec?.nodeName ?? '') === '') return [];
   const isAlone = controllerOf(pod) === undefined && !isMirror(pod);
   if (isAlone && isPodLive(pod)) return [put('Pod', kv, waiting(pod))];

@@ -19,8 +19,8 @@ import {
   readTemporarySnapshot,
   restoreLink,
   termToBackUp,
+  type ChainLink,
 } from '../../node/storage/geo/backup-snapshots.ts';
-import type { ChainLink } from '../../node/storage/geo/backup-snapshots.ts';
 import type { GeoVolumes } from '../../node/storage/geo/geo-attacher.ts';
 import { nodeOfGeoVolume } from '../../objects/storage/geo-volumes.ts';
 import { fillVolume, packVolume } from '../../node/containers/volumes/disk/volume-archive.ts';
@@ -179,7 +179,7 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
     }
     const referral = referTo(deps, node);
     if (referral !== undefined) return referral;
-    const podUid = pod.metadata?.uid ?? '';
+    const podUid = pod.metadata.uid;
     const path = await work?.volumes.findPath(podUid, volume);
     if (work === undefined || path === undefined) {
       return refuse(

@@ -86,7 +86,7 @@ async function writingContainers(
     pod.spec!.volumes!.find(({ name }) => name === volume)!,
   );
   const writers = view
-    .list('Pod', pod.metadata?.namespace)
+    .list('Pod', pod.metadata.namespace)
     .filter((other) => !isPodTerminal(other) && claimNamesOf(other).includes(claim ?? ''))
     .filter(({ spec }) =>
       spec?.containers.some(({ volumeMounts = [] }) => volumeMounts.length > 0),
@@ -94,9 +94,9 @@ async function writingContainers(
   const ids: string[] = [];
   for (const { metadata, spec, status } of writers) {
     if (spec?.nodeName !== pod.spec?.nodeName && status?.phase === 'Running') {
-      return cannotFreeze(`pod ${metadata?.name} uses the claim on another node`);
+      return cannotFreeze(`pod ${metadata.name} uses the claim on another node`);
     }
-    const containers = await driver.containers(metadata?.uid ?? '');
+    const containers = await driver.containers(metadata.uid);
     if (!containers.ok) return containers;
     ids.push(...containers.value.filter(({ state }) => state === 'running').map(({ id }) => id));
   }

@@ -9,8 +9,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { writePrivateFile } from '../../../mesh/index.ts';
-import { failed, SkeinError } from '../../../runtime/index.ts';
-import type { Logger, Result } from '../../../runtime/index.ts';
+import { failed, SkeinError, type Logger, type Result } from '../../../runtime/index.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import type { FoundEngine } from '../../node/containers/cri/find-engine.ts';
 import { DEFAULT_SOCKETS } from '../../node/containers/cri/default-sockets.ts';

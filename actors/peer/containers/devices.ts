@@ -1,7 +1,6 @@
 // Opens the device drivers of this machine for its pods.
 
-import { createNodeDevices } from '../../node/containers/devices/node-devices.ts';
-import type { NodeDevices } from '../../node/containers/devices/node-devices.ts';
+import { createNodeDevices, type NodeDevices } from '../../node/containers/devices/node-devices.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
 import type { OpenedParts } from '../peer-parts.ts';

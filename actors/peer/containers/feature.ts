@@ -108,7 +108,7 @@ function spawnPressure(
       readMachine,
       readDisk: async (pod) => {
         const used = await volumes.usage(pod);
-        const otherBytes = (await driver.diskUsage?.(pod.metadata?.uid ?? '')) ?? 0;
+        const otherBytes = (await driver.diskUsage?.(pod.metadata.uid)) ?? 0;
         return { volumes: used.ok ? used.value : [], otherBytes };
       },
       ...(logs !== undefined && { shrinkLogs: logs.shrink }),

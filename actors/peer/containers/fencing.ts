@@ -1,7 +1,6 @@
 // Starts the fence for this node's single writers, and prepares them and the other peers for the stop of this peer.
 
-import { failed, SkeinError, wait } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, SkeinError, wait, type Result } from '../../../runtime/index.ts';
 import { fenceActor } from '../../node/containers/fencing/fence-actor.ts';
 import {
   extendForRestart,
@@ -11,8 +10,7 @@ import {
 } from '../../node/containers/fencing/writer-departure.ts';
 import { leasedWriters } from '../../node/containers/fencing/writer-deadlines.ts';
 import type { HeldLease } from '../../node/containers/fencing/writer-lease.ts';
-import { createZoneFence } from '../../node/containers/fencing/zone-fence.ts';
-import type { ZoneFence } from '../../node/containers/fencing/zone-fence.ts';
+import { createZoneFence, type ZoneFence } from '../../node/containers/fencing/zone-fence.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';

@@ -7,8 +7,7 @@ import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
 import type { Offer, OfferRequest } from '../../objects/federation/capacity-offers.ts';
 import type { ClusterView } from '../../zone/scheduling/cluster-view.ts';
 import { offerFor } from '../../zone/scheduling/capacity-offer.ts';
-import { clusterSnapshot } from '../scheduling/cluster-snapshot.ts';
-import type { SnapshotDependencies } from '../scheduling/cluster-snapshot.ts';
+import { clusterSnapshot, type SnapshotDependencies } from '../scheduling/cluster-snapshot.ts';
 
 /** Applying a whole application causes many requests at once, so one snapshot serves them all. */
 const SNAPSHOT_TTL_MS = 1_000;

@@ -2,8 +2,7 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';

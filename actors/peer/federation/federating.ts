@@ -11,19 +11,16 @@ import {
   signEd25519,
   federateZone,
   withoutWildcards,
-} from '../../../mesh/index.ts';
-import type {
-  FederationAddressing,
-  Identity,
-  PeerId,
-  FederationGrant,
-  FederationJoinRequest,
-  FederationLinks,
+  type FederationAddressing,
+  type Identity,
+  type PeerId,
+  type FederationGrant,
+  type FederationJoinRequest,
+  type FederationLinks,
 } from '../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError, wait } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
-import { charterOf, ownZone } from '../../objects/federation/charter.ts';
-import type { Charter } from '../../objects/federation/charter.ts';
+import { charterOf, ownZone, type Charter } from '../../objects/federation/charter.ts';
 import type { JoiningService } from '../../zone/pki/joining.ts';
 import type { Authority } from '../../zone/pki/certificate-authority.ts';
 import type { Credentials } from '../../zone/pki/file-credentials.ts';

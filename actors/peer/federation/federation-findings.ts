@@ -70,7 +70,7 @@ export function federationFindings(
     inactiveValues(placement).map(({ message }): FederationProblem => ({
       check: 'zones',
       severity: 'note',
-      sentence: `in the Placement of ${placement.metadata?.namespace}, ${message}`,
+      sentence: `in the Placement of ${placement.metadata.namespace}, ${message}`,
     })),
   );
   if (isRemoved(records, zones)) {

@@ -1,8 +1,7 @@
 // The primary zone of a namespace's geo-replicated volumes as an API resource: show it, and move it.
 
 import { z } from 'zod';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Clock, Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { Charter, Writers } from '../../objects/federation/charter.ts';
@@ -164,7 +163,8 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
     return moveObstacle(geoWorkloads(objects.view, namespace, writers));
   };
   const start = async (namespace: string, spec: z.infer<typeof moveSpec>) => {
-    const [known, writers] = [charterOf(store.view), writersOf(store.view, namespace)];
+    const known = charterOf(store.view);
+    const writers = writersOf(store.view, namespace);
     if (known === undefined || writers === undefined) return respond(namespace);
     const checked = withMove(known, namespace, spec);
     if (!checked.ok) return checked;

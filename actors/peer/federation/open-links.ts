@@ -1,7 +1,6 @@
 // Opens a peer's federation links, to the zones that the charter lists.
 
-import { hasLevelFeature, levelOf } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, levelOf, type Store } from '../../../consensus/index.ts';
 import { createFederationLinks, ownZoneReport, standaloneLinks } from '../../../mesh/index.ts';
 import type {
   KnownZone,

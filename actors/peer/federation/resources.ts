@@ -8,8 +8,7 @@ import { acceptances } from './acceptance-resource.ts';
 import { unreplicatedWriteResource } from './unreplicated-writes-resource.ts';
 import { zoneChanges } from './zone-change-resource.ts';
 import { zoneStatusOf } from './open-links.ts';
-import type { FederationRequest } from './federating.ts';
-import { federate } from './federating.ts';
+import { federate, type FederationRequest } from './federating.ts';
 import type { Prepared } from '../host/host-preparation.ts';
 
 export function zoneResources(prepared: Prepared, deps: PeerParts): readonly ExtraResource[] {

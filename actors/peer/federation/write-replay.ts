@@ -1,11 +1,8 @@
 // Replays the unreplicated writes of a former home zone in its successor, as an administrator of this zone.
 
-import { requestFromZone } from '../../../mesh/index.ts';
-import type { FederationLinks } from '../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
-import { writeResponse } from '../../api/federation/write-protocol.ts';
-import type { ForwardedWriteRequest } from '../../api/federation/write-protocol.ts';
+import { requestFromZone, type FederationLinks } from '../../../mesh/index.ts';
+import { failed, ok, SkeinError, type Clock } from '../../../runtime/index.ts';
+import { writeResponse, type ForwardedWriteRequest } from '../../api/federation/write-protocol.ts';
 import type { Status } from '../../api/status.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import type { ReplayedWrite, ReplayWrite } from '../../zone/federation/mirroring/write-replay.ts';

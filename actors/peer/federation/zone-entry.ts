@@ -2,8 +2,7 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ZoneEntry } from '../../objects/federation/charter.ts';
 import { clusterKey, parseCluster, parsePeer, peerKey } from '../../zone/pki/records.ts';
 import { currentAddresses, observedAddresses } from '../../zone/federation/charter/own-entry.ts';

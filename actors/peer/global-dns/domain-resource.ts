@@ -14,8 +14,7 @@ import {
 } from '../../node/global-dns/name-server-actor.ts';
 import type { DomainSources, NameServerStatus } from '../../node/global-dns/name-server-actor.ts';
 import type { NameServerHost } from '../../node/global-dns/name-server.ts';
-import { charterOf, ownZone } from '../../objects/federation/charter.ts';
-import type { CharterClient } from '../../objects/federation/charter.ts';
+import { charterOf, ownZone, type CharterClient } from '../../objects/federation/charter.ts';
 import type { DelegatedDomain, DomainServer } from '../../objects/global-dns/delegated-domain.ts';
 import {
   domainsOf,

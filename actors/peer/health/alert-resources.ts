@@ -1,22 +1,17 @@
 // Alerts, silences and tests of receivers as API resources.
 
 import { writeRecords } from '../resources/zone-settings.ts';
-import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { Operation, Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, type Operation, type Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { Objects } from '../../objects/objects.ts';
-import { firingIn, idOf, isOrphan } from '../../zone/health/alert.ts';
-import type { Alert } from '../../zone/health/alert.ts';
-import { topicsOf } from '../../zone/health/pending-notifications.ts';
-import type { AlertDelivery } from '../../zone/health/pending-notifications.ts';
-import { testNotification } from '../../zone/health/notification.ts';
-import type { NotificationSource } from '../../zone/health/notification.ts';
+import { firingIn, idOf, isOrphan, type Alert } from '../../zone/health/alert.ts';
+import { topicsOf, type AlertDelivery } from '../../zone/health/pending-notifications.ts';
+import { testNotification, type NotificationSource } from '../../zone/health/notification.ts';
 import { QUORUM_TIMEOUT_MS, quorumAlert } from '../../zone/health/quorum-watch-actor.ts';
-import { receiverOf } from '../../zone/health/receivers/receiver.ts';
-import type { NotifyReceiver } from '../../zone/health/receivers/receiver.ts';
+import { receiverOf, type NotifyReceiver } from '../../zone/health/receivers/receiver.ts';
 import {
   silencedBy,
   silenceKey,
@@ -25,8 +20,8 @@ import {
   silencesIn,
   silenceRequest,
   withdrawnNodes,
+  type Silence,
 } from '../../zone/health/silences.ts';
-import type { Silence } from '../../zone/health/silences.ts';
 import { deliveriesIn } from '../../zone/health/delivery.ts';
 import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
 

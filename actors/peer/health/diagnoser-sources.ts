@@ -52,7 +52,7 @@ export function diagnoserSources(
       const read = readLogQuery(asked, clock.wallMs());
       if (!read.ok) return [];
       const scope = [{ uid: uidOfNamespace(view, namespace) ?? '' }];
-      const nodes = view.list('Node').map(({ metadata }) => metadata?.name ?? '');
+      const nodes = view.list('Node').map(({ metadata }) => metadata.name);
       const found = await logSearch().search({ ...read.value.query, scope }, nodes);
       return found.lines.map(({ text }) => text);
     },

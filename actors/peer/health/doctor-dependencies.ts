@@ -1,12 +1,10 @@
 // The dependencies with which the doctor examines the cluster, for API requests and for alerts.
 
-import { epochOf, foundingEpoch } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import { epochOf, foundingEpoch, type Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExaminationDependencies } from '../../node/health/examination.ts';
 import { proxyReport } from '../../objects/ingress/proxy-report.ts';
-import { parsePeer, peersEnd, peersPrefix } from '../../zone/pki/records.ts';
-import type { PeerRecord } from '../../zone/pki/records.ts';
+import { parsePeer, peersEnd, peersPrefix, type PeerRecord } from '../../zone/pki/records.ts';
 import { backupProblemOf } from '../../zone/backup/backup-schedule.ts';
 import { pendingRollbacks } from '../../zone/federation/mirroring/rollback.ts';
 import { lossesExceedingCapacity } from '../../zone/federation/distribution/zone-loss-forecast.ts';

@@ -19,15 +19,15 @@ export async function surveyNode(
   const own = view.get('Node', '', node);
   const isEngineAway = own?.spec?.taints?.some(({ key }) => key === ENGINE_UNAVAILABLE_TAINT);
   // Only a volume that is older than its Node can belong to an earlier machine of this name.
-  const joinedAt = own?.metadata?.creationTimestamp ?? '';
+  const joinedAt = own?.metadata.creationTimestamp ?? '';
   const inherited = view
     .list('PersistentVolume')
     .filter((volume) => nodeOfLocalVolume(volume) === node)
-    .filter(({ metadata }) => (metadata?.creationTimestamp ?? '') < joinedAt)
+    .filter(({ metadata }) => (metadata.creationTimestamp ?? '') < joinedAt)
     .slice(0, VOLUMES_LIMIT);
   const missingVolumes: string[] = [];
   for (const volume of inherited) {
-    if (!(await hasData(volume, work))) missingVolumes.push(volume.metadata?.name ?? '');
+    if (!(await hasData(volume, work))) missingVolumes.push(volume.metadata.name);
   }
   const lastProbe = await work.probe?.lastResult();
   return {
@@ -41,6 +41,6 @@ async function hasData(volume: Stored<'PersistentVolume'>, work: NodeParts): Pro
   if (!isGeoVolume(volume)) {
     return (await work.disk.checkHostPath(volume.spec?.local?.path ?? '', 'Directory')).ok;
   }
-  const stored = await work.geoVolumes?.snapshots.inspect(volume.metadata?.name ?? '');
+  const stored = await work.geoVolumes?.snapshots.inspect(volume.metadata.name);
   return stored?.ok === true && stored.value.terms.length + stored.value.snapshots.length > 0;
 }

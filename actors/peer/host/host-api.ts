@@ -1,7 +1,6 @@
 // Starts the HTTPS server of a peer's API, with the current certificates.
 
-import { startHttpsServer } from '../../api/http/https-server.ts';
-import type { ApiServer, TlsMaterial } from '../../api/http/https-server.ts';
+import { startHttpsServer, type ApiServer, type TlsMaterial } from '../../api/http/https-server.ts';
 import type { KubeletListener } from '../../api/http/kubelet-listener.ts';
 import { zoneHttpAdapter } from '../../api/http/zone-http-adapter.ts';
 import { httpsOidcProviders } from '../../api/users/oidc/https-provider.ts';

@@ -1,7 +1,6 @@
 // Prepares a peer's start on a machine: data directory, ports, keys, drivers, membership.
 
-import { loadIdentity, parseToken } from '../../../mesh/index.ts';
-import type { Identity } from '../../../mesh/index.ts';
+import { loadIdentity, parseToken, type Identity } from '../../../mesh/index.ts';
 import { createSystemClock, createSystemRandom } from '../../../runtime/index.ts';
 import type { Clock, Random } from '../../../runtime/index.ts';
 import { createStoredCredentials } from '../../zone/pki/file-credentials.ts';
@@ -12,18 +11,14 @@ import { openAudit } from '../../api/audit/sinks/open-audit.ts';
 import { openCredentialPlugins } from '../../node/images/credential-plugins.ts';
 import type { CredentialPlugins } from '../../node/images/credential-providers.ts';
 import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
-import { openCrashRecord } from '../safe-mode/crash-record.ts';
-import type { CrashRecord } from '../safe-mode/crash-record.ts';
+import { openCrashRecord, type CrashRecord } from '../safe-mode/crash-record.ts';
 import { checkDataDirectory } from './data-check.ts';
 import { lockData, dataPaths } from './host-data.ts';
-import { hostDrivers } from '../containers/adapters.ts';
-import type { HostDrivers } from '../containers/adapters.ts';
-import { hostLogs } from '../logs/adapters.ts';
-import type { HostLogs } from '../logs/adapters.ts';
+import { hostDrivers, type HostDrivers } from '../containers/adapters.ts';
+import { hostLogs, type HostLogs } from '../logs/adapters.ts';
 import { machineAddress, reachableHost, usablePort } from './host-machine.ts';
 import { findMembership } from '../pki/membership.ts';
-import { addressText } from './host-options.ts';
-import type { HostOptions } from './host-options.ts';
+import { addressText, type HostOptions } from './host-options.ts';
 
 /** Everything that is known before the peer is composed. */
 export interface Prepared {

@@ -3,8 +3,7 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createSystemClock, SkeinError } from '../../../runtime/index.ts';
-import type { Logger, Result } from '../../../runtime/index.ts';
+import { createSystemClock, SkeinError, type Logger, type Result } from '../../../runtime/index.ts';
 import { createEngineNetwork } from '../../node/containers/cri/engine-network.ts';
 import { podOwners, removeImages } from '../../node/containers/cri/engine-contents.ts';
 import { DEFAULT_SOCKETS } from '../../node/containers/cri/default-sockets.ts';

@@ -4,8 +4,7 @@ import { createLibp2pTransport } from '../../../mesh/index.ts';
 import type { Identity, MembershipAuthority, MemberVerdict } from '../../../mesh/index.ts';
 import type { Clock, Random } from '../../../runtime/index.ts';
 import type { StoredCredentials } from '../../zone/pki/file-credentials.ts';
-import { addressText } from './host-options.ts';
-import type { HostOptions } from './host-options.ts';
+import { addressText, type HostOptions } from './host-options.ts';
 
 export function createMemberTransport(
   deps: {

@@ -1,13 +1,12 @@
 // Starts a peer on a real machine: finds or makes its membership, opens its ports, composes it over real adapters.
 
-import { bypassProxyFor, SkeinError } from '../../../runtime/index.ts';
+import { bypassProxyFor, SkeinError, type Logger } from '../../../runtime/index.ts';
 import type { ApiServer } from '../../api/http/https-server.ts';
 import { createIssuer } from '../../zone/pki/certificate-issuer.ts';
 import { parsePeer, peerKey } from '../../zone/pki/records.ts';
 import { federateOnStart, otherZones } from '../federation/federating.ts';
 import type { PeerOptions } from '../peer-options.ts';
-import { startPeer } from '../peer.ts';
-import type { Peer } from '../peer.ts';
+import { startPeer, type Peer } from '../peer.ts';
 import { keepCertificates } from '../pki/certificate-upkeep.ts';
 import { createHostAdmission } from '../pki/joining.ts';
 import { mayMakeTokens } from '../pki/token-permission.ts';
@@ -18,14 +17,14 @@ import { watchForClone } from './clone-watch.ts';
 import { serveApi } from './host-api.ts';
 import { podWorkDirectory, removeIfEmpty } from './host-machine.ts';
 import type { HostOptions, HostedPeer } from './host-options.ts';
-import { clusterAddresses } from './cluster-addresses.ts';
-import { prepare } from './host-preparation.ts';
-import type { Prepared } from './host-preparation.ts';
-import { stopLeftovers } from './leftover-cleanup.ts';
-import { memberPorts } from './member-ports.ts';
-import type { Member } from './member-ports.ts';
-import { CLOSE_GRACE_MS, createPeerEnd } from './peer-end.ts';
-import type { PeerEnd } from './peer-end.ts';
+import type { StoreView } from '../../../consensus/index.ts';
+import type { Mesh } from '../../../mesh/index.ts';
+import { networkOf } from '../../objects/routing/zone-network.ts';
+import { prepare, type Prepared } from './host-preparation.ts';
+import { haltLeftPods } from '../../node/containers/found-pods.ts';
+import type { PeerPorts } from '../peer-ports.ts';
+import { memberPorts, type Member } from './member-ports.ts';
+import { CLOSE_GRACE_MS, createPeerEnd, type PeerEnd } from './peer-end.ts';
 
 /**
  * Starts a peer and resolves when it is Ready. Rejects with a SkeinError whose message is a sentence for the user:
@@ -42,6 +41,29 @@ export async function hostPeer(options: HostOptions): Promise<HostedPeer> {
     await prepared.unlock();
     throw error;
   }
+}
+
+/** As entries of NO_PROXY: the ranges of Services and pods, and the addresses of the machines. */
+function clusterAddresses(
+  records: Pick<StoreView, 'get'>,
+  mesh: Pick<Mesh, 'members'>,
+): readonly string[] {
+  const { services, pods } = networkOf(records);
+  const machines = mesh
+    .members()
+    .flatMap(({ status, facts }) => (status === 'left' ? [] : (facts.nodeAddress ?? [])));
+  return [...services, ...pods, ...machines];
+}
+
+/** Pods of a previous run continue under their keepers, and so does the proxy. */
+async function stopLeftovers(
+  { pods, services }: Pick<PeerPorts, 'pods' | 'services'>,
+  log: Logger,
+): Promise<void> {
+  await haltLeftPods(pods.createDriver(undefined), log);
+  const ended = await services.createProxy?.('').end();
+  if (ended?.ok === false)
+    log.error('failed to stop the proxy; it may still be running', { why: ended.error.message });
 }
 
 async function run(prepared: Prepared): Promise<HostedPeer> {

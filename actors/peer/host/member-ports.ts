@@ -2,8 +2,7 @@
 
 import { isFenced } from '../../../consensus/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
-import { openKubeletListener } from '../../api/http/kubelet-listener.ts';
-import type { KubeletListener } from '../../api/http/kubelet-listener.ts';
+import { openKubeletListener, type KubeletListener } from '../../api/http/kubelet-listener.ts';
 import { KUBELET_PORT } from '../../objects/metrics/kubelet-api.ts';
 import { peerOfUser } from '../../zone/pki/signing-rights.ts';
 import { subjectOf } from '../../zone/pki/x509-authority.ts';

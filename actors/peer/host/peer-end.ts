@@ -60,6 +60,7 @@ export function createPeerEnd({ options, clock, credentials, crashRecord }: Prep
     return left;
   };
 
-  const [isOver, isLeaving] = [() => membership.isOver, () => membership.isLeaving];
+  const isOver = () => membership.isOver;
+  const isLeaving = () => membership.isLeaving;
   return { ended, end, failing: failing.signal, fail, isOver, isLeaving, endMembership, leave };
 }

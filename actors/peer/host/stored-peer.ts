@@ -2,11 +2,9 @@
 
 import { existsSync } from 'node:fs';
 import { loadIdentity, parseToken } from '../../../mesh/index.ts';
-import { hasLeft, readCredentials } from '../../zone/pki/file-credentials.ts';
-import type { Credentials } from '../../zone/pki/file-credentials.ts';
+import { hasLeft, readCredentials, type Credentials } from '../../zone/pki/file-credentials.ts';
 import { dataPaths } from './host-data.ts';
-import { readChoice } from '../containers/adapters.ts';
-import type { Choice } from '../containers/adapters.ts';
+import { readChoice, type Choice } from '../containers/adapters.ts';
 import { pinOf } from '../pki/membership.ts';
 
 export interface StoredPeer {

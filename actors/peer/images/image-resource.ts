@@ -1,11 +1,9 @@
 // The images of the zone as an API resource: which peers have each, and the disk space. Queried live, never stored.
 
 import type { Mesh } from '../../../mesh/index.ts';
-import { mapConcurrently } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { mapConcurrently, type Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
-import { requestImageList } from '../../node/images/image-lists.ts';
-import type { ImageList } from '../../node/images/image-lists.ts';
+import { requestImageList, type ImageList } from '../../node/images/image-lists.ts';
 import type { NodeParts } from '../peer-parts.ts';
 import { apiVersion, reply } from '../resources/extra-replies.ts';
 

@@ -1,11 +1,9 @@
 // Images that users load from a file, as an API resource: first the blobs in chunks, then the image's name.
 
 import { z } from 'zod';
-import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
-import { ok, withTimeout } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { ok, withTimeout, type Clock } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import { parseImageReference } from '../../kinds/values/image-reference.ts';
@@ -20,8 +18,8 @@ import {
   loadedImage,
   loadedImages,
   loadedKey,
+  type LoadedImage,
 } from '../../objects/images/loaded-images.ts';
-import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { NodeParts } from '../peer-parts.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';

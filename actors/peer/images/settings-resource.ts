@@ -2,8 +2,7 @@
 
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { zoneSettings } from '../resources/zone-settings.ts';
-import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import {
   changedSettings,

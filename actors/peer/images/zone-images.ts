@@ -1,9 +1,7 @@
 // Connects loaded images to the federation: which zones may have a blob, and which zones are asked for it.
 
-import { failed, SkeinError } from '../../../runtime/index.ts';
-import type { Clock, Result } from '../../../runtime/index.ts';
-import { requestLoadedBlob } from '../../node/images/open-images.ts';
-import type { SharedImages } from '../../node/images/open-images.ts';
+import { failed, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
+import { requestLoadedBlob, type SharedImages } from '../../node/images/open-images.ts';
 import { requestZoneBlob, serveZoneBlobs } from '../../node/images/zone-blobs.ts';
 import { sharingOf } from '../../objects/federation/charter.ts';
 import { kindsReport } from '../../objects/federation/optional-kinds.ts';

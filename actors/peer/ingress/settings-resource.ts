@@ -11,8 +11,8 @@ import {
   INGRESS_SETTINGS,
   ingressConfigKey,
   readIngressConfig,
+  type IngressConfig,
 } from '../../objects/ingress/nginx/zone-config.ts';
-import type { IngressConfig } from '../../objects/ingress/nginx/zone-config.ts';
 import { zoneSettings } from '../resources/zone-settings.ts';
 
 const CONFIG_LIMIT_BYTES = 65_536;

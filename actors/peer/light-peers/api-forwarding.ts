@@ -4,15 +4,13 @@
 
 import { z } from 'zod';
 import type { Mesh } from '../../../mesh/index.ts';
-import { failed, isObject } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, isObject, type Result } from '../../../runtime/index.ts';
 import { validRoute } from '../../api/all-zones/request-access.ts';
 import { isIdentityHeader } from '../../api/all-zones/zone-http.ts';
 import type { StreamCaller, ZoneHttp } from '../../api/all-zones/zone-http.ts';
 import { ZONES_HEADER } from '../../api/all-zones/zone-scope.ts';
 import type { ApiHandler } from '../../api/api-server.ts';
-import { authorizationOf } from '../../api/authentication.ts';
-import type { ReviewedUser, TokenReview } from '../../api/authentication.ts';
+import { authorizationOf, type ReviewedUser, type TokenReview } from '../../api/authentication.ts';
 import { extraGroupVersion } from '../../api/extra-resources.ts';
 import type { ApiOptions } from '../../api/options.ts';
 import { json, refusal } from '../../api/request/api-request.ts';

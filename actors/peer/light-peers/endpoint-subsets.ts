@@ -46,7 +46,7 @@ export function subsetOf(slice: Slice, divisor: number, node: string): object {
       nodeName === node || mixed(hash32(targetRef?.uid ?? '', seed)) % divisor === 0,
   );
   // Without the fields that change with every write, the subset changes only with its own endpoints.
-  const { name, namespace, uid, labels, ownerReferences } = slice.metadata ?? {};
+  const { name, namespace, uid, labels, ownerReferences } = slice.metadata;
   return { ...slice, metadata: { name, namespace, uid, labels, ownerReferences }, endpoints };
 }
 

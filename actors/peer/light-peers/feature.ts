@@ -34,7 +34,8 @@ const fullPeerSettings = ({ store, mesh }: OpenedParts, zone: string): ExtraReso
     feature: 'light-peers',
     spec: z.strictObject({ count: z.number().int().min(1).max(10_000).optional() }),
     show: () => {
-      const [count, peers] = [fullPeersSetting(store.view), peerTraits(mesh, zone)];
+      const count = fullPeersSetting(store.view);
+      const peers = peerTraits(mesh, zone);
       const { voters, learners, witnesses } = store.status();
       return {
         spec: { count },

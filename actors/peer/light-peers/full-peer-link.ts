@@ -4,8 +4,7 @@ import type { Duplex } from 'node:stream';
 import type { Slice, SlicePart } from '../../../consensus/index.ts';
 import { openMessageStream } from '../../../mesh/index.ts';
 import type { Member, Mesh, MessageStream } from '../../../mesh/index.ts';
-import { wait } from '../../../runtime/index.ts';
-import type { Clock, Logger, Timer } from '../../../runtime/index.ts';
+import { wait, type Clock, type Logger, type Timer } from '../../../runtime/index.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import { fromFullPeer, HELD_KEYS_LIMIT, SLICE_PROTOCOL } from './slice-protocol.ts';
 import type { FromFullPeer, FromLightPeer } from './slice-protocol.ts';
@@ -102,7 +101,9 @@ export function followFullPeers(options: FullPeerLinkOptions): () => void {
       await followOne(options, attempt);
       openTimeoutMs = Math.min(2 * openTimeoutMs, OPEN_TIMEOUT_LIMIT_MS);
       if (attempt.leader !== undefined) {
-        [leader, pauseMs, openTimeoutMs] = [attempt.leader, RETRY_MS, OPEN_TIMEOUT_MS];
+        leader = attempt.leader;
+        pauseMs = RETRY_MS;
+        openTimeoutMs = OPEN_TIMEOUT_MS;
         tried.clear();
         const why = String(ending.signal.reason);
         log.info('no longer following a full peer', { peer: mesh.member(peer)?.facts.name, why });
@@ -182,7 +183,8 @@ async function receive(
     if (isFirst && !movesOn) connected({ peer, send });
     updated(parts, message);
     if (movesOn) return 'it is the leader';
-    [parts, isFirst] = [[], false];
+    parts = [];
+    isFirst = false;
   }
   return 'it closed the stream';
 }

@@ -3,15 +3,11 @@
 import { createSlice, createStatusCell, openSliceFile } from '../../../consensus/index.ts';
 import type { Disk, Revision, Slice, SlicePart, Store, ZoneLog } from '../../../consensus/index.ts';
 import type { PeerSigner } from '../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Timer } from '../../../runtime/index.ts';
-import { followFullPeers } from './full-peer-link.ts';
-import type { FullPeerLinkOptions } from './full-peer-link.ts';
-import { createLightRequests } from './light-requests.ts';
-import type { LightRequests } from './light-requests.ts';
+import { failed, ok, SkeinError, type Timer } from '../../../runtime/index.ts';
+import { followFullPeers, type FullPeerLinkOptions } from './full-peer-link.ts';
+import { createLightRequests, type LightRequests } from './light-requests.ts';
 import { signWrite } from './signed-writes.ts';
-import { HEARTBEAT_INTERVAL_MS } from './slice-protocol.ts';
-import type { FromFullPeer } from './slice-protocol.ts';
+import { HEARTBEAT_INTERVAL_MS, type FromFullPeer } from './slice-protocol.ts';
 
 const WRITE_TIMEOUT_MS = 3_500;
 /** Without a full peer for this long, a light peer reports that it knows no leader. */

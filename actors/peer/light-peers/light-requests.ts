@@ -1,7 +1,6 @@
 // A light peer's requests to its full peer: each waits for a connection, and has exactly one outcome.
 
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Clock, Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { FullPeerConnection } from './full-peer-link.ts';
 import type { LightRequest, Reply } from './slice-protocol.ts';
 

@@ -15,13 +15,11 @@ import {
 } from '../../node/routing/policies/policies-in-view.ts';
 import { matchesOf } from '../../node/routing/policies/rule-matches.ts';
 import type { PodSelection, TrafficPolicy } from '../../node/routing/policies/traffic-policy.ts';
-import { isChosen } from '../../node/routing/policies/verdict.ts';
-import type { PodTraits } from '../../node/routing/policies/verdict.ts';
+import { isChosen, type PodTraits } from '../../node/routing/policies/verdict.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { allocationKey } from '../../objects/scheduling/allocation.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
-import { keyOf, visit } from './slice-needs.ts';
-import type { SliceSource } from './slice-needs.ts';
+import { keyOf, visit, type SliceSource } from './slice-needs.ts';
 
 /** What one machine needs for its pods. */
 export interface NodeNeeds {
@@ -55,7 +53,8 @@ export function nodeNeeds({ view }: SliceSource, node: string): NodeNeeds {
     return summaries.get(kv)!;
   });
   const keys = new Set([allocationKey(node)]);
-  const [accounts, claims] = [new Set<string>(), new Set<string>()];
+  const accounts = new Set<string>();
+  const claims = new Set<string>();
   const add = (more: readonly string[]): void => more.forEach((key) => keys.add(key));
   for (const pod of pods) {
     const { namespace } = pod;
@@ -98,7 +97,7 @@ export const namesOtherKeys = (kind: KindId | undefined): boolean =>
   kind === 'ServiceAccount' || kind === 'PersistentVolumeClaim' || kind === 'PersistentVolume';
 
 function summaryOf(pod: Stored<'Pod'>): PodSummary {
-  const { namespace = '', name = '' } = pod.metadata ?? {};
+  const { namespace, name } = pod.metadata;
   const owner = controllerOf(pod);
   const keys = [
     keyOf('Pod', namespace, name),

@@ -9,8 +9,7 @@ import {
 } from '../../../consensus/index.ts';
 import type { PeerTraits, RemoteMessage, Store, ZoneLog } from '../../../consensus/index.ts';
 import type { Mesh, NodeFacts } from '../../../mesh/index.ts';
-import { receiverChecksOf, wait } from '../../../runtime/index.ts';
-import type { Actor, ActorSystem } from '../../../runtime/index.ts';
+import { receiverChecksOf, wait, type Actor, type ActorSystem } from '../../../runtime/index.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 

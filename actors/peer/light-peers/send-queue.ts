@@ -6,7 +6,8 @@
 import type { Clock } from '../../../runtime/index.ts';
 
 /** A turn of the event loop ends after this time or this many steps, since their encryption follows in the same turn. */
-const [TURN_MS, TURN_STEPS] = [4, 16];
+const TURN_MS = 4;
+const TURN_STEPS = 16;
 /** Changes are collected for this long, and for longer while sending them takes over a tenth of the time. */
 export const BATCH_INTERVAL_MS = 100;
 const BATCH_INTERVAL_LIMIT_MS = 1_000;
@@ -25,8 +26,10 @@ export interface SendQueue {
 }
 
 export function createSendQueue(clock: Clock): SendQueue {
-  const [ready, batched] = [new Set<Step>(), new Set<Step>()];
-  let [isRunning, isBatching] = [false, false];
+  const ready = new Set<Step>();
+  const batched = new Set<Step>();
+  let isRunning = false;
+  let isBatching = false;
 
   const runTurn = (): void => {
     const endMs = clock.monotonicMs() + TURN_MS;

@@ -1,7 +1,6 @@
 // Follows the store for all light peers of one full peer, and tells each which of its keys and needs may have changed.
 
-import { endOfKeys } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import { endOfKeys, type Store } from '../../../consensus/index.ts';
 import type { ObjectKey, Stored } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import { CLUSTER_POLICY } from '../../node/routing/policies/policies-in-view.ts';
@@ -14,8 +13,7 @@ import { objectKey, parseStoreKey, storeKey } from '../../objects/store/object-k
 import { divisorOf } from './endpoint-subsets.ts';
 import type { KeyChange, SliceRules } from './slice-content.ts';
 import { holdingOf } from './slice-kinds.ts';
-import { isHandWritten, zoneNeeds } from './slice-needs.ts';
-import type { ZoneNeeds } from './slice-needs.ts';
+import { isHandWritten, zoneNeeds, type ZoneNeeds } from './slice-needs.ts';
 
 export interface SliceListener {
   readonly node: string;
@@ -77,7 +75,7 @@ export function createSliceChanges(
         if (nodes.includes(listener.node)) listener.needsChanged('pod');
     } else if (
       kind !== 'Namespace' ||
-      !sameValue(object?.metadata?.labels, previous?.metadata?.labels)
+      !sameValue(object?.metadata.labels, previous?.metadata.labels)
     ) {
       for (const listener of listeners)
         listener.needsChanged(kind === 'Namespace' ? 'namespace' : 'policy');
@@ -102,7 +100,8 @@ export function createSliceChanges(
   ];
 
   const refreshZone = (): ZoneNeeds => {
-    const [before, next] = [zone, zoneNeeds(source)];
+    const before = zone;
+    const next = zoneNeeds(source);
     for (const service of [...(before?.backends ?? []), ...next.backends]) {
       if (before?.backends.has(service) !== next.backends.has(service))
         changedServices.add(service);
@@ -145,7 +144,9 @@ export function createSliceChanges(
         if (!listeners.delete(listener) || listeners.size > 0) return;
         for (const stop of stops) stop();
         divisors.clear();
-        [zone, unexamined, isZoneStale] = [undefined, undefined, true];
+        zone = undefined;
+        unexamined = undefined;
+        isZoneStale = true;
       };
     },
   };

@@ -1,7 +1,6 @@
 // The slice of a light peer: what it holds of each key, and where those keys can be found. Pure.
 
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { KeyValue, SliceEntry } from '../../../consensus/index.ts';
+import { prefixEnd, type KeyValue, type SliceEntry } from '../../../consensus/index.ts';
 import type { ObjectKey, Stored } from '../../kinds/kinds.ts';
 import { matchesLabels } from '../../kinds/values/label-selectors.ts';
 import { addressesOfPod, labelsOfNamespace } from '../../node/routing/policies/policies-in-view.ts';
@@ -12,10 +11,8 @@ import { networkOf } from '../../objects/routing/zone-network.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import { objectKey, parseStoreKey, storeKey } from '../../objects/store/object-keys.ts';
 import { subsetOf } from './endpoint-subsets.ts';
-import { hasIscsi } from './node-needs.ts';
-import type { NodeNeeds } from './node-needs.ts';
-import { holdingOf, SCANNED_PREFIXES } from './slice-kinds.ts';
-import type { Holding } from './slice-kinds.ts';
+import { hasIscsi, type NodeNeeds } from './node-needs.ts';
+import { holdingOf, SCANNED_PREFIXES, type Holding } from './slice-kinds.ts';
 import type { SliceSource, ZoneNeeds } from './slice-needs.ts';
 
 const PAGE_KEYS = 500;
@@ -80,7 +77,7 @@ function endpointsEntry({ view, own, divisorOf }: SliceRules, kv: KeyValue): Sli
 
 /** Whether the light peer must know a pod of another node. */
 function isOfInterest({ view, records, zone, own }: SliceRules, pod: Stored<'Pod'>): boolean {
-  const { namespace = '', uid = '', labels } = pod.metadata ?? {};
+  const { namespace, uid, labels } = pod.metadata;
   if ((pod.spec?.nodeName ?? '') === '') return false;
   const isSelected = [...own.selections, ...(zone.selections.get(namespace) ?? [])].some(
     (one) =>
@@ -90,7 +87,7 @@ function isOfInterest({ view, records, zone, own }: SliceRules, pod: Stored<'Pod
   );
   const isEndpoint = (address: string): boolean =>
     zone.endpoints.has(address) &&
-    podAtAddress(view, networkOf(records), address)?.metadata?.uid === uid;
+    podAtAddress(view, networkOf(records), address)?.metadata.uid === uid;
   return (
     isSelected ||
     (zone.endpoints.size > 0 &&
@@ -108,7 +105,7 @@ const outlines = new WeakMap<KeyValue, KeyValue>();
 function outlined(kv: KeyValue, { metadata, spec, status }: Stored<'Pod'>): KeyValue {
   const known = outlines.get(kv);
   if (known !== undefined) return known;
-  const { name, namespace, uid, labels } = metadata ?? {};
+  const { name, namespace, uid, labels } = metadata;
   const { nodeName, hostNetwork, containers, initContainers } = spec!;
   const volumes = spec!.volumes?.filter((one) => one.persistentVolumeClaim ?? one.iscsi);
   const outline = ({

@@ -12,14 +12,14 @@ import {
   podCandidates,
   sliceEntry,
   zoneCandidates,
+  type SliceRules,
 } from './slice-content.ts';
-import type { SliceRules } from './slice-content.ts';
 import { holdingOf } from './slice-kinds.ts';
-import { namesOtherKeys, nodeNeeds } from './node-needs.ts';
-import type { NodeNeeds } from './node-needs.ts';
+import { namesOtherKeys, nodeNeeds, type NodeNeeds } from './node-needs.ts';
 
 /** The most keys that one step examines, and the most objects that it parses for that. */
-const [STEP_KEYS, STEP_OBJECTS] = [1_000, 200];
+const STEP_KEYS = 1_000;
+const STEP_OBJECTS = 200;
 
 /** What a light peer already has. */
 export interface HeldSlice {
@@ -101,7 +101,8 @@ export function createSliceFeed(options: SliceFeedOptions): SliceFeed {
 
   const rowOf = (rules: SliceRules, key: string, isChanged: boolean): SliceRow | undefined => {
     const entry = sliceEntry(rules, key);
-    const [wasSent, before] = [sent.has(key), sent.get(key)];
+    const wasSent = sent.has(key);
+    const before = sent.get(key);
     if (entry?.isCommon === false) sent.set(key, entry.kv);
     else sent.delete(key);
     if (entry === undefined) return wasSent || holdingOf(key) === 'common' ? [key] : undefined;

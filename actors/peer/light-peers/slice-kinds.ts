@@ -1,7 +1,6 @@
 // Which keys a light peer can hold, by their kind. Pure.
 
-import type { KindName, ObjectKey } from '../../kinds/kinds.ts';
-import { isCustom } from '../../kinds/kinds.ts';
+import { isCustom, type KindName, type ObjectKey } from '../../kinds/kinds.ts';
 import { CLUSTER_POLICY } from '../../node/routing/policies/policies-in-view.ts';
 import { CHALLENGES_SECRET } from '../../objects/ingress/acme-challenges.ts';
 import { GATEWAY_KINDS } from '../../objects/ingress/gateway/gateway-kinds.ts';

@@ -2,8 +2,7 @@
 
 import type { StoreView } from '../../../consensus/index.ts';
 import { isObject } from '../../../runtime/index.ts';
-import { isCustom } from '../../kinds/kinds.ts';
-import type { KindId, Stored } from '../../kinds/kinds.ts';
+import { isCustom, type KindId, type Stored } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { selectorOfLabels } from '../../kinds/values/label-selectors.ts';
 import type { PodSelection } from '../../node/routing/policies/traffic-policy.ts';
@@ -49,7 +48,8 @@ export function zoneNeeds({ records, view }: SliceSource): ZoneNeeds {
     keys.add(keyOf(kind, namespace, name));
     return view.get(kind, namespace, name);
   };
-  const [claims, config] = [readClaimRecords(records), readIngressConfig(records)];
+  const claims = readClaimRecords(records);
+  const config = readIngressConfig(records);
   const { hosts, fallback, streams } = httpRoutes({ ...view, get }, undefined, claims, config);
   const backends = new Set<string>();
   visit([hosts, fallback, streams], ({ namespace, service }) => {
@@ -87,7 +87,7 @@ function podsBehindServices(
     return view.get('Service', namespace, name) ?? [];
   });
   for (const service of [...services, ...view.servicesMarked('selectorless')]) {
-    const { namespace = '', name = '' } = service.metadata ?? {};
+    const { namespace, name } = service.metadata;
     if (hasSelector(service)) {
       const selection = {
         namespace,

@@ -5,10 +5,8 @@
 // A reply travels at the end of an update, so the light peer has applied a write when it learns its result.
 
 import { z } from 'zod';
-import { slicePart, slicePosition } from '../../../consensus/index.ts';
-import type { Transaction } from '../../../consensus/index.ts';
-import { isObject } from '../../../runtime/index.ts';
-import type { ErrorCode } from '../../../runtime/index.ts';
+import { slicePart, slicePosition, type Transaction } from '../../../consensus/index.ts';
+import { isObject, type ErrorCode } from '../../../runtime/index.ts';
 import type { User } from '../../api/request/api-request.ts';
 
 export const SLICE_PROTOCOL = 'slice';

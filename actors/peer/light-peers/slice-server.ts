@@ -3,17 +3,14 @@
 import type { Duplex } from 'node:stream';
 import { epochOf } from '../../../consensus/index.ts';
 import type { SlicePosition, Store, StoreStatus } from '../../../consensus/index.ts';
-import { openMessageStream } from '../../../mesh/index.ts';
-import type { Mesh, MessageStream } from '../../../mesh/index.ts';
+import { openMessageStream, type Mesh, type MessageStream } from '../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError, unreachable } from '../../../runtime/index.ts';
 import type { Clock, Logger, Result, Timer } from '../../../runtime/index.ts';
 import type { ApiHandler } from '../../api/api-server.ts';
 import { bodyOf } from '../../api/request/api-request.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import { BATCH_INTERVAL_MS, createSendQueue } from './send-queue.ts';
-import type { SendQueue } from './send-queue.ts';
-import { createSliceChanges } from './slice-changes.ts';
-import type { SliceChanges } from './slice-changes.ts';
+import { BATCH_INTERVAL_MS, createSendQueue, type SendQueue } from './send-queue.ts';
+import { createSliceChanges, type SliceChanges } from './slice-changes.ts';
 import { createSliceFeed } from './slice-feed.ts';
 import { fromLightPeer, HEARTBEAT_INTERVAL_MS, SLICE_PROTOCOL } from './slice-protocol.ts';
 import type { FromFullPeer, FromLightPeer, LightRequest, Reply } from './slice-protocol.ts';
@@ -122,7 +119,8 @@ function startSending(
   /** Whether an update has begun and not ended. */
   let isPartial = false;
   /** Whether the stream has yet to take the last message, and whether a step became due meanwhile. */
-  let [isWriting, isDue] = [false, false];
+  let isWriting = false;
+  let isDue = false;
 
   const send = async (): Promise<void> => {
     isDue = isWriting;
@@ -134,7 +132,9 @@ function startSending(
     const isNews = isPartial || replies.length > 0 || isStatusNew(sentStatus, status);
     const isQuiet = clock.monotonicMs() - sentAtMs >= HEARTBEAT_INTERVAL_MS - BATCH_INTERVAL_MS;
     if (rows.length > 0 || isQuiet || (isDone && isNews)) {
-      [isWriting, isPartial, sentAtMs] = [true, !isDone, clock.monotonicMs()];
+      isWriting = true;
+      isPartial = !isDone;
+      sentAtMs = clock.monotonicMs();
       heartbeat?.cancel();
       heartbeat = clock.setTimer(HEARTBEAT_INTERVAL_MS, () => queue.soon(step));
       await messages.say(isDone ? lastPart(rows, status) : { rows });

@@ -2,14 +2,12 @@
 // peers that did not respond.
 
 import { Readable } from 'node:stream';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Clock, Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { tenantOf } from '../../api/flow/tenant.ts';
 import { createQuerySlots } from '../../api/query-slots.ts';
 import type { PeerLogQuery } from '../../node/logs/peer-query.ts';
-import { readLogQuery } from '../../node/logs/log-query.ts';
-import type { LogQuery } from '../../node/logs/log-query.ts';
+import { readLogQuery, type LogQuery } from '../../node/logs/log-query.ts';
 import type { FoundLogs, LogSearch } from '../../node/logs/log-search.ts';
 import type { NodeLine } from '../../node/logs/merged-results.ts';
 import type { UserAction } from '../../objects/store/write-origin.ts';
@@ -58,7 +56,7 @@ function searchHandler({
     if (!scope.ok) return scope;
     const { query: question } = read.value;
     const node = read.value.node ?? onlyNodeOf(view, question);
-    const nodes = view.list('Node').map(({ metadata }) => metadata?.name ?? '');
+    const nodes = view.list('Node').map(({ metadata }) => metadata.name);
     const isKnown = (name: string): boolean =>
       nodes.includes(name) || logSearch.hasReplicasOf(name);
     if (read.value.node !== undefined && !isKnown(read.value.node)) {
@@ -112,9 +110,9 @@ function scopeOf(
   if (may(action(''))) return ok('all');
   const namespaces = view
     .list('Namespace')
-    .filter(({ metadata }) => wanted === undefined || metadata?.name === wanted);
+    .filter(({ metadata }) => wanted === undefined || metadata.name === wanted);
   const scope = namespaces.flatMap(({ metadata }) => {
-    const { name = '', uid = '' } = metadata ?? {};
+    const { name, uid } = metadata;
     if (may(action(name))) return [{ uid }];
     // An RBAC rule with resource names applies only to the pod that the query names.
     const pods = what === 'logs' && pod !== undefined && may(action(name, pod)) ? [pod] : [];

@@ -1,7 +1,6 @@
 // The request totals of the ingress proxy, as metrics. Pure.
 
-import { BOUNDS_MS, CLASSES } from '../../node/ingress/proxy-traffic.ts';
-import type { TrafficTotals } from '../../node/ingress/proxy-traffic.ts';
+import { BOUNDS_MS, CLASSES, type TrafficTotals } from '../../node/ingress/proxy-traffic.ts';
 import type { MetricFamily, Sample } from '../../node/metrics/telemetry/peer/metric-family.ts';
 
 export function trafficSeries(totals: TrafficTotals): readonly MetricFamily[] {

@@ -4,22 +4,18 @@
 import type { Mesh } from '../../../mesh/index.ts';
 import { createSingleFlight, wait } from '../../../runtime/index.ts';
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
-import { createCollector } from '../../node/metrics/collector.ts';
-import type { Collector } from '../../node/metrics/collector.ts';
+import { createCollector, type Collector } from '../../node/metrics/collector.ts';
 import { metricsActor } from '../../node/metrics/metrics-actor.ts';
 import { createLocalQueryEngine } from '../../node/metrics/queries/local-results.ts';
-import { createSeriesSource } from '../../node/metrics/queries/series-source.ts';
-import type { SeriesSource } from '../../node/metrics/queries/series-source.ts';
-import { scrapeTargets } from '../../node/metrics/scrape/scrape-targets.ts';
-import type { PodScrapeAddress } from '../../node/metrics/scrape/scrape-targets.ts';
-import { openSeriesStore } from '../../node/metrics/store/series-store.ts';
-import type { SeriesStore } from '../../node/metrics/store/series-store.ts';
+import { createSeriesSource, type SeriesSource } from '../../node/metrics/queries/series-source.ts';
+import { scrapeTargets, type PodScrapeAddress } from '../../node/metrics/scrape/scrape-targets.ts';
+import { openSeriesStore, type SeriesStore } from '../../node/metrics/store/series-store.ts';
 import { eventLoopActor } from '../../node/metrics/telemetry/event-loop-actor.ts';
 import { loadActor } from '../../node/metrics/telemetry/load-actor.ts';
-import { createExposition } from '../../node/metrics/telemetry/peer/exposition.ts';
-import type {
-  Exposition,
-  ExpositionOptions,
+import {
+  createExposition,
+  type Exposition,
+  type ExpositionOptions,
 } from '../../node/metrics/telemetry/peer/exposition.ts';
 import { createOwnExports } from '../../node/metrics/telemetry/exporters/own-exports.ts';
 import { usageActor, usageProtocol } from '../../node/metrics/telemetry/usage-actor.ts';

@@ -1,7 +1,6 @@
 // metrics.k8s.io: the current resource use of nodes and pods, for `kubectl top` and autoscalers. Nothing is stored.
 
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
 import { matchesFields, parseFieldSelector } from '../../kinds/values/field-selectors.ts';
 import { kindDefinition } from '../../kinds/kind-table.ts';
@@ -48,7 +47,7 @@ interface MeteredKind<K extends 'Node' | 'Pod'> {
 
 const NODES: MeteredKind<'Node'> = {
   kind: 'Node',
-  nodeOf: ({ metadata }) => metadata?.name ?? '',
+  nodeOf: ({ metadata }) => metadata.name,
   metered: (_node, usage) => ({ usage: shown(usage.node) }),
 };
 
@@ -56,7 +55,7 @@ const PODS: MeteredKind<'Pod'> = {
   kind: 'Pod',
   nodeOf: ({ spec }) => spec?.nodeName ?? '',
   metered: ({ metadata }, { pods }) => {
-    const containers = pods.get(metadata?.uid ?? '');
+    const containers = pods.get(metadata.uid);
     return (
       containers && { containers: containers.map((one) => ({ name: one.name, usage: shown(one) })) }
     );
@@ -137,7 +136,7 @@ function select<K extends 'Node' | 'Pod'>(
   return ok(
     all.filter(
       (object) =>
-        matchesLabels(labels.value, object.metadata?.labels) &&
+        matchesLabels(labels.value, object.metadata.labels) &&
         matchesFields(definition, fields.value, object),
     ),
   );
@@ -154,7 +153,7 @@ async function meter<K extends 'Node' | 'Pod'>(
     const known = usages.get(nodeOf(object));
     const found = known && metered(object, known);
     if (known === undefined || found === undefined) return [];
-    const { name, namespace, labels = {} } = object.metadata ?? {};
+    const { name, namespace, labels = {} } = object.metadata;
     const taken = timestamp(known.takenAtMs);
     return [
       {

@@ -1,8 +1,7 @@
 // Keeps a running peer's certificates and its administrator's kubeconfig current: by time, and when the zone changes.
 
 import type { ApiServer } from '../../api/http/https-server.ts';
-import { ensureAdminKubeconfig } from '../../zone/pki/file-kubeconfig.ts';
-import type { KubeconfigLocation } from '../../zone/pki/file-kubeconfig.ts';
+import { ensureAdminKubeconfig, type KubeconfigLocation } from '../../zone/pki/file-kubeconfig.ts';
 import { parsePeer, peerKey, rightsOf } from '../../zone/pki/records.ts';
 import { followRotation } from '../../zone/pki/rotation/rotation-follower.ts';
 import { trustedApis } from '../../zone/pki/rotation/rotation.ts';

@@ -4,8 +4,7 @@
 // all peers fall behind and suspect each other, and none becomes ready. A machine that waits costs nothing.
 
 import type { JoinRequest } from '../../../mesh/index.ts';
-import { failed, SkeinError, wait } from '../../../runtime/index.ts';
-import type { Clock, Result } from '../../../runtime/index.ts';
+import { failed, SkeinError, wait, type Clock, type Result } from '../../../runtime/index.ts';
 
 /** This many machines may be joining at once, or in a large zone this fraction of the zone's size. */
 const SLOTS = 4;

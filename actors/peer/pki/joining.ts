@@ -15,13 +15,11 @@ import type { Clock, Logger, Random, Result } from '../../../runtime/index.ts';
 import { readAccountToken } from '../../zone/pki/account-token.ts';
 import { joiningActor } from '../../zone/pki/joining-actor.ts';
 import type { Authority } from '../../zone/pki/certificate-authority.ts';
-import { createJoiningService } from '../../zone/pki/joining.ts';
-import type { JoiningService } from '../../zone/pki/joining.ts';
+import { createJoiningService, type JoiningService } from '../../zone/pki/joining.ts';
 import type { AuthorityHolder } from '../../zone/pki/authority-holders.ts';
 import { holdersOf, holdAuthority } from '../../zone/pki/authority-holders.ts';
 import { readBearerToken } from '../../zone/pki/bearer-token.ts';
-import { watchEndedMembers } from '../../zone/pki/ended-members.ts';
-import type { EndedMembers } from '../../zone/pki/ended-members.ts';
+import { watchEndedMembers, type EndedMembers } from '../../zone/pki/ended-members.ts';
 import type { StoredCredentials } from '../../zone/pki/file-credentials.ts';
 import { foundingAuthority, writeFounding } from '../../zone/pki/bootstrap.ts';
 import { createAuthority, prolongAuthority } from '../../zone/pki/new-authority.ts';
@@ -41,8 +39,7 @@ import {
 } from '../../zone/pki/rotation/rotation-requests.ts';
 import type { RotationStatus, TrustedCluster } from '../../zone/pki/rotation/rotation-requests.ts';
 import { createRefusalWatch } from '../../zone/pki/refusal-watch.ts';
-import { createSigner } from '../../zone/pki/signer.ts';
-import type { SignerOptions } from '../../zone/pki/signer.ts';
+import { createSigner, type SignerOptions } from '../../zone/pki/signer.ts';
 import { collectTokens } from '../../zone/pki/token-collection.ts';
 import { openAccountKey, ownAccountKey } from '../../objects/pki/account-claims.ts';
 import type {

@@ -7,12 +7,11 @@ import {
   joinCluster,
   parseToken,
   sha256,
+  type Identity,
 } from '../../../mesh/index.ts';
-import type { Identity } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../runtime/index.ts';
-import { chooseRanges } from '../../objects/routing/range-choice.ts';
-import type { UsedNetwork } from '../../objects/routing/range-choice.ts';
+import { chooseRanges, type UsedNetwork } from '../../objects/routing/range-choice.ts';
 import { base64 } from '../../zone/pki/base64.ts';
 import { readCredentials, writeCredentials } from '../../zone/pki/file-credentials.ts';
 import type { Credentials } from '../../zone/pki/file-credentials.ts';

@@ -1,7 +1,6 @@
 // Renews a running peer's membership, its API certificate, and the certificate in its administrator's kubeconfig.
 
-import { readCertificate, verifyEd25519 } from '../../../mesh/index.ts';
-import type { Identity } from '../../../mesh/index.ts';
+import { readCertificate, verifyEd25519, type Identity } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../runtime/index.ts';
 import type { JoiningService } from '../../zone/pki/joining.ts';
@@ -10,8 +9,7 @@ import type { StoredCredentials } from '../../zone/pki/file-credentials.ts';
 import { adminPeriod, renewAdminKubeconfig } from '../../zone/pki/file-kubeconfig.ts';
 import type { KubeconfigLocation } from '../../zone/pki/file-kubeconfig.ts';
 import type { MemberRights } from '../../zone/pki/records.ts';
-import { keepRenewed } from '../../zone/pki/certificate-renewal.ts';
-import type { Renewable, Renewing } from '../../zone/pki/certificate-renewal.ts';
+import { keepRenewed, type Renewable, type Renewing } from '../../zone/pki/certificate-renewal.ts';
 import { signersOf } from '../../zone/pki/rotation/rotation.ts';
 import type { TrustedCluster } from '../../zone/pki/rotation/rotation-requests.ts';
 import {

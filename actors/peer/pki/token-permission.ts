@@ -1,7 +1,6 @@
 // Asks this peer's own API whether the owner of a bearer token may have tokens made for a ServiceAccount.
 
-import { PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';
-import type { AccountClaims } from '../../objects/pki/account-claims.ts';
+import { PRIVATE_CLAIMS, type AccountClaims } from '../../objects/pki/account-claims.ts';
 import type { ApiHandler } from '../../api/api-server.ts';
 
 /**

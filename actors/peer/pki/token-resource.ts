@@ -1,11 +1,9 @@
 // Tokens as API resources: join tokens, which the log keeps, and bearer tokens, which are signed and listed by id.
 
 import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { Result } from '../../../runtime/index.ts';
-import { failed } from '../../../runtime/index.ts';
+import { failed, type Result } from '../../../runtime/index.ts';
 import type { TokenSummary } from '../../zone/pki/join-tokens.ts';
-import { rightsOf } from '../../zone/pki/records.ts';
-import type { MemberRights } from '../../zone/pki/records.ts';
+import { rightsOf, type MemberRights } from '../../zone/pki/records.ts';
 import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';

@@ -1,8 +1,15 @@
 // The replication feature: the workload controllers, and the node lifecycle that replaces the pods of lost nodes.
 
-import { hasLevelFeature, maxStoreBytes, sharesOf } from '../../../consensus/index.ts';
+import { hasLevelFeature, maxStoreBytes, sharesOf, type Store } from '../../../consensus/index.ts';
 import { createUsageCollection } from '../../node/metrics/telemetry/usage-collection.ts';
-import { evictionPolicyRule } from '../../objects/replication/eviction-policy.ts';
+import {
+  evictionPolicyRule,
+  changedPolicy,
+  EVICTION_POLICIES,
+  evictionPolicy,
+  evictionPolicyChange,
+  evictionPolicyKey,
+} from '../../objects/replication/eviction-policy.ts';
 import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
 import { publishedApis } from '../../zone/pki/rotation/rotation.ts';
 import { storageMigrationDuty } from '../../zone/replication/definitions/storage-migration-actor.ts';
@@ -12,7 +19,29 @@ import { replicationDuties } from '../../zone/replication/replication-duties.ts'
 import type { Feature } from '../feature.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import { supervision } from '../supervision.ts';
-import { evictionPolicies } from './eviction-policy-resource.ts';
+import { ok } from '../../../runtime/index.ts';
+import { zoneSettings } from '../resources/zone-settings.ts';
+import type { ExtraResource } from '../../api/extra-resources.ts';
+
+/** The zone's eviction policy as an API resource: a single object named `zone`. */
+const evictionPolicies = (store: Pick<Store, 'view' | 'transact'>): ExtraResource =>
+  zoneSettings(store, {
+    plural: EVICTION_POLICIES,
+    singular: 'evictionpolicy',
+    kind: 'EvictionPolicy',
+    description:
+      'When the pods of an unreachable node are replaced and deleted; one object, named `zone`. ' +
+      '[Safety](../concepts/safety.md) explains each time. `preset` is applied before the other ' +
+      'fields.',
+    key: evictionPolicyKey,
+    feature: 'eviction-policy',
+    spec: evictionPolicyChange,
+    show: () => ({
+      spec: evictionPolicy(store.view),
+      status: { awaitsUpgrade: !hasLevelFeature(store.view, 'eviction-policy') },
+    }),
+    change: (change) => ok(changedPolicy(evictionPolicy(store.view), change)),
+  });
 
 export const replicationFeature: Feature = {
   duties: ({

@@ -1,7 +1,6 @@
 // Builds the answers of Skein's own API resources.
 
-import type { Result } from '../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ExtraReply } from '../../api/extra-resources.ts';
 
 export const apiVersion = 'skein.dev/v1';

@@ -1,22 +1,18 @@
 // The API resources of membership: peers, this peer's status, tokens, rotation of the authority, and leaving.
 
 import type { Store } from '../../../consensus/index.ts';
-import type { Mesh, PeerId } from '../../../mesh/index.ts';
+import type { Mesh, PeerId, NodeFacts } from '../../../mesh/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import type { ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
 import { recordsIn } from '../health/doctor-dependencies.ts';
 import type { NodeParts } from '../peer-parts.ts';
-import { authorityRotations } from '../pki/rotation-resource.ts';
-import type { RotationPorts } from '../pki/rotation-resource.ts';
+import { authorityRotations, type RotationPorts } from '../pki/rotation-resource.ts';
 import type { MirrorPorts } from '../../zone/users/user-mirror.ts';
-import { bearerTokens, joinTokens } from '../pki/token-resource.ts';
-import type { TokenPorts } from '../pki/token-resource.ts';
+import { bearerTokens, joinTokens, type TokenPorts } from '../pki/token-resource.ts';
 import { apiVersion, refuse, reply, timeText } from './extra-replies.ts';
-import { listPeers, peerNamed } from './peer-listing.ts';
-import type { ListedPeer } from './peer-listing.ts';
-import { publishedFacts } from './published-facts.ts';
+import { listPeers, peerNamed, type ListedPeer } from './peer-listing.ts';
 
 /** The parts of the peer that the resources need. */
 export interface ResourceDependencies {
@@ -113,6 +109,27 @@ function peers({ mesh, store }: ResourceDependencies, ports: ResourcePorts): Ext
       if (verb === 'get') return get(name);
       return reply({ kind: 'PeerList', apiVersion, metadata: {}, items: listed().map(objectOf) });
     },
+  };
+}
+
+/** These become fields of a Peer's status. */
+function publishedFacts(facts: NodeFacts, factsMs: number | undefined): object {
+  const { unready, isCordoned } = facts;
+  return {
+    api: facts.api,
+    nodeAddress: facts.nodeAddress,
+    version: facts.version,
+    protocol: facts.protocol,
+    drivers: facts.drivers,
+    price: facts.price,
+    load: facts.load,
+    capacity: facts.capacity,
+    allocatable: facts.allocatable,
+    allocated: facts.allocated,
+    taints: facts.taints,
+    ...(isCordoned === true && { unschedulable: true }),
+    ...(unready !== undefined && { podsNotServing: unready }),
+    ...(factsMs !== undefined && { factsTime: new Date(factsMs).toISOString() }),
   };
 }
 

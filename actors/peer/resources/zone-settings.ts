@@ -3,8 +3,7 @@
 import type { z } from 'zod';
 import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { LevelFeature, Operation, Store } from '../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';

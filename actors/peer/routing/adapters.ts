@@ -1,7 +1,6 @@
 // The adapters for the pod network, on a machine with a container engine.
 
-import { sealingKeyFrom, sha256 } from '../../../mesh/index.ts';
-import type { Identity } from '../../../mesh/index.ts';
+import { sealingKeyFrom, sha256, type Identity } from '../../../mesh/index.ts';
 import { createEngineNetwork } from '../../node/containers/cri/engine-network.ts';
 import { REMOVE_ALL } from '../../node/routing/pod-network/leftover-entries.ts';
 import {

@@ -41,7 +41,7 @@ export function explainConnection(
   { from, port }: { readonly from: string; readonly port: string | null },
   may: ExtraRequest['may'],
 ): { readonly text: string } | Refused {
-  const { name = '', namespace = '' } = pod.metadata ?? {};
+  const { name, namespace } = pod.metadata;
   const caller = callerNamed(view, namespace, from, may);
   if ('code' in caller) return caller;
   const ports = targetPorts(name, declaredPorts(pod), port);
@@ -129,7 +129,7 @@ function callerNamed(
   // If engines have their own CNI networks, pods on different machines may have the same address.
   if (at !== undefined && at.length !== 1) {
     const node = view.list('Node').find((one) => addressesOfNode(one).includes(from));
-    return { called: from, node: node?.metadata?.name, ...partyAt(view, from) };
+    return { called: from, node: node?.metadata.name, ...partyAt(view, from) };
   }
   const named = podNamed(at?.[0] ?? withoutKind(from), home, may);
   if ('code' in named) return named;
@@ -149,7 +149,7 @@ const podsAt = (view: ObjectView, address: string): readonly string[] =>
   view
     .list('Pod')
     .filter((pod) => pod.spec?.hostNetwork !== true && addressesOfPod(pod).includes(address))
-    .map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`);
+    .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
 
 const declaredPorts = ({ spec }: Stored<'Pod'>): readonly TargetPort[] =>
   lastingContainers(spec).flatMap(({ ports = [] }) =>

@@ -1,11 +1,9 @@
 // The settings of the zone's networks as an API resource, with what is in use. There is one for the zone, named `zone`.
 
 import type { z } from 'zod';
-import type { Result } from '../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { zoneSettings } from '../resources/zone-settings.ts';
-import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { isIpAddress } from '../../values/ip-addresses.ts';
 import { addedRanges } from '../../objects/routing/added-ranges.ts';
@@ -66,7 +64,7 @@ export function networks({
         .flatMap(({ metadata, status }) =>
           (status?.addresses ?? [])
             .filter(({ address }) => isIpAddress(address))
-            .map(({ address }) => [address, metadata?.name ?? ''] as const),
+            .map(({ address }) => [address, metadata.name] as const),
         ),
     );
     const services = Object.keys(addedRanges(view));

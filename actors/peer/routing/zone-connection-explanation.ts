@@ -1,8 +1,7 @@
 // Explains a connection for `skein why --from` when the client or the pod may run in another zone.
 
 import type { Store } from '../../../consensus/index.ts';
-import { standaloneLinks } from '../../../mesh/index.ts';
-import type { FederationLinks } from '../../../mesh/index.ts';
+import { standaloneLinks, type FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExtraRequest } from '../../api/extra-resources.ts';
 import {
@@ -15,8 +14,7 @@ import { refusalIn } from '../../node/routing/policies/policy-evaluator.ts';
 import type { ConnectionEnd } from '../../node/routing/policies/verdict.ts';
 import { sharingOf } from '../../objects/federation/charter.ts';
 import { requestPodDescription } from '../../objects/federation/cross-zone-connection.ts';
-import { describePod } from '../../objects/federation/endpoint-reports.ts';
-import type { PodDescription } from '../../objects/federation/endpoint-reports.ts';
+import { describePod, type PodDescription } from '../../objects/federation/endpoint-reports.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
 import {
@@ -25,8 +23,8 @@ import {
   targetPorts,
   verdictText,
   withoutKind,
+  type Refused,
 } from './connection-explanation.ts';
-import type { Refused } from './connection-explanation.ts';
 
 interface ConnectionDependencies {
   readonly objects: Pick<Objects, 'view'>;
@@ -87,7 +85,8 @@ async function findClient(
   zone: string,
   may: ExtraRequest['may'],
 ): Promise<Client | Refused> {
-  const [{ view }, records] = [deps.objects, deps.store.view];
+  const { view } = deps.objects;
+  const records = deps.store.view;
   const client = (called: string, end: ConnectionEnd, out = end, at?: string): Client => ({
     called,
     zone: at,
@@ -122,7 +121,8 @@ export async function explainZoneConnection(
   asked: { readonly from: string; readonly port: string | null },
   may: ExtraRequest['may'],
 ): Promise<{ readonly text: string } | Refused> {
-  const [{ view }, records] = [deps.objects, deps.store.view];
+  const { view } = deps.objects;
+  const records = deps.store.view;
   const own = view.get('Pod', namespace, name);
   const here = own && explainConnection(view, own, asked, may);
   const sharing = sharingOf(records, namespace);

@@ -3,10 +3,8 @@
 // Nothing is synced: the page cache outlives a process, and a record that a power loss damages counts as absent.
 
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
-import { untraced } from '../../../runtime/index.ts';
-import type { Clock, Processing, Timer } from '../../../runtime/index.ts';
-import { nextRun, safeModeOf } from './crash-history.ts';
-import type { RunRecord, SafeMode } from './crash-history.ts';
+import { untraced, type Clock, type Processing, type Timer } from '../../../runtime/index.ts';
+import { nextRun, safeModeOf, type RunRecord, type SafeMode } from './crash-history.ts';
 
 const STABLE_AFTER_MS = 60_000;
 const TEXT_LIMIT = 400;
@@ -40,7 +38,9 @@ function attempt<T>(work: () => T): T | undefined {
 export const errorPathOf = (path: string): string => `${path}.error`;
 
 export function openCrashRecord(path: string, clock: Clock): CrashRecord {
-  const [tracePath, errorPath, reportPath] = [`${path}.trace`, errorPathOf(path), `${path}.report`];
+  const tracePath = `${path}.trace`;
+  const errorPath = errorPathOf(path);
+  const reportPath = `${path}.report`;
   const read = (file: string): string | undefined => attempt(() => readFileSync(file, 'utf8'));
   const remove = (file: string): void => attempt(() => rmSync(file, { force: true }));
   const last = attempt(() => JSON.parse(read(path)!) as RunRecord | null) ?? undefined;

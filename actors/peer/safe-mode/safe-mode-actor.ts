@@ -1,13 +1,11 @@
 // The only actor for a node in safe mode: taints the Node, says why, and reports which of its pods still run.
 
-import { ok } from '../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import { ok, type Actor, type Context, type Result } from '../../../runtime/index.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import { SAFE_MODE_TAINT } from '../../node/containers/node-status/node-object.ts';
 import { writeEvent } from '../../objects/event-recording.ts';
 import type { Objects } from '../../objects/objects.ts';
-import { safeModeReason } from './crash-history.ts';
-import type { SafeMode } from './crash-history.ts';
+import { safeModeReason, type SafeMode } from './crash-history.ts';
 
 const CHECK_INTERVAL_MS = 1_000;
 

@@ -3,8 +3,7 @@
 
 import { allocateNodeAddresses } from '../../node/containers/node-status/node-registration.ts';
 import { endpointHealthActor } from '../../node/metrics/telemetry/endpoint-health-actor.ts';
-import { openPodAccess, registrationOf } from '../containers/node-basics.ts';
-import type { PodAccess } from '../containers/node-basics.ts';
+import { openPodAccess, registrationOf, type PodAccess } from '../containers/node-basics.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';

@@ -34,7 +34,7 @@ const cellOf =
 /** One object per node, with the node's name. Binding checks the same record again, so a stale view does no harm. */
 export function allocations({ objects, store }: AllocationDependencies): ExtraResource {
   const objectOf = (node: Stored<'Node'>): unknown => {
-    const name = node.metadata?.name ?? '';
+    const name = node.metadata.name;
     const record = store.view.get(allocationKey(name));
     const has = nodeAllocatable(node);
     const { hostPorts, ...held } = allocated(readAllocation(record));

@@ -11,10 +11,8 @@ import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
 import { explainDistribution } from '../../zone/federation/distribution/distribution-explanation.ts';
 import type { ZoneShare } from '../../zone/federation/distribution/distribution-explanation.ts';
 import { isPending, pendingPod } from '../../zone/scheduling/demand.ts';
-import { explainPod } from '../../zone/scheduling/explanation.ts';
-import type { Explanation } from '../../zone/scheduling/explanation.ts';
-import { clusterSnapshot } from './cluster-snapshot.ts';
-import type { SnapshotDependencies } from './cluster-snapshot.ts';
+import { explainPod, type Explanation } from '../../zone/scheduling/explanation.ts';
+import { clusterSnapshot, type SnapshotDependencies } from './cluster-snapshot.ts';
 
 export interface DeploymentExplanation extends Explanation {
   /** Present if the Deployment is spread over zones. */
@@ -23,8 +21,8 @@ export interface DeploymentExplanation extends Explanation {
 
 const podsOf = (view: ObjectView, { metadata }: Stored<'Deployment'>): readonly Stored<'Pod'>[] =>
   view
-    .listOwnedBy('ReplicaSet', metadata?.uid ?? '')
-    .flatMap((set) => view.listOwnedBy('Pod', set.metadata?.uid ?? ''));
+    .listOwnedBy('ReplicaSet', metadata.uid)
+    .flatMap((set) => view.listOwnedBy('Pod', set.metadata.uid));
 
 export interface ExplanationDependencies extends SnapshotDependencies {
   readonly federation?: FederationLinks;
@@ -36,7 +34,7 @@ async function currentOffers(
   deployment: Stored<'Deployment'>,
 ): Promise<Offers> {
   const { federation, store, clock } = deps;
-  const sharing = sharingOf(store.view, deployment.metadata?.namespace ?? '');
+  const sharing = sharingOf(store.view, deployment.metadata.namespace);
   if (federation === undefined || sharing === undefined) return new Map();
   const silent = federation.zones().flatMap(({ name, isHeard }) => (isHeard ? [] : name));
   const ports = { records: store.view, federation, clock, offerHere: createOffers(deps) };
@@ -68,7 +66,7 @@ export async function explainDeployment(
     found &&
     `${waiting.length} wait${waiting.length === 1 ? 's' : ''} for a node${distribution ? ' here' : ''}. ${found.summary}`;
   return {
-    uids: [deployment, ...waiting].map(({ metadata }) => metadata?.uid ?? ''),
+    uids: [deployment, ...waiting].map(({ metadata }) => metadata.uid),
     explanation: {
       summary: [ready, distribution?.summary, here].filter((one) => one !== undefined).join(' '),
       nodes: found?.nodes ?? [],

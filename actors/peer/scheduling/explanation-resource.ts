@@ -6,15 +6,11 @@ import type { ObjectView } from '../../objects/objects.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
 import { explainRemoteJob } from '../../zone/federation/jobs/job-explanation.ts';
 import { explainJob } from '../../zone/scheduling/batch/job-explanation.ts';
-import { isPending, pendingPod } from '../../zone/scheduling/demand.ts';
-import type { PendingPod } from '../../zone/scheduling/demand.ts';
-import { explainPod } from '../../zone/scheduling/explanation.ts';
-import type { Explanation } from '../../zone/scheduling/explanation.ts';
-import { clusterSnapshot } from './cluster-snapshot.ts';
-import type { SnapshotDependencies } from './cluster-snapshot.ts';
+import { isPending, pendingPod, type PendingPod } from '../../zone/scheduling/demand.ts';
+import { explainPod, type Explanation } from '../../zone/scheduling/explanation.ts';
+import { clusterSnapshot, type SnapshotDependencies } from './cluster-snapshot.ts';
 import { explainZoneConnection } from '../routing/zone-connection-explanation.ts';
-import { explainDeployment } from './deployment-explanation.ts';
-import type { ExplanationDependencies } from './deployment-explanation.ts';
+import { explainDeployment, type ExplanationDependencies } from './deployment-explanation.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 import { jobOf } from '../../kinds/batch/batch-options.ts';
 
@@ -99,7 +95,7 @@ function explainPodNamed(deps: SnapshotDependencies, namespace: string, name: st
   const pod = view.get('Pod', namespace, name);
   if (pod === undefined) return undefined;
   const explanation = explainPod(clusterSnapshot(deps), pendingIn(view)(pod));
-  return { uids: [pod.metadata?.uid ?? ''], explanation };
+  return { uids: [pod.metadata.uid], explanation };
 }
 
 /** Includes the Events of its pending pods, which show when scheduling last failed. */
@@ -114,7 +110,7 @@ function explainJobNamed(
   if (job === undefined) return undefined;
   const summary = explainRemoteJob(deps.store.view, job);
   if (summary !== undefined)
-    return { uids: [job.metadata?.uid ?? ''], explanation: { summary, nodes: [] } };
+    return { uids: [job.metadata.uid], explanation: { summary, nodes: [] } };
   const jobs = { group: 'batch', resource: 'jobs', subresource: '', name: '', verb: 'list' };
   const query = {
     view: clusterSnapshot(deps),
@@ -125,14 +121,14 @@ function explainJobNamed(
     pendingPod: pendingIn(view),
     maySee: (other: string) => may({ ...jobs, namespace: other }),
   };
-  const uid = job.metadata?.uid ?? '';
+  const uid = job.metadata.uid;
   const waiting = view.listOwnedBy('Pod', uid).filter(isPending);
-  const uids = [uid, ...waiting.map(({ metadata }) => metadata?.uid ?? '')];
+  const uids = [uid, ...waiting.map(({ metadata }) => metadata.uid)];
   return { uids, explanation: explainJob(query, job) };
 }
 
 const lastTime = ({ series, lastTimestamp, eventTime, metadata }: Stored<'Event'>): string =>
-  series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? '';
+  series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata.creationTimestamp ?? '';
 
 interface ExplainedEvent {
   readonly time: string;
@@ -150,7 +146,7 @@ function eventsAbout(
 ): readonly ExplainedEvent[] {
   const events = uids
     .flatMap((uid) => view.eventsAbout(uid))
-    .filter(({ metadata }) => metadata?.namespace === namespace)
+    .filter(({ metadata }) => metadata.namespace === namespace)
     .sort((a, b) => (lastTime(a) < lastTime(b) ? -1 : 1));
   const explained = new Map<string, ExplainedEvent>();
   for (const event of events) {

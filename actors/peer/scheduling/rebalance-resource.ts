@@ -37,8 +37,8 @@ export function rebalances(ports: RebalancePorts): ExtraResource {
       spec: { enabled: isRebalanced(store.view) },
       status: {
         planned: moves.map(({ pod, from, to, why }) => ({
-          namespace: pod.metadata?.namespace,
-          pod: pod.metadata?.name,
+          namespace: pod.metadata.namespace,
+          pod: pod.metadata.name,
           from,
           to,
           why,

@@ -28,7 +28,7 @@ export function openGeoVolumes(
   if (snapshots === undefined) return undefined;
   const startedMs = clock.monotonicMs();
   const writableTerm: WritableTerm = async ({ metadata, spec }) => {
-    const id = metadata?.name ?? '';
+    const id = metadata.name;
     const writers = writersOf(store.view, spec?.claimRef?.namespace ?? '');
     const claim = replicatedClaim(writers, spec?.claimRef?.name ?? '');
     if (claim?.id !== id) return promote(snapshots, id, undefined);
@@ -47,7 +47,7 @@ export function openGeoVolumes(
       return volume && (refusalOf(asked) ?? volume);
     },
     attach: async (volume, asked) => {
-      if (writersOf(store.view, asked.pod.metadata?.namespace ?? '') !== undefined) {
+      if (writersOf(store.view, asked.pod.metadata.namespace) !== undefined) {
         // This machine may have been off while another zone took over.
         const current = await store.barrier(BARRIER_TIMEOUT_MS);
         if (!current.ok) return current;

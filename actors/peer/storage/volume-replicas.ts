@@ -1,7 +1,6 @@
 // Starts the actor for this machine's DRBD volume replicas, which also attaches them for pods.
 
-import { ok } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { ok, type Result } from '../../../runtime/index.ts';
 import { replicasActor } from '../../node/storage/drbd/replicas-actor.ts';
 import { createDrbdAttacher } from '../../node/storage/drbd/drbd-attacher.ts';
 import type { VolumeAttacher } from '../../objects/storage/volume-attacher.ts';

@@ -1,18 +1,15 @@
 // The upgrade of the cluster as an API resource: a read shows each peer's format level, and a create finishes the
 // upgrade.
 
-import type { Result } from '../../../runtime/index.ts';
-import { failed, SkeinError } from '../../../runtime/index.ts';
-import { levelOf, LEVELS, NEWEST_LEVEL } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import { failed, SkeinError, type Result } from '../../../runtime/index.ts';
+import { levelOf, LEVELS, NEWEST_LEVEL, type Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { ExtraReply, ExtraResource } from '../../api/extra-resources.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { PeerRecord } from '../../zone/pki/records.ts';
 import { supportedLevel } from './supported-level.ts';
-import { finishing, missingFor } from './upgrade.ts';
-import type { UpgradingPeer } from './upgrade.ts';
+import { finishing, missingFor, type UpgradingPeer } from './upgrade.ts';
 import { apiVersion, reply } from '../resources/extra-replies.ts';
 
 const BARRIER_MS = 3_500;

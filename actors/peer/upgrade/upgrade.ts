@@ -55,7 +55,8 @@ export const levelRule: RecordRule = {
       behalf.deed.resource === 'upgrades' &&
       behalf.deed.verb === 'create';
     if (!mayFinish) return 'the format level is raised only by finishing an upgrade';
-    const [old, next] = [Number(before?.value ?? 0), Number(value)];
+    const old = Number(before?.value ?? 0);
+    const next = Number(value);
     const isRise = isPinned && Number.isSafeInteger(next) && next > old;
     if (!isRise) return 'the format level can only increase';
     return next <= NEWEST_LEVEL ? undefined : 'the leader does not support that format level';

@@ -1,13 +1,11 @@
 // Lists and revokes API tokens and client certificates, as API resources.
 
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { CATCH_UP_TIMEOUT_MS, changeRecord } from '../../objects/users/record-changes.ts';
 import { credentialKey, credentialsIn } from '../../objects/users/records.ts';
 import type { CredentialRecord } from '../../objects/users/records.ts';
-import { announceUsers } from '../../zone/users/user-mirror.ts';
-import type { MirrorPorts } from '../../zone/users/user-mirror.ts';
+import { announceUsers, type MirrorPorts } from '../../zone/users/user-mirror.ts';
 import { apiVersion, reply, timeText } from '../resources/extra-replies.ts';
 
 const KINDS = {

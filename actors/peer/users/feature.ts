@@ -23,8 +23,7 @@ import type { Feature, RunningPeer } from '../feature.ts';
 import { zoneSettings } from '../resources/zone-settings.ts';
 import { clientCertificates } from './credential-resources.ts';
 import { userRules } from './record-rules.ts';
-import { invitations, logins, users } from './user-resources.ts';
-import type { UserPorts } from './user-resources.ts';
+import { invitations, logins, users, type UserPorts } from './user-resources.ts';
 
 /** The most peers that a new kubeconfig names. */
 const CONTEXTS_LIMIT = 8;

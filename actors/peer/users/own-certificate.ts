@@ -1,15 +1,12 @@
 // Lists the certificate of this machine's administrator, and has it replaced once it is revoked.
 
-import { hasLevelFeature, levelKey, prefixEnd } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
-import { createReconcileLoop } from '../../../runtime/index.ts';
-import type { Clock, Logger } from '../../../runtime/index.ts';
+import { hasLevelFeature, levelKey, prefixEnd, type Store } from '../../../consensus/index.ts';
+import { createReconcileLoop, type Clock, type Logger } from '../../../runtime/index.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import { recordCredential } from '../../objects/users/record-changes.ts';
 import { credentialIn, credentialKey, idOf } from '../../objects/users/records.ts';
 import type { Renewing } from '../../zone/pki/certificate-renewal.ts';
-import { adminCertificate } from '../../zone/pki/file-kubeconfig.ts';
-import type { KubeconfigLocation } from '../../zone/pki/file-kubeconfig.ts';
+import { adminCertificate, type KubeconfigLocation } from '../../zone/pki/file-kubeconfig.ts';
 import { MASTERS } from '../../zone/pki/signing-rights.ts';
 
 const RETRY_MS = 5_000;

@@ -19,7 +19,8 @@ const userRule = ({ authorization }: GuardContext): RecordRule => ({
   prefix: userKey(''),
   refuse: ({ key, before, value, isPinned }, { behalf, view }) => {
     const name = key.slice(userKey('').length);
-    const [old, next] = [parseUser(before?.value), parseUser(value)];
+    const old = parseUser(before?.value);
+    const next = parseUser(value);
     const isSameGrant = !!old && sameValue({ ...old, logins: [] }, { ...next, logins: [] });
     if (!isPinned || behalf?.type !== 'user') return unless(isPinned && !behalf && isSameGrant);
     const { user, deed } = behalf;

@@ -2,8 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { z } from 'zod';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Random, Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Random, type Result } from '../../../runtime/index.ts';
 import type { Authorization } from '../../api/authorization/authorizer.ts';
 import type { ExtraReply, ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { mayFederate, mayManage, whyNotInvite } from '../../api/users/inviter-rights.ts';
@@ -70,7 +69,7 @@ function invitedRecord(
   if (present !== undefined && !mayReplace)
     return forbidden(`the name ${name} is taken: choose another`);
   if (role === undefined && (!present!.isFederated || mayFederate(inviter))) return ok(present!);
-  const scope = objects.get('Namespace', '', grant.namespace)?.metadata?.uid;
+  const scope = objects.get('Namespace', '', grant.namespace)?.metadata.uid;
   if (grant.namespace !== '' && scope === undefined)
     return failed(new SkeinError('invalid', `there is no namespace ${namespace}: create it first`));
   if (present === undefined && usersIn(store.view).length >= USERS_LIMIT)

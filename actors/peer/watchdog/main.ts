@@ -10,8 +10,7 @@ import { isatty } from 'node:tty';
 import { workerData } from 'node:worker_threads';
 import { createStreamLogger, createSystemClock } from '../../../runtime/index.ts';
 import { statFields } from '../../node/containers/keeper/process-identity.ts';
-import { hangOf, nextStall } from './hang-detection.ts';
-import type { Stall, ThreadSample } from './hang-detection.ts';
+import { hangOf, nextStall, type Stall, type ThreadSample } from './hang-detection.ts';
 import type { WatchdogData } from './watchdog.ts';
 
 const STACK_TIMEOUT_MS = 10_000;

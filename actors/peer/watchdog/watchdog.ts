@@ -1,12 +1,10 @@
 // Adapter: starts the watchdog, a thread that ends this process if its main thread hangs.
 
 import { Worker } from 'node:worker_threads';
-import { packageText } from '../../../runtime/index.ts';
-import type { Logger } from '../../../runtime/index.ts';
+import { packageText, type Logger } from '../../../runtime/index.ts';
 import { dataPaths } from '../host/host-data.ts';
 import { errorPathOf } from '../safe-mode/crash-record.ts';
-import { HANG_LIMITS } from './hang-detection.ts';
-import type { HangLimits } from './hang-detection.ts';
+import { HANG_LIMITS, type HangLimits } from './hang-detection.ts';
 
 const PROGRAM = 'dist/program/watchdog.cjs';
 

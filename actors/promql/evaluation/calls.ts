@@ -1,10 +1,9 @@
 // PromQL functions that return an instant vector.
 
 import { isNameLabel, labelsOf, type Labels } from '../labels.ts';
-import { NO_VALUE } from '../leaf.ts';
+import { NO_VALUE, type Fold } from '../leaf.ts';
 import type { CallNode, Expression } from '../syntax/expression.ts';
 import { boundFunctions, valueFunctionOf } from './elementwise.ts';
-import type { Fold } from '../leaf.ts';
 import type { Later } from './evaluation.ts';
 import { planHistogram } from './histograms.ts';
 import { planLabelFunction } from './label-functions.ts';

@@ -161,7 +161,8 @@ export function planHistogram(planner: Planner, node: CallNode): Later<readonly 
   if (node.name === 'histogram_fraction') {
     const [lower, upper] = numbers.map(([, values]) => values);
     return async () => {
-      const [from, to] = [await lower!(), await upper!()];
+      const from = await lower!();
+      const to = await upper!();
       return worked(planner, await rows(), vector.at, (buckets, step) =>
         shareOfBuckets(from[step]!, to[step]!, buckets),
       );

@@ -164,7 +164,8 @@ export async function matchedOperation(
   const anyMany = await stepsWithValues(planner, sides.many);
   const results: Row[] = [];
   for (const key of new Set([...many.keys(), ...one.keys()])) {
-    const [manyHere, oneHere] = [many.get(key) ?? [], one.get(key) ?? []];
+    const manyHere = many.get(key) ?? [];
+    const oneHere = one.get(key) ?? [];
     await planner.budget.spend(50);
     if (oneHere.length > 1) await requireSingle(planner, oneHere, anyMany, matching);
     if (matching.many === undefined && manyHere.length > 1 && oneHere.length > 0) {

@@ -1,7 +1,6 @@
 // The PromQL planner: first plans the whole syntax tree and sends its leaves to the peers, then computes the result.
 
-import { stepCount, type Steps } from '../leaf.ts';
-import { NO_VALUE } from '../leaf.ts';
+import { stepCount, NO_VALUE, type Steps } from '../leaf.ts';
 import type { CallNode, Expression, OperationNode } from '../syntax/expression.ts';
 import { isComparison, isSetOperator } from '../syntax/construction.ts';
 import { planAggregation } from './aggregations.ts';
@@ -39,7 +38,8 @@ function planNumberCall(
     const [a, b] = given.map((one) => planner.scalar(one));
     const best = name === 'max_of' ? Math.max : Math.min;
     return async () => {
-      const [first, second] = [await a!(), await b!()];
+      const first = await a!();
+      const second = await b!();
       return first.map((value, step) => best(value, second[step]!));
     };
   }
@@ -67,7 +67,8 @@ function planMixed(planner: Planner, node: OperationNode): Later<readonly Row[]>
   const work = workOf(operator, returnsBool, NO_VALUE, isLeft ? 'left' : 'right');
   const keepsName = isComparison(operator) && !returnsBool;
   return async () => {
-    const [found, given] = [await rows(), await numbers()];
+    const found = await rows();
+    const given = await numbers();
     return planner.budget.each(found, planner.count, (row) => {
       const result = mapped(row, (value, step) =>
         isLeft ? work(value, given[step]!) : work(given[step]!, value),
@@ -79,7 +80,8 @@ function planMixed(planner: Planner, node: OperationNode): Later<readonly Row[]>
 
 function planOperation(planner: Planner, node: OperationNode): Later<readonly Row[]> {
   if (node.left.type !== node.right.type) return planMixed(planner, node);
-  const [left, right] = [planner.vector(node.left), planner.vector(node.right)];
+  const left = planner.vector(node.left);
+  const right = planner.vector(node.right);
   const work = isSetOperator(node.operator) ? setOperation : matchedOperation;
   return async () => work(planner, node, await left(), await right());
 }
@@ -134,10 +136,12 @@ export function plannerOf(evaluation: Evaluation, steps: Steps): Planner {
 /** Plans a binary operator between two scalars. */
 function planNumbers(planner: Planner, node: Expression): Later<Float64Array> {
   if (node.kind !== 'operation') throw new Error(`${node.kind} is not a scalar`);
-  const [left, right] = [planner.scalar(node.left), planner.scalar(node.right)];
+  const left = planner.scalar(node.left);
+  const right = planner.scalar(node.right);
   const work = workOf(node.operator, true, NO_VALUE);
   return async () => {
-    const [a, b] = [await left(), await right()];
+    const a = await left();
+    const b = await right();
     return a.map((value, step) => work(value, b[step]!));
   };
 }

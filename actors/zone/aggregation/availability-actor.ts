@@ -2,8 +2,7 @@
 //
 //   change of the APIService, its Service or its slices, or 30 s later --> probe --> condition, if it has changed
 
-import { ok } from '../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import { ok, type Actor, type Context, type Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { ObjectChange, Objects } from '../../objects/objects.ts';
@@ -16,8 +15,7 @@ import {
 import type { CallService } from '../../objects/routing/services/service-client.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
 import type { DutyDefinition, Fence } from '../duties/duty.ts';
-import { withAvailability, LOCAL, verdictOn } from './availability.ts';
-import type { AvailabilityVerdict } from './availability.ts';
+import { withAvailability, LOCAL, verdictOn, type AvailabilityVerdict } from './availability.ts';
 
 const NAME = 'api-availability';
 const PROBE_INTERVAL_MS = 30_000;
@@ -76,7 +74,7 @@ function concerned({ view }: Objects, change: ObjectChange): readonly string[] {
   const services = new Set(servicesOfChange(change));
   return view.list('APIService').flatMap((one) => {
     const { namespace, name } = serviceOfServer(one) ?? {};
-    return services.has(`${namespace}/${name}`) ? [one.metadata?.name ?? ''] : [];
+    return services.has(`${namespace}/${name}`) ? [one.metadata.name] : [];
   });
 }
 
@@ -105,7 +103,7 @@ const availabilityActor: Actor<AvailabilityMessage, AvailabilityState, Availabil
     const stop = objects.view.watch(['APIService', 'Service', 'EndpointSlice'], (change) =>
       concerned(objects, change).forEach(wake),
     );
-    for (const { metadata } of objects.view.list('APIService')) wake(metadata?.name ?? '');
+    for (const { metadata } of objects.view.list('APIService')) wake(metadata.name);
     return { ...args, asked: new Map(), stop };
   },
   receive: (state, message, ctx) => {

@@ -33,8 +33,7 @@ import {
   watchSchedule,
 } from './backup-schedule.ts';
 import type { BackupReport, BackupSchedule, MadeBackup } from './backup-schedule.ts';
-import { saveVolumes } from './volume-backups.ts';
-import type { ReadClaim, SnapshotReader } from './volume-backups.ts';
+import { saveVolumes, type ReadClaim, type SnapshotReader } from './volume-backups.ts';
 
 /** The delay before a failed backup is retried. It doubles each time. */
 const RETRY_MS = 5_000;
@@ -86,7 +85,8 @@ const CHECK: BackupMessage = { type: 'look' };
 
 function checkSchedule(state: BackupState, ctx: Context<BackupMessage>): BackupState {
   const { view } = state.store;
-  const [schedule, kv] = [scheduleIn(view), view.get(scheduleKey)];
+  const schedule = scheduleIn(view);
+  const kv = view.get(scheduleKey);
   if (state.isBusy || schedule === undefined || kv === undefined) return state;
   const restMs = state.restsUntilMs - ctx.clock.monotonicMs();
   const leftMs = Math.max(restMs, waitMs(schedule, reportIn(view), ctx.clock.wallMs()));

@@ -8,8 +8,7 @@
 import { hash32 } from '../../kinds/values/stable-hash.ts';
 import type { BackupDestination } from './backup-destination.ts';
 import { volumeFolder } from './backup-file.ts';
-import { backupsOf, clusterOf, outdated } from './backup-schedule.ts';
-import type { BackupSchedule } from './backup-schedule.ts';
+import { backupsOf, clusterOf, outdated, type BackupSchedule } from './backup-schedule.ts';
 
 const MARKER_PREFIX = 'after+';
 const WEEK_MS = 7 * 86_400_000;

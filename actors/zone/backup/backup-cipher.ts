@@ -7,13 +7,12 @@ import {
   randomBytes,
   randomInt,
   scrypt as scryptCallback,
+  type ScryptOptions,
 } from 'node:crypto';
-import type { ScryptOptions } from 'node:crypto';
 import { promisify } from 'node:util';
 import { deflateRaw as deflateCallback, inflateRaw as inflateCallback } from 'node:zlib';
 import type { InputType, ZlibOptions } from 'node:zlib';
-import { seal, sealingKeyFrom, unseal } from '../../../mesh/index.ts';
-import type { SealingKey } from '../../../mesh/index.ts';
+import { seal, sealingKeyFrom, unseal, type SealingKey } from '../../../mesh/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import type { BackupLock } from './backup-key.ts';
 

@@ -7,10 +7,8 @@
 import { z } from 'zod';
 import type { Disk, DiskFile } from '../../../consensus/index.ts';
 import { asSkeinError, SkeinError } from '../../../runtime/index.ts';
-import { newFileKey, openFileKey, TAG_BYTES } from './backup-cipher.ts';
-import type { ChunkCipher } from './backup-cipher.ts';
-import { backupLock } from './backup-key.ts';
-import type { BackupLock } from './backup-key.ts';
+import { newFileKey, openFileKey, TAG_BYTES, type ChunkCipher } from './backup-cipher.ts';
+import { backupLock, type BackupLock } from './backup-key.ts';
 
 /**
  * The backup format version. Raise it when anything in the file changes its meaning, so that older releases refuse the
@@ -230,7 +228,8 @@ export async function* inLargeChunks(bytes: AsyncIterable<Uint8Array>): AsyncGen
     length += chunk.length;
     if (length < VOLUME_CHUNK_BYTES) continue;
     yield Buffer.concat(chunks);
-    [chunks, length] = [[], 0];
+    chunks = [];
+    length = 0;
   }
   if (length > 0) yield Buffer.concat(chunks);
 }

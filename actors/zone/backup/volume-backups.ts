@@ -1,7 +1,6 @@
 // Writes the files of all claims beside a scheduled backup, in the layout of `skein backup --volumes`.
 
-import { asSkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { asSkeinError, type Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
@@ -67,7 +66,7 @@ export async function saveVolumes(backup: VolumeBackup): Promise<void> {
   const saved = new Set((await destination.list(folder)).map((file) => `${folder}/${file}`));
   const failures: string[] = [];
   for (const claim of view.list('PersistentVolumeClaim')) {
-    const { namespace = '', name: claimName = '', deletionTimestamp } = claim.metadata ?? {};
+    const { namespace, name: claimName, deletionTimestamp } = claim.metadata;
     const file = volumeFile(name, namespace, claimName);
     const hasFiles = claim.status?.phase === 'Bound' && claim.spec?.volumeMode !== 'Block';
     if (saved.has(file) || deletionTimestamp !== undefined) continue;
@@ -95,7 +94,7 @@ async function saveClaim(
   findParent: (file: string) => Promise<string | undefined>,
 ): Promise<void> {
   const { lock, freeze = false } = schedule;
-  const { namespace = '', name: claimName = '' } = claim.metadata ?? {};
+  const { namespace, name: claimName } = claim.metadata;
   const file = volumeFile(name, namespace, claimName);
   const manifest: VolumeManifest = { namespace, claim: claimName };
   const send = snapshotsOf(claim);

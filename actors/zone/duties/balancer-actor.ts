@@ -7,8 +7,7 @@ import { hasLevelFeature, prefixEnd } from '../../../consensus/index.ts';
 import type { Actor, ActorRef, Context } from '../../../runtime/index.ts';
 import type { DutyMessage } from './duty-actor.ts';
 import { DUTY_PREFIX, parseHolder } from './duty.ts';
-import { dutyCandidates, nextHandover } from './placement.ts';
-import type { PlacementSources } from './placement.ts';
+import { dutyCandidates, nextHandover, type PlacementSources } from './placement.ts';
 
 const CHECK_INTERVAL_MS = 10_000;
 /** The time between two handovers of one peer. */

@@ -6,8 +6,7 @@ import type { KindName, ObjectTypes } from '../../kinds/kinds.ts';
 import { prepareCreate } from '../../kinds/write-preparation.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
-import { NO_PLAN } from './controller.ts';
-import type { Controller, Moment, Plan } from './controller.ts';
+import { NO_PLAN, type Controller, type Moment, type Plan } from './controller.ts';
 
 export interface BootstrapObject<K extends KindName = KindName> {
   /** The name of the duty that creates the object. */

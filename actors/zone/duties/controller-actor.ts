@@ -5,11 +5,9 @@
 //                              |                                  | conflict, unavailable
 //                              +---------- backoff, requeue ------+
 
-import type { Actor, Context, Result } from '../../../runtime/index.ts';
-import { unreachable } from '../../../runtime/index.ts';
+import { unreachable, type Actor, type Context, type Result } from '../../../runtime/index.ts';
 import type { KindId } from '../../kinds/kinds.ts';
 import type { Objects, ProposedWrite, RefusedWrite } from '../../objects/objects.ts';
-import type { Controller, Moment, Plan } from './controller.ts';
 import type { DutyDefinition, DutyNeed, Fence } from './duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from './duty.ts';
 import { createsInTerminatingNamespace, validPlan } from './plan-rules.ts';
@@ -17,9 +15,8 @@ import { noteWrites, refusalNotes } from './event-notes.ts';
 import { HALVINGS_LIMIT } from './plan-size.ts';
 import { repeatableRandom } from './repeatable-random.ts';
 import { failurePlan, recoveryWrites } from './sync-failure.ts';
-import type { WorkQueue } from './work-queue.ts';
-import { createWorkQueue } from './work-queue.ts';
-import { hasKeys } from './controller.ts';
+import { createWorkQueue, type WorkQueue } from './work-queue.ts';
+import { hasKeys, type Controller, type Moment, type Plan } from './controller.ts';
 
 /** The maximum number of concurrent writes, each for a different key. */
 const IN_FLIGHT_LIMIT = 32;

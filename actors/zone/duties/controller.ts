@@ -106,5 +106,5 @@ export function keysSelecting(
   const found = objects.flatMap((object) =>
     object === undefined ? [] : view.listSelecting(kind, namespace, object.metadata?.labels),
   );
-  return [...new Set(found.map(({ metadata }) => workKey(namespace, metadata?.name)))];
+  return [...new Set(found.map(({ metadata }) => workKey(namespace, metadata.name)))];
 }

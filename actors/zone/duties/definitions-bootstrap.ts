@@ -3,8 +3,7 @@
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { Controller } from './controller.ts';
-import { bootstrapController } from './bootstrap-controller.ts';
-import type { BootstrapObject } from './bootstrap-controller.ts';
+import { bootstrapController, type BootstrapObject } from './bootstrap-controller.ts';
 
 export interface BootstrapDefinitions {
   /** The name of the duty. */

@@ -15,10 +15,8 @@ import type { Compare, Lease, Store, Transaction } from '../../../consensus/inde
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, ActorRef, Context, Result } from '../../../runtime/index.ts';
 import { parseAddress, unreachable } from '../../../runtime/index.ts';
-import type { DutyDefinition, Fence } from './duty.ts';
-import { dutyKey, fenceCompare, parseHolder } from './duty.ts';
-import { DUTY_LEASE_MS, INITIAL_TERM, nextLeaseTerm } from './lease-term.ts';
-import type { LeaseTerm } from './lease-term.ts';
+import { dutyKey, fenceCompare, parseHolder, type DutyDefinition, type Fence } from './duty.ts';
+import { DUTY_LEASE_MS, INITIAL_TERM, nextLeaseTerm, type LeaseTerm } from './lease-term.ts';
 import { dutyCandidates, leaderLastOrder } from './placement.ts';
 
 /**

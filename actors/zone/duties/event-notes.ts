@@ -1,7 +1,6 @@
 // Turns a controller's notes into Events; a repeated note raises the count of its Event.
 
-import { randomUuid } from '../../../runtime/index.ts';
-import type { SkeinError } from '../../../runtime/index.ts';
+import { randomUuid, type SkeinError } from '../../../runtime/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { recordEvent } from '../../objects/event-recording.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';

@@ -1,8 +1,7 @@
 // Holds back duties that the first release does not know, until the format level allows them. A leader of that release
 // would refuse their writes.
 
-import { levelKey, hasLevelFeature } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import { levelKey, hasLevelFeature, type Store } from '../../../consensus/index.ts';
 import type { DutyDefinition, DutyNeed } from './duty.ts';
 
 /** The duties of the first release. */

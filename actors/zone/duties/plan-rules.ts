@@ -4,8 +4,7 @@
 
 import { deletionOf, finalizersOf, isHeldByFinalizer } from '../../objects/finalizers.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
-import { NO_PLAN } from './controller.ts';
-import type { Plan } from './controller.ts';
+import { NO_PLAN, type Plan } from './controller.ts';
 
 /**
  * The part of the plan that may be written. Nothing, if it would create an object in a namespace that is being
@@ -31,5 +30,5 @@ export const createsInTerminatingNamespace = (
   view: ObjectView,
 ): boolean =>
   type === 'create' &&
-  view.get('Namespace', '', object.metadata?.namespace ?? '')?.metadata?.deletionTimestamp !==
+  view.get('Namespace', '', object.metadata?.namespace ?? '')?.metadata.deletionTimestamp !==
     undefined;

@@ -6,8 +6,7 @@ import type { Condition } from '../../kinds/meta/conditions.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { schemaFields } from '../../kinds/schema/schema.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
-import { NO_PLAN, parseWorkKey } from './controller.ts';
-import type { Controller, Plan } from './controller.ts';
+import { NO_PLAN, parseWorkKey, type Controller, type Plan } from './controller.ts';
 
 const CONDITION = 'SyncFailure';
 const REASON = 'FailedSync';

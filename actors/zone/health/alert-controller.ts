@@ -11,8 +11,7 @@ import type { Subject } from '../../objects/health/finding.ts';
 import { uidOfNamespace } from '../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
-import { NO_PLAN } from '../duties/controller.ts';
-import type { Controller, Moment, Plan } from '../duties/controller.ts';
+import { NO_PLAN, type Controller, type Moment, type Plan } from '../duties/controller.ts';
 import {
   alertOf,
   firingIn,
@@ -24,14 +23,11 @@ import {
   parseAlert,
 } from './alert.ts';
 import type { Alert, AlertProblem } from './alert.ts';
-import { observe } from './diagnoser.ts';
-import type { ObservationSources } from './diagnoser.ts';
+import { observe, type ObservationSources } from './diagnoser.ts';
 import { PORT_RETRY_MS } from './port-checks.ts';
-import { createCauseFinder } from './root-causes.ts';
-import type { CauseFinder } from './root-causes.ts';
+import { createCauseFinder, type CauseFinder } from './root-causes.ts';
 import { remedyText } from './symptoms/remedies.ts';
-import { NEVER, subjectOf as subjectOfObject } from './symptoms/symptom.ts';
-import type { Symptom } from './symptoms/symptom.ts';
+import { NEVER, subjectOf as subjectOfObject, type Symptom } from './symptoms/symptom.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
 import {
   SUBJECT_KINDS,
@@ -186,11 +182,7 @@ export function alertController(
           problemsChanged: (owners) => concerned(owners.map(keyOf)),
         }),
         sources.ports.watch(({ metadata }) => {
-          const services = view.listSelecting(
-            'Service',
-            metadata?.namespace ?? '',
-            metadata?.labels,
-          );
+          const services = view.listSelecting('Service', metadata.namespace, metadata.labels);
           concerned(services.map((service) => keyOf(subjectOfObject('Service', service))));
         }),
       ];

@@ -4,8 +4,7 @@
 //   alert      a symptom that has lasted: one record in the store for each subject
 //   delivery   a second record (`told/`) of which receivers were notified, written by the notifier
 
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { KeyValue, StoreView } from '../../../consensus/index.ts';
+import { prefixEnd, type KeyValue, type StoreView } from '../../../consensus/index.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
 import type { Subject } from '../../objects/health/finding.ts';
 import { uidOfNamespace } from '../../objects/namespace-uid.ts';

@@ -1,7 +1,6 @@
 // Decides what is sent to an Alertmanager again each minute, since it forgets its alerts when it restarts. Pure.
 
-import { topicsOf } from './pending-notifications.ts';
-import type { AlertSnapshot, PendingNotification } from './pending-notifications.ts';
+import { topicsOf, type AlertSnapshot, type PendingNotification } from './pending-notifications.ts';
 
 export const ALERTMANAGER_INTERVAL_MS = 60_000;
 /** How long a resolved alert is repeated, as Alertmanager's API asks of its clients. */

@@ -2,23 +2,18 @@
 
 import type { Operation, Store, TransactionResult } from '../../../consensus/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
-import { ok, wait } from '../../../runtime/index.ts';
-import type { Clock, Result } from '../../../runtime/index.ts';
+import { ok, wait, type Clock, type Result } from '../../../runtime/index.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
 import type { Objects } from '../../objects/objects.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import type { Fence } from '../duties/duty.ts';
-import { fenceCompare } from '../duties/duty.ts';
+import { fenceCompare, type Fence } from '../duties/duty.ts';
 import { deliveriesPrefix } from './alert.ts';
 import { deliveriesAfter } from './pending-notifications.ts';
 import type { Listener, PendingNotification, AlertDelivery } from './pending-notifications.ts';
-import { diagnoseObjects } from './diagnoser.ts';
-import type { DiagnoserSources } from './diagnoser.ts';
-import { notificationOf } from './notification.ts';
-import type { NotificationSource } from './notification.ts';
-import { receiverOf } from './receivers/receiver.ts';
-import type { NotifyReceiver } from './receivers/receiver.ts';
+import { diagnoseObjects, type DiagnoserSources } from './diagnoser.ts';
+import { notificationOf, type NotificationSource } from './notification.ts';
+import { receiverOf, type NotifyReceiver } from './receivers/receiver.ts';
 import { reachedWrite } from './receivers/receiver-status.ts';
 
 export const NOTIFIER_DUTY = 'alert-telling';
@@ -56,7 +51,7 @@ export const listenersOf = ({ view }: Pick<Objects, 'view'>): readonly Listener[
     .list('AlertReceiver')
     .filter(({ spec }) => spec?.type !== 'heartbeat')
     .map(({ metadata, spec }) => ({
-      name: metadata?.name ?? '',
+      name: metadata.name,
       severity: spec?.severity ?? ('warning' satisfies AlertSeverity),
     }));
 

@@ -1,19 +1,16 @@
 // The diagnoser: answers what is wrong with the cluster, a namespace, an object or a URL. It gathers observations for
 // the pure rules in symptoms/ and root-causes.ts, and then looks up the evidence for what they found.
 
-import { wait } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { wait, type Clock } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { compareFindings } from '../../objects/health/finding.ts';
 import type { Evidence, FindingStatus, Subject } from '../../objects/health/finding.ts';
 import type { RouteWatch, ZoneRoutes } from '../../objects/ingress/route-watch.ts';
 import { idOf } from './alert.ts';
-import { lastLines } from './log-evidence.ts';
-import type { LogReaders } from './log-evidence.ts';
+import { lastLines, type LogReaders } from './log-evidence.ts';
 import type { PortChecks } from './port-checks.ts';
-import { createCauseFinder, rootCauses } from './root-causes.ts';
-import type { RootCause } from './root-causes.ts';
+import { createCauseFinder, rootCauses, type RootCause } from './root-causes.ts';
 import type { Observations, Symptom } from './symptoms/symptom.ts';
 import { subjectsIn } from './symptoms/symptoms.ts';
 import { urlSymptoms } from './url-symptoms.ts';
@@ -70,7 +67,7 @@ async function findCauses(
   const finder = createCauseFinder(seen, { namespace, includesNormal: false });
   const namespaces =
     namespace === ''
-      ? ['', ...view.list('Namespace').map(({ metadata }) => metadata?.name ?? '')]
+      ? ['', ...view.list('Namespace').map(({ metadata }) => metadata.name)]
       : [namespace];
   const zones =
     namespace === ''

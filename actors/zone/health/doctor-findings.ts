@@ -5,8 +5,7 @@ import type { FindingStatus, Impact, Remedy } from '../../objects/health/finding
 import type { AlertProblem } from './alert.ts';
 import { problemOf as problemOfSymptom } from './alert-controller.ts';
 import type { Diagnosed } from './diagnoser.ts';
-import { problemOf } from './finding-alerts.ts';
-import type { Finding as CheckResult } from './finding-alerts.ts';
+import { problemOf, type Finding as CheckResult } from './finding-alerts.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
 import { remedyText } from './symptoms/remedies.ts';
 

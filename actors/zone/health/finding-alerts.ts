@@ -2,8 +2,7 @@
 
 import type { Operation } from '../../../consensus/index.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
-import { FIRING_LIMIT, firingKey, idOf } from './alert.ts';
-import type { Alert, AlertProblem } from './alert.ts';
+import { FIRING_LIMIT, firingKey, idOf, type Alert, type AlertProblem } from './alert.ts';
 
 /** A finding of `skein doctor`, limited to the fields that alerts need. */
 export interface Finding {

@@ -1,8 +1,7 @@
 // Reads the last lines of a pod log as evidence, within a timeout.
 
 import type { Readable } from 'node:stream';
-import { wait } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { wait, type Clock } from '../../../runtime/index.ts';
 import type { PodStreams } from '../../objects/containers/pod-streams.ts';
 import type { LogSource } from './symptoms/symptom.ts';
 

@@ -4,8 +4,7 @@
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
 import type { FindingStatus, Subject } from '../../objects/health/finding.ts';
-import { idOf } from './alert.ts';
-import type { Alert } from './alert.ts';
+import { idOf, type Alert } from './alert.ts';
 import type { PendingNotification, Topic } from './pending-notifications.ts';
 import { remedyText } from './symptoms/remedies.ts';
 

@@ -4,13 +4,11 @@
 //                                     ^--exponential backoff-- receiver unreachable, as its status says --'
 
 import type { Store } from '../../../consensus/index.ts';
-import { requestedWaitMs } from '../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import { requestedWaitMs, type Actor, type Context, type Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import type { Objects } from '../../objects/objects.ts';
-import type { DutyDefinition } from '../duties/duty.ts';
-import { WORK_SUPERVISION, workName } from '../duties/duty.ts';
+import { WORK_SUPERVISION, workName, type DutyDefinition } from '../duties/duty.ts';
 import { hasReceivers } from './alert-controller.ts';
 import { alertsEnd, alertsPrefix, firingIn, deliveriesPrefix } from './alert.ts';
 import { recentlyResolved, repeatedNotification } from './alertmanager-repeats.ts';
@@ -25,8 +23,7 @@ import {
 } from './pending-notifications.ts';
 import type { PendingNotification, AlertSnapshot } from './pending-notifications.ts';
 import { silencedBy, silenceKey, silencesIn, withdrawnNodes } from './silences.ts';
-import { backoffAfter } from './receivers/retry-backoff.ts';
-import type { ReceiverBackoff } from './receivers/retry-backoff.ts';
+import { backoffAfter, type ReceiverBackoff } from './receivers/retry-backoff.ts';
 
 const HEARTBEAT_INTERVAL_MS = 60_000;
 /** The interval of periodic checks, needed because silences expire and the wall clock may be changed. */
@@ -83,7 +80,8 @@ function snapshotOf(state: NotifierState, nowMs: number): AlertSnapshot {
 }
 
 function sendPending(state: NotifierState, ctx: NotifierContext): void {
-  const [nowMs, monotonicMs] = [ctx.clock.wallMs(), ctx.clock.monotonicMs()];
+  const nowMs = ctx.clock.wallMs();
+  const monotonicMs = ctx.clock.monotonicMs();
   const { busy, rests, objects } = state;
   const before = snapshotOf(state, nowMs);
   state.aloneMs = aloneAfter(topicsOf(before), state.aloneMs, nowMs);
@@ -149,7 +147,7 @@ function tidy(
 function sendHeartbeats(state: NotifierState, ctx: NotifierContext): void {
   ctx.after('beat', HEARTBEAT_INTERVAL_MS, { type: 'beat' });
   for (const object of state.objects.view.list('AlertReceiver')) {
-    const { name = '' } = object.metadata ?? {};
+    const { name } = object.metadata;
     const isHeld = (state.holds.get(name) ?? -Infinity) > ctx.clock.monotonicMs();
     if (isHeld || state.busy.has(name)) continue;
     const type = object.spec?.type;
@@ -216,7 +214,7 @@ const notifierActor: Actor<NotifierMessage, NotifierState, Notifier> = {
         if (isWithdrawn(object) !== isWithdrawn(previous)) wake();
       }),
       view.watch(['AlertReceiver'], ({ key, object, previous }) => {
-        const [now, before] = [object, previous].map((one) => one?.metadata?.generation);
+        const [now, before] = [object, previous].map((one) => one?.metadata.generation);
         if (now !== before) ctx.self.tell({ type: 'changed', receiver: key.name });
       }),
     ];

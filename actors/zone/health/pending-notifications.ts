@@ -6,8 +6,7 @@
 // An alert that a lost machine or another alert explains is sent with that cause, and not by itself.
 
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
-import { isWorse } from './alert.ts';
-import type { Alert } from './alert.ts';
+import { isWorse, type Alert } from './alert.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
 
 /** Alerts with the same cause fire within this time, and are sent together. */

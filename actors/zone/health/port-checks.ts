@@ -31,10 +31,11 @@ export function createPortChecks(
   >();
   const watchers = new Set<(pod: Pod) => void>();
   const lanes: Promise<void>[] = Array.from({ length: CONCURRENCY_LIMIT }, () => Promise.resolve());
-  let [started, finished] = [0, 0];
+  let started = 0;
+  let finished = 0;
 
   async function check(key: string, pod: Pod, port: number): Promise<void> {
-    const target = { node: pod.spec?.nodeName ?? '', uid: pod.metadata?.uid ?? '', isDirect: true };
+    const target = { node: pod.spec?.nodeName ?? '', uid: pod.metadata.uid, isDirect: true };
     const connected = await connect(target, port).catch(() => undefined);
     if (connected?.ok === true) connected.value.destroy();
     const isClosed =
@@ -51,7 +52,7 @@ export function createPortChecks(
 
   return {
     refuses: (pod, port) => {
-      const key = `${pod.metadata?.uid}:${port}`;
+      const key = `${pod.metadata.uid}:${port}`;
       const { isRefused, untilMs = 0 } = results.get(key) ?? {};
       if (untilMs <= clock.monotonicMs()) {
         if (results.size >= RESULTS_LIMIT) results.delete(results.keys().next().value!);

@@ -10,13 +10,10 @@ import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { rendezvousOrder } from '../duties/placement.ts';
-import { idOf } from './alert.ts';
-import type { Alert } from './alert.ts';
-import { notificationOf } from './notification.ts';
-import type { AlertNotification } from './notification.ts';
+import { idOf, type Alert } from './alert.ts';
+import { notificationOf, type AlertNotification } from './notification.ts';
 import { receiverOf } from './receivers/receiver.ts';
-import { backoffAfter } from './receivers/retry-backoff.ts';
-import type { ReceiverBackoff } from './receivers/retry-backoff.ts';
+import { backoffAfter, type ReceiverBackoff } from './receivers/retry-backoff.ts';
 import { ALERTMANAGER_INTERVAL_MS } from './alertmanager-repeats.ts';
 import type { NotifierWork } from './delivery.ts';
 
@@ -119,7 +116,8 @@ function noticeFor(
   isOver: boolean,
   nowMs: number,
 ): AlertNotification {
-  const [id, group] = [idOf(alert), 'no-quorum/'];
+  const id = idOf(alert);
+  const group = 'no-quorum/';
   const firing = isOver ? [] : [{ id, alert, followers: [], severity: alert.severity }];
   const over = isOver ? [{ id, alert }] : [];
   return notificationOf({ receiver: '', group, firing, over, known: [] }, args.source(), [], nowMs);
@@ -129,7 +127,7 @@ function notifyAll(state: WatchState, ctx: Context<WatchMessage>): void {
   const { args, told, busy, rests, alert } = state;
   const nowMs = ctx.clock.monotonicMs();
   for (const object of args.view.list('AlertReceiver')) {
-    const { name = '' } = object.metadata ?? {};
+    const { name } = object.metadata;
     const isResting = (rests.get(name)?.untilMs ?? 0) > nowMs;
     const type = object.spec?.type;
     const isDone = type === 'heartbeat' || (told.has(name) && type !== 'alertmanager');
@@ -173,7 +171,8 @@ export const quorumWatchActor: Actor<WatchMessage, WatchState, WatchArguments> =
     const wake = (): void => ctx.self.tell({ type: 'look' });
     const stop = args.view.watch(['AlertReceiver'], wake);
     wake();
-    const [notified, busy] = [new Set<string>(), new Set<string>()];
+    const notified = new Set<string>();
+    const busy = new Set<string>();
     return {
       args,
       sinceMs: undefined,

@@ -2,8 +2,7 @@
 //
 //   URL -> Ingress or route -> Service -> workload, pod, container -> claim -> node -> zone
 
-import { IMPACTS } from '../../objects/health/finding.ts';
-import type { Impact, Subject } from '../../objects/health/finding.ts';
+import { IMPACTS, type Impact, type Subject } from '../../objects/health/finding.ts';
 import { idOf } from './alert.ts';
 import { ROUTE_DOWN } from './symptoms/route-symptoms.ts';
 import type { Observations, Symptom } from './symptoms/symptom.ts';

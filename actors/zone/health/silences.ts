@@ -1,13 +1,11 @@
 // Silences: they suppress notifications for known alerts for a while. Pure.
 
 import { z } from 'zod';
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { StoreView } from '../../../consensus/index.ts';
+import { prefixEnd, type StoreView } from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { matchesLabels, parseLabelSelector } from '../../kinds/values/label-selectors.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
-import { silencesPrefix } from './alert.ts';
-import type { AlertProblem } from './alert.ts';
+import { silencesPrefix, type AlertProblem } from './alert.ts';
 
 /** The API resource through which silences are set. */
 export const SILENCES = 'alertsilences';
@@ -85,9 +83,7 @@ const matchesSilence = (silence: Silence, problem: AlertProblem): boolean => {
 /** Machines that an operator has drained or cordoned: their problems are expected. */
 export const withdrawnNodes = (nodes: readonly Stored<'Node'>[]): ReadonlySet<string> =>
   new Set(
-    nodes
-      .filter(({ spec }) => spec?.unschedulable === true)
-      .map(({ metadata }) => metadata?.name ?? ''),
+    nodes.filter(({ spec }) => spec?.unschedulable === true).map(({ metadata }) => metadata.name),
   );
 
 /** Why an alert is silenced; undefined if it is not. */

@@ -42,7 +42,7 @@ function answersAt(url: URL, service: Stored<'Service'>): boolean {
   const { metadata, spec, status } = service;
   const host = url.hostname.replaceAll(/^\[|\]$/g, '');
   const isNamed =
-    `${host}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`) &&
+    `${host}.`.startsWith(`${metadata.name}.${metadata.namespace}.`) &&
     /^[^.]+\.[^.]+(\.svc\b.*)?$/.test(host);
   // Clients of a headless Service choose their ports themselves.
   if (isNamed && spec?.clusterIP === 'None') return true;

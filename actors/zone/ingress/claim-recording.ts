@@ -1,7 +1,6 @@
 // Plans the writes that record which object claimed each host, path and certificate first. Pure.
 
-import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { StoreView } from '../../../consensus/index.ts';
+import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
 import {
   CLAIMS_END,
   CLAIMS_KEY,
@@ -10,8 +9,7 @@ import {
 } from '../../objects/ingress/claims.ts';
 import type { RouteTable } from '../../objects/ingress/route-table.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
-import { NO_PLAN } from '../duties/controller.ts';
-import type { Plan } from '../duties/controller.ts';
+import { NO_PLAN, type Plan } from '../duties/controller.ts';
 
 /** The duty that records claims. It runs in every zone from bootstrap on, so it sees the very first claim. */
 export const GATEWAY_DUTY = 'gateway';

@@ -15,8 +15,7 @@ import { gatewayController } from './gateway/gateway-controller.ts';
 import { gatewayServiceController } from './gateway/gateway-service-controller.ts';
 import { createCertificateZones } from './acme/certificate-zones.ts';
 import { ingressClassBootstrap } from './ingress-class-bootstrap.ts';
-import { ingressNotes } from './ingress-events.ts';
-import type { PolicyCheck } from './ingress-events.ts';
+import { ingressNotes, type PolicyCheck } from './ingress-events.ts';
 import { ingressStatusController } from './ingress-status-controller.ts';
 import { createRemoteAddresses } from '../../objects/global-dns/public-addresses.ts';
 

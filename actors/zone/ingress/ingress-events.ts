@@ -28,7 +28,7 @@ const GRACE_MS = 5_000;
 const OWN_KINDS: readonly KindId[] = ['Ingress', 'IngressClass', 'Node'];
 
 const keyOf = ({ metadata }: Stored<'Ingress'>): string =>
-  workKey(metadata?.namespace, metadata?.name);
+  workKey(metadata.namespace, metadata.name);
 
 /** Finds the network policies that keep the proxy from the pods of an Ingress. */
 export interface PolicyCheck {
@@ -45,14 +45,14 @@ export interface PolicyCheck {
 function mayLeadTo(view: ObjectView, namespace: string): readonly Stored<'Ingress'>[] {
   const names = (text = ''): boolean => text.includes(`.${namespace}`);
   const aliases = view.list('Service').filter(({ spec }) => names(spec?.externalName));
-  const users = new Set([namespace, ...aliases.map(({ metadata }) => metadata?.namespace)]);
+  const users = new Set([namespace, ...aliases.map(({ metadata }) => metadata.namespace)]);
   return view
     .list('Ingress')
     .filter(
       ({ metadata }) =>
         namespace === '' ||
-        users.has(metadata?.namespace) ||
-        names(metadata?.annotations?.[`${NGINX_PREFIX}auth-url`]),
+        users.has(metadata.namespace) ||
+        names(metadata.annotations?.[`${NGINX_PREFIX}auth-url`]),
     );
 }
 
@@ -63,7 +63,7 @@ function blockedKeys(
   { problemsOf }: PolicyCheck,
 ): readonly string[] {
   const isSlice = kind === 'EndpointSlice';
-  const service = isSlice ? (object?.metadata?.labels?.[SERVICE_LABEL] ?? '') : undefined;
+  const service = isSlice ? (object?.metadata.labels?.[SERVICE_LABEL] ?? '') : undefined;
   const { namespace } = key;
   const candidates = isSlice ? view.list('Ingress', namespace) : mayLeadTo(view, namespace);
   return candidates.filter((one) => problemsOf(view, one, service).length > 0).map(keyOf);
@@ -101,7 +101,7 @@ const closureOf = (node: Stored<'Node'> | undefined): string | undefined =>
 
 /** The parts of an Ingress on which the Events depend, which exclude its status. */
 const asked = (ingress: Stored<'Ingress'> | undefined): unknown =>
-  ingress && [ingress.spec ?? null, ingress.metadata?.annotations ?? null];
+  ingress && [ingress.spec ?? null, ingress.metadata.annotations ?? null];
 
 export function ingressNotes(routes: RouteWatch, policies?: PolicyCheck): Controller {
   const reconcile = (view: ObjectView, key: string, { nowMs }: Moment): Plan => {
@@ -110,7 +110,7 @@ export function ingressNotes(routes: RouteWatch, policies?: PolicyCheck): Contro
     const ingressClass = about && servedClassOf(about, view);
     const unclassed = about && classProblem(about, view);
     if (about === undefined || (ingressClass ?? unclassed) === undefined) return NO_PLAN;
-    const ageMs = nowMs - Date.parse(about.metadata?.creationTimestamp ?? '');
+    const ageMs = nowMs - Date.parse(about.metadata.creationTimestamp ?? '');
     if (ageMs < GRACE_MS) return { writes: [], requeueAfterMs: GRACE_MS - ageMs };
     const note = (reason: string, message: string): Note => ({
       kind: 'Ingress',

@@ -18,7 +18,7 @@ import { NO_REMOTE_ADDRESSES, statusAddresses } from '../../objects/global-dns/p
 import type { RemoteAddresses } from '../../objects/global-dns/public-addresses.ts';
 
 const keyOf = ({ metadata }: Stored<'Ingress'>): string =>
-  workKey(metadata?.namespace, metadata?.name);
+  workKey(metadata.namespace, metadata.name);
 
 const allKeys = (view: ObjectView): readonly string[] => view.list('Ingress').map(keyOf);
 

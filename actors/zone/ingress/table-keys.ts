@@ -2,8 +2,7 @@
 
 import type { RouteOwner } from '../../objects/ingress/http-routes.ts';
 import type { RouteWatch } from '../../objects/ingress/route-watch.ts';
-import { NO_PLAN } from '../duties/controller.ts';
-import type { Controller } from '../duties/controller.ts';
+import { NO_PLAN, type Controller } from '../duties/controller.ts';
 
 /** Reconciling this key brings the table up to date. */
 export const TABLE = 'table';

@@ -15,8 +15,7 @@ import type {
   StoreStatus,
   Transaction,
 } from '../../../consensus/index.ts';
-import { seal, unseal } from '../../../mesh/index.ts';
-import type { PeerId, SealingKey } from '../../../mesh/index.ts';
+import { seal, unseal, type PeerId, type SealingKey } from '../../../mesh/index.ts';
 import type { Clock, Logger, Timer } from '../../../runtime/index.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import { authorityPurpose, decodeAuthority, encodeAuthority } from './certificate-authority.ts';
@@ -32,8 +31,8 @@ import {
   peersEnd,
   peersPrefix,
   sealedAuthorityKey,
+  type PeerRecord,
 } from './records.ts';
-import type { PeerRecord } from './records.ts';
 
 /**
  * The retry delay for writing an encrypted copy of the CA keys to the Raft log. The write is retried because the only

@@ -2,8 +2,7 @@
 //
 //   skein.CLAIMS.SIGNATURE     both parts base64url; CLAIMS is JSON
 
-import { SkeinError, failed, ok } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { SkeinError, failed, ok, type Result } from '../../../runtime/index.ts';
 
 export interface BearerClaims {
   readonly user: string;

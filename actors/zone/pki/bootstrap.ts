@@ -1,10 +1,8 @@
 // Bootstraps a cluster: its certificate authority, its first member, and the first records in its store.
 
 import type { Operation, Store } from '../../../consensus/index.ts';
-import { seal } from '../../../mesh/index.ts';
-import type { Identity } from '../../../mesh/index.ts';
-import type { Clock, Random } from '../../../runtime/index.ts';
-import { randomHex, randomUuid } from '../../../runtime/index.ts';
+import { seal, type Identity } from '../../../mesh/index.ts';
+import { randomHex, randomUuid, type Clock, type Random } from '../../../runtime/index.ts';
 import type { KindName } from '../../kinds/kinds.ts';
 import { SYSTEM_PRIORITY_CLASSES } from '../../kinds/scheduling/priority-class.ts';
 import { prepareCreate } from '../../kinds/write-preparation.ts';

@@ -1,7 +1,6 @@
 // The cluster's authority: the keys that admit peers and sign API certificates, and their encoding for other voters.
 
-import type { Result } from '../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { base64 } from './base64.ts';
 import type { KeyedCertificate } from './x509-authority.ts';
 

@@ -7,8 +7,7 @@ import { failed, ok, randomHex, SkeinError } from '../../../runtime/index.ts';
 import type { AccountAlgorithm, AccountClaims } from '../../objects/pki/account-claims.ts';
 import { issueAccountToken } from './account-token.ts';
 import type { AuthorityKeys } from './certificate-authority.ts';
-import { issueBearerToken } from './bearer-token.ts';
-import type { BearerClaims } from './bearer-token.ts';
+import { issueBearerToken, type BearerClaims } from './bearer-token.ts';
 import {
   generationOf,
   signClient,
@@ -16,8 +15,8 @@ import {
   signServing,
   validity,
   WRITTEN_MS,
+  type ClientSubject,
 } from './x509-authority.ts';
-import type { ClientSubject } from './x509-authority.ts';
 
 /** As in Kubernetes, a certificate whose lifetime was requested is valid from at most this long before it was signed. */
 const REQUESTED_BACKDATE_MS = 5 * 60_000;

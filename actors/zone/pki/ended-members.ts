@@ -3,8 +3,7 @@
 import type { Store } from '../../../consensus/index.ts';
 import type { PeerId } from '../../../mesh/index.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
-import { parsePeer, peersEnd, peersPrefix } from './records.ts';
-import type { PeerRecord } from './records.ts';
+import { parsePeer, peersEnd, peersPrefix, type PeerRecord } from './records.ts';
 
 export interface EndedMembers {
   readonly has: (peer: PeerId) => boolean;

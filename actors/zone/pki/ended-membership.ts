@@ -3,8 +3,7 @@
 
 import { forgetReplicasOf } from '../../../consensus/index.ts';
 import type { KeyValue, StoreView, Transaction } from '../../../consensus/index.ts';
-import { nameKey, parsePeer, sealedAuthorityKey } from './records.ts';
-import type { PeerRecord } from './records.ts';
+import { nameKey, parsePeer, sealedAuthorityKey, type PeerRecord } from './records.ts';
 
 export interface MembershipEnd {
   readonly atMs: number;

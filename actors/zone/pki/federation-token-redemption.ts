@@ -3,11 +3,9 @@
 
 import type { KeyValue, Transaction } from '../../../consensus/index.ts';
 import type { FederationJoinRequest } from '../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ZoneEntry } from '../../objects/federation/charter.ts';
-import { tokenKey } from './records.ts';
-import type { TokenRecord } from './records.ts';
+import { tokenKey, type TokenRecord } from './records.ts';
 import { usableToken } from './token-redemption.ts';
 
 export type FederationProofCheck = (

@@ -2,8 +2,7 @@
 
 import type { KeyValue, Store, StoreView, Transaction } from '../../../consensus/index.ts';
 import { formatToken, generateToken, tokenKey as keyOfSecret } from '../../../mesh/index.ts';
-import type { Clock, Result } from '../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import { base64 } from './base64.ts';

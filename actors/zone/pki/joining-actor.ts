@@ -1,8 +1,7 @@
 // Handles other peers' requests to join and to sign certificates. `joining.ts` does the work.
 
-import { joiningProtocol } from './joining-protocol.ts';
+import { joiningProtocol, type Answer, type JoiningMessage } from './joining-protocol.ts';
 import { receiverChecksOf, parseAddress } from '../../../runtime/index.ts';
-import type { Answer, JoiningMessage } from './joining-protocol.ts';
 import type { Actor, ActorRef, Result } from '../../../runtime/index.ts';
 import type { JoiningService } from './joining.ts';
 import type { Signer } from './signer.ts';

@@ -9,10 +9,8 @@ import type {
   RenewalRequest,
   FederationJoinRequest,
 } from '../../../mesh/index.ts';
-import { question } from '../../../runtime/index.ts';
-import type { ActorRef, Protocol, Result } from '../../../runtime/index.ts';
-import { PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';
-import type { AccountClaims } from '../../objects/pki/account-claims.ts';
+import { question, type ActorRef, type Protocol, type Result } from '../../../runtime/index.ts';
+import { PRIVATE_CLAIMS, type AccountClaims } from '../../objects/pki/account-claims.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
 import type { BearerClaims } from './bearer-token.ts';
 import type { NewZone } from './federation-token-redemption.ts';

@@ -1,10 +1,8 @@
 // Admits joining peers and signs certificates: locally if this peer holds the CA keys, otherwise through a peer that
 // does.
 
-import type { JoiningMessage } from './joining-protocol.ts';
-import { joiningProtocol } from './joining-protocol.ts';
-import { levelOf } from '../../../consensus/index.ts';
-import type { Store, StoreView } from '../../../consensus/index.ts';
+import { joiningProtocol, type JoiningMessage } from './joining-protocol.ts';
+import { levelOf, type Store, type StoreView } from '../../../consensus/index.ts';
 import type {
   JoinGrant,
   JoinRequest,
@@ -34,8 +32,7 @@ import {
   peersPrefix,
   tokenKey,
 } from './records.ts';
-import { decideRedemption } from './token-redemption.ts';
-import type { ProofCheck } from './token-redemption.ts';
+import { decideRedemption, type ProofCheck } from './token-redemption.ts';
 import type { Signer } from './signer.ts';
 import { lookUpMembership } from './membership-lookup.ts';
 import { decideFederation } from './federation-token-redemption.ts';

@@ -6,8 +6,7 @@
 
 import type { KeyValue, Store } from '../../../consensus/index.ts';
 import type { Mesh, PeerId } from '../../../mesh/index.ts';
-import type { Clock, Result } from '../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import { dutiesHeldBy } from '../duties/duty.ts';
 import type { Objects } from '../../objects/objects.ts';
@@ -121,7 +120,7 @@ function write(
   });
   const node = objects.view.get('Node', '', name);
   // If this peer never had a Node, the one with this name may belong to another peer.
-  const isItsOwn = node?.metadata?.annotations?.['skein.dev/peer-id'] === peer;
+  const isItsOwn = node?.metadata.annotations?.['skein.dev/peer-id'] === peer;
   const locks = dutiesHeldBy(store.view, peer);
   return objects.write(
     node !== undefined && isItsOwn ? [{ type: 'delete', kind: 'Node', object: node }] : [],

@@ -2,8 +2,7 @@
 // be gone.
 
 import type { Operation, StoreView } from '../../../consensus/index.ts';
-import { parsePeer, peerKey, rightsOf } from './records.ts';
-import type { PeerRecord } from './records.ts';
+import { parsePeer, peerKey, rightsOf, type PeerRecord } from './records.ts';
 
 /** The operations to write to the recovered store. */
 export function makeAdministrator(view: StoreView, peer: string): readonly Operation[] {

@@ -8,8 +8,7 @@
 
 import type { Compare, KeyValue, Operation, Store } from '../../../consensus/index.ts';
 import { levelKey, hasLevelFeature } from '../../../consensus/index.ts';
-import { unseal } from '../../../mesh/index.ts';
-import type { PeerId, SealingKey } from '../../../mesh/index.ts';
+import { unseal, type PeerId, type SealingKey } from '../../../mesh/index.ts';
 import { failed, ok, randomHex, wait } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result, Timer } from '../../../runtime/index.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
@@ -20,8 +19,8 @@ import {
   openedText,
   SECRETS_END,
   SECRETS_PREFIX,
+  type SecretKeys,
 } from '../../objects/store/sealing/sealing-store.ts';
-import type { SecretKeys } from '../../objects/store/sealing/sealing-store.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import {
   boxOf,
@@ -33,8 +32,8 @@ import {
   newestKeyKey,
   SECRET_KEY_PURPOSE,
   secretBoxKey,
+  type NewestKey,
 } from './secret-keys.ts';
-import type { NewestKey } from './secret-keys.ts';
 
 /** How long other peers have to learn a new key before it is used. */
 const LEARNED_MS = 5_000;

@@ -3,13 +3,11 @@
 
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { Operation, StoreStatus, StoreView } from '../../../consensus/index.ts';
-import { seal } from '../../../mesh/index.ts';
-import type { PeerId } from '../../../mesh/index.ts';
+import { seal, type PeerId } from '../../../mesh/index.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
 import { holdersOf } from './authority-holders.ts';
 import { base64 } from './base64.ts';
-import { parsePeer, peerKey, peersEnd, peersPrefix, rightsOf } from './records.ts';
-import type { PeerRecord } from './records.ts';
+import { parsePeer, peerKey, peersEnd, peersPrefix, rightsOf, type PeerRecord } from './records.ts';
 
 const KEY_LIFETIME_MS = 90 * 86_400_000;
 

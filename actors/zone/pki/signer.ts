@@ -3,8 +3,7 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { PeerId } from '../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
 import { PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';
 import { isForSecret } from '../../objects/pki/token-secret.ts';
@@ -14,12 +13,10 @@ import type { AuthorityKeys } from './certificate-authority.ts';
 import type { BearerClaims } from './bearer-token.ts';
 import type { Issuer } from './certificate-issuer.ts';
 import { notReady } from './not-ready.ts';
-import { parsePeer, peerKey, rightsOf } from './records.ts';
-import type { PeerRecord } from './records.ts';
+import { parsePeer, peerKey, rightsOf, type PeerRecord } from './records.ts';
 import { subjectProblem, verdictOn } from './signing/request-decision.ts';
 import { grantedSubject, isForOwnPod } from './signing-rights.ts';
-import { subjectOf } from './x509-authority.ts';
-import type { ClientSubject } from './x509-authority.ts';
+import { subjectOf, type ClientSubject } from './x509-authority.ts';
 
 /**
  * How long to wait for this replica to catch up: a node's request may refer to a write that this peer has not applied

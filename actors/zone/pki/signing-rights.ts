@@ -4,12 +4,11 @@
 //   administrator   anything, since it may act as any user anyway
 //   node            its own certificate, tokens for the accounts of its own pods and for token Secrets, and approved requests
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { ACCOUNT_PREFIX, PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';
 import type { AccountClaims } from '../../objects/pki/account-claims.ts';
-import { rightsOf } from './records.ts';
-import type { PeerRecord } from './records.ts';
+import { rightsOf, type PeerRecord } from './records.ts';
 import type { ClientSubject } from './x509-authority.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 
 export const MASTERS = 'system:masters';
 
@@ -57,14 +56,14 @@ export function grantedSubject(
 export function isForOwnPod(
   { name: node }: PeerRecord,
   claims: AccountClaims,
-  podAt: (namespace: string, name: string) => Readonly<Pod> | undefined,
+  podAt: (namespace: string, name: string) => Stored<'Pod'> | undefined,
 ): boolean {
   const { namespace, serviceaccount, pod: claimed } = claims[PRIVATE_CLAIMS];
   const pod = claimed && podAt(namespace, claimed.name);
   return (
     pod !== undefined &&
     claims.sub === `${ACCOUNT_PREFIX}${namespace}:${serviceaccount.name}` &&
-    pod.metadata?.uid === claimed?.uid &&
+    pod.metadata.uid === claimed?.uid &&
     pod.spec?.nodeName === node &&
     (pod.spec.serviceAccountName ?? 'default') === serviceaccount.name
   );

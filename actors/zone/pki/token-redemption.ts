@@ -3,8 +3,7 @@
 import { FIRST_LEVEL } from '../../../consensus/index.ts';
 import type { KeyValue, Operation, Transaction } from '../../../consensus/index.ts';
 import type { JoinRequest } from '../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { base64 } from './base64.ts';
 import { nameKey, parsePeer, parseToken, peerKey, tokenKey } from './records.ts';
 import type { PeerRecord, TokenRecord } from './records.ts';

@@ -4,8 +4,7 @@ import { sign as signBytes, verify as verifyBytes, webcrypto, X509Certificate } 
 import type { KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
 
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { createBoundedCache } from '../../values/bounded-cache.ts';
 import type { PublicPoint } from '../../objects/pki/account-claims.ts';
 import { CLUSTER_DOMAIN } from '../../objects/routing/cluster-addresses.ts';

@@ -21,8 +21,7 @@ import { runsElsewhere } from '../../objects/federation/mirror-origins.ts';
 import { cronJobOf } from '../../objects/federation/mirrored-kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { objectKey } from '../../objects/store/object-keys.ts';
-import type { Controller, Plan } from '../duties/controller.ts';
-import { NO_PLAN, workKey } from '../duties/controller.ts';
+import { NO_PLAN, workKey, type Controller, type Plan } from '../duties/controller.ts';
 import { endOf } from './job/job-status.ts';
 import { runningOnce } from './run-once.ts';
 
@@ -30,7 +29,7 @@ type Records = Pick<StoreView, 'get'>;
 type Job = Stored<'Job'>;
 
 function mayRun(records: Records, job: Job, assigned: Assignment | undefined): boolean {
-  const { namespace = '' } = job.metadata ?? {};
+  const { namespace } = job.metadata;
   if (assigned === undefined) {
     const awaitsMirroring =
       isNewJob(job) &&
@@ -52,7 +51,7 @@ function mayRun(records: Records, job: Job, assigned: Assignment | undefined): b
 /** `decide` returns the plan of the Job controller. */
 function jobPlan(view: ObjectView, records: Records, job: Job, decide: () => Plan): Plan {
   const assigned = assignmentOf(records, 'Job', job);
-  const { isHome, self } = sharingOf(records, job.metadata?.namespace ?? '')!;
+  const { isHome, self } = sharingOf(records, job.metadata.namespace)!;
   if (endOf(job) !== undefined && (assigned !== undefined || cronJobOf(job) !== undefined)) {
     // Only the home zone expires a finished Job, because a deleted mirror would be created again.
     const plan = decide();

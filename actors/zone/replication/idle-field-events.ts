@@ -4,8 +4,7 @@ import { hasIdleFields, idleFieldsOf } from '../../kinds/effects/idle-fields.ts'
 import { kindNames } from '../../kinds/kind-table.ts';
 import type { KindId, Stored } from '../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
-import type { Controller, Plan } from '../duties/controller.ts';
-import { NO_PLAN } from '../duties/controller.ts';
+import { NO_PLAN, type Controller, type Plan } from '../duties/controller.ts';
 
 /**
  * Kinds that get no such Event. Peers write most of them, and a pod's fields are reported on the object with its
@@ -14,7 +13,7 @@ import { NO_PLAN } from '../duties/controller.ts';
 const KINDS_WITHOUT_EVENTS: readonly KindId[] = ['EndpointSlice', 'IPAddress', 'Node', 'Pod'];
 
 const isOwned = ({ metadata }: Stored<KindId>): boolean =>
-  metadata?.ownerReferences?.some(({ controller }) => controller === true) ?? false;
+  metadata.ownerReferences?.some(({ controller }) => controller === true) ?? false;
 
 const told = (kind: KindId, object: Stored<KindId> | undefined): string =>
   object === undefined || isOwned(object) ? '' : idleFieldsOf(kind, object).join('; ');

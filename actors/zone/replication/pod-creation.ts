@@ -6,8 +6,7 @@ import type { Moment } from '../duties/controller.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
 import { formatFieldErrors } from '../../kinds/rules/field-errors.ts';
 import { completed } from '../../kinds/write-preparation.ts';
-import { admitPod } from '../../objects/pod-admission/admission.ts';
-import type { Refusal } from '../../objects/pod-admission/admission.ts';
+import { admitPod, type Refusal } from '../../objects/pod-admission/admission.ts';
 import { chargeQuotas } from '../../objects/pod-admission/quota.ts';
 
 /**

@@ -1,6 +1,5 @@
 // Lists all duties of this folder, for the peer to run.
 
-import type { Store } from '../../../consensus/index.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
 import type { Objects } from '../../objects/objects.ts';
@@ -23,8 +22,7 @@ import { disruptionController } from './disruption/disruption-controller.ts';
 import { apiEndpointsController } from './endpoints/api-endpoints-controller.ts';
 import { coreEndpointsController } from './endpoints/core-endpoints-controller.ts';
 import { dnsServiceController } from './endpoints/dns-service-controller.ts';
-import type { IsNameKnown } from './endpoints/endpoints-controller.ts';
-import { endpointsController } from './endpoints/endpoints-controller.ts';
+import { endpointsController, type IsNameKnown } from './endpoints/endpoints-controller.ts';
 import { mirroringController } from './endpoints/mirroring-controller.ts';
 import { flowSchemaController } from './flow/flow-schema-controller.ts';
 import { eventCollector } from './garbage-collection/event-collector.ts';
@@ -43,7 +41,7 @@ import {
 } from './replica-set/replica-set-controller.ts';
 import { runningOnce } from './run-once.ts';
 import { statefulSetController } from './stateful-set/stateful-set-controller.ts';
-import { maxStoreBytes } from '../../../consensus/index.ts';
+import { maxStoreBytes, type Store } from '../../../consensus/index.ts';
 
 /**
  * The definitions of all duties, for which every peer competes. `apiAuthority` is a PEM certificate. For `isNameKnown`

@@ -1,15 +1,13 @@
 // Run-once workloads run in only one of the zones that share their namespace. In the others, the controller ignores the
 // mirrored object.
 
-import type { Store } from '../../../consensus/index.ts';
 import type { KindName } from '../../kinds/kinds.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import { charterKey } from '../../objects/federation/charter.ts';
 import { originKey, runsElsewhere } from '../../objects/federation/mirror-origins.ts';
 import { storePrefix } from '../../objects/store/object-keys.ts';
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { Controller } from '../duties/controller.ts';
-import { NO_PLAN } from '../duties/controller.ts';
+import { prefixEnd, type Store } from '../../../consensus/index.ts';
+import { NO_PLAN, type Controller } from '../duties/controller.ts';
 
 /** The same controller, but ignoring mirrored objects of that kind. Its keys end in NAMESPACE/NAME. */
 export function runningOnce(

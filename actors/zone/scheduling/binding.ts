@@ -1,26 +1,24 @@
 // Turns the scheduler's decisions into writes: bindings in transactions by node, refusals as pod conditions.
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Compare, Transaction } from '../../../consensus/index.ts';
 import { assert } from '../../../runtime/index.ts';
 import type { Note } from '../duties/controller.ts';
 import { BURST_BYTES, PLAN_LIMIT, sizeOf } from '../duties/plan-size.ts';
 import { bindTransaction, unchangedRecord } from '../../objects/scheduling/allocation.ts';
-import { findCondition, withCondition } from '../../kinds/meta/conditions.ts';
-import type { Condition } from '../../kinds/meta/conditions.ts';
+import { findCondition, withCondition, type Condition } from '../../kinds/meta/conditions.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { objectKey, storeKey } from '../../objects/store/object-keys.ts';
 import type { ClusterView, NodeView } from './cluster-view.ts';
 import type { PendingPod } from './demand.ts';
 import { deviceCompares, deviceWrites } from './devices/device-choice.ts';
-import { VICTIMS_LIMIT } from './preemption.ts';
-import type { Nomination } from './preemption.ts';
+import { VICTIMS_LIMIT, type Nomination } from './preemption.ts';
 import { explain } from './reasons.ts';
 import type { Decision } from './schedule.ts';
 import { disrupted } from '../../kinds/pod/disruption.ts';
 import { podDeletion } from '../../objects/containers/pod-deletion.ts';
 import { choiceCompares, choiceWrites } from './volume-choice.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 
 type Placed = Extract<Decision, { type: 'placed' }>;
 type Unplaced = Extract<Decision, { type: 'unplaced' }>;
@@ -38,12 +36,12 @@ export interface Parcel {
 const GANG_REASON = 'All pods of its Job must start together. ';
 
 function withRefusal(
-  pod: Pod,
+  pod: Stored<'Pod'>,
   why: Pick<Condition, 'reason' | 'message'>,
   nominated: string,
   nowMs: number,
-): Pod {
-  const { generation } = pod.metadata ?? {};
+): Stored<'Pod'> {
+  const { generation } = pod.metadata;
   const observed = generation === undefined ? {} : { observedGeneration: generation };
   const next = { type: 'PodScheduled', status: 'False', ...why, ...observed };
   const conditions = withCondition(pod.status?.conditions, next, timestamp(nowMs));
@@ -59,7 +57,7 @@ function withRefusal(
 }
 
 function boundNote({ pending, node }: Placed): Note {
-  const { namespace, name } = pending.pod.metadata ?? {};
+  const { namespace, name } = pending.pod.metadata;
   const message = `Successfully assigned ${namespace}/${name} to ${node}`;
   return { kind: 'Pod', about: pending.pod, type: 'Normal', reason: 'Scheduled', message };
 }
@@ -190,7 +188,7 @@ const unchangedNode = ({ node }: NodeView): Compare => ({
   target: 'mod',
   key: storeKey(objectKey('Node', node)),
   is: '=',
-  to: Number(node.metadata?.resourceVersion),
+  to: Number(node.metadata.resourceVersion),
 });
 
 const hasVictims = ({ rescue }: Unplaced): boolean => (rescue?.victims ?? []).length > 0;
@@ -230,7 +228,7 @@ export function refusals(
 }
 
 /** Writes to the pod's status that the scheduler cannot process it, unless the status already reports that. */
-export function schedulerError(pod: Pod, why: string, nowMs: number): readonly Parcel[] {
+export function schedulerError(pod: Stored<'Pod'>, why: string, nowMs: number): readonly Parcel[] {
   const message = `the scheduler cannot process this pod: ${why}`;
   if (findCondition(pod.status?.conditions, 'PodScheduled')?.message === message) return [];
   const object = withRefusal(pod, { reason: 'SchedulerError', message }, '', nowMs);
@@ -264,7 +262,7 @@ export function preemptions(
     const { pending } = decision;
     const { nodeState, victims: all } = decision.rescue!;
     const { traits, use } = nodeState.node;
-    const { uid, namespace, name } = pending.pod.metadata ?? {};
+    const { uid, namespace, name } = pending.pod.metadata;
     const text = 'default-scheduler: preempting to accommodate a higher priority pod';
     const compare = [unchangedRecord(traits.name, use.record), ...stillAway];
     const parcelOf = (victims: Nomination['victims']): Parcel => ({

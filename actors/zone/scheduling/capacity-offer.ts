@@ -23,7 +23,8 @@ export interface OfferInput {
 export function offerFor(view: ClusterView, { pod, handler, count, running }: OfferInput): Offer {
   const wanted = Array.from({ length: count }, (_, at) => {
     const name = `${pod.metadata?.name}-${at}`;
-    return pendingPod({ ...pod, metadata: { ...pod.metadata, name, uid: name } }, handler);
+    const metadata = { namespace: '', ...pod.metadata, name, uid: name };
+    return pendingPod({ ...pod, metadata }, handler);
   });
   const prices = pricesOf(view.nodes);
   // The home zone chooses the zone for new claims from these offers.

@@ -1,7 +1,6 @@
 // Builds the scheduler's view of the zone. Objects that did not change since the last view are not processed again.
 
-import { hasLevelFeature } from '../../../consensus/index.ts';
-import type { StoreView } from '../../../consensus/index.ts';
+import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { allocationKey } from '../../objects/scheduling/allocation.ts';
 import { peerOfNode } from '../../objects/node-member.ts';
@@ -98,12 +97,12 @@ export function createClusterReader(
         nodes,
         positions: current,
         podCounts,
-        labelsOfNamespace: (name) => objects.get('Namespace', '', name)?.metadata?.labels ?? {},
+        labelsOfNamespace: (name) => objects.get('Namespace', '', name)?.metadata.labels ?? {},
         storage: storageView(objects, records),
         devices: deviceView(objects),
         podsOn: (node) => objects.podsOnNode(node).filter(isPodHolding),
         budgetsOf: ({ metadata }) =>
-          objects.listSelecting('PodDisruptionBudget', metadata?.namespace ?? '', metadata?.labels),
+          objects.listSelecting('PodDisruptionBudget', metadata.namespace, metadata.labels),
         job: (uid) => objects.getByUid('Job', uid),
         podsOfJob: (uid) => objects.listOwnedBy('Pod', uid),
         healthyOf: (budget) => healthyPodsOf(objects, budget),

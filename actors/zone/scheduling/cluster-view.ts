@@ -1,6 +1,6 @@
 // The types of the scheduler's view of the zone, an immutable snapshot from which one batch is decided.
 
-import type { Node, Taint } from 'kubernetes-types/core/v1.d.ts';
+import type { Taint } from 'kubernetes-types/core/v1.d.ts';
 import type { KeyValue } from '../../../consensus/index.ts';
 import { allocated, readAllocation } from '../../objects/scheduling/allocation.ts';
 import type { NodeAllocatable } from '../../kinds/core/node-status.ts';
@@ -89,23 +89,23 @@ export interface ClusterView extends JobView {
 export const positionsOf = (nodes: readonly NodeView[]): ReadonlyMap<string, number> =>
   new Map(nodes.map(({ traits }, at) => [traits.name, at]));
 
-function driversOf({ metadata }: Node): ReadonlySet<string> {
-  const text = metadata?.annotations?.[DRIVERS_KEY] ?? metadata?.labels?.[DRIVERS_KEY];
+function driversOf({ metadata }: Stored<'Node'>): ReadonlySet<string> {
+  const text = metadata.annotations?.[DRIVERS_KEY] ?? metadata.labels?.[DRIVERS_KEY];
   const drivers = (text ?? '').split(/[,.]/).map((name) => name.trim());
   const named = drivers.filter((name) => name !== '');
   return new Set(named.length === 0 ? [EMBEDDED_DRIVER] : named);
 }
 
-export function nodeTraits(node: Node): NodeTraits {
-  const labels = node.metadata?.labels ?? {};
+export function nodeTraits(node: Stored<'Node'>): NodeTraits {
+  const labels = node.metadata.labels ?? {};
   const drivers = driversOf(node);
   return {
-    name: node.metadata?.name ?? '',
+    name: node.metadata.name,
     labels,
     domain: labels[DOMAIN_LABEL] ?? '',
     taints: node.spec?.taints ?? [],
     isReady: isNodeReady(node),
-    isCordoned: node.spec?.unschedulable === true || node.metadata?.deletionTimestamp !== undefined,
+    isCordoned: node.spec?.unschedulable === true || node.metadata.deletionTimestamp !== undefined,
     drivers,
     offersOtherDriver: [...drivers].some((name) => name !== EMBEDDED_DRIVER),
     allocatable: nodeAllocatable(node),
@@ -114,7 +114,7 @@ export function nodeTraits(node: Node): NodeTraits {
 }
 
 /** Reads the images only when they are first asked for. */
-function sizesOfImages({ status }: Node): (image: string) => number {
+function sizesOfImages({ status }: Stored<'Node'>): (image: string) => number {
   let sizes: ReadonlyMap<string, number> | undefined;
   return (image) => {
     sizes ??= new Map(
@@ -132,8 +132,8 @@ export function nodeUse(record: KeyValue | undefined): NodeUse {
 }
 
 /** Whether all fields that the filters use are equal. Most changes of a Node only update its status. */
-export function sameTraits(a: Node, b: Node): boolean {
-  const text = (node: Node): string => {
+export function sameTraits(a: Stored<'Node'>, b: Stored<'Node'>): boolean {
+  const text = (node: Stored<'Node'>): string => {
     const traits = nodeTraits(node);
     return JSON.stringify({ ...traits, drivers: [...traits.drivers] });
   };

@@ -1,16 +1,14 @@
 // What a pod demands of a node, read once from its spec.
 
-import type { Affinity, NodeSelector, Pod, Toleration } from 'kubernetes-types/core/v1.d.ts';
-import type { PodAllocation } from '../../kinds/pod/pod-requests.ts';
+import type { Affinity, NodeSelector, Toleration } from 'kubernetes-types/core/v1.d.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { fullImageName } from '../../kinds/values/image-reference.ts';
 import { claimNameFor, podClaims } from '../../kinds/pod/device-claims.ts';
-import { podRequests } from '../../kinds/pod/pod-requests.ts';
+import { podRequests, type PodAllocation } from '../../kinds/pod/pod-requests.ts';
 import { isPodActive } from '../../kinds/pod/pod-status.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
-import { affinityTermsOf } from './affinity/terms.ts';
-import type { AffinityTerms } from './affinity/terms.ts';
+import { affinityTermsOf, type AffinityTerms } from './affinity/terms.ts';
 
 type PreferredTerms = NonNullable<
   NonNullable<Affinity['nodeAffinity']>['preferredDuringSchedulingIgnoredDuringExecution']
@@ -59,7 +57,7 @@ export const isPending = (pod: Stored<'Pod'>): boolean =>
   // The pod is not scheduled until its ResourceClaims have been created.
   podClaims(pod.spec).every((entry) => claimNameFor(pod, entry) !== undefined);
 
-function demandOf(pod: Pod, handler: string | undefined): Demand {
+function demandOf(pod: Stored<'Pod'>, handler: string | undefined): Demand {
   const affinity = pod.spec?.affinity?.nodeAffinity;
   return {
     allocation: podRequests(pod),
@@ -75,10 +73,10 @@ function demandOf(pod: Pod, handler: string | undefined): Demand {
 }
 
 function groupOf({ metadata }: Stored<'Pod'>): string {
-  const owner = controllerOf({ metadata: metadata ?? {} });
+  const owner = controllerOf({ metadata: metadata });
   if (owner !== undefined) return owner.uid;
-  const labels = Object.entries(metadata?.labels ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
-  return `${metadata?.namespace}/${JSON.stringify(labels)}`;
+  const labels = Object.entries(metadata.labels ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
+  return `${metadata.namespace}/${JSON.stringify(labels)}`;
 }
 
 /** `handler` is the result of `runtimeHandlerOf`. */
@@ -95,6 +93,6 @@ export function pendingPod(pod: Stored<'Pod'>, handler: string | undefined): Pen
     affinityTerms: affinityTermsOf(pod),
     group,
     claims,
-    likeness: isAlone ? `${likeness} ${pod.metadata?.uid}` : likeness,
+    likeness: isAlone ? `${likeness} ${pod.metadata.uid}` : likeness,
   };
 }

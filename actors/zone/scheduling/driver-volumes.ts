@@ -1,6 +1,5 @@
 // Decides whether a node can take a pod's CSI volumes: it needs the driver, and must stay within its volume limit.
 
-import type { StorageClass } from 'kubernetes-types/storage/v1.d.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import { matchesLabels, selectorOf } from '../../kinds/values/label-selectors.ts';
@@ -19,7 +18,7 @@ export interface DriverVolumes {
   /** Why no volume that the node can reach can be provisioned for the claim; undefined if no obstacle is known. */
   readonly refusesNew: (
     claim: Claim,
-    storageClass: StorageClass,
+    storageClass: Stored<'StorageClass'>,
     node: NodeView,
   ) => string | undefined;
   readonly take: (pending: PendingPod, node: NodeView) => void;
@@ -39,15 +38,15 @@ export function createDriverVolumes(storage: StorageView): DriverVolumes {
 
   const wantedBy = (pod: Stored<'Pod'>): readonly Wanted[] =>
     claimNamesOf(pod).flatMap((name): readonly Wanted[] => {
-      const claim = storage.claim(pod.metadata?.namespace ?? '', name);
+      const claim = storage.claim(pod.metadata.namespace, name);
       const volume = claim && storage.volume(claim.spec?.volumeName ?? '');
       if (volume?.spec?.csi !== undefined) {
-        return [{ driver: volume.spec.csi.driver, volume: volume.metadata?.name ?? '' }];
+        return [{ driver: volume.spec.csi.driver, volume: volume.metadata.name }];
       }
       if (claim === undefined || volume !== undefined) return [];
       const provisioner = storage.storageClass(storageClassOf(claim))?.provisioner ?? '';
       const isDriver = storage.csiDriver(provisioner) !== undefined;
-      return isDriver ? [{ driver: provisioner, volume: `pvc-${claim.metadata?.uid}` }] : [];
+      return isDriver ? [{ driver: provisioner, volume: `pvc-${claim.metadata.uid}` }] : [];
     });
 
   const volumesOn = (driver: string, node: string): Set<string> => {
@@ -67,7 +66,7 @@ export function createDriverVolumes(storage: StorageView): DriverVolumes {
 
   /** In a rolling update, the new pod runs beside the old one. On another node it would wait for the old pod to end. */
   const isUsedElsewhere = (pod: Stored<'Pod'>, node: string): boolean => {
-    const namespace = pod.metadata?.namespace ?? '';
+    const namespace = pod.metadata.namespace;
     const single = claimNamesOf(pod).filter((name) => {
       const volume = storage.volume(storage.claim(namespace, name)?.spec?.volumeName ?? '');
       return volume?.spec?.csi !== undefined && !isForManyNodes(volume);
@@ -79,7 +78,7 @@ export function createDriverVolumes(storage: StorageView): DriverVolumes {
         .some(
           (other) =>
             other.spec?.nodeName !== node &&
-            other.metadata?.deletionTimestamp === undefined &&
+            other.metadata.deletionTimestamp === undefined &&
             !isPodTerminal(other) &&
             claimNamesOf(other).some((name) => single.includes(name)),
         )
@@ -113,7 +112,7 @@ export function createDriverVolumes(storage: StorageView): DriverVolumes {
         .capacities()
         .some(
           ({ storageClassName, nodeTopology, capacity, maximumVolumeSize }) =>
-            storageClassName === metadata?.name &&
+            storageClassName === metadata.name &&
             nodeTopology !== undefined &&
             matchesLabels(selectorOf(nodeTopology), traits.labels) &&
             quantityUnits(maximumVolumeSize ?? capacity) >= wantedBytes,

@@ -9,8 +9,7 @@ import type { ClusterView } from './cluster-view.ts';
 import type { Term } from './affinity/terms.ts';
 import type { PendingPod } from './demand.ts';
 import { explain, tally } from './reasons.ts';
-import type { FilterVerdict } from './schedule.ts';
-import { verdictsOn } from './schedule.ts';
+import { verdictsOn, type FilterVerdict } from './schedule.ts';
 
 export interface NodeExplanation {
   readonly node: string;

@@ -3,8 +3,7 @@
 import type { Taint } from 'kubernetes-types/core/v1.d.ts';
 import { PORTS_TAKEN } from '../../kinds/pod/host-ports.ts';
 import { tolerates } from '../../kinds/pod/tolerations.ts';
-import type { NodeTraits } from './cluster-view.ts';
-import { EMBEDDED_DRIVER } from './cluster-view.ts';
+import { EMBEDDED_DRIVER, type NodeTraits } from './cluster-view.ts';
 import type { Demand } from './demand.ts';
 import { matchesNodeSelector } from '../../kinds/pod/node-affinity.ts';
 import type { NodeState } from './node-state.ts';

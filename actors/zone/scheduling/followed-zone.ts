@@ -1,7 +1,6 @@
 // Keeps the scheduler's queues, counts and view of the nodes up to date: loads them in steps, and follows each change.
 
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { Store, WatchEvent } from '../../../consensus/index.ts';
+import { prefixEnd, type Store, type WatchEvent } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { parseWorkKey, workKey } from '../duties/controller.ts';
 import { allocationKey, ALLOCATIONS_PREFIX } from '../../objects/scheduling/allocation.ts';
@@ -10,19 +9,15 @@ import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isPodActive } from '../../kinds/pod/pod-status.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
-import { createPodCounts } from './affinity/pod-counts.ts';
-import { createHoldings } from './batch/dominant-share.ts';
-import type { Holdings } from './batch/dominant-share.ts';
+import { createPodCounts, trackedPods } from './affinity/pod-counts.ts';
+import { createHoldings, type Holdings } from './batch/dominant-share.ts';
 import { createJobQueue } from './batch/job-queue.ts';
-import { createClusterReader } from './cluster-reader.ts';
-import type { ClusterReader } from './cluster-reader.ts';
+import { createClusterReader, type ClusterReader } from './cluster-reader.ts';
 import { sameTraits } from './cluster-view.ts';
-import { isPending, pendingPod } from './demand.ts';
-import type { PendingPod } from './demand.ts';
-import { initialChanges } from './loading.ts';
+import { isPending, pendingPod, type PendingPod } from './demand.ts';
+import { objectKey } from '../../objects/store/object-keys.ts';
 import { createPodQueue } from './pod-queue.ts';
-import { addPod, jobChanged } from './queues.ts';
-import type { SchedulerQueues } from './queues.ts';
+import { addPod, jobChanged, type SchedulerQueues } from './queues.ts';
 
 /** How many objects one step loads. */
 const LOADED_PER_STEP = 100;
@@ -116,6 +111,23 @@ function effectOf(
 function nodeChanged({ object, previous }: ObjectChange<'Node'>): 'stir' | 'quiet' {
   if (object === undefined) return 'quiet';
   return previous !== undefined && sameTraits(object, previous) ? 'quiet' : 'stir';
+}
+
+const creationOf = (kind: 'Node' | 'Pod', object: Stored<'Node' | 'Pod'>): ObjectChange => ({
+  kind,
+  key: objectKey(kind, object),
+  object,
+  previous: undefined,
+});
+
+/**
+ * The Nodes, the pods that wait, and the running pods that influence others, each as if it had just been created. A pod
+ * may be repeated.
+ */
+function* initialChanges(view: ObjectView): Generator<ObjectChange> {
+  for (const { name } of view.keys('Node')) yield creationOf('Node', view.get('Node', '', name)!);
+  for (const pod of trackedPods(view)) yield creationOf('Pod', pod);
+  for (const pod of view.podsMarked('unplaced')) yield creationOf('Pod', pod);
 }
 
 /** `wake` is called when a pod may have become schedulable. */

@@ -11,5 +11,5 @@ export const healthyPodsOf = (
   { metadata, spec }: Stored<'PodDisruptionBudget'>,
 ): readonly Stored<'Pod'>[] =>
   view
-    .listSelected('Pod', metadata?.namespace ?? '', selectorOf(spec?.selector))
+    .listSelected('Pod', metadata.namespace, selectorOf(spec?.selector))
     .filter((pod) => isPodReady(pod) && !isPodTerminating(pod));

@@ -3,26 +3,19 @@
 
 import type { Random } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { createJobReservations } from './batch/reservations.ts';
-import type { JobReservations } from './batch/reservations.ts';
-import type { ClusterView } from './cluster-view.ts';
-import { ownedBy } from './affinity/pod-counts.ts';
-import type { Counts } from './affinity/pod-counts.ts';
+import { createJobReservations, type JobReservations } from './batch/reservations.ts';
+import { ownedBy, type Counts } from './affinity/pod-counts.ts';
 import { batchAffinity } from './affinity/affinity-and-topology-spread.ts';
 import type { BatchAffinity, AffinityRules } from './affinity/affinity-and-topology-spread.ts';
 import type { PendingPod } from './demand.ts';
-import { createDeviceChoices } from './devices/device-choice.ts';
-import type { DeviceChoices } from './devices/device-choice.ts';
-import type { ZoneTraits } from './filters.ts';
-import { refusedByTraits } from './filters.ts';
+import { createDeviceChoices, type DeviceChoices } from './devices/device-choice.ts';
+import { refusedByTraits, type ZoneTraits } from './filters.ts';
 import type { Reserved } from './preemption.ts';
 import type { Ranking } from './ranking.ts';
 import type { Tally } from './reasons.ts';
-import type { OpenNodeState, NodeState } from './node-state.ts';
-import { openNodeState } from './node-state.ts';
-import { createVolumeChoices } from './volume-choice.ts';
-import type { VolumeChoices } from './volume-choice.ts';
-import { positionsOf } from './cluster-view.ts';
+import { openNodeState, type OpenNodeState, type NodeState } from './node-state.ts';
+import { createVolumeChoices, type VolumeChoices } from './volume-choice.ts';
+import { positionsOf, type ClusterView } from './cluster-view.ts';
 
 /** The live pods of one group, with the placements of this batch. */
 export interface Neighbours {
@@ -194,7 +187,7 @@ export function refusedPermanently(
 
 /** Records the reservation. Returns whether it is new. */
 export function note(batch: Batch, { pod, demand }: PendingPod, nodeState: OpenNodeState): boolean {
-  const uid = pod.metadata?.uid ?? '';
+  const uid = pod.metadata.uid;
   const others = batch.reserved.get(nodeState) ?? [];
   if (others.some((one) => one.uid === uid)) return false;
   batch.reserved.set(nodeState, [...others, { uid, allocation: demand.allocation }]);

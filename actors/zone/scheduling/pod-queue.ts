@@ -7,7 +7,7 @@
 //                    +------------------ resting     (not before its backoff is over)
 
 import sortedBtree from 'sorted-btree';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 
 const FIRST_BACKOFF_MS = 50;
 const BACKOFF_LIMIT_MS = 10_000;
@@ -29,9 +29,9 @@ interface Resting extends Waiting {
 
 export interface PodQueue {
   /** Adds a new or changed pod: it is tried next, and earlier failures are forgotten. */
-  readonly add: (key: string, pod: Pod) => void;
+  readonly add: (key: string, pod: Stored<'Pod'>) => void;
   /** Returns a pod that was taken but not tried. */
-  readonly putBack: (key: string, pod: Pod) => void;
+  readonly putBack: (key: string, pod: Stored<'Pod'>) => void;
   readonly remove: (key: string) => void;
   /** Takes up to `limit` pods of at least this priority: highest priority first, then oldest. */
   readonly take: (limit: number, priority?: number) => readonly string[];
@@ -39,7 +39,12 @@ export interface PodQueue {
    * Call this when a pod found no node or its binding failed: the pod backs off, for longer each time.
    * `awaitsOtherPods` means that it is blocked by pod affinity or topology spread, so new pods may unblock it too.
    */
-  readonly rest: (key: string, pod: Pod, nowMs: number, awaitsOtherPods?: boolean) => void;
+  readonly rest: (
+    key: string,
+    pod: Stored<'Pod'>,
+    nowMs: number,
+    awaitsOtherPods?: boolean,
+  ) => void;
   /**
    * Call this after a change that may make pods schedulable: waiting pods are tried as soon as their backoff allows.
    * `company` requeues only the pods that are blocked by pod affinity or topology spread.
@@ -51,8 +56,8 @@ export interface PodQueue {
   readonly resting: () => number;
 }
 
-function waiting(key: string, { spec, metadata }: Pod): Waiting {
-  const createdMs = Date.parse(metadata?.creationTimestamp ?? '') || 0;
+function waiting(key: string, { spec, metadata }: Stored<'Pod'>): Waiting {
+  const createdMs = Date.parse(metadata.creationTimestamp ?? '') || 0;
   return { key, priority: spec?.priority ?? 0, createdMs };
 }
 

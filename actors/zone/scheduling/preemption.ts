@@ -5,8 +5,7 @@ import { insufficientResources } from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 import { parseTimestamp } from '../../kinds/meta/meta.ts';
-import type { PodAllocation } from '../../kinds/pod/pod-requests.ts';
-import { podRequests } from '../../kinds/pod/pod-requests.ts';
+import { podRequests, type PodAllocation } from '../../kinds/pod/pod-requests.ts';
 import { isPodTerminating } from '../../kinds/pod/pod-status.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { wholeGangs } from './batch/gangs.ts';
@@ -80,7 +79,7 @@ export function keptNomination(
   return fitsBeside(staying) ? { nodeState, victims: [] } : undefined;
 }
 
-const endsAtMs = ({ metadata }: Pod): number => parseTimestamp(metadata?.deletionTimestamp) ?? 0;
+const endsAtMs = ({ metadata }: Pod): number => parseTimestamp(metadata.deletionTimestamp) ?? 0;
 
 const isStuck = (pod: Pod, nowMs: number): boolean => endsAtMs(pod) + STUCK_MS < nowMs;
 
@@ -99,10 +98,10 @@ function capacityOn(
   const tenants = search.view.podsOn(traits.name);
   const reserved = search
     .reservedOn(nodeState)
-    .filter(({ uid }) => uid !== pending.pod.metadata?.uid);
+    .filter(({ uid }) => uid !== pending.pod.metadata.uid);
   const fitsBeside = (staying: readonly Pod[]): boolean => {
     const held = [
-      ...staying.map((pod) => [pod.metadata?.uid ?? '', podRequests(pod)] as const),
+      ...staying.map((pod) => [pod.metadata.uid, podRequests(pod)] as const),
       ...reserved.map(({ uid, allocation }) => [uid, allocation] as const),
     ];
     const hasCapacity =
@@ -175,7 +174,7 @@ const byImportance = (a: Pod, b: Pod): number =>
   firmnessOf(b) - firmnessOf(a) || startedMs(a) - startedMs(b);
 
 const startedMs = ({ status, metadata }: Pod): number =>
-  parseTimestamp(status?.startTime ?? metadata?.creationTimestamp) ?? 0;
+  parseTimestamp(status?.startTime ?? metadata.creationTimestamp) ?? 0;
 
 /** How many pods of a budget may be disrupted now. */
 type Allowance = (budget: Stored<'PodDisruptionBudget'>) => number;
@@ -210,7 +209,7 @@ function protectedBy(
   const found = new Set<Pod>();
   for (const pod of pods) {
     for (const budget of view.budgetsOf(pod)) {
-      if (budget.status?.disruptedPods?.[pod.metadata?.name ?? ''] !== undefined) continue;
+      if (budget.status?.disruptedPods?.[pod.metadata.name] !== undefined) continue;
       const after = (left.get(budget) ?? allowed(budget)) - 1;
       left.set(budget, after);
       if (after < 0) found.add(pod);

@@ -7,7 +7,7 @@ import type { Demand } from './demand.ts';
 
 /** The price of a machine, or undefined when it has none that can be read. */
 function priceOf({ node }: NodeView): number | undefined {
-  const price = Number(node.metadata?.annotations?.[PRICE_KEY] ?? NaN);
+  const price = Number(node.metadata.annotations?.[PRICE_KEY] ?? NaN);
   return Number.isFinite(price) && price >= 0 ? price : undefined;
 }
 

@@ -22,7 +22,7 @@ export function addPod(
   view: ObjectView,
   pod: Stored<'Pod'>,
 ): void {
-  const { namespace = '', name } = pod.metadata ?? {};
+  const { namespace, name } = pod.metadata;
   const key = workKey(namespace, name);
   const job = jobOf(pod);
   if (job === undefined) {
@@ -40,7 +40,7 @@ export function jobChanged(
   { object, previous }: ObjectChange<'Job'>,
 ): 'quiet' {
   if (object !== undefined && previous !== undefined && podsAtOnce(object) < podsAtOnce(previous)) {
-    jobs.renew(object.metadata?.uid ?? '');
+    jobs.renew(object.metadata.uid);
   }
   return 'quiet';
 }

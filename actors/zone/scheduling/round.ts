@@ -11,8 +11,7 @@ import { bindings, bindingsTogether, preemptions, refusals, schedulerError } fro
 import type { Parcel } from './binding.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { isPending, pendingPod } from './demand.ts';
-import { schedule, scheduleTogether } from './schedule.ts';
-import type { Decision } from './schedule.ts';
+import { schedule, scheduleTogether, type Decision } from './schedule.ts';
 
 /** About how many pods one transaction binds. */
 const PARCEL_LIMIT = 60;
@@ -60,8 +59,8 @@ function decide(input: RoundInput, pods: Pods, { gang, isOfJobs }: Turn): Round 
     ...refusals(decisions, PARCEL_LIMIT, nowMs),
     ...preemptions(view, decisions, nowMs),
   ];
-  const decided = new Set(decisions.map((decision) => decision.pending.pod.metadata?.uid));
-  const undecided = pods.filter(({ metadata }) => !decided.has(metadata?.uid));
+  const decided = new Set(decisions.map((decision) => decision.pending.pod.metadata.uid));
+  const undecided = pods.filter(({ metadata }) => !decided.has(metadata.uid));
   return { decisions, parcels, failures: [], undecided };
 }
 

@@ -6,12 +6,10 @@
 // Whatever can improve with a placement is scored per topology domain, so that a node's score in its ranking only
 // falls.
 
-import type { Random } from '../../../runtime/index.ts';
-import { assert, createSeededRandom } from '../../../runtime/index.ts';
+import { assert, createSeededRandom, type Random } from '../../../runtime/index.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { PendingPod } from './demand.ts';
-import { CANNOT_ALLOCATE } from './devices/device-choice.ts';
-import type { DeviceChoice } from './devices/device-choice.ts';
+import { CANNOT_ALLOCATE, type DeviceChoice } from './devices/device-choice.ts';
 import { refusedByResources } from './filters.ts';
 import type { Alike, Batch } from './open-batch.ts';
 import { note, openBatch, refusedPermanently, reserve } from './open-batch.ts';
@@ -19,8 +17,7 @@ import { choiceFor, maySample } from './topology-domains.ts';
 import type { AffinityRules } from './affinity/affinity-and-topology-spread.ts';
 import type { Nomination } from './preemption.ts';
 import { rankOf } from './priority.ts';
-import type { Tally } from './reasons.ts';
-import { tally } from './reasons.ts';
+import { tally, type Tally } from './reasons.ts';
 import { nominationOf } from './nomination.ts';
 import { DOMAIN_POINTS, PREFERENCE_POINTS } from './scores.ts';
 import type { OpenNodeState, NodeState } from './node-state.ts';
@@ -235,18 +232,18 @@ function decideAll(
   pods: readonly PendingPod[],
   examinedLimit = Infinity,
 ): readonly Decision[] {
-  const asked = new Set(pods.map(({ pod }) => pod.metadata?.uid));
+  const asked = new Set(pods.map(({ pod }) => pod.metadata.uid));
   const nominated = batch.view.nominated.toSorted((a, b) => rankOf(b.pod) - rankOf(a.pod));
   const honoured = new Map<string | undefined, Decision>();
   return pods.flatMap((pending) => {
-    if (batch.examined >= examinedLimit) return honoured.get(pending.pod.metadata?.uid) ?? [];
+    if (batch.examined >= examinedLimit) return honoured.get(pending.pod.metadata.uid) ?? [];
     const rank = rankOf(pending.pod);
     while (nominated[0] !== undefined && rankOf(nominated[0].pod) >= rank) {
       const next = nominated.shift()!;
-      const { uid } = next.pod.metadata ?? {};
+      const { uid } = next.pod.metadata;
       const decision = honour(batch, next, asked.has(uid));
       if (decision !== undefined) honoured.set(uid, decision);
     }
-    return honoured.get(pending.pod.metadata?.uid) ?? decide(batch, pending);
+    return honoured.get(pending.pod.metadata.uid) ?? decide(batch, pending);
   });
 }

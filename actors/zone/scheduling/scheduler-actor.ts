@@ -6,8 +6,7 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
-import type { Actor, Context, Result } from '../../../runtime/index.ts';
-import { unreachable } from '../../../runtime/index.ts';
+import { unreachable, type Actor, type Context, type Result } from '../../../runtime/index.ts';
 import { workKey } from '../duties/controller.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import { bootstrapController } from '../duties/bootstrap-controller.ts';
@@ -23,8 +22,7 @@ import { zoneAmounts } from './batch/dominant-share.ts';
 import { inTurn } from './batch/job-order.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { PendingPod } from './demand.ts';
-import { followZone } from './followed-zone.ts';
-import type { FollowedSources, FollowedZone } from './followed-zone.ts';
+import { followZone, type FollowedSources, type FollowedZone } from './followed-zone.ts';
 import { planRound } from './round.ts';
 import type { Decision } from './schedule.ts';
 import { addPod } from './queues.ts';
@@ -161,7 +159,7 @@ function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
 }
 
 const keyOf = ({ pod: { metadata } }: Pick<PendingPod, 'pod'>): string =>
-  workKey(metadata?.namespace, metadata?.name);
+  workKey(metadata.namespace, metadata.name);
 
 /** Whether the pod was placed, or will be as soon as its victims have ended. */
 const isProgress = (decision: Decision): boolean =>

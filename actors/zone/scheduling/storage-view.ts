@@ -38,7 +38,7 @@ export function storageView(
   return {
     claim: (namespace, name) => objects.get('PersistentVolumeClaim', namespace, name),
     zoneRefusal: (claim) => {
-      const uid = claim.metadata?.uid;
+      const uid = claim.metadata.uid;
       if (!refusals.has(uid)) refusals.set(uid, records && zoneRefusal(objects, records, claim));
       return refusals.get(uid);
     },
@@ -49,7 +49,7 @@ export function storageView(
       const capacityBytes = localCapacityBytes(node);
       if (capacityBytes === undefined) return undefined;
       promised ??= promisedStorage(objects);
-      return capacityBytes - (promised.get(node.metadata?.name ?? '') ?? 0);
+      return capacityBytes - (promised.get(node.metadata.name) ?? 0);
     },
     boundPods: (namespace) =>
       [...objects.podsMarked('volume-claims', namespace)].filter(

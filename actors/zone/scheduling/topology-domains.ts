@@ -7,11 +7,9 @@
 
 import type { AffinityRules } from './affinity/affinity-and-topology-spread.ts';
 import { refusedByResources } from './filters.ts';
-import type { Batch, RankedDomain } from './open-batch.ts';
-import { refusedPermanently } from './open-batch.ts';
+import { refusedPermanently, type Batch, type RankedDomain } from './open-batch.ts';
 import type { PendingPod } from './demand.ts';
-import type { Ranked } from './ranking.ts';
-import { createRanking } from './ranking.ts';
+import { createRanking, type Ranked } from './ranking.ts';
 import { NODE_POINTS, resourcePoints, traitPoints } from './scores.ts';
 import type { OpenNodeState } from './node-state.ts';
 

@@ -3,7 +3,6 @@
 //   bound claim      only nodes that its volume can be reached from
 //   open claim       a volume that is there and fits, else a new one where there is room; the first pod decides
 
-import type { StorageClass } from 'kubernetes-types/storage/v1.d.ts';
 import type { Compare } from '../../../consensus/index.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
@@ -85,7 +84,7 @@ export function createVolumeChoices(
   const takenBytes = new Map<string, number>();
   const usedHere = new Set<string>();
   const drivers = createDriverVolumes(storage);
-  const isTaken = ({ metadata }: StorageVolume): boolean => takenVolumes.has(metadata?.name);
+  const isTaken = ({ metadata }: StorageVolume): boolean => takenVolumes.has(metadata.name);
 
   const volumeFor = (claim: Claim, node: NodeView): StorageVolume | undefined =>
     bestVolume(
@@ -95,7 +94,7 @@ export function createVolumeChoices(
 
   const refusesOpen = (claim: Claim, node: NodeView): string | undefined => {
     const { name } = node.traits;
-    const earlier = chosen.get(claim.metadata?.uid ?? '');
+    const earlier = chosen.get(claim.metadata.uid);
     if (earlier !== undefined) return earlier.node === name ? undefined : CONFLICT;
     const storageClass = storage.storageClass(storageClassOf(claim));
     if (storageClass?.volumeBindingMode !== 'WaitForFirstConsumer') {
@@ -107,7 +106,7 @@ export function createVolumeChoices(
       storage.volume(localVolumeName(claim)) ??
       (isGeo ? reservedGeoVolume(storage.volumes(), claim) : undefined);
     if (made !== undefined) return isReachable(made, node) ? undefined : CONFLICT;
-    const selected = claim.metadata?.annotations?.[SELECTED_NODE];
+    const selected = claim.metadata.annotations?.[SELECTED_NODE];
     if (isDriver(provisioner) && storage.hasNode(selected ?? '')) {
       return `waiting for a volume to be created by the provisioner ${provisioner}`;
     }
@@ -135,21 +134,21 @@ export function createVolumeChoices(
 
   /** Whether the claim is used by a bound pod that has not finished, or by a pod placed in this batch. */
   const isInUse = ({ metadata }: Claim): boolean =>
-    usedHere.has(metadata?.uid ?? '') ||
+    usedHere.has(metadata.uid) ||
     storage
-      .boundPods(metadata?.namespace ?? '')
-      .some((pod) => !isPodTerminal(pod) && claimNamesOf(pod).includes(metadata?.name ?? ''));
+      .boundPods(metadata.namespace)
+      .some((pod) => !isPodTerminal(pod) && claimNamesOf(pod).includes(metadata.name));
 
   /** A second pod, as in a rolling update, can only run beside the first. */
   const isWrittenElsewhere = ({ metadata }: Claim, { traits }: NodeView): boolean =>
     storage
-      .boundPods(metadata?.namespace ?? '')
+      .boundPods(metadata.namespace)
       .some(
         (pod) =>
           pod.spec?.nodeName !== traits.name &&
           isReady(pod.spec?.nodeName ?? '') &&
           !isPodTerminal(pod) &&
-          claimNamesOf(pod).includes(metadata?.name ?? ''),
+          claimNamesOf(pod).includes(metadata.name),
       );
 
   const refusesClaim = (
@@ -157,10 +156,10 @@ export function createVolumeChoices(
     claimName: string,
     node: NodeView,
   ): string | undefined => {
-    const namespace = pod.metadata?.namespace ?? '';
+    const namespace = pod.metadata.namespace;
     const claim = storage.claim(namespace, claimName);
     if (claim === undefined) return missing(pod, claimName);
-    if (claim.metadata?.deletionTimestamp !== undefined) {
+    if (claim.metadata.deletionTimestamp !== undefined) {
       return `persistentvolumeclaim "${claimName}" is being deleted`;
     }
     const inOtherZone = storage.zoneRefusal(claim);
@@ -191,8 +190,8 @@ export function createVolumeChoices(
       const choices: VolumeChoice[] = [];
       drivers.take(pending, node);
       for (const name of claims) {
-        const claim = storage.claim(pod.metadata?.namespace ?? '', name)!;
-        const uid = claim.metadata?.uid ?? '';
+        const claim = storage.claim(pod.metadata.namespace, name)!;
+        const uid = claim.metadata.uid;
         usedHere.add(uid);
         if (claim.status?.phase === 'Bound' || chosen.has(uid)) continue;
         const volume = volumeFor(claim, node);
@@ -200,7 +199,7 @@ export function createVolumeChoices(
         const isAwaited = volume === undefined && isDriver(provisioner);
         const choice = { claim, node: node.traits.name, volume, isAwaited };
         chosen.set(uid, choice);
-        takenVolumes.add(volume?.metadata?.name);
+        takenVolumes.add(volume?.metadata.name);
         choices.push(choice);
         if (volume !== undefined) continue;
         const bytes = diskBytes(provisioner, storageBytes(claim.spec?.resources?.requests));
@@ -220,7 +219,10 @@ function missing(pod: Stored<'Pod'>, claimName: string): string {
     : `persistentvolumeclaim "${claimName}" not found`;
 }
 
-const isAllowed = ({ allowedTopologies = [] }: StorageClass, { traits }: NodeView): boolean =>
+const isAllowed = (
+  { allowedTopologies = [] }: Stored<'StorageClass'>,
+  { traits }: NodeView,
+): boolean =>
   allowedTopologies.length === 0 ||
   allowedTopologies.some(({ matchLabelExpressions = [] }) =>
     matchLabelExpressions.every(({ key, values }) => values.includes(traits.labels[key] ?? '')),
@@ -250,8 +252,8 @@ export function choiceWrites(
       { type: 'update', kind: 'PersistentVolume', object: both.volume },
     ];
   }
-  if (claim.metadata?.annotations?.[SELECTED_NODE] === node) return [];
-  const annotations = { ...claim.metadata?.annotations, [SELECTED_NODE]: node };
+  if (claim.metadata.annotations?.[SELECTED_NODE] === node) return [];
+  const annotations = { ...claim.metadata.annotations, [SELECTED_NODE]: node };
   const object = { ...claim, metadata: { ...claim.metadata, annotations } };
   return [{ type: 'update', kind: 'PersistentVolumeClaim', object }];
 }

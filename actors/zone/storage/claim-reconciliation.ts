@@ -5,8 +5,7 @@
 //   deleted: kept while a pod uses it
 
 import type { StoreView } from '../../../consensus/index.ts';
-import type { Moment, Note, Plan } from '../duties/controller.ts';
-import { NO_PLAN } from '../duties/controller.ts';
+import { NO_PLAN, type Moment, type Note, type Plan } from '../duties/controller.ts';
 import {
   finalizersOf,
   isEnding,
@@ -29,11 +28,18 @@ import {
   NO_PROVISIONER,
   SELECTED_NODE,
   storageClassOf,
+  storageBytes,
 } from '../../objects/storage/volume-claims.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { primaryZoneOf, zoneRefusal } from '../../objects/federation/claim-zones.ts';
 import { expansion } from './expansion.ts';
-import { nodeWithMostSpace } from './local-capacity.ts';
+import { geoRefusal } from '../../objects/storage/geo-volumes.ts';
+import {
+  diskBytes,
+  localCapacityBytes,
+  promisedStorage,
+} from '../../objects/storage/local-storage.ts';
+import { isNodeReady } from '../../kinds/core/node-status.ts';
 import { defaultClass, waitsForConsumer, wantsDefaultClass } from './storage-classes.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -65,7 +71,7 @@ export function reconcileClaim(
   if (claim.status?.phase === 'Lost') return NO_PLAN;
   const usual = wantsDefaultClass(claim) ? defaultClass(view) : undefined;
   if (usual !== undefined) {
-    const spec = { ...claim.spec, storageClassName: usual.metadata?.name ?? '' };
+    const spec = { ...claim.spec, storageClassName: usual.metadata.name };
     return update({ ...claim, spec });
   }
   return refusal === undefined ? bindClaim(view, claim, moment) : NO_PLAN;
@@ -99,7 +105,7 @@ function withZoneCondition(
  * they can no longer start.
  */
 function endClaim(view: ObjectView, claim: Claim): Plan {
-  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const { namespace, name } = claim.metadata;
   if (!finalizersOf(claim).includes(CLAIM_PROTECTION)) return NO_PLAN;
   const isUsed = [...view.podsMarked('volume-claims', namespace)].some(
     (pod) => (pod.spec?.nodeName ?? '') !== '' && claimNamesOf(pod).includes(name),
@@ -140,9 +146,9 @@ function bindClaim(view: ObjectView, claim: Claim, { nowMs }: Moment): Plan {
   }
   if (isChosen) return NO_PLAN;
   const asked = storageClass && askProvisioner(claim, storageClass.provisioner);
-  const isDecided = claim.metadata?.annotations?.[SELECTED_NODE] !== undefined;
+  const isDecided = claim.metadata.annotations?.[SELECTED_NODE] !== undefined;
   if (asked !== undefined && (isDecided || !waitsForConsumer(storageClass))) return update(asked);
-  if (claim.metadata?.annotations?.[SELECTED_NODE] !== undefined) return NO_PLAN;
+  if (claim.metadata.annotations?.[SELECTED_NODE] !== undefined) return NO_PLAN;
   if (className === '') {
     const message = 'no persistent volumes available for this claim and no storage class is set';
     return say(claim, 'Normal', 'FailedBinding', message);
@@ -166,12 +172,30 @@ function bindClaim(view: ObjectView, claim: Claim, { nowMs }: Moment): Plan {
 
 /** Adds the annotations that ask a provisioner for a volume. Undefined if the claim already has them, or needs none. */
 function askProvisioner(claim: Claim, provisioner: string): Claim | undefined {
-  const { annotations = {} } = claim.metadata ?? {};
+  const { annotations = {} } = claim.metadata;
   const isAsked = ASKED_PROVISIONER.every((key) => annotations[key] === provisioner);
   if (isAsked || !isExternalProvisioner(provisioner) || provisioner === NO_PROVISIONER)
     return undefined;
   const asking = Object.fromEntries(ASKED_PROVISIONER.map((key) => [key, provisioner]));
   return { ...claim, metadata: { ...claim.metadata, annotations: { ...annotations, ...asking } } };
+}
+
+/** The node with the most space; undefined when none has enough. */
+function nodeWithMostSpace(
+  view: ObjectView,
+  claim: Stored<'PersistentVolumeClaim'>,
+  provisioner: string,
+): string | undefined {
+  const promised = promisedStorage(view);
+  const wanted = diskBytes(provisioner, storageBytes(claim.spec?.resources?.requests));
+  const offers = view.list('Node').flatMap((node) => {
+    if (provisioner === GEO_PROVISIONER && geoRefusal(node) !== undefined) return [];
+    const name = node.metadata.name;
+    const leftBytes = (localCapacityBytes(node) ?? -1) - (promised.get(name) ?? 0);
+    const isFit = isNodeReady(node) && node.spec?.unschedulable !== true && leftBytes >= wanted;
+    return isFit ? [{ name, leftBytes }] : [];
+  });
+  return offers.sort((a, b) => b.leftBytes - a.leftBytes)[0]?.name;
 }
 
 /** With a class that binds immediately, no pod chooses the node. */
@@ -183,7 +207,7 @@ function selectNode(view: ObjectView, claim: Claim, provisioner: string): Plan {
     const warning = say(claim, 'Warning', 'ProvisioningFailed', message);
     return { ...warning, requeueAfterMs: RETRY_MS };
   }
-  const annotations = { ...claim.metadata?.annotations, [SELECTED_NODE]: node };
+  const annotations = { ...claim.metadata.annotations, [SELECTED_NODE]: node };
   return update({ ...claim, metadata: { ...claim.metadata, annotations } });
 }
 

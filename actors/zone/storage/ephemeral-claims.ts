@@ -22,7 +22,7 @@ function reconcilePod(view: ObjectView, key: string, { nowMs, random }: Moment):
     const claimName = claimNameOf(pod, volume) ?? '';
     // A claim with this name that belongs to somebody else is left alone; the pod's condition explains why it waits.
     if (template === undefined || view.get('PersistentVolumeClaim', namespace, claimName)) continue;
-    const owner = { apiVersion: 'v1', kind: 'Pod', name, uid: pod.metadata?.uid ?? '' };
+    const owner = { apiVersion: 'v1', kind: 'Pod', name, uid: pod.metadata.uid };
     const prepared = prepareCreate(
       'PersistentVolumeClaim',
       {
@@ -57,7 +57,7 @@ export const ephemeralClaims: Controller = {
       : [],
   *allKeys(view) {
     for (const { metadata } of view.podsMarked('volume-claims')) {
-      yield workKey(metadata?.namespace, metadata?.name);
+      yield workKey(metadata.namespace, metadata.name);
     }
   },
   reconcile: reconcilePod,

@@ -1,7 +1,6 @@
 // Decides whether a bound claim may grow: its class must allow it and its node must have space. Pure.
 
-import type { Moment, Note, Plan } from '../duties/controller.ts';
-import { NO_PLAN } from '../duties/controller.ts';
+import { NO_PLAN, type Moment, type Note, type Plan } from '../duties/controller.ts';
 import {
   diskBytes,
   localCapacityBytes,
@@ -68,7 +67,7 @@ function whyNot(view: ObjectView, claim: Claim, volume: StorageVolume): string |
   }
   const node = view.get('Node', '', name);
   const capacityBytes = (node && localCapacityBytes(node)) ?? 0;
-  const provisioner = volume.metadata?.annotations?.[PROVISIONED_BY];
+  const provisioner = volume.metadata.annotations?.[PROVISIONED_BY];
   const moreBytes =
     diskBytes(provisioner, storageBytes(claim.spec?.resources?.requests)) -
     diskBytes(provisioner, storageBytes(volume.spec?.capacity));

@@ -9,8 +9,7 @@ import {
   GEO_MISSING_KEY,
   GEO_PROVISIONER,
 } from '../../objects/storage/geo-volumes.ts';
-import { bootstrapController } from '../duties/bootstrap-controller.ts';
-import type { BootstrapObject } from '../duties/bootstrap-controller.ts';
+import { bootstrapController, type BootstrapObject } from '../duties/bootstrap-controller.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
 

@@ -10,17 +10,17 @@ const OLD_CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 /** The newest class that is marked as the default; among equals the first by name. */
 export function defaultClass(view: Pick<ObjectView, 'list'>): Stored<'StorageClass'> | undefined {
   const madeAt = ({ metadata }: Stored<'StorageClass'>): number =>
-    parseTimestamp(metadata?.creationTimestamp) ?? 0;
+    parseTimestamp(metadata.creationTimestamp) ?? 0;
   return view
     .list('StorageClass')
-    .filter(({ metadata }) => metadata?.annotations?.[DEFAULT_MARK] === 'true')
+    .filter(({ metadata }) => metadata.annotations?.[DEFAULT_MARK] === 'true')
     .sort((a, b) => madeAt(b) - madeAt(a))[0];
 }
 
 /** Whether a claim gets the default class. An empty name is a choice: no class. */
 export const wantsDefaultClass = ({ metadata, spec }: Stored<'PersistentVolumeClaim'>): boolean =>
   spec?.storageClassName === undefined &&
-  metadata?.annotations?.[OLD_CLASS_ANNOTATION] === undefined;
+  metadata.annotations?.[OLD_CLASS_ANNOTATION] === undefined;
 
 export const waitsForConsumer = (storageClass: Stored<'StorageClass'> | undefined): boolean =>
   storageClass?.volumeBindingMode === 'WaitForFirstConsumer';

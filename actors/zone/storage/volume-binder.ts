@@ -1,8 +1,7 @@
 // The controller that binds claims to volumes and protects both from deletion while they are in use.
 
 import type { Store } from '../../../consensus/index.ts';
-import type { Controller } from '../duties/controller.ts';
-import { NO_PLAN } from '../duties/controller.ts';
+import { NO_PLAN, type Controller } from '../duties/controller.ts';
 import { isEnding } from '../../objects/finalizers.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
@@ -72,7 +71,7 @@ function keysOf(
 /** The claims whose deletion waited for this pod. */
 const endingClaims = (pod: Stored<'Pod'>, view: ObjectView): readonly string[] =>
   claimNamesOf(pod).flatMap((name) => {
-    const claim = view.get('PersistentVolumeClaim', pod.metadata?.namespace ?? '', name);
+    const claim = view.get('PersistentVolumeClaim', pod.metadata.namespace, name);
     return claim !== undefined && isEnding(claim) ? [own('PersistentVolumeClaim', claim)] : [];
   });
 

@@ -2,8 +2,7 @@
 //
 // The directories of `skein-local` volumes are deleted by their node, which then deletes the volumes.
 
-import type { Moment, Note, Plan } from '../duties/controller.ts';
-import { NO_PLAN } from '../duties/controller.ts';
+import { NO_PLAN, type Moment, type Note, type Plan } from '../duties/controller.ts';
 import {
   finalizersOf,
   isEnding,
@@ -40,7 +39,7 @@ export function reconcileVolume(view: ObjectView, volume: StorageVolume, moment:
   if (volume.status?.phase === phase || volume.status?.phase === 'Failed') return NO_PLAN;
   const object = { ...volume, status: volumeStatus(volume, phase, moment.nowMs) };
   // A volume that was provisioned for its claim is also deleted by its provisioner.
-  const isMade = volume.metadata?.annotations?.[PROVISIONED_BY] !== undefined;
+  const isMade = volume.metadata.annotations?.[PROVISIONED_BY] !== undefined;
   if (phase !== 'Released' || policy === 'Retain' || isMade) {
     return { writes: [{ type: 'update', kind: 'PersistentVolume', object }] };
   }
@@ -57,7 +56,7 @@ function phaseOf(view: ObjectView, volume: StorageVolume): string {
   if (ref === undefined) return 'Available';
   const claim = view.get('PersistentVolumeClaim', ref.namespace ?? '', ref.name ?? '');
   if (claim !== undefined && isBoundTo(volume, claim)) {
-    return claim.spec?.volumeName === volume.metadata?.name ? 'Bound' : 'Available';
+    return claim.spec?.volumeName === volume.metadata.name ? 'Bound' : 'Available';
   }
   // Reserved for a claim that does not exist yet.
   return ref.uid === undefined ? 'Available' : 'Released';

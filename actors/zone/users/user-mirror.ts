@@ -4,10 +4,8 @@
 //                                       B writes the difference, unless another of its peers has written meanwhile
 
 import { z } from 'zod';
-import { hasLevelFeature, levelWith } from '../../../consensus/index.ts';
-import type { Operation } from '../../../consensus/index.ts';
-import { respondToZone } from '../../../mesh/index.ts';
-import type { FederationLinks } from '../../../mesh/index.ts';
+import { hasLevelFeature, levelWith, type Operation } from '../../../consensus/index.ts';
+import { respondToZone, type FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { BARRIER_TIMEOUT_MS, renewLogin } from '../../objects/users/record-changes.ts';
 import type { RecordStore } from '../../objects/users/record-changes.ts';
@@ -20,8 +18,8 @@ import {
   userKey,
   userRecord,
   usersIn,
+  type Records,
 } from '../../objects/users/records.ts';
-import type { Records } from '../../objects/users/records.ts';
 import { askAboutUsers, usersRequest } from '../../objects/users/zone-protocol.ts';
 import type { UsersRequest } from '../../objects/users/zone-protocol.ts';
 

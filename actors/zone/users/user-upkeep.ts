@@ -1,16 +1,13 @@
 // The leader's upkeep of users: lists signed certificates, deletes obsolete records, and keeps other zones current.
 
 import { X509Certificate } from 'node:crypto';
-import { hasLevelFeature, prefixEnd } from '../../../consensus/index.ts';
-import type { Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, prefixEnd, type Store } from '../../../consensus/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
-import { createReconcileLoop } from '../../../runtime/index.ts';
-import type { Logger } from '../../../runtime/index.ts';
+import { createReconcileLoop, type Logger } from '../../../runtime/index.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
-import { describeCertificate } from '../../objects/users/credentials.ts';
-import type { CertificateFacts } from '../../objects/users/credentials.ts';
+import { describeCertificate, type CertificateFacts } from '../../objects/users/credentials.ts';
 import { recordCredential } from '../../objects/users/record-changes.ts';
 import {
   credentialIn,
@@ -25,8 +22,8 @@ import {
   recordsUnder,
   userKey,
   usersIn,
+  type Records,
 } from '../../objects/users/records.ts';
-import type { Records } from '../../objects/users/records.ts';
 import { announceUsers, mirroringZones, publicationOf, pullUsers } from './user-mirror.ts';
 import type { MirrorPorts } from './user-mirror.ts';
 
@@ -57,7 +54,7 @@ export function obsoleteKeys(
   );
   const homeless = usersIn(view).filter(
     ([, { namespace, namespaceUid }]) =>
-      namespace !== '' && objects.get('Namespace', '', namespace)?.metadata?.uid !== namespaceUid,
+      namespace !== '' && objects.get('Namespace', '', namespace)?.metadata.uid !== namespaceUid,
   );
   const mirrored = otherZones(view).map(prefixOf);
   return [
@@ -134,7 +131,8 @@ export function keepUsers(ports: UpkeepPorts): () => void {
     store.status().role === 'leader' && hasLevelFeature(store.view, 'users');
   const loopOf = (step: typeof sweep): ReturnType<typeof createReconcileLoop> =>
     createReconcileLoop(ports, async () => (isDue() ? step(ports) : undefined));
-  const [sweeping, syncing] = [loopOf(sweep), loopOf(synchronize)];
+  const sweeping = loopOf(sweep);
+  const syncing = loopOf(synchronize);
   const wake = (): void => {
     if (!isDue()) return;
     sweeping.wake();

@@ -1,18 +1,17 @@
 // Checks writes of a duty's holder: only while it holds the duty, and only what that duty is for.
 
 import type { StoreView, Transaction } from '../../../consensus/index.ts';
-import type { DutyDefinition, DutyRight } from '../duties/duty.ts';
-import { dutyKey, parseHolder } from '../duties/duty.ts';
+import { dutyKey, parseHolder, type DutyDefinition, type DutyRight } from '../duties/duty.ts';
 import { isCustom } from '../../kinds/kinds.ts';
 import { isEnding } from '../../objects/finalizers.ts';
 import { formatObjectKey } from '../../objects/store/object-keys.ts';
-import type { ProposedObject } from '../../objects/store/proposed-writes.ts';
 import {
   boundAs,
   isBinding,
   isSameBut,
   markedAs,
   withStatusOf,
+  type ProposedObject,
 } from '../../objects/store/proposed-writes.ts';
 
 /** The write permissions of each duty, keyed by duty name. */
@@ -68,7 +67,8 @@ function covers(rights: ReadonlySet<DutyRight>, object: ProposedObject): boolean
   // An object that must terminate first, or that has finalizers, is deleted by setting its deletion timestamp.
   const mayMark = rights.has('delete') && isEnding(after()!);
   if (!mayMark && !MAY_CHANGE.some((right) => rights.has(right))) return false;
-  const [old, next] = [before()!, after()!];
+  const old = before()!;
+  const next = after()!;
   let most = old;
   const mayBind = rights.has('bind') && isBinding(old, next);
   if (mayBind) most = boundAs(next, old);

@@ -4,11 +4,10 @@ import type { Event, PersistentVolume, Pod } from 'kubernetes-types/core/v1.d.ts
 import { LEASES_NAMESPACE } from '../../kinds/coordination/lease.ts';
 import { formatObjectKey } from '../../objects/store/object-keys.ts';
 import { projectedSources } from '../../kinds/certificates/certificate-kinds.ts';
-import type { Stored } from '../../kinds/kinds.ts';
+import type { ObjectTypes, Stored } from '../../kinds/kinds.ts';
 import { foreignReference, isMirror } from '../../kinds/pod/mirror-pod.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import type { ProposedObject } from '../../objects/store/proposed-writes.ts';
-import { isSameBut, markedAs } from '../../objects/store/proposed-writes.ts';
+import { isSameBut, markedAs, type ProposedObject } from '../../objects/store/proposed-writes.ts';
 import { holdersOf, isCutOff, withHolders } from '../../objects/storage/volume-holders.ts';
 import {
   claimNamesOf,
@@ -58,7 +57,7 @@ function isOwn(node: string, object: ProposedObject, view: View): boolean {
           .podsOnNode(node)
           .some(
             (pod) =>
-              pod.metadata?.namespace === key.namespace && claimNamesOf(pod).includes(key.name),
+              pod.metadata.namespace === key.namespace && claimNamesOf(pod).includes(key.name),
           )
       );
     default:
@@ -75,19 +74,19 @@ function isOwnRequest(
   { type, key, before, after }: ProposedObject,
   view: View,
 ): boolean {
-  const { spec, status = {} } = (before() ?? after()) as Stored<'PodCertificateRequest'>;
+  const { spec, status = {} } = (before() ?? after()) as ObjectTypes['PodCertificateRequest'];
   if (spec?.nodeName !== node || type === 'update') return false;
   if (type === 'delete') return true;
   const pod = view.get('Pod', key.namespace, spec.podName);
   const account = view.get('ServiceAccount', key.namespace, spec.serviceAccountName);
   return (
     Object.keys(status).length === 0 &&
-    pod?.metadata?.uid === spec.podUID &&
+    pod?.metadata.uid === spec.podUID &&
     pod.spec?.nodeName === node &&
     !isMirror(pod) &&
     (pod.spec.serviceAccountName ?? 'default') === spec.serviceAccountName &&
-    account?.metadata?.uid === spec.serviceAccountUID &&
-    view.get('Node', '', node)?.metadata?.uid === spec.nodeUID &&
+    account?.metadata.uid === spec.serviceAccountUID &&
+    view.get('Node', '', node)?.metadata.uid === spec.nodeUID &&
     projectedSources(pod.spec.volumes).some(
       ({ podCertificate }) => podCertificate?.signerName === spec.signerName,
     )
@@ -104,8 +103,9 @@ function isOwnHold(
   view: Pick<ObjectView, 'get'>,
 ): boolean {
   if (type !== 'update') return false;
-  const [old, next] = [before(), after()] as [PersistentVolume, PersistentVolume];
-  const [held, holders] = [holdersOf(old), holdersOf(next)];
+  const [old, next] = [before(), after()] as [Stored<'PersistentVolume'>, PersistentVolume];
+  const held = holdersOf(old);
+  const holders = holdersOf(next);
   if (!isSameBut(next, withHolders(old, holders))) return false;
   return (
     holders.every((name) => name === node || held.includes(name)) &&
@@ -124,7 +124,7 @@ function isOwnVolume(
   const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
   const claim = view.get('PersistentVolumeClaim', namespace, name);
   const hasClaim = claim !== undefined && isKeptBy(volume, claim);
-  if (type === 'create') return hasClaim && claim.metadata?.annotations?.[SELECTED_NODE] === node;
+  if (type === 'create') return hasClaim && claim.metadata.annotations?.[SELECTED_NODE] === node;
   const next = after();
   const isLetGo =
     next === undefined || isSameBut(next, { ...volume, metadata: next.metadata ?? {} });

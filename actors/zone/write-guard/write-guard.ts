@@ -11,8 +11,7 @@ import {
   isConfiguring,
   isUnderAdmission,
 } from '../../objects/store/admission-record.ts';
-import { parseBehalf } from '../../objects/store/write-origin.ts';
-import type { Behalf, UserAction } from '../../objects/store/write-origin.ts';
+import { parseBehalf, type Behalf, type UserAction } from '../../objects/store/write-origin.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type {
@@ -21,8 +20,7 @@ import type {
   RecordRule,
 } from '../../objects/store/proposed-writes.ts';
 import { parseStoreKey } from '../../objects/store/object-keys.ts';
-import { refuseDuty, refuseOfDuty } from './duty-writes.ts';
-import type { RightsOfDuties } from './duty-writes.ts';
+import { refuseDuty, refuseOfDuty, type RightsOfDuties } from './duty-writes.ts';
 import { refuseOwn } from './own-writes.ts';
 import { readProposal } from './proposal-reading.ts';
 

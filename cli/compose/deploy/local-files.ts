@@ -2,8 +2,7 @@
 
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { UPLOAD_LIMIT } from '../translate/context.ts';
-import type { LocalContent, LocalFile } from '../translate/context.ts';
+import { UPLOAD_LIMIT, type LocalContent, type LocalFile } from '../translate/context.ts';
 
 const isMissing = (error: unknown): boolean =>
   ['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '');

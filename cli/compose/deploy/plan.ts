@@ -9,8 +9,7 @@ import { SERVICE_LABEL } from '../translate/names.ts';
 import { idOf, objectsOfService } from '../translate/translate.ts';
 import { revisionOf, templateOf } from '../translate/workload.ts';
 import { hasFailed } from './progress.ts';
-import { lastAppliedOf } from './project-objects.ts';
-import type { ProjectObjects } from './project-objects.ts';
+import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
 
 export interface Plan {
   /** What applying each object does, by its ID. */
@@ -103,7 +102,8 @@ function updateText(plan: Plan, service: AppService, gone: readonly KubeObject[]
   const { workload } = service;
   const before = plan.live.get(idOf(workload));
   const applied = before && lastAppliedOf(before);
-  const [old, now] = [aspectsOf(applied ?? workload), aspectsOf(workload)];
+  const old = aspectsOf(applied ?? workload);
+  const now = aspectsOf(workload);
   const others = [
     ...objectsOfService(service).filter((object) => isChanged(plan, object)),
     ...gone,

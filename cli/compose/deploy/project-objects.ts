@@ -1,15 +1,12 @@
 // Reads and writes the objects of one Compose project in the cluster.
 
-import { applyManifest } from '../../apply/apply-manifest.ts';
-import type { Outcome } from '../../apply/apply-manifest.ts';
+import { applyManifest, type Outcome } from '../../apply/apply-manifest.ts';
 import { manifestsOf } from '../../apply/manifests.ts';
 import { LAST_APPLIED } from '../../apply/takeover.ts';
 import type { Client } from '../../client/client.ts';
-import { pathOf } from '../../client/resources.ts';
-import type { Resource } from '../../client/resources.ts';
+import { pathOf, type Resource } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
-import { withQuery } from '../../client/watch.ts';
-import type { ApiList } from '../../client/watch.ts';
+import { withQuery, type ApiList } from '../../client/watch.ts';
 import { asFailure, CommandFailure, isNotFound } from '../../shell/failure.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { selectorOf } from '../translate/names.ts';

@@ -11,12 +11,10 @@ import type { Application, AppService, KubeObject } from '../translate/context.t
 import { REVISION_LABEL, SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import { revisionOf, templateOf } from '../translate/workload.ts';
-import { isChanged, isUpload, serviceNameOf } from './plan.ts';
-import type { Plan } from './plan.ts';
+import { isChanged, isUpload, serviceNameOf, type Plan } from './plan.ts';
 import { hasFailed, isComplete, milestoneOf, podFailure, progressOf } from './progress.ts';
 import type { Progress } from './progress.ts';
-import { lastAppliedOf } from './project-objects.ts';
-import type { ProjectObjects } from './project-objects.ts';
+import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
 import { fillVolume } from './volume-content.ts';
 
 const POLL_INTERVAL_MS = 250;
@@ -75,7 +73,8 @@ async function observe(rollout: Rollout, service: AppService, tracked: Tracked):
     rollout.objects.get(wanted.kind, wanted.metadata.name),
     newPodsOf(rollout, service),
   ]);
-  const [own, nowMs] = [tracked.get(name)!, performance.now()];
+  const own = tracked.get(name)!;
+  const nowMs = performance.now();
   if (workload === undefined || revisionOf(workload) !== revisionOf(wanted)) {
     // In a spread namespace, this zone may not have mirrored the write yet.
     if (own.milestone === '') return;

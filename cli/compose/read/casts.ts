@@ -1,11 +1,9 @@
 // Casts values to their canonical types. The schema allows strings almost everywhere, since interpolation gives strings.
 
-import { formatPath } from './diagnostics.ts';
-import type { Diagnostics } from './diagnostics.ts';
+import { formatPath, type Diagnostics } from './diagnostics.ts';
 import { KEY_VALUE_MAPS } from './long-syntax.ts';
 import { splitShellWords } from './shell-words.ts';
-import { itemsOf, rewriter, textOf, treeOf } from './tree.ts';
-import type { Rule } from './tree.ts';
+import { itemsOf, rewriter, textOf, treeOf, type Rule } from './tree.ts';
 import { parseBytes, parseDuration } from './units.ts';
 
 type Cast = Rule<Diagnostics>;

@@ -3,11 +3,9 @@
 import { isIP } from 'node:net';
 import type { YamlNode } from '../../../runtime/index.ts';
 import type { KeyPath } from '../project.ts';
-import { formatPath } from './diagnostics.ts';
-import type { Diagnostics } from './diagnostics.ts';
+import { formatPath, type Diagnostics } from './diagnostics.ts';
 import { referencesOf } from './selection.ts';
-import { child, entriesOf, itemsOf, locate, rewriter, textOf } from './tree.ts';
-import type { Rule } from './tree.ts';
+import { child, entriesOf, itemsOf, locate, rewriter, textOf, type Rule } from './tree.ts';
 
 /** Reports a fault of the value at a path below the checked one. */
 type Report = (path: KeyPath, fault: string) => void;

@@ -3,10 +3,8 @@
 import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { refused } from '../../shell/failure.ts';
 import { withEnvFiles } from './env-file.ts';
-import { nameOf, readDocuments } from './files.ts';
-import type { Reader } from './files.ts';
-import { interpolateTree } from './interpolation.ts';
-import type { Variables } from './interpolation.ts';
+import { nameOf, readDocuments, type Reader } from './files.ts';
+import { interpolateTree, type Variables } from './interpolation.ts';
 import { child, textOf } from './tree.ts';
 
 export interface ProjectRequest {

@@ -1,10 +1,8 @@
 // Parses env files: `.env`, `env_file` and `label_file`.
 
 import type { YamlNode } from '../../../runtime/index.ts';
-import { nameOf, readText } from './files.ts';
-import type { Reader } from './files.ts';
-import { interpolate } from './interpolation.ts';
-import type { Lookup, Variables } from './interpolation.ts';
+import { nameOf, readText, type Reader } from './files.ts';
+import { interpolate, type Lookup, type Variables } from './interpolation.ts';
 import { textOf } from './tree.ts';
 
 export interface EnvFile {

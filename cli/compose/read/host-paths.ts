@@ -3,8 +3,7 @@
 import { isAbsolute, join, resolve } from 'node:path';
 import type { YamlNode } from '../../../runtime/index.ts';
 import type { Reader } from './files.ts';
-import { child, rewriter, textOf, withEntry } from './tree.ts';
-import type { Rule } from './tree.ts';
+import { child, rewriter, textOf, withEntry, type Rule } from './tree.ts';
 
 interface PathBase {
   readonly reader: Reader;

@@ -3,8 +3,7 @@
 
 import { posix } from 'node:path';
 import type { YamlNode } from '../../../runtime/index.ts';
-import { formatPath } from './diagnostics.ts';
-import type { Diagnostics } from './diagnostics.ts';
+import { formatPath, type Diagnostics } from './diagnostics.ts';
 import { parseDevice, parseMount, parsePorts } from './short-syntax.ts';
 import {
   child,

@@ -15,8 +15,8 @@ import {
   pathTable,
   rewriter,
   textOf,
+  type Rule,
 } from './tree.ts';
-import type { Rule } from './tree.ts';
 
 /** Where even null replaces the earlier value. */
 const isReplaced = pathTable({
@@ -91,7 +91,8 @@ function mergeSettled(base: YamlNode | undefined, override: YamlNode, path: KeyP
   if (!isMap(base) || !isMap(override)) return override;
   if (isLogging(path)) {
     // The options of one logging driver mean nothing to another.
-    const [before, after] = [textOf(base, 'driver'), textOf(override, 'driver')];
+    const before = textOf(base, 'driver');
+    const after = textOf(override, 'driver');
     if (before && after && before !== after) return override;
   }
   const merged = mapChildren(override, (value, key) =>

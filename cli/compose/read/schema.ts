@@ -1,11 +1,9 @@
 // Validates a project with the JSON schema of the Compose Specification, and words the errors.
 
-import { Ajv } from 'ajv';
-import type { ErrorObject, ValidateFunction } from 'ajv';
+import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import type { YamlNode } from '../../../runtime/index.ts';
 import type { KeyPath } from '../project.ts';
-import { formatPath } from './diagnostics.ts';
-import type { Diagnostics } from './diagnostics.ts';
+import { formatPath, type Diagnostics } from './diagnostics.ts';
 import { COMPOSE_SCHEMA } from './schema.generated.ts';
 import { child, isMap, jsonOf, locate } from './tree.ts';
 
@@ -52,7 +50,8 @@ function describeValue(node: YamlNode): string {
 function findSimilar(key: string, known: readonly string[]): string | undefined {
   const distance = (other: string): number => {
     const shorter = Math.min(key.length, other.length);
-    let [start, end] = [0, 0];
+    let start = 0;
+    let end = 0;
     while (start < shorter && key[start]!.toLowerCase() === other[start]) start++;
     while (start + end < shorter && key.at(-1 - end) === other.at(-1 - end)) end++;
     return Math.max(key.length, other.length) - start - end;

@@ -2,8 +2,7 @@
 
 import type { YamlNode } from '../../../runtime/index.ts';
 import { readEnvFile } from './env-file.ts';
-import { nameOf } from './files.ts';
-import type { Reader } from './files.ts';
+import { nameOf, type Reader } from './files.ts';
 import type { Lookup, Variables } from './interpolation.ts';
 import {
   child,

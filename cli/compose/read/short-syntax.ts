@@ -6,7 +6,8 @@ const PORT_LIMIT = 65_535;
 
 function parseRange(text: string): number[] | undefined {
   const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
-  const [start, end] = [Number(first), Number(last)];
+  const start = Number(first);
+  const end = Number(last);
   if (!(start <= end && end <= PORT_LIMIT)) return undefined;
   return Array.from({ length: end - start + 1 }, (_, index) => start + index);
 }

@@ -1,7 +1,6 @@
 // Reads and rewrites YAML trees. Every step of reading a project works on them, so that values keep their lines.
 
-import { isObject } from '../../../runtime/index.ts';
-import type { YamlNode } from '../../../runtime/index.ts';
+import { isObject, type YamlNode } from '../../../runtime/index.ts';
 import type { KeyPath } from '../project.ts';
 
 export type Entry = readonly [string, YamlNode];

@@ -12,8 +12,7 @@ import type {
 } from './context.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
 import { compact, existingName, metadataOf, objectName } from './names.ts';
-import { bindMount, fileMount } from './uploads.ts';
-import type { Mounted } from './uploads.ts';
+import { bindMount, fileMount, type Mounted } from './uploads.ts';
 
 const DEFAULT_SIZE = '10Gi';
 

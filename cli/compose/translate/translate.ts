@@ -143,7 +143,8 @@ function reportCollisions(
 
 export function translateProject(input: TranslationInput): Application {
   const { model, locate, inactiveServices, declaredVolumes } = input.project;
-  const [warnings, errors] = [new Set(input.project.warnings), new Set<string>()];
+  const warnings = new Set(input.project.warnings);
+  const errors = new Set<string>();
   const sentence = (path: KeyPath, text: string): string =>
     `${locate(path)}: ${pathText(path)} ${text}.`;
   const reporter: Reporter = {

@@ -2,8 +2,7 @@
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import { amountOf, binaryBytesText } from '../../output/amounts.ts';
-import type { RangeAnswer } from '../usage.ts';
-import { coresText } from '../usage.ts';
+import { coresText, type RangeAnswer } from '../usage.ts';
 import type { Workload } from '../workloads.ts';
 import { templateOf } from './configuration.ts';
 

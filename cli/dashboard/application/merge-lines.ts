@@ -2,7 +2,9 @@
 
 import { diff } from '@codemirror/merge';
 
-const [MINE, BETWEEN, THEIRS] = ['<<<<<<< yours', '=======', '>>>>>>> in the cluster'];
+const MINE = '<<<<<<< yours';
+const BETWEEN = '=======';
+const THEIRS = '>>>>>>> in the cluster';
 /** Each distinct line is compared as one character, and this many characters are below the surrogates. */
 const DISTINCT_LINES_LIMIT = 0xd800;
 
@@ -50,7 +52,8 @@ export function mergeLines(baseText: string, mine: string, theirs: string): stri
   const parts: (readonly string[])[] = [];
   let done = 0;
   for (const group of groupsOf(hunks)) {
-    const [from, to] = [group[0]!.from, Math.max(...group.map((hunk) => hunk.to))];
+    const from = group[0]!.from;
+    const to = Math.max(...group.map((hunk) => hunk.to));
     const version = (isMine: boolean): readonly string[] => {
       const own = group.filter((hunk) => hunk.isMine === isMine);
       return [
@@ -61,7 +64,8 @@ export function mergeLines(baseText: string, mine: string, theirs: string): stri
         ...base.slice(own.at(-1)?.to ?? from, to),
       ];
     };
-    const [ours, others] = [version(true), version(false)];
+    const ours = version(true);
+    const others = version(false);
     const isAgreed = group.length === 1 || JSON.stringify(ours) === JSON.stringify(others);
     parts.push(
       base.slice(done, from),

@@ -40,7 +40,8 @@ const shortField = (path: string): string =>
     .replace('annotations.kubectl.kubernetes.io/restartedAt', 'restarted');
 
 function changesOf(earlier: unknown, later: unknown): readonly TemplateChange[] {
-  const [before, after] = [new Map(leavesOf(earlier, '')), new Map(leavesOf(later, ''))];
+  const before = new Map(leavesOf(earlier, ''));
+  const after = new Map(leavesOf(later, ''));
   return [...new Set([...after.keys(), ...before.keys()])]
     .filter((path) => before.get(path) !== after.get(path))
     .filter((path) => earlier !== undefined || path.endsWith('.image'))

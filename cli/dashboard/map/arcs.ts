@@ -19,7 +19,8 @@ const BEND_LIMIT = 110;
 
 /** A quadratic curve that bends downwards, where it crosses no names, or sideways between points above each other. */
 export function arcBetween(from: Point, to: Point): Arc {
-  const [dx, dy] = [to.x - from.x, to.y - from.y];
+  const dx = to.x - from.x;
+  const dy = to.y - from.y;
   const bend = Math.min(BEND, BEND_LIMIT / (Math.hypot(dx, dy) || 1)) * Math.sign(dx || dy);
   const control = { x: from.x + dx / 2 - dy * bend, y: from.y + dy / 2 + dx * bend };
   const points = Array.from({ length: STEPS + 1 }, (_, step) => {

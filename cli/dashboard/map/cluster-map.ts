@@ -1,13 +1,11 @@
 // The model of the cluster map: zones, their machines, and the pods on each machine.
 
 import type { Health } from '../health.ts';
-import type { Machine, Quorum } from '../machines.ts';
-import { byName, isMember, machineOf, quorumOf } from '../machines.ts';
+import { byName, isMember, machineOf, quorumOf, type Machine, type Quorum } from '../machines.ts';
 import type { Peer, Subject } from '../objects.ts';
 import { hasEnded } from '../pod-state.ts';
 import type { SeenPod, Workload } from '../workloads.ts';
-import type { ShownZone } from '../zones.ts';
-import { zoneOf } from '../zones.ts';
+import { zoneOf, type ShownZone } from '../zones.ts';
 
 export interface MapPod {
   readonly uid: string;

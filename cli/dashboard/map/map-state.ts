@@ -4,8 +4,7 @@ import type { Machine } from '../machines.ts';
 import type { Workload } from '../workloads.ts';
 import type { MapPod, MapSources, MapZone } from './cluster-map.ts';
 import { isZoneDown, machinesByZone, mapPods, mapZones, placeOf } from './cluster-map.ts';
-import type { MoveHistory, TroubleOf } from './pod-moves.ts';
-import { departedPods, trackMoves } from './pod-moves.ts';
+import { departedPods, trackMoves, type MoveHistory, type TroubleOf } from './pod-moves.ts';
 
 export interface MapState {
   readonly zones: readonly MapZone[];

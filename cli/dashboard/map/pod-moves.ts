@@ -4,8 +4,7 @@
 // of an unreachable zone, so the page remembers what it has seen.
 
 import { idOf } from '../objects.ts';
-import type { MapPod } from './cluster-map.ts';
-import { groupBy, placeOf } from './cluster-map.ts';
+import { groupBy, placeOf, type MapPod } from './cluster-map.ts';
 
 export interface PodMove {
   readonly from: MapPod;
@@ -63,7 +62,8 @@ function sightingsOf(
   }
   for (const [uid, known] of before?.sightings ?? []) {
     if (sightings.has(uid)) continue;
-    const [trouble, goneMs] = [troubleOf(known.pod), known.goneMs ?? nowMs];
+    const trouble = troubleOf(known.pod);
+    const goneMs = known.goneMs ?? nowMs;
     // A pod is remembered briefly in any case, because its zone is reported as unreachable only later.
     const keptMs = trouble === undefined ? EARLY_MS : SHOWN_MS;
     if (nowMs - goneMs > keptMs) continue;

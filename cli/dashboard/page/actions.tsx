@@ -3,8 +3,7 @@
 import type { VNode } from 'preact';
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import type { Action } from '../actions.ts';
-import { isSameAction } from '../actions.ts';
+import { isSameAction, type Action } from '../actions.ts';
 import { ask } from './ask.ts';
 import { refreshPolls } from './live.ts';
 import { Command } from './parts.tsx';

@@ -32,7 +32,8 @@ const refresh = (rejected?: string): Promise<void> =>
 async function send(path: string, request: ApiRequest, isRetry = false): Promise<Response> {
   const { method = 'GET', body, type = 'application/json', accept = 'application/json' } = request;
   await refresh();
-  const [bearer, sentAs] = [token.value, credential.value];
+  const bearer = token.value;
+  const sentAs = credential.value;
   const headers: Record<string, string> = { accept, 'skein-zones': 'spread' };
   if (bearer !== '') headers['authorization'] = `Bearer ${bearer}`;
   if (body !== undefined) headers['content-type'] = type;

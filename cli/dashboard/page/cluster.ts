@@ -1,23 +1,17 @@
 // The cluster state that all pages share: live objects, and the values derived from them.
 
-import type { ReadonlySignal } from '@preact/signals';
-import { computed, signal } from '@preact/signals';
-import type { Change } from '../changes.ts';
-import { changesOf } from '../changes.ts';
+import { computed, signal, type ReadonlySignal } from '@preact/signals';
+import { changesOf, type Change } from '../changes.ts';
 import type { Finding, FindingsGap, Overview, ServedFinding, Verdict } from '../findings.ts';
 import { findingsOf, healthFrom, overviewOf } from '../findings.ts';
 import type { HealthOf } from '../health.ts';
-import type { Machine } from '../machines.ts';
-import { machinesOf } from '../machines.ts';
+import { machinesOf, type Machine } from '../machines.ts';
 import type { Controller, ClusterEvent, Node, Peer, Pod } from '../objects.ts';
 import { hasEnded } from '../pod-state.ts';
-import type { Workload } from '../workloads.ts';
-import { workloadsOf } from '../workloads.ts';
-import type { ShownZone, ZoneObject } from '../zones.ts';
-import { isInZone, shownZones } from '../zones.ts';
+import { workloadsOf, type Workload } from '../workloads.ts';
+import { isInZone, shownZones, type ShownZone, type ZoneObject } from '../zones.ts';
 import { ask, Refused } from './ask.ts';
-import type { List, LiveState } from './live.ts';
-import { follow, poll, POLL_INTERVAL_MS } from './live.ts';
+import { follow, poll, POLL_INTERVAL_MS, type List, type LiveState } from './live.ts';
 
 const TICK_MS = 10_000;
 export const SKEIN_API = '/apis/skein.dev/v1';

@@ -3,12 +3,10 @@
 //   asking --> live --(no peer responds)--> lost --> live
 //      \--(403)--> refused
 
-import type { ReadonlySignal } from '@preact/signals';
-import { signal } from '@preact/signals';
+import { signal, type ReadonlySignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import type { AnyObject } from '../objects.ts';
-import type { ApiRequest } from './ask.ts';
-import { ask, linesOf, Refused } from './ask.ts';
+import { ask, linesOf, Refused, type ApiRequest } from './ask.ts';
 import { keepToken, token } from './session.ts';
 
 /** `absent`: the peer does not serve a polled resource. */
@@ -177,7 +175,10 @@ export function poll<T>(
       } catch (error) {
         const code = error instanceof Refused ? error.code : 0;
         state.value = code === 403 ? 'refused' : code === 404 ? 'absent' : 'lost';
-        if (state.value !== 'lost') [value.value, waitMs] = [undefined, REFUSED_RETRY_MS];
+        if (state.value !== 'lost') {
+          value.value = undefined;
+          waitMs = REFUSED_RETRY_MS;
+        }
       }
       await Promise.race([woken, pause(waitMs)]);
     }

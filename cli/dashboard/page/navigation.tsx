@@ -2,8 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Route } from '../route.ts';
-import { listOf } from '../route.ts';
+import { listOf, type Route } from '../route.ts';
 
 const TITLES = {
   now: 'Now',

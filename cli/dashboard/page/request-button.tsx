@@ -2,8 +2,7 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { ButtonRequest, Permission } from '../requests.ts';
-import { permissionFor } from '../requests.ts';
+import { permissionFor, type ButtonRequest, type Permission } from '../requests.ts';
 import { ask } from './ask.ts';
 import { may } from './cluster.ts';
 import { refreshPolls } from './live.ts';

@@ -2,7 +2,6 @@
 
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { InvitedUser } from './session.ts';
 import {
   acceptInvitation,
   dropInvitation,
@@ -11,6 +10,7 @@ import {
   keepToken,
   refusal,
   signInAt,
+  type InvitedUser,
 } from './session.ts';
 import { Geese } from './marks.tsx';
 import { Command, Heading } from './parts.tsx';

@@ -7,7 +7,8 @@ import { pathOf, podValues, usagePaths } from '../usage.ts';
 import { ask } from './ask.ts';
 
 const POLL_INTERVAL_MS = 60_000;
-const [WIDTH, HEIGHT] = [56, 16];
+const WIDTH = 56;
+const HEIGHT = 16;
 
 type Known = readonly [cpu: PodValues, memory: PodValues];
 

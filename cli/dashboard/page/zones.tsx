@@ -2,8 +2,7 @@
 
 import type { VNode } from 'preact';
 import { plural } from '../health.ts';
-import type { ShownZone } from '../zones.ts';
-import { zoneOf } from '../zones.ts';
+import { zoneOf, type ShownZone } from '../zones.ts';
 import type { Cluster } from './cluster.ts';
 import { HealthMark } from './marks.tsx';
 import { Ago } from './parts.tsx';

@@ -10,10 +10,8 @@
 
 import { unreachable } from '../../../runtime/index.ts';
 import type { ConfState, ReplicaId } from '../types.ts';
-import { kindOf } from './change.ts';
-import type { ConfChange, ConfStep } from './change.ts';
-import { confOf, draftOf, editDraft, isJoint } from './draft.ts';
-import type { Draft } from './draft.ts';
+import { kindOf, type ConfChange, type ConfStep } from './change.ts';
+import { confOf, draftOf, editDraft, isJoint, type Draft } from './draft.ts';
 
 /** Why a change cannot be applied to the configuration. */
 export type ConfRefusal =

@@ -8,8 +8,7 @@ import type { FindingObject } from '../../../actors/index.ts';
 import { createService } from '../../containerd/service-process.ts';
 import { installCluster } from '../../torture/containers/shop.ts';
 import { eventually } from '../../until.ts';
-import { addressOf, LAPTOP } from '../site.ts';
-import type { Site } from '../site.ts';
+import { addressOf, LAPTOP, type Site } from '../site.ts';
 import type { Fault } from './fault.ts';
 
 const RECEIVER = `require('http').createServer((request, response) => {

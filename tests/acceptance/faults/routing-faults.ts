@@ -1,7 +1,6 @@
 // The catalogue of faults, second part: Services, Ingresses, routes and network policies.
 
-import { ingress, object, service, sh, web } from './fault.ts';
-import type { Fault } from './fault.ts';
+import { ingress, object, service, sh, web, type Fault } from './fault.ts';
 
 const GATEWAY_API = 'gateway.networking.k8s.io/v1';
 

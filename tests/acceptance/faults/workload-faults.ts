@@ -11,8 +11,8 @@ import {
   sh,
   template,
   web,
+  type Fault,
 } from './fault.ts';
-import type { Fault } from './fault.ts';
 
 const CRASHES = sh('echo FATAL: no way to smtp >&2; exit 7');
 const HEALS = 's/exit 7/sleep 1d/';

@@ -4,8 +4,7 @@ import type { WebhookRequest } from '../../../actors/admission/webhooks/webhook-
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import { createFixture } from '../api/api-fixture.ts';
-import type { Fixture, FixtureOptions } from '../api/api-fixture.ts';
+import { createFixture, type Fixture, type FixtureOptions } from '../api/api-fixture.ts';
 
 export const GROUP = '/apis/admissionregistration.k8s.io/v1';
 

@@ -19,8 +19,7 @@ import {
 } from '../../../actors/zone/replication/replica-set/replica-set-controller.ts';
 import { statefulSetController } from '../../../actors/zone/replication/stateful-set/stateful-set-controller.ts';
 import { createRingLogger, createSeededRandom, ok } from '../../../runtime/index.ts';
-import { createZone } from '../zone/duties/zone.ts';
-import type { Zone } from '../zone/duties/zone.ts';
+import { createZone, type Zone } from '../zone/duties/zone.ts';
 import { testNode } from '../zone/replication/cluster.ts';
 import { patchOf, webhook } from './admission-fixture.ts';
 

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { bodyOf } from '../../../actors/api/request/api-request.ts';
-import { createFakeStreams } from '../api/fake-streams.ts';
-import type { FakeStreams } from '../api/fake-streams.ts';
+import { createFakeStreams, type FakeStreams } from '../api/fake-streams.ts';
 import { ADMIN_TOKEN, as, pod, request } from '../api/api-fixture.ts';
 import { createAdmissionFixture, patchOf, ruleFor, webhook } from './admission-fixture.ts';
 import type { AdmissionFixture, TestHook } from './admission-fixture.ts';

@@ -12,8 +12,7 @@ import { createWebhookMeter } from '../../../actors/node/metrics/telemetry/peer/
 import type { ObjectView } from '../../../actors/objects/objects.ts';
 import { GEESE } from '../kinds/custom/sample-definitions.ts';
 import { manifest } from '../kinds/manifests.ts';
-import { createTestClock, pod } from '../api/api-fixture.ts';
-import type { TestClock } from '../api/api-fixture.ts';
+import { createTestClock, pod, type TestClock } from '../api/api-fixture.ts';
 import { createAdmissionFixture, patchOf, ruleFor, webhook } from './admission-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';

@@ -2,10 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:https';
-import type { Server } from 'node:https';
-import { connect } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type Server } from 'node:https';
+import { connect, type AddressInfo } from 'node:net';
 import { createWebhookClient } from '../../../actors/admission/webhooks/webhook-client.ts';
 import type { WebhookRequest } from '../../../actors/admission/webhooks/webhook-client.ts';
 import { createUrlClient } from '../../../actors/admission/webhooks/url-client.ts';
@@ -15,11 +13,9 @@ import type {
 } from '../../../actors/objects/routing/services/certificate-validity.ts';
 import { createServiceClient } from '../../../actors/objects/routing/services/service-client.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
-import { createSeededRandom, createSystemClock, ok } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { createSeededRandom, createSystemClock, ok, type Result } from '../../../runtime/index.ts';
 import { HANG_MS } from '../../timeouts.ts';
-import { createAuthority } from '../api/certificates.ts';
-import type { TestAuthority } from '../api/certificates.ts';
+import { createAuthority, type TestAuthority } from '../api/certificates.ts';
 import { createMemoryStore } from '../objects/memory-store.ts';
 
 const HOSTS = ['hook.default.svc', '127.0.0.1'];

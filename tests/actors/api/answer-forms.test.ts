@@ -10,8 +10,7 @@ import { NEWEST_LEVEL, raiseLevel } from '../../../consensus/index.ts';
 import { readYaml } from '../../../runtime/index.ts';
 import { builtInKinds } from '../../../actors/kinds/served-kinds.ts';
 import { manifest, triedKinds } from '../kinds/manifests.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture, pod, settle } from './api-fixture.ts';
+import { createFixture, pod, settle, type Fixture } from './api-fixture.ts';
 import { createDefiningFixture, definition, PARTIES, version } from './definition-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';

@@ -1,8 +1,7 @@
 // An API server over an in-memory store, and shorthands for requests to it.
 
 import { issueAccountToken, readAccountToken } from '../../../actors/zone/pki/account-token.ts';
-import { ownAccountKey } from '../../../actors/objects/pki/account-claims.ts';
-import type { AccountTokens } from '../../../actors/objects/pki/account-claims.ts';
+import { ownAccountKey, type AccountTokens } from '../../../actors/objects/pki/account-claims.ts';
 import { createConversion } from '../../../actors/objects/conversion/conversion.ts';
 import type { CallConverter } from '../../../actors/objects/conversion/conversion.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
@@ -14,16 +13,15 @@ import { answerAccess } from '../../../actors/api/authorization/access-checks.ts
 import { changeRules } from '../../../actors/api/patch/change-rules.ts';
 import { createAuthorization } from '../../../actors/api/authorization/authorizer.ts';
 import type { ExtraResources } from '../../../actors/api/extra-resources.ts';
-import type { ApiHandler } from '../../../actors/api/api-server.ts';
-import { createApiHandler } from '../../../actors/api/api-server.ts';
+import { createApiHandler, type ApiHandler } from '../../../actors/api/api-server.ts';
 import type { ApiOptions } from '../../../actors/api/options.ts';
-import type {
-  ApiEvent,
-  ApiRequest,
-  ApiResponse,
-  EventSink,
+import {
+  bodyOf,
+  type ApiEvent,
+  type ApiRequest,
+  type ApiResponse,
+  type EventSink,
 } from '../../../actors/api/request/api-request.ts';
-import { bodyOf } from '../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { Store } from '../../../consensus/index.ts';
 import type { Clock, Logger, Random } from '../../../runtime/index.ts';
@@ -31,8 +29,7 @@ import { generateSigningKey, signEd25519, verifyEd25519 } from '../../../mesh/in
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { writeDefaultRoles } from '../zone/replication/default-roles-fixture.ts';
 import { judgedStore, judgeOf } from '../zone/write-guard/guarded-store.ts';
-import type { MemoryStore } from '../objects/memory-store.ts';
-import { createMemoryStore } from '../objects/memory-store.ts';
+import { createMemoryStore, type MemoryStore } from '../objects/memory-store.ts';
 
 /** A clock that only moves when it is told to. */
 export interface TestClock extends Clock {

@@ -1,12 +1,12 @@
 // The API server's actor: when its socket opens, changes its certificate and closes.
 
 import assert from 'node:assert/strict';
-import type {
-  ApiServerActorOptions,
-  ApiServerMessage,
-  ServerHandle,
+import {
+  apiServerActor,
+  type ApiServerActorOptions,
+  type ApiServerMessage,
+  type ServerHandle,
 } from '../../../actors/api/api-server-actor.ts';
-import { apiServerActor } from '../../../actors/api/api-server-actor.ts';
 import type { TlsMaterial } from '../../../actors/api/http/https-server.ts';
 import type { ActorRef, Context, Result } from '../../../runtime/index.ts';
 import { asSkeinError, failed, formatAddress, ok, SkeinError } from '../../../runtime/index.ts';

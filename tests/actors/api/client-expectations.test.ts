@@ -1,8 +1,7 @@
 // What clients and manifests expect of any API server: 64-bit integers, Events with a time, descriptions, and more.
 
 import assert from 'node:assert/strict';
-import { listPieces } from '../../../actors/api/request/api-request.ts';
-import type { ApiResponse } from '../../../actors/api/request/api-request.ts';
+import { listPieces, type ApiResponse } from '../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { printFrozen } from '../../../actors/api/watch/wire.ts';
 import { componentStatuses } from '../../../actors/peer/health/component-statuses.ts';

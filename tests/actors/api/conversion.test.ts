@@ -6,8 +6,7 @@ import type { CallConverter } from '../../../actors/objects/conversion/conversio
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { definitionOf, GEESE, openVersion } from '../kinds/custom/sample-definitions.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture, settle } from './api-fixture.ts';
+import { createFixture, settle, type Fixture } from './api-fixture.ts';
 
 const MERGE = { 'content-type': 'application/merge-patch+json' };
 const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';

@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { definitionOf, GEESE, openVersion } from '../kinds/custom/sample-definitions.ts';
-import type { Fixture } from './api-fixture.ts';
-import { as, createFixture, settle } from './api-fixture.ts';
+import { as, createFixture, settle, type Fixture } from './api-fixture.ts';
 
 const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const FLOCK = '/apis/birds.example.com/v1/namespaces/default/geese';

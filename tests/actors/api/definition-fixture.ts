@@ -3,8 +3,7 @@
 import type { WrittenSchema } from '../../../actors/kinds/custom/structural-schema.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
-import { createFixture } from './api-fixture.ts';
-import type { Fixture } from './api-fixture.ts';
+import { createFixture, type Fixture } from './api-fixture.ts';
 
 export const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 export const PARTIES = '/apis/example.com/v1/namespaces/default/parties';

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture } from './api-fixture.ts';
+import { createFixture, type Fixture } from './api-fixture.ts';
 
 const GROUP = '/apis/resource.k8s.io/v1';
 const CLAIMS = `${GROUP}/namespaces/default/resourceclaims`;

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { bodyOf } from '../../../actors/api/request/api-request.ts';
-import { schemaFields } from '../../../actors/kinds/schema/schema.ts';
-import type { SchemaField } from '../../../actors/kinds/schema/schema.ts';
+import { schemaFields, type SchemaField } from '../../../actors/kinds/schema/schema.ts';
 import { apiVersionOf } from '../../../actors/kinds/kind-table.ts';
 import { isCustom } from '../../../actors/kinds/kinds.ts';
 import { NEWEST_LEVEL, raiseLevel } from '../../../consensus/index.ts';

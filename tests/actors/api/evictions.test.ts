@@ -10,8 +10,7 @@ import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { Status } from '../../../actors/api/status.ts';
 import { reconcileDisruption } from '../../../actors/zone/replication/disruption/disruption-controller.ts';
 import { createSeededRandom } from '../../../runtime/index.ts';
-import { createFixture, deployment, pod } from './api-fixture.ts';
-import type { Fixture } from './api-fixture.ts';
+import { createFixture, deployment, pod, type Fixture } from './api-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const BUDGETS = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { as, createFixture, pod } from './api-fixture.ts';
-import type { Fixture } from './api-fixture.ts';
+import { as, createFixture, pod, type Fixture } from './api-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const POLICY = 'spec.containers[0].restartPolicy';

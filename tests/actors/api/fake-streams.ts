@@ -1,7 +1,6 @@
 // Pods whose log and commands are played by the test.
 
-import { PassThrough, Readable } from 'node:stream';
-import type { Duplex } from 'node:stream';
+import { PassThrough, Readable, type Duplex } from 'node:stream';
 import type {
   AttachOptions,
   ExecOptions,
@@ -10,8 +9,7 @@ import type {
   PodStreams,
   PodTarget,
 } from '../../../actors/objects/containers/pod-streams.ts';
-import type { Result } from '../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 
 /** The command's side of an exec session. */
 export interface FakeCommand {

@@ -3,8 +3,7 @@
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { ServedKind } from '../../../actors/kinds/served-kinds.ts';
 import { AUTHORITY, requestSpec } from '../kinds/certificates/pod-signer.ts';
-import { DER, manifest, triedKinds } from '../kinds/manifests.ts';
-import type { TriedKind } from '../kinds/manifests.ts';
+import { DER, manifest, triedKinds, type TriedKind } from '../kinds/manifests.ts';
 import { deploymentManifest, podManifest, serviceManifest } from '../kinds/plain-manifests.ts';
 import { GEESE } from '../kinds/custom/sample-definitions.ts';
 

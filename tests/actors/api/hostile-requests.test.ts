@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import type { Fixture } from './api-fixture.ts';
-import { collect, createFixture, deployment, pod } from './api-fixture.ts';
+import { collect, createFixture, deployment, pod, type Fixture } from './api-fixture.ts';
 
 /** More, by hand: SKEIN_SEEDS=10000 */
 const RUNS = Number(process.env['SKEIN_SEEDS'] ?? 300);

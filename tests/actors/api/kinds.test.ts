@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { manifest } from '../kinds/manifests.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture } from './api-fixture.ts';
+import { createFixture, type Fixture } from './api-fixture.ts';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
 const REQUESTS = '/apis/certificates.k8s.io/v1/certificatesigningrequests';

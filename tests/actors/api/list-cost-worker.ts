@@ -2,10 +2,8 @@
 
 import { parentPort } from 'node:worker_threads';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { schemaFields } from '../../../actors/kinds/schema/schema.ts';
-import type { SchemaField } from '../../../actors/kinds/schema/schema.ts';
-import { builtInKinds } from '../../../actors/kinds/served-kinds.ts';
-import type { ServedKind } from '../../../actors/kinds/served-kinds.ts';
+import { schemaFields, type SchemaField } from '../../../actors/kinds/schema/schema.ts';
+import { builtInKinds, type ServedKind } from '../../../actors/kinds/served-kinds.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { countArrayWork } from '../../array-work.ts';
 import { numbered, richObject, withAllListsGrown } from '../../simulation/awkward-objects.ts';

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { Lease } from 'kubernetes-types/coordination/v1.d.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture, settle } from './api-fixture.ts';
+import { createFixture, settle, type Fixture } from './api-fixture.ts';
 
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 const LOST_AT = '2026-01-01T00:00:00Z';

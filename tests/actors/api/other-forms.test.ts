@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ApiEvent } from '../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture, settle } from './api-fixture.ts';
+import { createFixture, settle, type Fixture } from './api-fixture.ts';
 import { body, message, named, PROTOBUF } from './protobuf/protobuf-bodies.ts';
 
 const OLD = '/api/v1/namespaces/default/events';

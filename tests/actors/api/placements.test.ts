@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { levelKey } from '../../../consensus/index.ts';
-import { as, createFixture } from './api-fixture.ts';
-import type { Fixture, FixtureOptions } from './api-fixture.ts';
+import { as, createFixture, type Fixture, type FixtureOptions } from './api-fixture.ts';
 
 const PATH = '/apis/skein.dev/v1/namespaces/default/placements';
 const placement = {

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture, pod } from './api-fixture.ts';
+import { createFixture, pod, type Fixture } from './api-fixture.ts';
 
 const HOME = '/api/v1/namespaces/default';
 

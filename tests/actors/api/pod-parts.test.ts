@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { prepareUpdate } from '../../../actors/kinds/write-preparation.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture, pod } from './api-fixture.ts';
+import { createFixture, pod, type Fixture } from './api-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const EPHEMERAL = `${PODS}/p/ephemeralcontainers`;

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture, pod } from './api-fixture.ts';
+import { createFixture, pod, type Fixture } from './api-fixture.ts';
 
 const CORE = '/api/v1/namespaces/default';
 const DEVICE_CLAIMS = '/apis/resource.k8s.io/v1/namespaces/default/resourceclaims';

@@ -1,8 +1,7 @@
 // Objects as the schema has them, with values that are nearly right: they get past the first checks and into defaults, rules and columns.
 
 import * as fc from 'fast-check';
-import type { SchemaField } from '../../../actors/kinds/schema/schema.ts';
-import { schemaFields } from '../../../actors/kinds/schema/schema.ts';
+import { schemaFields, type SchemaField } from '../../../actors/kinds/schema/schema.ts';
 
 /** What fields of any kind refer to, compare and parse; and what looks like it. */
 const TEXTS = [

@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { networkKey } from '../../../actors/objects/routing/zone-network.ts';
 import { addressKey } from '../../../actors/objects/routing/service-addresses.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture } from './api-fixture.ts';
+import { createFixture, type Fixture } from './api-fixture.ts';
 
 const SERVICES = '/api/v1/namespaces/default/services';
 const BOTH = ['10.96.0.0/12', 'fd00:96::/108'];

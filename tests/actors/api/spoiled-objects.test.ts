@@ -2,13 +2,11 @@
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { ApiResponse } from '../../../actors/api/request/api-request.ts';
-import { bodyOf } from '../../../actors/api/request/api-request.ts';
+import { bodyOf, type ApiResponse } from '../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { builtInKinds } from '../../../actors/kinds/served-kinds.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture } from './api-fixture.ts';
+import { createFixture, type Fixture } from './api-fixture.ts';
 import { collectionPath, goodObject } from './good-objects.ts';
 import { definitionArbitrary, spoiled } from './schema-arbitraries.ts';
 

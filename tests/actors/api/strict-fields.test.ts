@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { GEESE } from '../kinds/custom/sample-definitions.ts';
 import { createDefiningFixture, DEFINITIONS } from './definition-fixture.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture, deployment, pod } from './api-fixture.ts';
+import { createFixture, deployment, pod, type Fixture } from './api-fixture.ts';
 
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
 const WEB = `${DEPLOYMENTS}/web`;

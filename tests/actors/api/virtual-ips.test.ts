@@ -6,8 +6,7 @@ import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { VIRTUAL_IP_ADDRESSES } from '../../../actors/kinds/core/service-annotations.ts';
 import { addressKey } from '../../../actors/objects/routing/service-addresses.ts';
 import { levelKey } from '../../../consensus/index.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture } from './api-fixture.ts';
+import { createFixture, type Fixture } from './api-fixture.ts';
 
 const SERVICES = '/api/v1/namespaces/default/services';
 const MERGE = { 'content-type': 'application/merge-patch+json' };

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ApiEvent } from '../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture, pod, settle } from './api-fixture.ts';
+import { createFixture, pod, settle, type Fixture } from './api-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const MERGE = { 'content-type': 'application/merge-patch+json' };

@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { SkeinError } from '../../../runtime/index.ts';
-import type { Fixture } from './api-fixture.ts';
-import { createFixture, deployment, pod } from './api-fixture.ts';
+import { createFixture, deployment, pod, type Fixture } from './api-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';

@@ -28,8 +28,8 @@ import {
   TIMESTAMP,
   typeText,
   UINT,
+  type ValueType,
 } from '../../../actors/cel/value-type.ts';
-import type { ValueType } from '../../../actors/cel/value-type.ts';
 import { Double, Entries, intOf, List, TypeValue, Uint } from '../../../actors/cel/values.ts';
 import type { Value } from '../../../actors/cel/values.ts';
 

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { Budget } from '../../../actors/cel/budget.ts';
 import { compileExpression } from '../../../actors/cel/expression.ts';
-import { typeOfSchema } from '../../../actors/cel/schema-type.ts';
-import type { ValueSchema } from '../../../actors/cel/schema-type.ts';
+import { typeOfSchema, type ValueSchema } from '../../../actors/cel/schema-type.ts';
 
 const text = (limits: ValueSchema = {}): ValueSchema => ({ type: 'string', ...limits });
 const list = (items: ValueSchema, limits: ValueSchema = {}): ValueSchema => ({

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { Budget } from '../../../actors/cel/budget.ts';
 import { ExpressionError } from '../../../actors/cel/expression-error.ts';
-import { compileExpression } from '../../../actors/cel/expression.ts';
-import type { Expression } from '../../../actors/cel/expression.ts';
+import { compileExpression, type Expression } from '../../../actors/cel/expression.ts';
 import { KUBERNETES_DEVICES } from '../../../actors/cel/library/kubernetes.ts';
 import { typeOfSchema } from '../../../actors/cel/schema-type.ts';
 import type { Scope } from '../../../actors/cel/scope.ts';

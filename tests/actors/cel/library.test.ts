@@ -9,8 +9,8 @@ import {
   authorizerOf,
   RESOURCE_CHECK_TYPE,
   resourceCheckOf,
+  type AccessRequest,
 } from '../../../actors/cel/library/authorizer.ts';
-import type { AccessRequest } from '../../../actors/cel/library/authorizer.ts';
 import { KUBERNETES_MUTATIONS } from '../../../actors/cel/library/kubernetes.ts';
 import { checkObjectNames, mutationType } from '../../../actors/cel/library/mutations.ts';
 import type { Value } from '../../../actors/cel/values.ts';

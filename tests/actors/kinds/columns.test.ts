@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { kindDefinition } from '../../../actors/kinds/kind-table.ts';
 import type { ObjectTypes } from '../../../actors/kinds/kinds.ts';
-import type { Fields, TriedKind } from './manifests.ts';
-import { stored } from './manifests.ts';
+import { stored, type Fields, type TriedKind } from './manifests.ts';
 
 const NOW = 3_600_000;
 

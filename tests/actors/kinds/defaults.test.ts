@@ -1,8 +1,7 @@
 // Defaults for the objects of the remaining API groups, as Kubernetes sets them.
 
 import assert from 'node:assert/strict';
-import type { Fields, TriedKind } from './manifests.ts';
-import { stored, triedKinds } from './manifests.ts';
+import { stored, triedKinds, type Fields, type TriedKind } from './manifests.ts';
 import { defaulted } from '../../../actors/kinds/write-preparation.ts';
 
 /** What must be in the spec, or in the object itself where it has none. */

@@ -2,6 +2,7 @@
 
 import type { KindName, ObjectTypes, Stored } from '../../../actors/kinds/kinds.ts';
 import { prepareCreate } from '../../../actors/kinds/write-preparation.ts';
+import { asStored } from '../../stored-objects.ts';
 
 const template = (spec: object = {}) => ({
   metadata: { labels: { app: 'web' } },
@@ -232,5 +233,5 @@ export function stored<K extends TriedKind>(
   const prepared = prepareCreate(kind, manifest(kind, fields, metadata), { nowMs: 0, uid: 'u' });
   if (!prepared.ok) throw new Error(prepared.message);
   const object: ObjectTypes[K] = prepared.object;
-  return { ...object, metadata: { ...object.metadata, resourceVersion: '7' } };
+  return asStored({ ...object, metadata: { ...object.metadata, resourceVersion: '7' } });
 }

@@ -6,8 +6,8 @@ import {
   isConditionTrue,
   withCondition,
   withoutCondition,
+  type Condition,
 } from '../../../actors/kinds/meta/conditions.ts';
-import type { Condition } from '../../../actors/kinds/meta/conditions.ts';
 import {
   isNodeReady,
   isNodeSchedulable,

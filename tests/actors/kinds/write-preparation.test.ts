@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { kindNames } from '../../../actors/kinds/kind-table.ts';
 import { schemaFields } from '../../../actors/kinds/schema/schema.ts';
-import type { Stored, KindName, ObjectTypes } from '../../../actors/kinds/kinds.ts';
+import type { KindName, ObjectTypes } from '../../../actors/kinds/kinds.ts';
 import {
   defaulted,
   prepareCreate,
@@ -22,7 +22,7 @@ function created<K extends KindName>(kind: K, manifest: unknown): ObjectTypes[K]
   return prepared.object;
 }
 
-function existing<K extends KindName>(kind: K, manifest: unknown): Stored<K> {
+function existing<K extends KindName>(kind: K, manifest: unknown): ObjectTypes[K] {
   const object = created(kind, manifest);
   object.metadata = { ...object.metadata, resourceVersion: '7' };
   return object;

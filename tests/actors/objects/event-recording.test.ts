@@ -6,11 +6,12 @@ import {
   EVENTS_PER_REASON,
   isEventExpired,
   recordEvent,
+  type Occurrence,
 } from '../../../actors/objects/event-recording.ts';
-import type { Occurrence } from '../../../actors/objects/event-recording.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
 import { prepareCreate } from '../../../actors/kinds/write-preparation.ts';
 import { createMemoryStore } from './memory-store.ts';
+import { asStored } from '../../stored-objects.ts';
 
 const crash = (nowMs: number, message = 'it crashed'): Occurrence => ({
   kind: 'Pod',
@@ -122,12 +123,12 @@ describe('recording an event', () => {
       series: { count: 2, lastObservedTime: old },
       involvedObject: {},
     };
-    const created = { ...told, metadata: { name: 'a', creationTimestamp: time } };
+    const created = asStored({ ...told, metadata: { name: 'a', creationTimestamp: time } });
     assert.equal(isEventExpired(created, at + EVENT_RETENTION_MS), false);
     assert.equal(isEventExpired(created, at + EVENT_RETENTION_MS + 1), true);
     const again = new Date(at + EVENT_RETENTION_MS).toISOString();
     const managedFields = [{ manager: 'a', operation: 'Update', time: again }];
-    const updated = { ...told, metadata: { ...created.metadata, managedFields } };
+    const updated = asStored({ ...told, metadata: { ...created.metadata, managedFields } });
     assert.equal(isEventExpired(updated, at + 2 * EVENT_RETENTION_MS), false);
     assert.equal(isEventExpired(updated, at + 2 * EVENT_RETENTION_MS + 1), true);
   });

@@ -1,7 +1,6 @@
 // The whole Store port in memory, for tests: no log and no peers, the same answers.
 
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type {
   Compare,
   KeyValue,

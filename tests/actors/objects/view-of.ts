@@ -1,12 +1,13 @@
 // The view of a few objects or records, as a peer has it, for tests that change none of them.
 
-import type { KindAndObject, ObjectView } from '../../../actors/objects/objects.ts';
+import type { ObjectView } from '../../../actors/objects/objects.ts';
 import { objectKey, storeKey } from '../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import { createMemoryStore } from './memory-store.ts';
+import type { TestObject } from '../../stored-objects.ts';
 
-export function viewOf(objects: readonly KindAndObject[]): ObjectView {
+export function viewOf(objects: readonly TestObject[]): ObjectView {
   const store = createMemoryStore();
   for (const { kind, object } of objects) {
     const key = storeKey(objectKey(kind, object));

@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { hostPeer } from '../../../actors/index.ts';
-import type { HostedPeer, HostOptions } from '../../../actors/index.ts';
+import { hostPeer, type HostedPeer, type HostOptions } from '../../../actors/index.ts';
 import { createRingLogger, createSystemClock, SkeinError } from '../../../runtime/index.ts';
 import { somePorts } from '../../some-ports.ts';
 

@@ -13,8 +13,8 @@ import {
   parseQuantity,
   quantityMillis,
   quantityUnits,
+  type Quantity,
 } from '../../../actors/values/quantity.ts';
-import type { Quantity } from '../../../actors/values/quantity.ts';
 
 const quantities: fc.Arbitrary<Quantity> = fc.record({
   nanos: fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n }),

@@ -2,8 +2,7 @@
 
 import { mkdirSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
-import { Agent, request } from 'node:https';
-import type { RequestOptions } from 'node:https';
+import { Agent, request, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
 import { tlsOf } from '../../../cli/client/client.ts';
 import { startChild } from '../../../cli/demo/child-peer.ts';

@@ -2,8 +2,7 @@
 
 import { performance } from 'node:perf_hooks';
 import type { Store } from '../../../consensus/index.ts';
-import { createSeededRandom } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { createSeededRandom, type Result } from '../../../runtime/index.ts';
 import { deadlineMs, keyAt, keys, quantile, value } from './contender.ts';
 import type { Load, LoadAnswer, LoadKind } from './contender.ts';
 

@@ -1,7 +1,6 @@
 // An etcd client in its own process. It takes one command per line, and answers with one line of JSON.
 
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
 export interface LineClient {

@@ -1,10 +1,8 @@
 // Drives several members at once: load at all of them, or a race for the first accepted put.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { drive } from './closed-loops.ts';
-import type { Operate } from './closed-loops.ts';
-import { keyAt, value } from './contender.ts';
-import type { Load, LoadAnswer } from './contender.ts';
+import { drive, type Operate } from './closed-loops.ts';
+import { keyAt, value, type Load, type LoadAnswer } from './contender.ts';
 
 /** A loop whose member is down retries after this long, so that it takes no CPU from the others. */
 const awayMs = 50;

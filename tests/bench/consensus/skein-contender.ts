@@ -4,16 +4,14 @@
 //              is a read index from the leader, shared by all gets of the same moment, and a look at its own replica.
 //   'request'  as if it had no replica: each operation is a request to an actor at the leader, with an answer of its own.
 
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { StoreStatus } from '../../../consensus/index.ts';
 import { createTestAuthority } from '../../mesh/libp2p/libp2p-peers.ts';
-import { newMember } from '../mesh-bench-peer.ts';
-import type { PeerOrder } from '../mesh-bench-peer.ts';
+import { newMember, type PeerOrder } from '../mesh-bench-peer.ts';
 import type { FanOutAnswer, FanOutLoad } from '../fan-out/store-watchers.ts';
 import type { Contender } from './contender.ts';
 import type { Ask, Asks, SkeinOrder } from './skein-peer.ts';

@@ -3,22 +3,16 @@
 import { writeFile } from 'node:fs/promises';
 import { Session } from 'node:inspector/promises';
 import { peerHealth } from '../../../actors/peer/peer-health.ts';
-import { nodeDisk, openZoneLog } from '../../../consensus/index.ts';
-import type { StoreStatus, ZoneLog } from '../../../consensus/index.ts';
-import { createSystemClock, createSystemRandom } from '../../../runtime/index.ts';
+import { nodeDisk, openZoneLog, type StoreStatus, type ZoneLog } from '../../../consensus/index.ts';
+import { createSystemClock, createSystemRandom, type ActorSystem } from '../../../runtime/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
-import type { ActorSystem } from '../../../runtime/index.ts';
-import { startOrdered } from '../mesh-bench-peer.ts';
-import type { PeerOrder } from '../mesh-bench-peer.ts';
-import { fanOut } from '../fan-out/store-watchers.ts';
-import type { FanOutAnswer, FanOutLoad } from '../fan-out/store-watchers.ts';
-import { place } from '../scheduling/placements.ts';
+import { startOrdered, type PeerOrder } from '../mesh-bench-peer.ts';
+import { fanOut, type FanOutAnswer, type FanOutLoad } from '../fan-out/store-watchers.ts';
+import { place, type PlacementAnswer } from '../scheduling/placements.ts';
 import type { PlacementLoad } from '../scheduling/crowded-zone.ts';
-import type { PlacementAnswer } from '../scheduling/placements.ts';
 import { drive, operateOn } from './closed-loops.ts';
 import type { Load, LoadAnswer } from './contender.ts';
-import { driveAll, firstPut } from './many-doors.ts';
-import type { FirstPut } from './many-doors.ts';
+import { driveAll, firstPut, type FirstPut } from './many-doors.ts';
 import { askAtDoor, openDoor } from './store-door.ts';
 
 /** The first message to the process; it answers with its addresses. */

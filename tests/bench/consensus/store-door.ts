@@ -3,10 +3,8 @@
 import type { Store } from '../../../consensus/index.ts';
 import { formatAddress } from '../../../runtime/index.ts';
 import type { Actor, ActorRef, ActorSystem, Result } from '../../../runtime/index.ts';
-import { operateOn } from './closed-loops.ts';
-import type { Operate } from './closed-loops.ts';
-import { deadlineMs } from './contender.ts';
-import type { LoadKind } from './contender.ts';
+import { operateOn, type Operate } from './closed-loops.ts';
+import { deadlineMs, type LoadKind } from './contender.ts';
 
 const doorPath = 'store-door';
 

@@ -3,8 +3,7 @@
 import { endProcesses, startMembers, untilHealthy } from '../../conformance/etcd/etcd-member.ts';
 import type { MemberPlan } from '../../conformance/etcd/etcd-member.ts';
 import { somePorts } from '../../some-ports.ts';
-import { keys, value } from '../consensus/contender.ts';
-import type { Contender, LoadAnswer } from '../consensus/contender.ts';
+import { keys, value, type Contender, type LoadAnswer } from '../consensus/contender.ts';
 import { startLineClient } from '../consensus/line-client.ts';
 import type { EtcdPrograms } from './todays-etcd.ts';
 

@@ -8,10 +8,9 @@ import {
   startMembers,
   untilHealthy,
   url,
+  type MemberPlan,
 } from '../../conformance/etcd/etcd-member.ts';
-import type { MemberPlan } from '../../conformance/etcd/etcd-member.ts';
-import { value } from '../consensus/contender.ts';
-import type { LoadAnswer } from '../consensus/contender.ts';
+import { value, type LoadAnswer } from '../consensus/contender.ts';
 import { endpointOf, planMembers, syncsOf } from './etcd-contender.ts';
 import type { EtcdPrograms } from './todays-etcd.ts';
 import { startLineClient } from '../consensus/line-client.ts';

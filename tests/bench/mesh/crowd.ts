@@ -6,11 +6,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { median } from '../consensus/contender.ts';
 import { createTestAuthority } from '../../mesh/libp2p/libp2p-peers.ts';
-import { newMember } from '../mesh-bench-peer.ts';
-import type { PeerOrder } from '../mesh-bench-peer.ts';
+import { newMember, type PeerOrder } from '../mesh-bench-peer.ts';
 import { addressOf, end } from './fleet.ts';
-import { idleCost } from './idle.ts';
-import type { IdleCost } from './idle.ts';
+import { idleCost, type IdleCost } from './idle.ts';
 import { forkPeers } from './peer-start.ts';
 import { createSightings } from './sightings.ts';
 

@@ -2,8 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { median } from '../consensus/contender.ts';
-import { end } from './fleet.ts';
-import type { Agent, Fleet } from './fleet.ts';
+import { end, type Agent, type Fleet } from './fleet.ts';
 import { idleCost } from './idle.ts';
 import type { Spread } from './sightings.ts';
 

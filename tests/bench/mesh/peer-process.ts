@@ -1,7 +1,6 @@
 // A process with one or more mesh peers, which reports to its parent what each of them sees.
 
-import { startOrdered } from '../mesh-bench-peer.ts';
-import type { PeerOrder } from '../mesh-bench-peer.ts';
+import { startOrdered, type PeerOrder } from '../mesh-bench-peer.ts';
 import type { TestPeer } from '../../mesh/libp2p/libp2p-peers.ts';
 
 /** The fact that the benchmark changes. */

@@ -1,7 +1,6 @@
 // Starts processes of peers; see peer-process.ts for what they do.
 
-import { fork } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { PeerOrder } from '../mesh-bench-peer.ts';
 import type { FromPeers } from './peer-process.ts';

@@ -3,8 +3,7 @@
 import { createRingLogger, createSystemClock } from '../../../runtime/index.ts';
 import type { PeerId, Transport } from '../../../mesh/index.ts';
 import { createTestTransport } from '../../mesh/libp2p/libp2p-peers.ts';
-import { readOrder } from '../mesh-bench-peer.ts';
-import type { PeerOrder } from '../mesh-bench-peer.ts';
+import { readOrder, type PeerOrder } from '../mesh-bench-peer.ts';
 
 /** Hands what comes as a datagram or on the control lane to `came`. */
 export async function startProbeEnd(

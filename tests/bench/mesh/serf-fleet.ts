@@ -4,8 +4,7 @@ import { spawn } from 'node:child_process';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { Packr } from 'msgpackr';
-import { addressOf } from './fleet.ts';
-import type { Fleet } from './fleet.ts';
+import { addressOf, type Fleet } from './fleet.ts';
 import type { SerfProgram } from './serf-install.ts';
 import { createSightings } from './sightings.ts';
 

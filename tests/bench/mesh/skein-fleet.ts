@@ -2,8 +2,7 @@
 
 import { createTestAuthority } from '../../mesh/libp2p/libp2p-peers.ts';
 import { newMember } from '../mesh-bench-peer.ts';
-import { addressOf } from './fleet.ts';
-import type { Fleet } from './fleet.ts';
+import { addressOf, type Fleet } from './fleet.ts';
 import { forkPeers } from './peer-start.ts';
 import { createSightings } from './sightings.ts';
 

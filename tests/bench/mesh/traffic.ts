@@ -1,12 +1,9 @@
 // Messages and bytes between two processes: requests of 256 bytes with 64 in flight, and one byte stream.
 
 import { once } from 'node:events';
-import { formatAddress } from '../../../runtime/index.ts';
-import type { Actor } from '../../../runtime/index.ts';
-import { createTestAuthority, until } from '../../mesh/libp2p/libp2p-peers.ts';
-import type { TestPeer } from '../../mesh/libp2p/libp2p-peers.ts';
-import { newMember, startOrdered } from '../mesh-bench-peer.ts';
-import type { Echo } from '../mesh-bench-peer.ts';
+import { formatAddress, type Actor } from '../../../runtime/index.ts';
+import { createTestAuthority, until, type TestPeer } from '../../mesh/libp2p/libp2p-peers.ts';
+import { newMember, startOrdered, type Echo } from '../mesh-bench-peer.ts';
 import { startProcess } from './peer-start.ts';
 
 const REQUESTS = 150_000;

@@ -1,7 +1,6 @@
 // The overview as a table in Markdown, and what got worse since the last release.
 
-import { leadOf } from './row.ts';
-import type { Row } from './row.ts';
+import { leadOf, type Row } from './row.ts';
 
 /** By `what`: how many times as good as its rival Skein was in that release. */
 export interface Release {

@@ -2,8 +2,7 @@
 
 import { resolve } from 'node:path';
 import { run, temporaryDirectory } from '../../e2e/cluster.ts';
-import { startSpoken } from '../../e2e/spoken-program.ts';
-import type { Spoken } from '../../e2e/spoken-program.ts';
+import { startSpoken, type Spoken } from '../../e2e/spoken-program.ts';
 import { somePorts } from '../../some-ports.ts';
 import { cpuSeconds } from '../mesh/idle.ts';
 

@@ -2,8 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { watchOnce, withQuery } from '../../../cli/client/watch.ts';
-import type { ApiList, ApiObject } from '../../../cli/client/watch.ts';
+import { watchOnce, withQuery, type ApiList, type ApiObject } from '../../../cli/client/watch.ts';
 import { clientsOf } from '../../clients/clients.ts';
 import { besideMachine } from '../../containerd/machine-network.ts';
 import { PODS_PATH, run } from '../../e2e/cluster.ts';

@@ -9,8 +9,7 @@ import type { FullPeerAccess } from '../../../actors/peer/light-peers/light-log.
 import { signWrite } from '../../../actors/peer/light-peers/signed-writes.ts';
 import { retryWhileBusy } from '../../../actors/peer/pki/join-retries.ts';
 import { createRequest } from '../../../actors/zone/pki/x509-authority.ts';
-import { NEWEST_LEVEL } from '../../../consensus/index.ts';
-import type { Transaction } from '../../../consensus/index.ts';
+import { NEWEST_LEVEL, type Transaction } from '../../../consensus/index.ts';
 import { generateIdentity } from '../../../mesh/identity/file-identity.ts';
 import { createPeerSigner, joinCluster, parseToken } from '../../../mesh/index.ts';
 import { createSeededRandom, mapConcurrently, unwrap } from '../../../runtime/index.ts';

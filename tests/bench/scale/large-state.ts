@@ -4,12 +4,9 @@ import { existsSync } from 'node:fs';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { somePorts } from '../../some-ports.ts';
-import { serverOf } from '../api/api-server.ts';
-import type { ApiServer } from '../api/api-server.ts';
-import { createZone, startMeasuredPeer, untilIdle } from './forked-peer.ts';
-import type { MeasuredPeer } from './forked-peer.ts';
-import { deploymentOf } from './large-zone.ts';
-import type { ZoneSize } from './large-zone.ts';
+import { serverOf, type ApiServer } from '../api/api-server.ts';
+import { createZone, startMeasuredPeer, untilIdle, type MeasuredPeer } from './forked-peer.ts';
+import { deploymentOf, type ZoneSize } from './large-zone.ts';
 
 export interface LargeStateOptions {
   readonly size: ZoneSize;

@@ -7,8 +7,7 @@ import type { Node, Pod, PodStatus, Service } from 'kubernetes-types/core/v1.d.t
 import type { KindId, KubernetesObject, Stored } from '../../../actors/kinds/kinds.ts';
 import { timestamp } from '../../../actors/kinds/meta/meta.ts';
 import { controllerReference } from '../../../actors/kinds/meta/owner-reference.ts';
-import { podRequests } from '../../../actors/kinds/pod/pod-requests.ts';
-import type { PodAllocation } from '../../../actors/kinds/pod/pod-requests.ts';
+import { podRequests, type PodAllocation } from '../../../actors/kinds/pod/pod-requests.ts';
 import { recordEvent } from '../../../actors/objects/event-recording.ts';
 import type { ObjectView } from '../../../actors/objects/objects.ts';
 import { allocationKey } from '../../../actors/objects/scheduling/allocation.ts';

@@ -5,22 +5,19 @@
 import { readFileSync } from 'node:fs';
 import type { HostedPeer, HostOptions } from '../../../actors/peer/host/host-options.ts';
 import type { PeerParts } from '../../../actors/peer/peer-parts.ts';
-import { peerKey } from '../../../actors/zone/pki/records.ts';
-import type { PeerRecord } from '../../../actors/zone/pki/records.ts';
+import { peerKey, type PeerRecord } from '../../../actors/zone/pki/records.ts';
 import type { Store } from '../../../consensus/index.ts';
-import { loadIdentity } from '../../../mesh/index.ts';
-import type { Identity } from '../../../mesh/index.ts';
+import { loadIdentity, type Identity } from '../../../mesh/index.ts';
 import {
   createStreamLogger,
   createSystemClock,
   limitHeapGrowth,
   unwrap,
+  type SkeinError,
 } from '../../../runtime/index.ts';
-import type { SkeinError } from '../../../runtime/index.ts';
 import { openLoneZone, untilItLeads } from '../../consensus/lone-zone.ts';
 import { joinMachines } from './joiners.ts';
-import { nodeName, preload } from './large-zone.ts';
-import type { ZoneSize } from './large-zone.ts';
+import { nodeName, preload, type ZoneSize } from './large-zone.ts';
 import { startStandIn } from './stand-in.ts';
 
 export interface PeerTask {

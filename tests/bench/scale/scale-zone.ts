@@ -5,10 +5,8 @@ import { skein } from '../../e2e/cluster.ts';
 import { fullPeerSettings, insist } from '../../e2e/small-zone.ts';
 import { PROGRAM } from '../../program.ts';
 import { somePorts } from '../../some-ports.ts';
-import { serverOf } from '../api/api-server.ts';
-import type { ApiServer } from '../api/api-server.ts';
-import { createZone, startMeasuredPeer } from './forked-peer.ts';
-import type { MeasuredPeer } from './forked-peer.ts';
+import { serverOf, type ApiServer } from '../api/api-server.ts';
+import { createZone, startMeasuredPeer, type MeasuredPeer } from './forked-peer.ts';
 import type { ZoneSize } from './large-zone.ts';
 import type { PeerTask } from './measured-peer.ts';
 

@@ -14,16 +14,15 @@ import { createLightRequests } from '../../../actors/peer/light-peers/light-requ
 import { signWrite } from '../../../actors/peer/light-peers/signed-writes.ts';
 import type { PeerParts } from '../../../actors/peer/peer-parts.ts';
 import { version } from '../../../actors/peer/version.ts';
-import { epochOf } from '../../../consensus/index.ts';
-import type {
-  Compare,
-  Operation,
-  SlicePosition,
-  SliceRow,
-  Transaction,
+import {
+  epochOf,
+  type Compare,
+  type Operation,
+  type SlicePosition,
+  type SliceRow,
+  type Transaction,
 } from '../../../consensus/index.ts';
-import { createPeerSigner } from '../../../mesh/index.ts';
-import type { Identity } from '../../../mesh/index.ts';
+import { createPeerSigner, type Identity } from '../../../mesh/index.ts';
 import type { Clock, Logger } from '../../../runtime/index.ts';
 import { nodeName, runningStatus } from './large-zone.ts';
 

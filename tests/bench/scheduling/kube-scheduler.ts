@@ -1,7 +1,6 @@
 // The real kube-scheduler at work on the same zone, with kube-apiserver and one etcd, as processes of this machine.
 
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { openSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
@@ -10,8 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { somePorts } from '../../some-ports.ts';
 import { kubernetesProgram } from '../../upstream/built-programs.ts';
-import { prepareApiserver, startApiserver } from '../../upstream/kube-apiserver.ts';
-import type { Apiserver } from '../../upstream/kube-apiserver.ts';
+import { prepareApiserver, startApiserver, type Apiserver } from '../../upstream/kube-apiserver.ts';
 import { quantile } from '../consensus/contender.ts';
 import { nodesOf, runningPods, waitingPod, waitingPods } from './crowded-zone.ts';
 import type { PlacementLoad } from './crowded-zone.ts';

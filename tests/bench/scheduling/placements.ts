@@ -2,8 +2,7 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Mesh } from '../../../mesh/index.ts';
-import type { Operation, Store } from '../../../consensus/index.ts';
-import { OPERATIONS_LIMIT } from '../../../consensus/index.ts';
+import { OPERATIONS_LIMIT, type Operation, type Store } from '../../../consensus/index.ts';
 import type { ActorSystem } from '../../../runtime/index.ts';
 import type { KindName, KubernetesObject } from '../../../actors/kinds/kinds.ts';
 import { podRequests } from '../../../actors/kinds/pod/pod-requests.ts';

@@ -5,8 +5,7 @@ import { once } from 'node:events';
 import { openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildKubernetes, kubernetesProgram } from '../../upstream/built-programs.ts';
-import { NETWORK } from './two-machines.ts';
-import type { TwoMachines } from './two-machines.ts';
+import { NETWORK, type TwoMachines } from './two-machines.ts';
 
 const PROGRAM = 'kube-proxy';
 

@@ -7,8 +7,7 @@ import type { ExtraResource } from '../../../actors/api/extra-resources.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
 import { ok } from '../../../runtime/index.ts';
 import { createMemoryStore } from '../../actors/objects/memory-store.ts';
-import { startApiServer } from '../api-server.ts';
-import type { ApiServer } from '../api-server.ts';
+import { startApiServer, type ApiServer } from '../api-server.ts';
 
 /** Without replicas the rollout needs no node. */
 const WEB = { image: 'web:1', deploy: { replicas: 0 } };

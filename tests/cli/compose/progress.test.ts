@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { ContainerStatus, Pod } from 'kubernetes-types/core/v1.d.ts';
-import { progressOf } from '../../../cli/compose/deploy/progress.ts';
-import type { Observation } from '../../../cli/compose/deploy/progress.ts';
+import { progressOf, type Observation } from '../../../cli/compose/deploy/progress.ts';
 
 const workloadOf = (kind: string, status: Record<string, unknown>): Observation['workload'] => ({
   apiVersion: 'apps/v1',

@@ -13,8 +13,7 @@ import {
 import { dirname, join } from 'node:path';
 import { casesFolder } from '../../consensus/raft/datadriven.ts';
 import { skipBecause } from '../../skip-because.ts';
-import { runAs, startApiServer } from '../api-server.ts';
-import type { ApiServer, Ran } from '../api-server.ts';
+import { runAs, startApiServer, type ApiServer, type Ran } from '../api-server.ts';
 
 const FOLDER = join(casesFolder(), 'compose');
 

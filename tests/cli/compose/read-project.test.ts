@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { relative, resolve } from 'node:path';
 import type { ComposeProject, KeyPath } from '../../../cli/compose/project.ts';
-import { readProject } from '../../../cli/compose/read/read-project.ts';
-import type { ProjectRequest } from '../../../cli/compose/read/read-project.ts';
+import { readProject, type ProjectRequest } from '../../../cli/compose/read/read-project.ts';
 import { CommandFailure, EXIT } from '../../../cli/shell/failure.ts';
 
 type Files = Readonly<Record<string, string | Uint8Array>>;

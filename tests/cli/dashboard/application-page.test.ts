@@ -8,10 +8,8 @@ import { startLocalServer } from '../../../cli/dashboard/local-server.ts';
 import { readKubeconfig } from '../../../cli/kubeconfig/kubeconfig.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
 import { eventually } from '../../until.ts';
-import type { OpenedPage } from './browser.ts';
-import { assertLooksRight, openPage, signIn, startBrowser } from './browser.ts';
-import type { ShownApplication } from './shown-application.ts';
-import { MARKUP, startShownApplication, WEB } from './shown-application.ts';
+import { assertLooksRight, openPage, signIn, startBrowser, type OpenedPage } from './browser.ts';
+import { MARKUP, startShownApplication, WEB, type ShownApplication } from './shown-application.ts';
 
 const APPLICATION = '#/workloads/shop/Deployment/web';
 const SETTINGS = '/api/v1/namespaces/shop/configmaps/settings';

@@ -15,8 +15,7 @@ import { mountsOf } from '../../../cli/dashboard/application/configuration.ts';
 import { revisionsOf } from '../../../cli/dashboard/application/revisions.ts';
 import type { Controller, Pod } from '../../../cli/dashboard/objects.ts';
 import type { Routing } from '../../../cli/dashboard/urls.ts';
-import type { Workload } from '../../../cli/dashboard/workloads.ts';
-import { workloadsOf } from '../../../cli/dashboard/workloads.ts';
+import { workloadsOf, type Workload } from '../../../cli/dashboard/workloads.ts';
 
 const metadata = { name: 'web', namespace: 'shop', uid: 'u' };
 

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { AxeBuilder } from '@axe-core/playwright';
 import type { Context } from 'mocha';
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { chromium } from 'playwright-core';
+import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { missingPackages } from '../../debian-packages.ts';
 import { HANG_MS } from '../../timeouts.ts';
 import { skipBecause } from '../../skip-because.ts';

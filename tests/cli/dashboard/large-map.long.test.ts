@@ -4,8 +4,7 @@ import { deepEqual } from 'node:assert/strict';
 import type { Browser } from 'playwright-core';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
 import { assertLooksRight, openPage, pollNow, signIn, startBrowser } from './browser.ts';
-import type { ShownCluster } from './shown-cluster.ts';
-import { startShownCluster } from './shown-cluster.ts';
+import { startShownCluster, type ShownCluster } from './shown-cluster.ts';
 
 const NAMES = Array.from({ length: 500 }, (_, at) => `peer-${at + 1}`);
 

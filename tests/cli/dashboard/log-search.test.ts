@@ -1,12 +1,12 @@
 // The log search syntax, and how lines are shown.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import type { LogLine } from '../../../cli/dashboard/log-search.ts';
 import {
   joinLines,
   logSearchQuery,
   piecesOf,
   searchLine,
+  type LogLine,
 } from '../../../cli/dashboard/log-search.ts';
 
 const ask = (typed: string): readonly (readonly string[])[] =>

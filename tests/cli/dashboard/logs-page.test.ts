@@ -5,8 +5,7 @@ import type { Browser } from 'playwright-core';
 import type { LogLine } from '../../../cli/dashboard/log-search.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
 import { assertAccessible, assertFits, openPage, PHONE, signIn, startBrowser } from './browser.ts';
-import type { ShownCluster } from './shown-cluster.ts';
-import { startShownCluster } from './shown-cluster.ts';
+import { startShownCluster, type ShownCluster } from './shown-cluster.ts';
 
 describe('the page Logs', function () {
   let browser: Browser;

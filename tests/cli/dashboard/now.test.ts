@@ -4,11 +4,18 @@ import { deepEqual, equal } from 'node:assert/strict';
 import type { Browser, Page } from 'playwright-core';
 import { runAs } from '../api-server.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
-import { assertAccessible, assertFits, assertLooksRight, openPage, PHONE } from './browser.ts';
-import { pollNow, signIn, startBrowser } from './browser.ts';
+import {
+  assertAccessible,
+  assertFits,
+  assertLooksRight,
+  openPage,
+  PHONE,
+  pollNow,
+  signIn,
+  startBrowser,
+} from './browser.ts';
 import { crashFinding, finding, subject } from './served-findings.ts';
-import type { ShownCluster } from './shown-cluster.ts';
-import { crashingPod, MINUTE_MS, startShownCluster } from './shown-cluster.ts';
+import { crashingPod, MINUTE_MS, startShownCluster, type ShownCluster } from './shown-cluster.ts';
 
 const HOSTILE = '<img src=x onerror=alert(1)>\u001B[31m\u202Ered';
 /** The lists that the page watches. */

@@ -5,10 +5,8 @@ import { deepEqual, equal } from 'node:assert/strict';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { HANG_MS } from '../../timeouts.ts';
 import { runAs } from '../api-server.ts';
-import type { OpenedPage } from './browser.ts';
-import { assertLooksRight, openPage, startBrowser } from './browser.ts';
-import type { RealFederation } from './real-federation.ts';
-import { REPLICAS, startRealFederation } from './real-federation.ts';
+import { assertLooksRight, openPage, startBrowser, type OpenedPage } from './browser.ts';
+import { REPLICAS, startRealFederation, type RealFederation } from './real-federation.ts';
 
 const PODS = Object.values(REPLICAS).reduce((sum, count) => sum + count, 0);
 

@@ -4,11 +4,9 @@ import { deepEqual, equal } from 'node:assert/strict';
 import type { Browser, Locator, Page } from 'playwright-core';
 import type { Alert } from '../../../cli/dashboard/alerts.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
-import { assertLooksRight, openPage, signIn, startBrowser } from './browser.ts';
-import type { OpenedPage } from './browser.ts';
+import { assertLooksRight, openPage, signIn, startBrowser, type OpenedPage } from './browser.ts';
 import { finding, subject } from './served-findings.ts';
-import type { ShownCluster } from './shown-cluster.ts';
-import { MINUTE_MS, readyPod, startShownCluster } from './shown-cluster.ts';
+import { MINUTE_MS, readyPod, startShownCluster, type ShownCluster } from './shown-cluster.ts';
 import { addShop, BATCH } from './shown-shop.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';

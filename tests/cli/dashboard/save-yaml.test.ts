@@ -3,8 +3,7 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import fc from 'fast-check';
 import { findConflict, mergeLines } from '../../../cli/dashboard/application/merge-lines.ts';
-import type { ObjectApi } from '../../../cli/dashboard/application/save-yaml.ts';
-import { saveYaml } from '../../../cli/dashboard/application/save-yaml.ts';
+import { saveYaml, type ObjectApi } from '../../../cli/dashboard/application/save-yaml.ts';
 import { editableText, manifestOf } from '../../../cli/dashboard/yaml-text.ts';
 import { readYaml } from '../../../runtime/index.ts';
 

@@ -1,8 +1,7 @@
 // The endpoints and ports of Services.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import type { EndpointSlice } from '../../../cli/dashboard/services.ts';
-import { serviceRows } from '../../../cli/dashboard/services.ts';
+import { serviceRows, type EndpointSlice } from '../../../cli/dashboard/services.ts';
 
 const metadata = { name: 'web', namespace: 'shop' };
 

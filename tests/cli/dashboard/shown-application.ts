@@ -4,11 +4,9 @@ import { PassThrough, Readable } from 'node:stream';
 import type { ExecOptions, PodStreams } from '../../../actors/objects/containers/pod-streams.ts';
 import { labelsOf, NAMESPACE_UID } from '../../../actors/promql/labels.ts';
 import type { StoredSeries } from '../../../actors/promql/leaf.ts';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { MemorySource, series } from '../../actors/promql/memory-source.ts';
-import type { ShownCluster } from './shown-cluster.ts';
-import { MINUTE_MS, startShownCluster } from './shown-cluster.ts';
+import { MINUTE_MS, startShownCluster, type ShownCluster } from './shown-cluster.ts';
 
 export const WEB = '/apis/apps/v1/namespaces/shop/deployments/web';
 export const MARKUP = '<img src=x onerror=alert(1)>';

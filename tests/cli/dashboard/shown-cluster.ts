@@ -13,8 +13,7 @@ import type { LogEnd, LogLine } from '../../../cli/dashboard/log-search.ts';
 import type { AnyObject, Peer } from '../../../cli/dashboard/objects.ts';
 import type { ZoneObject } from '../../../cli/dashboard/zones.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { ApiServer } from '../api-server.ts';
-import { startApiServer } from '../api-server.ts';
+import { startApiServer, type ApiServer } from '../api-server.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,6 @@
 // The objects of a small shop, for the dashboard's pages of Services, storage and Jobs.
 
-import type { ShownCluster } from './shown-cluster.ts';
-import { MINUTE_MS } from './shown-cluster.ts';
+import { MINUTE_MS, type ShownCluster } from './shown-cluster.ts';
 
 const CORE = '/api/v1/namespaces/shop';
 export const BATCH = '/apis/batch/v1/namespaces/shop';

@@ -5,13 +5,10 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { WebSocket } from 'ws';
-import type { Client } from '../../../cli/client/client.ts';
-import { createClient } from '../../../cli/client/client.ts';
-import type { LocalServer } from '../../../cli/dashboard/local-server.ts';
-import { startLocalServer } from '../../../cli/dashboard/local-server.ts';
+import { createClient, type Client } from '../../../cli/client/client.ts';
+import { startLocalServer, type LocalServer } from '../../../cli/dashboard/local-server.ts';
 import { readKubeconfig } from '../../../cli/kubeconfig/kubeconfig.ts';
-import type { ApiServer } from '../api-server.ts';
-import { startApiServer } from '../api-server.ts';
+import { startApiServer, type ApiServer } from '../api-server.ts';
 
 interface Said {
   readonly status: number;

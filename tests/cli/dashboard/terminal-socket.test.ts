@@ -2,14 +2,12 @@
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { join } from 'node:path';
-import { WebSocket } from 'ws';
-import type { ClientOptions } from 'ws';
+import { WebSocket, type ClientOptions } from 'ws';
 import { createClient, tlsOf } from '../../../cli/client/client.ts';
 import { startLocalServer } from '../../../cli/dashboard/local-server.ts';
 import { readKubeconfig } from '../../../cli/kubeconfig/kubeconfig.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
-import type { ShownApplication } from './shown-application.ts';
-import { startShownApplication } from './shown-application.ts';
+import { startShownApplication, type ShownApplication } from './shown-application.ts';
 
 const EXEC = '/api/v1/namespaces/shop/pods/web-6c9f7d5b84-0x7k/exec?command=sh&stdout=true';
 const FOREIGN = 'https://other.test';

@@ -8,8 +8,7 @@ import { ok } from '../../../runtime/index.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
 import { assertAccessible, assertFits, openPage, PHONE, signIn, startBrowser } from './browser.ts';
 import { MemorySource, series } from '../../actors/promql/memory-source.ts';
-import type { ShownCluster } from './shown-cluster.ts';
-import { startShownCluster } from './shown-cluster.ts';
+import { startShownCluster, type ShownCluster } from './shown-cluster.ts';
 
 const CART = '/apis/apps/v1/namespaces/shop/deployments/cart';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';

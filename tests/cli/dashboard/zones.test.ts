@@ -1,8 +1,7 @@
 // The state in which the dashboard shows each zone.
 
 import assert from 'node:assert/strict';
-import { shownZones } from '../../../cli/dashboard/zones.ts';
-import type { ZoneObject } from '../../../cli/dashboard/zones.ts';
+import { shownZones, type ZoneObject } from '../../../cli/dashboard/zones.ts';
 
 const zone = (status: NonNullable<ZoneObject['status']>): ZoneObject => ({
   metadata: { name: 'office' },

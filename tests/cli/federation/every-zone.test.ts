@@ -7,8 +7,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ExtraResource } from '../../../actors/api/extra-resources.ts';
-import { startHttpsServer } from '../../../actors/api/http/https-server.ts';
-import type { ApiServer } from '../../../actors/api/http/https-server.ts';
+import { startHttpsServer, type ApiServer } from '../../../actors/api/http/https-server.ts';
 import {
   ALL_ZONES_SERVER_NAME,
   serverNameOf,
@@ -27,8 +26,7 @@ import {
 } from '../../actors/api/all-zones/zone-apis.ts';
 import type { ZoneApis, ZoneName } from '../../actors/api/all-zones/zone-apis.ts';
 import { createAuthority } from '../../actors/api/certificates.ts';
-import { runAs } from '../api-server.ts';
-import type { Ran } from '../api-server.ts';
+import { runAs, type Ran } from '../api-server.ts';
 
 /** Office has a fault. */
 const diagnoses = (zone: ZoneName): ExtraResource => ({

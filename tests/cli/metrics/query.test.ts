@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { unitOfQuery } from '../../../cli/metrics/query-unit.ts';
 import { trendLine } from '../../../cli/metrics/trend-line.ts';
 import { MemorySource, series } from '../../actors/promql/memory-source.ts';
-import type { ApiServer } from '../api-server.ts';
-import { startApiServer } from '../api-server.ts';
+import { startApiServer, type ApiServer } from '../api-server.ts';
 
 /** As the clock of the API's test has it. */
 const NOW = Date.parse('2026-11-22T12:00:00Z') / 1_000;

@@ -5,8 +5,7 @@ import type { StoredPeer } from '../../../actors/index.ts';
 import { parseArguments } from '../../../cli/shell/arguments.ts';
 import { installCommand } from '../../../cli/commands/install.ts';
 import type { Arguments } from '../../../cli/shell/flags.ts';
-import { planData } from '../../../cli/service/installation-plan.ts';
-import type { DataPlan } from '../../../cli/service/installation-plan.ts';
+import { planData, type DataPlan } from '../../../cli/service/installation-plan.ts';
 
 const parse = (line: string): Arguments =>
   parseArguments(installCommand, line.split(' ').filter(Boolean));

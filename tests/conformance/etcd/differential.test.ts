@@ -7,12 +7,10 @@ import * as fc from 'fast-check';
 import { openLoneZone, untilItLeads, untilRecorded } from '../../consensus/lone-zone.ts';
 import { HANG_MS } from '../../timeouts.ts';
 import type { Contestant } from './contestant.ts';
-import { play } from './duel.ts';
-import type { Score } from './duel.ts';
+import { play, type Score } from './duel.ts';
 import { useEtcd } from './etcd-oracle.ts';
 import { createMachineContestant, createStoreContestant } from './skein-contestant.ts';
-import { leases, sequence } from './steps.ts';
-import type { Step } from './steps.ts';
+import { leases, sequence, type Step } from './steps.ts';
 
 /** SKEIN_SEED overrides this with one seed, or a range as first-last. */
 const usualSeeds = '1-8';

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Compare, Operation, Revision, Transaction } from '../../../consensus/index.ts';
 import type { Contestant, Watched } from './contestant.ts';
-import { lastKey } from './steps.ts';
-import type { Step } from './steps.ts';
+import { lastKey, type Step } from './steps.ts';
 
 /** How long etcd may take to deliver a watch event. */
 /** Events take milliseconds, so this timeout is reached only if an event never comes. */

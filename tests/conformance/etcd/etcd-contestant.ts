@@ -9,14 +9,14 @@ import type {
   WatchEvent,
 } from '../../../consensus/index.ts';
 import type { Answer, Contestant, RefusalKind, Watched } from './contestant.ts';
-import { isRefusal } from './etcd-gateway.ts';
-import type {
-  EtcdGateway,
-  Refusal,
-  WireEvent,
-  WireKeyValue,
-  WireRange,
-  WireResponse,
+import {
+  isRefusal,
+  type EtcdGateway,
+  type Refusal,
+  type WireEvent,
+  type WireKeyValue,
+  type WireRange,
+  type WireResponse,
 } from './etcd-gateway.ts';
 
 /** Of a lease, seconds: long enough that none ends by itself. */

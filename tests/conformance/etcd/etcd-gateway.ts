@@ -1,7 +1,6 @@
 // etcd's JSON gateway over loopback HTTP: one request, one answer, and watches as streams of lines.
 
-import { Agent, request } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { Agent, request, type IncomingMessage } from 'node:http';
 
 /** As the gateway prints them: 64-bit numbers as strings, zeros and empty fields left out, bytes in base64. */
 export interface WireKeyValue {

@@ -1,14 +1,11 @@
 // Adapts Skein's store to the differential test: the state machine alone, or a whole zone log through its port.
 
-import { assert, SkeinError } from '../../../runtime/index.ts';
-import type { Result } from '../../../runtime/index.ts';
+import { assert, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { Revision, Store, StoreView, Watcher } from '../../../consensus/index.ts';
-import { createStateMachine } from '../../../consensus/store/state-machine.ts';
-import type { CommandAnswer } from '../../../consensus/store/state-machine.ts';
+import { createStateMachine, type CommandAnswer } from '../../../consensus/store/state-machine.ts';
 import { FIRST_LEVEL } from '../../../consensus/store/format-levels.ts';
 import { encodeState } from '../../../consensus/store/state-snapshot.ts';
-import { copyOf, createDriver } from '../../consensus/store/commands.ts';
-import type { Driver } from '../../consensus/store/commands.ts';
+import { copyOf, createDriver, type Driver } from '../../consensus/store/commands.ts';
 import type { Answer, Contestant, RefusalKind, Watched } from './contestant.ts';
 
 /** Of a lease, milliseconds: long enough that none ends by itself. */

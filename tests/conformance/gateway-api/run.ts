@@ -1,6 +1,6 @@
 // Runs the Gateway API's conformance suite against a peer with a real engine, in an isolated network.
 //
-//   npm run judge:gateway [-- -run-test HTTPRouteCORS]      more flags are the suite's own
+//   npm run conformance -- gateway [-- -run-test HTTPRouteCORS]      more flags are the suite's own
 
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';

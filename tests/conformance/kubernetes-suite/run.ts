@@ -1,6 +1,6 @@
 // Runs Kubernetes' conformance suite.
 //
-//   npm run judge:kubernetes [-- --focus=sig-auth --procs=4]      more flags are ginkgo's
+//   npm run conformance -- kubernetes [-- --focus=sig-auth --procs=4]      more flags are ginkgo's
 
 import { runSuite } from './suite-run.ts';
 

@@ -10,8 +10,7 @@ import { createRegistry } from '../../containerd/image-registry.ts';
 import { besideMachine } from '../../containerd/machine-network.ts';
 import { machineTrouble } from '../../containerd/machine.ts';
 import { missingPackages } from '../../debian-packages.ts';
-import { startMachineZone } from '../../e2e/machine-zone.ts';
-import type { MachineZone } from '../../e2e/machine-zone.ts';
+import { startMachineZone, type MachineZone } from '../../e2e/machine-zone.ts';
 import { IMAGE_PACKAGES, suiteImages } from './suite-images.ts';
 import { eventually } from '../../until.ts';
 

@@ -1,7 +1,6 @@
 // Seeded randomness: a seed determines a run.
 
-import type { Random } from '../../../runtime/index.ts';
-import { assert } from '../../../runtime/index.ts';
+import { assert, type Random } from '../../../runtime/index.ts';
 
 export interface Chance {
   readonly pick: <T>(from: readonly T[]) => T;

@@ -1,8 +1,7 @@
 // Scenarios for custom resources: how schemas, validation rules and subresources affect their objects.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import type { Story } from './asking.ts';
-import { JSON_PATCH, MERGE, shown, STRATEGIC, TABLE } from './asking.ts';
+import { JSON_PATCH, MERGE, shown, STRATEGIC, TABLE, type Story } from './asking.ts';
 import { askingCustom, integer, listOf, object, rules, text, version } from './custom-asking.ts';
 
 const anything = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };

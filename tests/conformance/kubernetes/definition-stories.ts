@@ -1,8 +1,7 @@
 // Scenarios for CustomResourceDefinitions: which are valid, and what happens to their objects when they change.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import type { Story } from './asking.ts';
-import { MERGE, TABLE } from './asking.ts';
+import { MERGE, TABLE, type Story } from './asking.ts';
 import { askingCustom, integer, listOf, object, rules, text, version } from './custom-asking.ts';
 
 const sized = object({ size: integer });

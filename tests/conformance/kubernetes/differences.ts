@@ -3,8 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../runtime/index.ts';
 import type { Facts } from './facts.ts';
-import type { Question, Scenario } from './question.ts';
-import { isWrite } from './question.ts';
+import { isWrite, type Question, type Scenario } from './question.ts';
 import { haveOneInCommon } from './refused-places.ts';
 
 export interface Difference {

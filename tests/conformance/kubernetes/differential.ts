@@ -1,7 +1,7 @@
 // Sends the same requests to a real kube-apiserver and to Skein's API server, and prints unexplained differences.
 //
-//   npm run differential -- [--seed 1] [--count 400] [--record]
-//   npm run differential -- --seed 2 --add seed-2-59,seed-2-72      asks only these, and keeps the answers beside the recorded
+//   npm run conformance -- api [--seed 1] [--count 400] [--record]
+//   npm run conformance -- api --seed 2 --add seed-2-59,seed-2-72      asks only these, and keeps the answers beside the recorded
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,10 +15,8 @@ import { compareAnswers } from './differences.ts';
 import { generatedScenarios } from './generated-scenarios.ts';
 import { explanationOf } from './known-differences.ts';
 import { isInOwnNetwork } from './own-network.ts';
-import type { Ask } from './question.ts';
-import { isWrite } from './question.ts';
-import type { Recorded } from './recording.ts';
-import { addToRecording, writeRecording } from './recording.ts';
+import { isWrite, type Ask } from './question.ts';
+import { addToRecording, writeRecording, type Recorded } from './recording.ts';
 import { answersOf } from './scenario-answers.ts';
 import { startSkein } from './skein-gateway.ts';
 import { stories } from './stories.ts';

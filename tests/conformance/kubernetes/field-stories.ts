@@ -3,8 +3,7 @@
 import { mergePatch } from '../../../runtime/index.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { KindName } from '../../../actors/kinds/kinds.ts';
-import type { Story } from './asking.ts';
-import { asking, MERGE } from './asking.ts';
+import { asking, MERGE, type Story } from './asking.ts';
 import type { Question } from './question.ts';
 
 const container = (more: JsonObject = {}): JsonObject => ({ name: 'c', image: 'x', ...more });

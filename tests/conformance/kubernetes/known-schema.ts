@@ -1,8 +1,7 @@
 // The fields that both servers know: those of Skein's schema, except fields that the real server drops because their
 // feature is disabled.
 
-import { schemaFields } from '../../../actors/kinds/schema/schema.ts';
-import type { SchemaField } from '../../../actors/kinds/schema/schema.ts';
+import { schemaFields, type SchemaField } from '../../../actors/kinds/schema/schema.ts';
 
 const SWITCHED_OFF: Readonly<Record<string, readonly string[]>> = {
   'batch.v1.JobSpec': ['scheduling'],

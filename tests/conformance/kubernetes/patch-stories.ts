@@ -1,8 +1,7 @@
 // Patch scenarios: lists merged by key, directives, operations that do not apply, and server-side apply conflicts.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import type { Story } from './asking.ts';
-import { asking, JSON_PATCH, MERGE, shown, STRATEGIC } from './asking.ts';
+import { asking, JSON_PATCH, MERGE, shown, STRATEGIC, type Story } from './asking.ts';
 import type { Question } from './question.ts';
 
 /** A part of the deployment's template of pods. */

@@ -1,8 +1,7 @@
 // Compares the responses of Skein's API server with the recorded responses of a real kube-apiserver.
 
 import assert from 'node:assert/strict';
-import { compareAnswers } from './differences.ts';
-import type { Difference } from './differences.ts';
+import { compareAnswers, type Difference } from './differences.ts';
 import { explanationOf, knownDifferences } from './known-differences.ts';
 import { readRecording } from './recording.ts';
 import { answersOf } from './scenario-answers.ts';

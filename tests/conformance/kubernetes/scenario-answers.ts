@@ -1,9 +1,7 @@
 // Collects one server's responses to a scenario, in a namespace created for it.
 
-import type { Facts } from './facts.ts';
-import { factsOf } from './facts.ts';
-import type { Ask, Scenario } from './question.ts';
-import { tell } from './question.ts';
+import { factsOf, type Facts } from './facts.ts';
+import { tell, type Ask, type Scenario } from './question.ts';
 
 export async function answersOf(ask: Ask, scenario: Scenario): Promise<readonly Facts[]> {
   const body = { metadata: { name: scenario.name } };

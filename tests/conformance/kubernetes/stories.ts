@@ -1,15 +1,13 @@
 // Handwritten scenarios: correct and incorrect requests that do not depend on a kind's fields.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { asking, APPLY, JSON_PATCH, MERGE, STRATEGIC, TABLE } from './asking.ts';
-import type { Story } from './asking.ts';
+import { asking, APPLY, JSON_PATCH, MERGE, STRATEGIC, TABLE, type Story } from './asking.ts';
 import { customStories } from './custom-stories.ts';
 import { definitionStories } from './definition-stories.ts';
 import { fieldStories } from './field-stories.ts';
 import { patchStories } from './patch-stories.ts';
 import type { Question, Scenario } from './question.ts';
-import { named, subjectsOfTests } from './subjects.ts';
-import type { Subject } from './subjects.ts';
+import { named, subjectsOfTests, type Subject } from './subjects.ts';
 
 const PARTIAL = 'application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io';
 const PARTIAL_LIST = 'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io';

@@ -1,6 +1,6 @@
 // Checks Skein's PromQL against Prometheus' test cases, which stay in Go's module cache.
 //
-//   npm run judge:promql [-- functions.test]      only those scripts
+//   npm run conformance -- promql [-- functions.test]      only those scripts
 
 import { scriptsOf } from './scripts.ts';
 import { judged } from './judgement.ts';

@@ -3,13 +3,10 @@
 import assert from 'node:assert/strict';
 
 import type { LogStorage, RecoveredLog } from '../../../consensus/log/log-storage.ts';
-import { openLog } from '../../../consensus/log/open-log.ts';
-import type { LogOptions } from '../../../consensus/log/open-log.ts';
+import { openLog, type LogOptions } from '../../../consensus/log/open-log.ts';
 import type { ConfState, Entry, SnapshotMeta } from '../../../consensus/raft/types.ts';
-import type { ErrorCode } from '../../../runtime/index.ts';
-import { SkeinError } from '../../../runtime/index.ts';
-import { createSimulatedDisk } from '../../simulation/simulated-disk.ts';
-import type { SimulatedDisk } from '../../simulation/simulated-disk.ts';
+import { SkeinError, type ErrorCode } from '../../../runtime/index.ts';
+import { createSimulatedDisk, type SimulatedDisk } from '../../simulation/simulated-disk.ts';
 import { createVirtualTime, seededRandom } from './virtual-time.ts';
 
 export interface LogFixture {

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 
-import { diskFull, isDiskFull } from '../../../consensus/log/disk.ts';
-import type { Disk } from '../../../consensus/log/disk.ts';
+import { diskFull, isDiskFull, type Disk } from '../../../consensus/log/disk.ts';
 import { openLog } from '../../../consensus/log/open-log.ts';
 import { createLogFixture, entries, entry, indexesOf, meta, refusal } from './log-fixture.ts';
 

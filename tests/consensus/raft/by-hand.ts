@@ -2,12 +2,10 @@
 
 import { strict as assert } from 'node:assert';
 import type { Random } from '../../../runtime/index.ts';
-import { defaultRaftConfig } from '../../../consensus/raft/config.ts';
-import type { RaftConfig } from '../../../consensus/raft/config.ts';
+import { defaultRaftConfig, type RaftConfig } from '../../../consensus/raft/config.ts';
 import type { InitialState } from '../../../consensus/raft/initial-state.ts';
 import type { Message } from '../../../consensus/raft/messages.ts';
-import { createRaft } from '../../../consensus/raft/raft.ts';
-import type { Raft } from '../../../consensus/raft/raft.ts';
+import { createRaft, type Raft } from '../../../consensus/raft/raft.ts';
 import type { Entry } from '../../../consensus/raft/types.ts';
 import { foundingState } from './cluster.ts';
 import { seededRandom } from './seeded-random.ts';

@@ -1,8 +1,7 @@
 // A seeded series of faults, followed by a quiet period in which the cluster must converge.
 
 import { strict as assert } from 'node:assert';
-import type { Random } from '../../../runtime/index.ts';
-import { pick } from '../../../runtime/index.ts';
+import { pick, type Random } from '../../../runtime/index.ts';
 import type { ConfChange, ConfStep } from '../../../consensus/raft/conf-change/change.ts';
 import { leaveJoint } from '../../../consensus/raft/conf-change/change.ts';
 import { isJoint, isVoter, membersOf } from '../../../consensus/raft/conf-change/draft.ts';

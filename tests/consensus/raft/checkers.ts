@@ -5,8 +5,7 @@ import { isJoint } from '../../../consensus/raft/conf-change/draft.ts';
 import type { Raft } from '../../../consensus/raft/raft.ts';
 import type { Ready } from '../../../consensus/raft/ready.ts';
 import type { ConfState, Entry } from '../../../consensus/raft/types.ts';
-import { holds } from './simulated-disk.ts';
-import type { SimulatedDisk } from './simulated-disk.ts';
+import { holds, type SimulatedDisk } from './simulated-disk.ts';
 
 interface Committed {
   readonly term: number;

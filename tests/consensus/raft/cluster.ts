@@ -4,16 +4,12 @@
 import { strict as assert } from 'node:assert';
 import type { Random } from '../../../runtime/index.ts';
 import { emptyConf } from '../../../consensus/raft/conf-change/changer.ts';
-import { defaultRaftConfig } from '../../../consensus/raft/config.ts';
-import type { RaftConfig } from '../../../consensus/raft/config.ts';
-import { blankState } from '../../../consensus/raft/initial-state.ts';
-import type { InitialState } from '../../../consensus/raft/initial-state.ts';
+import { defaultRaftConfig, type RaftConfig } from '../../../consensus/raft/config.ts';
+import { blankState, type InitialState } from '../../../consensus/raft/initial-state.ts';
 import type { Message } from '../../../consensus/raft/messages.ts';
-import { createRaft } from '../../../consensus/raft/raft.ts';
-import type { Raft } from '../../../consensus/raft/raft.ts';
+import { createRaft, type Raft } from '../../../consensus/raft/raft.ts';
 import type { Ready } from '../../../consensus/raft/ready.ts';
-import { raftRules } from '../../../consensus/raft/rules.ts';
-import type { Rules } from '../../../consensus/raft/rules.ts';
+import { raftRules, type Rules } from '../../../consensus/raft/rules.ts';
 import type { ConfState, Entry } from '../../../consensus/raft/types.ts';
 import {
   checkDigest,

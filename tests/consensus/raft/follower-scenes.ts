@@ -2,8 +2,7 @@
 
 import { addReplica, completeWrite, stabilize } from './cluster.ts';
 import { act, command, deliverOnly, ledBy, replica, tick } from './scene-steps.ts';
-import { showAll } from './transcript.ts';
-import type { Scene } from './transcript.ts';
+import { showAll, type Scene } from './transcript.ts';
 
 function slowFollowerScene(): Scene {
   const scene = ledBy(1, [1, 2, 3], [], { maxInflightMessages: 2, maxAppendBytes: 1 });

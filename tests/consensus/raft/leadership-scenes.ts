@@ -2,8 +2,7 @@
 
 import { completeWrite, stabilize } from './cluster.ts';
 import { act, command, deliverOnly, elect, ledBy, replica, tick } from './scene-steps.ts';
-import { showAll } from './transcript.ts';
-import type { Scene } from './transcript.ts';
+import { showAll, type Scene } from './transcript.ts';
 
 function checkQuorumScene(): Scene {
   const scene = ledBy(1, [1, 2, 3]);

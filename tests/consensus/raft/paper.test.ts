@@ -24,8 +24,8 @@ import {
   leaderOf,
   stabilize,
   turn,
+  type Cluster,
 } from './cluster.ts';
-import type { Cluster } from './cluster.ts';
 import { seededRandom } from './seeded-random.ts';
 
 describe('section 5.1, terms', () => {

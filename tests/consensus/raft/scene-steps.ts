@@ -1,10 +1,8 @@
 // The steps from which scenes are built: which replica does what, and which messages arrive.
 
 import type { Raft } from '../../../consensus/raft/raft.ts';
-import { deliver, drop, stabilize, turn } from './cluster.ts';
-import type { Cluster, Replica } from './cluster.ts';
-import { createScene } from './transcript.ts';
-import type { Scene } from './transcript.ts';
+import { deliver, drop, stabilize, turn, type Cluster, type Replica } from './cluster.ts';
+import { createScene, type Scene } from './transcript.ts';
 
 export const replica = (cluster: Cluster, id: number): Replica => cluster.replicas.get(id)!;
 export const command = (text: string): Uint8Array[] => [Buffer.from(text)];

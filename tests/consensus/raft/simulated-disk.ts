@@ -1,8 +1,7 @@
 // A disk that writes in order. After a crash it keeps an arbitrary prefix of the unacknowledged writes.
 
 import type { Random } from '../../../runtime/index.ts';
-import { blankState } from '../../../consensus/raft/initial-state.ts';
-import type { InitialState } from '../../../consensus/raft/initial-state.ts';
+import { blankState, type InitialState } from '../../../consensus/raft/initial-state.ts';
 import type { Persist } from '../../../consensus/raft/ready.ts';
 import type { Entry, HardState, SnapshotMeta } from '../../../consensus/raft/types.ts';
 

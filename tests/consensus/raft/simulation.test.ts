@@ -2,11 +2,9 @@
 // snapshots: safety at every step, then liveness.
 
 import { strict as assert } from 'node:assert';
-import { raftRules } from '../../../consensus/raft/rules.ts';
-import type { Rules } from '../../../consensus/raft/rules.ts';
+import { raftRules, type Rules } from '../../../consensus/raft/rules.ts';
 import { askedSeed } from '../../seeds.ts';
-import { runChaos } from './chaos.ts';
-import type { ChaosOptions, ChaosResult } from './chaos.ts';
+import { runChaos, type ChaosOptions, type ChaosResult } from './chaos.ts';
 
 const steps = 1500;
 const count = Number(process.env['SKEIN_SEEDS'] ?? 300);

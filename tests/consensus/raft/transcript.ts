@@ -4,8 +4,7 @@ import type { RaftConfig } from '../../../consensus/raft/config.ts';
 import type { Message } from '../../../consensus/raft/messages.ts';
 import type { Ready } from '../../../consensus/raft/ready.ts';
 import type { ConfState, Entry } from '../../../consensus/raft/types.ts';
-import { createCluster } from './cluster.ts';
-import type { Cluster } from './cluster.ts';
+import { createCluster, type Cluster } from './cluster.ts';
 import { seededRandom } from './seeded-random.ts';
 
 export interface Scene {

@@ -16,8 +16,7 @@ import {
 import { followerScenes } from './follower-scenes.ts';
 import { leadershipScenes } from './leadership-scenes.ts';
 import { command, deliverOnly, elect, replica } from './scene-steps.ts';
-import { createScene, showAll } from './transcript.ts';
-import type { Scene } from './transcript.ts';
+import { createScene, showAll, type Scene } from './transcript.ts';
 
 const folder = 'tests/consensus/raft/transcripts';
 

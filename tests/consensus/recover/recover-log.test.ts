@@ -6,8 +6,7 @@ import { recoverLog } from '../../../consensus/recover/recover-log.ts';
 import { surveyLog } from '../../../consensus/recover/survey-log.ts';
 import { epochOf, formatEpoch, foundingEpoch } from '../../../consensus/replica/epoch.ts';
 import { replicaRecords } from '../../../consensus/replica/replica-records.ts';
-import { isDiskFull } from '../../../consensus/log/disk.ts';
-import type { Disk } from '../../../consensus/log/disk.ts';
+import { isDiskFull, type Disk } from '../../../consensus/log/disk.ts';
 import { refusal } from '../log/log-fixture.ts';
 import { seededRandom } from '../log/virtual-time.ts';
 import {
@@ -18,8 +17,8 @@ import {
   segmentBytes,
   self,
   stoppedLog,
+  type StoppedLog,
 } from './stopped-log.ts';
-import type { StoppedLog } from './stopped-log.ts';
 
 const recover = ({ disk, time }: StoppedLog, seed: number) =>
   time.run(recoverLog(disk.boot(), directory, seededRandom(seed), segmentBytes));

@@ -6,8 +6,7 @@ import { openLog } from '../../../consensus/log/open-log.ts';
 import { rejoinLog } from '../../../consensus/recover/rejoin-log.ts';
 import { refusal } from '../log/log-fixture.ts';
 import { seededRandom } from '../log/virtual-time.ts';
-import { directory, segmentBytes, self, stoppedLog } from './stopped-log.ts';
-import type { StoppedLog } from './stopped-log.ts';
+import { directory, segmentBytes, self, stoppedLog, type StoppedLog } from './stopped-log.ts';
 
 const mark = ({ disk, time }: StoppedLog, seed = 1) =>
   time.run(markLog(disk.boot(), directory, 'for a test', seededRandom(seed)));

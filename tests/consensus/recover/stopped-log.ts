@@ -10,10 +10,8 @@ import { recordReplica } from '../../../consensus/replica/replica-records.ts';
 import { encodeCommand } from '../../../consensus/store/command.ts';
 import { createStateMachine } from '../../../consensus/store/state-machine.ts';
 import type { Transaction } from '../../../consensus/store/store.ts';
-import { createSimulatedDisk } from '../../simulation/simulated-disk.ts';
-import type { SimulatedDisk } from '../../simulation/simulated-disk.ts';
-import { createVirtualTime, seededRandom } from '../log/virtual-time.ts';
-import type { VirtualTime } from '../log/virtual-time.ts';
+import { createSimulatedDisk, type SimulatedDisk } from '../../simulation/simulated-disk.ts';
+import { createVirtualTime, seededRandom, type VirtualTime } from '../log/virtual-time.ts';
 
 export const directory = '/data/log';
 export const segmentBytes = 4096;

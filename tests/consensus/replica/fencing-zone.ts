@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { keysUnder, put, settled, storeOf, until } from './zone-steps.ts';
-import { createZone } from './zone.ts';
-import type { SimulatedZone } from './zone.ts';
+import { createZone, type SimulatedZone } from './zone.ts';
 
 /** Of these peers, as many voters among them as there should be, and a key `/before/NAME` written through each. */
 export async function zoneOf(seed: number, names: readonly string[]): Promise<SimulatedZone> {

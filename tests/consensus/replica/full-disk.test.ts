@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Store, TransactionResult } from '../../../consensus/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import { createZone } from './zone.ts';
-import type { Member, SimulatedZone } from './zone.ts';
+import { createZone, type Member, type SimulatedZone } from './zone.ts';
 
 const value = 'x'.repeat(4_000);
 const put = (store: Store, key: string, deadlineMs = 5_000) =>

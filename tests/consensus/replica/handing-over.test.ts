@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { put, settled, until } from './zone-steps.ts';
-import { createZone } from './zone.ts';
-import type { Member, SimulatedZone } from './zone.ts';
+import { createZone, type Member, type SimulatedZone } from './zone.ts';
 
 async function zoneOf(seed: number, names: readonly string[]): Promise<SimulatedZone> {
   const zone = createZone(seed);

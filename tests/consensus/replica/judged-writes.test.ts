@@ -4,8 +4,7 @@
 import assert from 'node:assert/strict';
 import type { Store } from '../../../consensus/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
-import { createZone } from './zone.ts';
-import type { SimulatedZone, ZoneJudge } from './zone.ts';
+import { createZone, type SimulatedZone, type ZoneJudge } from './zone.ts';
 import { put, settled, startAll, storeOf, until } from './zone-steps.ts';
 
 const right = '/right';

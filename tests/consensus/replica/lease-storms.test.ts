@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Store } from '../../../consensus/index.ts';
 import { ELECTION_TIMEOUT_MS } from '../../../consensus/replica/timing.ts';
-import { createZone } from './zone.ts';
-import type { Member, SimulatedZone } from './zone.ts';
+import { createZone, type Member, type SimulatedZone } from './zone.ts';
 
 /** Clocks are off by this share at most; holders and leases are made for it. */
 const drift = 0.02;

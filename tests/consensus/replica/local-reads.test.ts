@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { Revision, Store } from '../../../consensus/index.ts';
-import { createZone } from './zone.ts';
-import type { SimulatedZone } from './zone.ts';
+import { createZone, type SimulatedZone } from './zone.ts';
 
 const names = ['a', 'b', 'c'] as const;
 /** A replica that nobody asks makes a round of its own at least this often, milliseconds. */

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { diskFull } from '../../../consensus/log/disk.ts';
 import type { LogStorage } from '../../../consensus/log/log-storage.ts';
-import { createLogWrites } from '../../../consensus/replica/log-writes.ts';
-import type { Installation } from '../../../consensus/replica/log-writes.ts';
+import { createLogWrites, type Installation } from '../../../consensus/replica/log-writes.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import { entry, meta } from '../log/log-fixture.ts';
 

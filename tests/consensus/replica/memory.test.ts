@@ -5,11 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { nodeDisk } from '../../../consensus/index.ts';
-import type { Operation } from '../../../consensus/index.ts';
+import { nodeDisk, type Operation } from '../../../consensus/index.ts';
 import { assertHeld, sharesOf } from '../../../consensus/replica/memory.ts';
-import { openLoneZone, untilItLeads } from '../lone-zone.ts';
-import type { LoneZone } from '../lone-zone.ts';
+import { openLoneZone, untilItLeads, type LoneZone } from '../lone-zone.ts';
 
 const mebibyte = 1 << 20;
 const memory = { bytes: 64 * mebibyte, remedy: 'buy a goose' };

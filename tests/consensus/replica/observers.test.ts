@@ -5,8 +5,7 @@ import { NEWEST_LEVEL, raiseLevel } from '../../../consensus/index.ts';
 import { MEMBERS_LIMIT } from '../../../consensus/replica/standby-selection.ts';
 import { bytesIn } from '../../simulation/zone/wire.ts';
 import { keysUnder, pass, put, settled, startAll, statusOf, storeOf, until } from './zone-steps.ts';
-import { createZone } from './zone.ts';
-import type { SimulatedZone } from './zone.ts';
+import { createZone, type SimulatedZone } from './zone.ts';
 
 interface Sent {
   readonly type: string;

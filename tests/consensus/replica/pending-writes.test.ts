@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { createPendingWrites } from '../../../consensus/replica/pending-writes.ts';
-import type { Result } from '../../../runtime/index.ts';
-import { ok, SkeinError } from '../../../runtime/index.ts';
+import { ok, SkeinError, type Result } from '../../../runtime/index.ts';
 
 function waiting() {
   const pending = createPendingWrites<string>();

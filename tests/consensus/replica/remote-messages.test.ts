@@ -7,8 +7,7 @@ import fc from 'fast-check';
 import { replicaProtocol } from '../../../consensus/replica/replica-protocol.ts';
 import { formatAddress, receiverChecksOf } from '../../../runtime/index.ts';
 import { pass, settled, until } from './zone-steps.ts';
-import { createZone } from './zone.ts';
-import type { Member, SimulatedZone } from './zone.ts';
+import { createZone, type Member, type SimulatedZone } from './zone.ts';
 
 const { schema: faultOf } = receiverChecksOf(replicaProtocol);
 

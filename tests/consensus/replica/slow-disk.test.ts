@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { pass, put, settled, statusOf, storeOf, until } from './zone-steps.ts';
-import { createZone } from './zone.ts';
-import type { SimulatedZone } from './zone.ts';
+import { createZone, type SimulatedZone } from './zone.ts';
 
 const NAMES = ['a', 'b', 'c'];
 const WARNING = 'a write to the Raft log has not completed';

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { put, settled, until } from './zone-steps.ts';
-import { createZone } from './zone.ts';
-import type { SimulatedZone } from './zone.ts';
+import { createZone, type SimulatedZone } from './zone.ts';
 
 const votersOf = (zone: SimulatedZone): readonly string[] =>
   zone.leader()?.zone.store.status().voters ?? [];

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { put, settled, until } from './zone-steps.ts';
-import { createZone } from './zone.ts';
-import type { SimulatedZone } from './zone.ts';
+import { createZone, type SimulatedZone } from './zone.ts';
 
 const witness = { isWitness: true };
 

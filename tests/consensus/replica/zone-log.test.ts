@@ -5,8 +5,7 @@ import { TICK_MS } from '../../../consensus/replica/timing.ts';
 import { COMMAND_VERSION, encodeCommand } from '../../../consensus/store/command.ts';
 import { formatAddress } from '../../../runtime/index.ts';
 import { put, settled, until } from './zone-steps.ts';
-import { createZone } from './zone.ts';
-import type { SimulatedZone } from './zone.ts';
+import { createZone, type SimulatedZone } from './zone.ts';
 
 async function zoneOf(seed: number, names: readonly string[]): Promise<SimulatedZone> {
   const zone = createZone(seed);

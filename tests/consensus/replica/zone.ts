@@ -14,8 +14,7 @@ import {
   parseAddress,
 } from '../../../runtime/index.ts';
 import type { ActorSystem, Simulation, SimulatedPeer, SkeinError } from '../../../runtime/index.ts';
-import { createSimulatedDisk } from '../../simulation/simulated-disk.ts';
-import type { SimulatedDisk } from '../../simulation/simulated-disk.ts';
+import { createSimulatedDisk, type SimulatedDisk } from '../../simulation/simulated-disk.ts';
 import { bytesIn, copyOf, isOfRaft, withRefs } from '../../simulation/zone/wire.ts';
 
 /** A message that comes twice comes again within so long. */

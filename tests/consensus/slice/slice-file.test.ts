@@ -6,8 +6,8 @@ import {
   openSliceFile,
   surveyLog,
   unmarkLight,
+  type SlicePart,
 } from '../../../consensus/index.ts';
-import type { SlicePart } from '../../../consensus/index.ts';
 import { wasSetAside } from '../../../consensus/log/set-aside.ts';
 import { createRingLogger, createSimulation } from '../../../runtime/index.ts';
 import { createSimulatedDisk } from '../../simulation/simulated-disk.ts';

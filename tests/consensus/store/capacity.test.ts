@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { maxStoreBytes } from '../../../consensus/store/capacity.ts';
 import { createStateMachine } from '../../../consensus/store/state-machine.ts';
 import { refusal } from '../log/log-fixture.ts';
-import { copyOf, createDriver, put, remove } from './commands.ts';
-import type { Driver } from './commands.ts';
+import { copyOf, createDriver, put, remove, type Driver } from './commands.ts';
 import { levelKey } from '../../../consensus/store/format-levels.ts';
 
 const mebibyte = 1 << 20;

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { Packr } from 'msgpackr';
 
-import { COMMAND_VERSION, encodeCommand } from '../../../consensus/store/command.ts';
-import type { Command } from '../../../consensus/store/command.ts';
+import { COMMAND_VERSION, encodeCommand, type Command } from '../../../consensus/store/command.ts';
 import { refuseCommand } from '../../../consensus/store/command-header.ts';
 
 const packr = new Packr({ useRecords: false });

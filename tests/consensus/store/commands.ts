@@ -2,14 +2,13 @@
 
 import * as fc from 'fast-check';
 
-import { encodeCommand } from '../../../consensus/store/command.ts';
-import type { Command } from '../../../consensus/store/command.ts';
+import { encodeCommand, type Command } from '../../../consensus/store/command.ts';
 import type { RequestId } from '../../../consensus/store/request-table.ts';
-import { createStateMachine } from '../../../consensus/store/state-machine.ts';
-import type {
-  Applied,
-  CommandAnswer,
-  StateMachine,
+import {
+  createStateMachine,
+  type Applied,
+  type CommandAnswer,
+  type StateMachine,
 } from '../../../consensus/store/state-machine.ts';
 import type {
   Compare,

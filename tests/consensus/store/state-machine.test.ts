@@ -10,8 +10,7 @@ import {
   maxSessions,
 } from '../../../consensus/store/request-table.ts';
 import { createStateMachine } from '../../../consensus/store/state-machine.ts';
-import { prefixEnd } from '../../../consensus/store/store.ts';
-import type { Compare } from '../../../consensus/store/store.ts';
+import { prefixEnd, type Compare } from '../../../consensus/store/store.ts';
 import { OPERATIONS_LIMIT } from '../../../consensus/store/transaction.ts';
 import { refusal } from '../log/log-fixture.ts';
 import { copyOf, createDriver, put, remove } from './commands.ts';

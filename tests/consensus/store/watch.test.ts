@@ -7,10 +7,8 @@ import { toUSVString } from 'node:util';
 import * as fc from 'fast-check';
 
 import { createIntervalIndex } from '../../../consensus/store/interval-index.ts';
-import type { Revision, WatchEvent } from '../../../consensus/store/store.ts';
-import { prefixEnd } from '../../../consensus/store/store.ts';
-import { createStateMachine } from '../../../consensus/store/state-machine.ts';
-import type { StateMachine } from '../../../consensus/store/state-machine.ts';
+import { prefixEnd, type Revision, type WatchEvent } from '../../../consensus/store/store.ts';
+import { createStateMachine, type StateMachine } from '../../../consensus/store/state-machine.ts';
 import { anyTransaction, copyOf, createDriver, put, remove, restoreInto } from './commands.ts';
 
 interface Seen {

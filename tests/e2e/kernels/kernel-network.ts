@@ -9,8 +9,7 @@ import { closeSync, existsSync, mkdirSync, openSync, readFileSync, truncateSync 
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { umlCrash } from '../../containerd/systemd/uml-crash.ts';
-import { missingPackages } from '../../debian-packages.ts';
-import type { DebianPackage } from '../../debian-packages.ts';
+import { missingPackages, type DebianPackage } from '../../debian-packages.ts';
 import { HANG_MS } from '../../timeouts.ts';
 
 const run = promisify(execFile);

@@ -2,8 +2,7 @@
 
 import { dirname } from 'node:path';
 import { createRelay } from '../../containerd/relay.ts';
-import { createSmallZone } from '../small-zone.ts';
-import type { SmallZone } from '../small-zone.ts';
+import { createSmallZone, type SmallZone } from '../small-zone.ts';
 import { BRIDGE_ADDRESS, openKernelNetwork } from './kernel-network.ts';
 
 export const KERNEL_PEERS: readonly string[] = ['one', 'two'];

@@ -10,8 +10,7 @@ import { skipBecause } from '../../skip-because.ts';
 import { PODS_PATH, run } from '../cluster.ts';
 import { insist } from '../small-zone.ts';
 import { kernelTrouble } from './kernel-network.ts';
-import { startKernelZone, THIRD_PEER } from './kernel-zone.ts';
-import type { KernelZone } from './kernel-zone.ts';
+import { startKernelZone, THIRD_PEER, type KernelZone } from './kernel-zone.ts';
 import { eventually } from '../../until.ts';
 
 const PACKAGES = [

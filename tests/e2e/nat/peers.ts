@@ -1,7 +1,6 @@
 // Starts peers as `skein up` does, each in its network namespace, and runs commands there.
 
-import type { ChildProcess } from 'node:child_process';
-import { execFile, spawn } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,8 +10,7 @@ import { HANG_MS } from '../../timeouts.ts';
 import { watchLog } from '../../uncaught-errors.ts';
 import { PROGRAM } from '../../program.ts';
 import type { Ran } from '../cluster.ts';
-import { inside } from './network.ts';
-import type { Place } from './network.ts';
+import { inside, type Place } from './network.ts';
 
 export interface NatPeer {
   readonly place: Place;

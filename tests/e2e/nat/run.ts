@@ -10,12 +10,11 @@ import type { Diagnosis } from '../../../actors/node/health/diagnosis.ts';
 import { DIAL_REASON } from '../../../mesh/index.ts';
 import { isInside, runInside } from '../../torture/sandbox.ts';
 import { joinPublic, layInternet, moveD, partPublic, PUBLIC_ADDRESS } from './network.ts';
-import { startNatPeer } from './peers.ts';
-import type { NatPeer } from './peers.ts';
+import { startNatPeer, type NatPeer } from './peers.ts';
 import { until as poll } from '../../until.ts';
 
 const ASK_AGAIN_MS = 200;
-/** `npm run bench:relay` measures; a test only wants bytes to pass. */
+/** `npm run bench -- relay` measures; a test only wants bytes to pass. */
 const isMeasured = process.argv.includes('--measure');
 const BULK_BYTES = (isMeasured ? 192 : 8) * 1024 * 1024;
 const MOVED_TO = '192.0.2.33';

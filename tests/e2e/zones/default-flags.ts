@@ -14,10 +14,9 @@ import {
   mapOneToOne,
   moveD,
   PUBLIC_ADDRESS,
+  type Place,
 } from '../nat/network.ts';
-import type { Place } from '../nat/network.ts';
-import { startNatPeer } from '../nat/peers.ts';
-import type { NatPeer } from '../nat/peers.ts';
+import { startNatPeer, type NatPeer } from '../nat/peers.ts';
 import { must, until } from './steps.ts';
 
 /** Starts the peer of a machine, or starts it again. */

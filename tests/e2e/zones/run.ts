@@ -12,8 +12,7 @@ import { promisify } from 'node:util';
 import { untilFirstWords } from '../../first-words.ts';
 import { isInside, runInside } from '../../torture/sandbox.ts';
 import { inside, layInternet, PUBLIC_ADDRESS } from '../nat/network.ts';
-import { startNatPeer } from '../nat/peers.ts';
-import type { NatPeer } from '../nat/peers.ts';
+import { startNatPeer, type NatPeer } from '../nat/peers.ts';
 import { must, until } from './steps.ts';
 
 const execute = promisify(execFile);

@@ -2,8 +2,7 @@
 //
 //   node slow-road.js LISTEN-HOST TARGET-HOST PORT MS
 
-import { connect, createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 
 const [listenHost = '', targetHost = '', port = '', ms = ''] = process.argv.slice(2);
 

@@ -10,8 +10,8 @@ import {
   createSealer,
   sessionIdOf,
   sessionIdText,
+  type Opened,
 } from '../../../mesh/datagram/sealed-datagram.ts';
-import type { Opened } from '../../../mesh/datagram/sealed-datagram.ts';
 import { linkKeys } from './link-keys.ts';
 
 const plainOf = (opened: Opened | string): Buffer | string =>

@@ -4,8 +4,7 @@ import { createDatagrams } from '../../../mesh/datagram/datagrams.ts';
 import type { DatagramLink, Datagrams } from '../../../mesh/datagram/datagrams.ts';
 import type { DatagramSession } from '../../../mesh/datagram/datagram-session.ts';
 import type { Endpoint, Received } from '../../../mesh/datagram/datagram-socket.ts';
-import { createRingLogger, createSimulation } from '../../../runtime/index.ts';
-import type { Simulation } from '../../../runtime/index.ts';
+import { createRingLogger, createSimulation, type Simulation } from '../../../runtime/index.ts';
 
 const LATENCY_MS = 5;
 

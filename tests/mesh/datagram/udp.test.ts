@@ -4,8 +4,7 @@ import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
-import { createDatagrams } from '../../../mesh/datagram/datagrams.ts';
-import type { Datagrams } from '../../../mesh/datagram/datagrams.ts';
+import { createDatagrams, type Datagrams } from '../../../mesh/datagram/datagrams.ts';
 import type { DatagramSession } from '../../../mesh/datagram/datagram-session.ts';
 import type { DatagramSocket, Endpoint } from '../../../mesh/datagram/datagram-socket.ts';
 import { openUdpSocket } from '../../../mesh/datagram/udp-datagram-socket.ts';
@@ -20,8 +19,8 @@ import {
   seesAll,
   startPeer,
   until,
+  type TestPeer,
 } from '../libp2p/libp2p-peers.ts';
-import type { TestPeer } from '../libp2p/libp2p-peers.ts';
 
 const log = createRingLogger(clock, 100);
 const LOOPBACK: Endpoint = { host: '127.0.0.1', port: 0 };

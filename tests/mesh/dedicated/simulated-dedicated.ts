@@ -1,13 +1,12 @@
 // Simulates both ends of a lane over a stream, a control lane and dedicated connections that may break anywhere, in
 // random order.
 
-import { pick } from '../../../runtime/index.ts';
-import type { Random } from '../../../runtime/index.ts';
-import { createDedicatedLane } from '../../../mesh/dedicated/dedicated-lane.ts';
-import type {
-  DedicatedLane,
-  DedicatedConnection,
-  ConnectionEvents,
+import { pick, type Random } from '../../../runtime/index.ts';
+import {
+  createDedicatedLane,
+  type DedicatedLane,
+  type DedicatedConnection,
+  type ConnectionEvents,
 } from '../../../mesh/dedicated/dedicated-lane.ts';
 
 /** What is under way in one direction of one path, in order. */

@@ -3,8 +3,7 @@
 import { deepEqual, equal, notDeepEqual, ok } from 'node:assert/strict';
 import fc from 'fast-check';
 import { ALL_BUCKETS } from '../../../mesh/bucket-hash.ts';
-import { createFacts } from '../../../mesh/facts/facts.ts';
-import type { Facts } from '../../../mesh/facts/facts.ts';
+import { createFacts, type Facts } from '../../../mesh/facts/facts.ts';
 import type { NodeFacts } from '../../../mesh/mesh.ts';
 import type { FactsDelta } from '../../../mesh/facts/signed-facts.ts';
 import { createSimulatedSigner } from '../../simulation/simulated-signer.ts';

@@ -1,7 +1,6 @@
 // Meshes in virtual time that know all of each other's facts, and a way to measure how fast new facts spread.
 
-import { pass, startWorld } from '../simulated-world.ts';
-import type { Node, World } from '../simulated-world.ts';
+import { pass, startWorld, type Node, type World } from '../simulated-world.ts';
 
 export type MeshNode = Node;
 

@@ -2,8 +2,7 @@
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { encodeGossip } from '../../../mesh/gossip-message.ts';
-import { startMeshWorld } from './mesh-world.ts';
-import type { MeshNode, MeshWorld } from './mesh-world.ts';
+import { startMeshWorld, type MeshNode, type MeshWorld } from './mesh-world.ts';
 
 const sum = (world: MeshWorld, of: (node: MeshNode) => number): number =>
   world.nodes.reduce((total, node) => total + of(node), 0);

@@ -1,7 +1,6 @@
 // Two ends of a connection in memory: when one breaks off, the other breaks too, as with real connections.
 
-import { duplexPair } from 'node:stream';
-import type { Duplex } from 'node:stream';
+import { duplexPair, type Duplex } from 'node:stream';
 
 export function connectedPair(): readonly [Duplex, Duplex] {
   const [near, far] = duplexPair();

@@ -5,14 +5,12 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Libp2pTransport } from '../../../mesh/libp2p/libp2p-transport.ts';
 import { parseHostPort } from '../../../mesh/libp2p/multiaddrs.ts';
-import { generateIdentity } from '../../../mesh/index.ts';
-import type { TransportHandlers } from '../../../mesh/index.ts';
+import { generateIdentity, type TransportHandlers } from '../../../mesh/index.ts';
 import { createRingLogger } from '../../../runtime/index.ts';
 import { frameOf } from '../dedicated/simulated-dedicated.ts';
 import { clock, createTestAuthority, createTestTransport } from './libp2p-peers.ts';
 import { turn, turnUntil } from './rogue.ts';
-import { watchPort } from './watched-port.ts';
-import type { WatchedPort } from './watched-port.ts';
+import { watchPort, type WatchedPort } from './watched-port.ts';
 
 describe('the log lane', () => {
   let dialler: Libp2pTransport;

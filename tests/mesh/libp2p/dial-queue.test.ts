@@ -2,8 +2,7 @@
 
 import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { createDialQueue } from '../../../mesh/libp2p/dial-queue.ts';
-import { createSimulation } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { createSimulation, type Clock } from '../../../runtime/index.ts';
 
 describe('the dial queue', () => {
   const start = (tookMs: (name: number) => number, count: number, isAnswered = false) => {

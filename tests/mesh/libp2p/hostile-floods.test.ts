@@ -3,16 +3,13 @@
 import { equal, ok } from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { encodeGossip } from '../../../mesh/gossip-message.ts';
 import { parseHostPort } from '../../../mesh/libp2p/multiaddrs.ts';
 import { MEMBER_PROTOCOL } from '../../../mesh/libp2p/member-handshake.ts';
-import { join } from './libp2p-peers.ts';
-import type { TestPeer } from './libp2p-peers.ts';
+import { join, type TestPeer } from './libp2p-peers.ts';
 import { ended, enter, hangUp, pour, turn, turnUntil } from './rogue.ts';
-import { beginSiege, MIB } from './siege.ts';
-import type { Siege } from './siege.ts';
+import { beginSiege, MIB, type Siege } from './siege.ts';
 
 /** A gossipsub RPC with so many subscriptions, each to a topic of its own, behind its length. */
 function subscriptions(from: number, count: number): Uint8Array {

@@ -12,8 +12,7 @@ import { MEMBER_PROTOCOL } from '../../../mesh/libp2p/member-handshake.ts';
 import { RELAY_PROTOCOLS } from '../../../mesh/libp2p/relay.ts';
 import { pack, formatAddress } from '../../../runtime/index.ts';
 import { enter, ended, hangUp, startRogue, turn, turnUntil } from './rogue.ts';
-import { beginSiege, MIB } from './siege.ts';
-import type { Siege } from './siege.ts';
+import { beginSiege, MIB, type Siege } from './siege.ts';
 
 /** Nothing but noise, the same in every run. */
 const noise = (bytes: number): Uint8Array =>

@@ -3,19 +3,15 @@
 import { equal, ok } from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { generateIdentity } from '../../../mesh/index.ts';
 import { JOIN_NONCE_BYTES, JOIN_PROTOCOL } from '../../../mesh/identity/join-transcript.ts';
 import { createFramedStream } from '../../../mesh/libp2p/framed-stream.ts';
 import { parseHostPort } from '../../../mesh/libp2p/multiaddrs.ts';
 import { joinChallenge, joinVerdict } from '../../../mesh/libp2p/join-messages.ts';
-import { join } from './libp2p-peers.ts';
-import type { TestPeer } from './libp2p-peers.ts';
-import { startRogue, turnUntil } from './rogue.ts';
-import type { Rogue } from './rogue.ts';
-import { beginSiege } from './siege.ts';
-import type { Siege } from './siege.ts';
+import { join, type TestPeer } from './libp2p-peers.ts';
+import { startRogue, turnUntil, type Rogue } from './rogue.ts';
+import { beginSiege, type Siege } from './siege.ts';
 
 /** What a connection says before anything is encrypted, and then no more. */
 const multistream = (words: string): Buffer =>

@@ -1,10 +1,8 @@
 // Floods below the streams: frames of the muxer, by strangers and by members.
 
 import { equal, ok } from 'node:assert/strict';
-import { enter, ended, hangUp, turn, turnUntil } from './rogue.ts';
-import type { RawMuxer, YamuxFrame } from './rogue.ts';
-import { beginSiege } from './siege.ts';
-import type { Siege } from './siege.ts';
+import { enter, ended, hangUp, turn, turnUntil, type RawMuxer, type YamuxFrame } from './rogue.ts';
+import { beginSiege, type Siege } from './siege.ts';
 
 const [DATA, WINDOW_UPDATE, PING] = [0, 1, 2];
 const [SYN, RST] = [1, 8];

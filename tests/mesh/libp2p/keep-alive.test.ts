@@ -5,16 +5,15 @@ import { deepEqual, equal, ok } from 'node:assert/strict';
 import { DIAL_REASON } from '../../../mesh/index.ts';
 import { createSimulation, SkeinError } from '../../../runtime/index.ts';
 import { firstOpen, within } from '../../../mesh/libp2p/dial-race.ts';
-import { reasonOf, triesText, withTry } from '../../../mesh/libp2p/dial-reasons.ts';
-import type { DialTry } from '../../../mesh/libp2p/dial-reasons.ts';
+import { reasonOf, triesText, withTry, type DialTry } from '../../../mesh/libp2p/dial-reasons.ts';
 import {
   planLinkActions,
   excused,
   mayEnd,
   ON_DEMAND_LIMIT,
   IDLE_TIMEOUT_MS,
+  type CheckedLink,
 } from '../../../mesh/libp2p/keep-alive.ts';
-import type { CheckedLink } from '../../../mesh/libp2p/keep-alive.ts';
 import {
   decodeControlMessage,
   encodeControlMessage,

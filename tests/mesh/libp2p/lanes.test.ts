@@ -4,8 +4,7 @@ import { equal, ok } from 'node:assert/strict';
 import { createFrameReader, FRAME_HEADER_BYTES } from '../../../mesh/messages/framing.ts';
 import { LANE_LIMIT_BYTES } from '../../../mesh/libp2p/lane.ts';
 import { enter, hangUp, turn, turnUntil } from './rogue.ts';
-import { answerQuestions, beginSiege, interview, MIB } from './siege.ts';
-import type { Siege } from './siege.ts';
+import { answerQuestions, beginSiege, interview, MIB, type Siege } from './siege.ts';
 import type { TestPeer } from './libp2p-peers.ts';
 
 /**

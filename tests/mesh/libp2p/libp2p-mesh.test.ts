@@ -2,8 +2,7 @@
 
 import { equal, ok } from 'node:assert/strict';
 import { createMemoryAddressBook, generateIdentity } from '../../../mesh/index.ts';
-import { SkeinError, formatAddress } from '../../../runtime/index.ts';
-import type { Actor, ActorRef } from '../../../runtime/index.ts';
+import { SkeinError, formatAddress, type Actor, type ActorRef } from '../../../runtime/index.ts';
 import { somePorts } from '../../some-ports.ts';
 import { ask, createTestAuthority, join, seesAll, startPeer, until } from './libp2p-peers.ts';
 import type { TestAuthority, TestPeer } from './libp2p-peers.ts';

@@ -18,17 +18,15 @@ import {
   sha256,
   signEd25519,
   tokenKey,
-} from '../../../mesh/index.ts';
-import type {
-  AddressBook,
-  AuthorityKeys,
-  CountingMesh,
-  Identity,
-  JoinGrant,
-  JoinRequest,
-  Joined,
-  PeerId,
-  Token,
+  type AddressBook,
+  type AuthorityKeys,
+  type CountingMesh,
+  type Identity,
+  type JoinGrant,
+  type JoinRequest,
+  type Joined,
+  type PeerId,
+  type Token,
 } from '../../../mesh/index.ts';
 import type { Libp2pTransport } from '../../../mesh/libp2p/libp2p-transport.ts';
 import {
@@ -39,14 +37,12 @@ import {
   failed,
   ok,
   SkeinError,
-} from '../../../runtime/index.ts';
-import type {
-  ActorSystem,
-  Carried,
-  Clock,
-  Logger,
-  Result,
-  RingLogger,
+  type ActorSystem,
+  type Carried,
+  type Clock,
+  type Logger,
+  type Result,
+  type RingLogger,
 } from '../../../runtime/index.ts';
 import { createOwnTime } from '../../own-time.ts';
 import { HANG_MS } from '../../timeouts.ts';

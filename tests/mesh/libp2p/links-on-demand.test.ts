@@ -5,8 +5,7 @@ import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { createLibp2pTransport, generateIdentity } from '../../../mesh/index.ts';
 import type { LinkChange, PeerId, Transport } from '../../../mesh/index.ts';
-import { createRingLogger } from '../../../runtime/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { createRingLogger, type Clock } from '../../../runtime/index.ts';
 import { clock, createTestAuthority, eventually, random } from './libp2p-peers.ts';
 
 const HASTE = 20;

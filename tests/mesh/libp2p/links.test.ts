@@ -1,13 +1,11 @@
 // Links over libp2p on loopback: on demand, relayed through a third peer, and switching to a better route.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import { diagnose } from '../../../actors/node/health/diagnosis.ts';
-import type { Diagnosis } from '../../../actors/node/health/diagnosis.ts';
+import { diagnose, type Diagnosis } from '../../../actors/node/health/diagnosis.ts';
 import { doctorActor, doctorProtocol } from '../../../actors/node/health/doctor-actor.ts';
 import { examine } from '../../../actors/node/health/examination.ts';
 import type { LinkReport } from '../../../mesh/index.ts';
-import type { Actor, ActorRef } from '../../../runtime/index.ts';
-import { formatAddress } from '../../../runtime/index.ts';
+import { formatAddress, type Actor, type ActorRef } from '../../../runtime/index.ts';
 import { somePorts } from '../../some-ports.ts';
 import {
   clock,

@@ -2,10 +2,8 @@
 
 import { equal, ok, rejects } from 'node:assert/strict';
 import { z } from 'zod';
-import { generateIdentity } from '../../../mesh/index.ts';
-import type { Identity } from '../../../mesh/index.ts';
-import { createGreetedStream } from '../../../mesh/libp2p/greeted-stream.ts';
-import type { GreetedStream } from '../../../mesh/libp2p/greeted-stream.ts';
+import { generateIdentity, type Identity } from '../../../mesh/index.ts';
+import { createGreetedStream, type GreetedStream } from '../../../mesh/libp2p/greeted-stream.ts';
 import { parseHostPort, toMultiaddr } from '../../../mesh/libp2p/multiaddrs.ts';
 import { createDialOnlyNode } from '../../../mesh/libp2p/node.ts';
 import { libp2pKey } from '../../../mesh/libp2p/peer-ids.ts';

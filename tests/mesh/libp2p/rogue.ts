@@ -1,8 +1,7 @@
 // A libp2p node that follows none of Skein's rules, with which tests attack real peers.
 
 import { noise } from '@chainsafe/libp2p-noise';
-import { yamux } from '@chainsafe/libp2p-yamux';
-import type { YamuxMuxerComponents } from '@chainsafe/libp2p-yamux';
+import { yamux, type YamuxMuxerComponents } from '@chainsafe/libp2p-yamux';
 import type { Connection, Libp2p, Stream, StreamMuxerFactory } from '@libp2p/interface';
 import { tcp } from '@libp2p/tcp';
 import { createLibp2p } from 'libp2p';

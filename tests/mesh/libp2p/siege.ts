@@ -5,14 +5,12 @@ import { equal, ok } from 'node:assert/strict';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { generateIdentity } from '../../../mesh/index.ts';
-import type { Actor } from '../../../runtime/index.ts';
-import { formatAddress } from '../../../runtime/index.ts';
+import { formatAddress, type Actor } from '../../../runtime/index.ts';
 import { HANG_MS } from '../../timeouts.ts';
 import { createPacedClock } from '../paced-clock.ts';
 import { clock, createTestAuthority, join, startPeer, until } from './libp2p-peers.ts';
 import type { TestAuthority, TestPeer } from './libp2p-peers.ts';
-import { startRogue, turn } from './rogue.ts';
-import type { Rogue } from './rogue.ts';
+import { startRogue, turn, type Rogue } from './rogue.ts';
 
 setFlagsFromString('--expose-gc');
 export const collectGarbage = runInNewContext('gc') as () => void;

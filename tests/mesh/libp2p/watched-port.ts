@@ -1,8 +1,7 @@
 // A proxy in front of a peer's port, where a test can observe connections, and cut, corrupt or refuse those of lanes.
 
 import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { DEDICATED_BYTE } from '../../../mesh/dedicated/tls-channel.ts';
 import { parseHostPort } from '../../../mesh/libp2p/multiaddrs.ts';
 

@@ -2,8 +2,7 @@
 
 import { equal } from 'node:assert/strict';
 import { LAN } from '../../../mesh/timing.ts';
-import { createWorld } from '../../simulation/mesh/world.ts';
-import type { MeshParts } from '../../simulation/mesh/world.ts';
+import { createWorld, type MeshParts } from '../../simulation/mesh/world.ts';
 
 describe('a peer that still runs after its removal', () => {
   it('counts as having left at once', async () => {

@@ -1,10 +1,8 @@
 // The states of SWIM, one rule at a time.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import { createMembership } from '../../../mesh/membership/membership.ts';
-import { signClaim } from '../../../mesh/membership/member-claim.ts';
-import type { MemberUpdate } from '../../../mesh/membership/member-claim.ts';
-import type { Membership } from '../../../mesh/membership/membership.ts';
+import { createMembership, type Membership } from '../../../mesh/membership/membership.ts';
+import { signClaim, type MemberUpdate } from '../../../mesh/membership/member-claim.ts';
 import { LAN } from '../../../mesh/timing.ts';
 import { createSimulatedSigner } from '../../simulation/simulated-signer.ts';
 

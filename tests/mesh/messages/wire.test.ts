@@ -7,8 +7,7 @@ import { createFrameReader, framed, joinedFrames } from '../../../mesh/messages/
 import { decodeGossip, decodeHint, encodeGossip } from '../../../mesh/gossip-message.ts';
 import { decideHello } from '../../../mesh/libp2p/link-table.ts';
 import { redialPauseMs } from '../../../mesh/libp2p/redial.ts';
-import type { ActorRef, Address } from '../../../runtime/index.ts';
-import { createSeededRandom } from '../../../runtime/index.ts';
+import { createSeededRandom, type ActorRef, type Address } from '../../../runtime/index.ts';
 
 const ends = { from: 'q', to: 'p' };
 const to = 'skein://p/there#12' as Address;

@@ -11,12 +11,11 @@ import {
   pick,
   shuffled,
   SkeinError,
+  type SeededRandom,
 } from '../../../runtime/index.ts';
-import type { SeededRandom } from '../../../runtime/index.ts';
 import type { Flaw } from './planted-bugs.ts';
 import { createStorm } from './storm.ts';
-import { createSimulatedZone } from './zone.ts';
-import type { SimulatedZone } from './zone.ts';
+import { createSimulatedZone, type SimulatedZone } from './zone.ts';
 
 const NAMES = ['aws', 'office', 'oslo', 'paris', 'rome'];
 

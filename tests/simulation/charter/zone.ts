@@ -1,7 +1,6 @@
 // One simulated zone: the production code decides, its log is in memory, and any of its peers may answer.
 
-import { charterKey, charterOf } from '../../../actors/objects/federation/charter.ts';
-import type { Charter } from '../../../actors/objects/federation/charter.ts';
+import { charterKey, charterOf, type Charter } from '../../../actors/objects/federation/charter.ts';
 import {
   handoverOf,
   reachableKey,
@@ -10,14 +9,11 @@ import {
 import {
   beginRound,
   handleVoteAnswer,
-} from '../../../actors/zone/federation/charter/charter-change.ts';
-import type {
-  CharterRound,
-  RoundStep,
+  type CharterRound,
+  type RoundStep,
 } from '../../../actors/zone/federation/charter/charter-change.ts';
 import { handoverTransaction } from '../../../actors/zone/federation/charter/home-handover.ts';
-import { stampOf } from '../../../actors/zone/federation/charter/lineage.ts';
-import type { CharterStamp } from '../../../actors/zone/federation/charter/lineage.ts';
+import { stampOf, type CharterStamp } from '../../../actors/zone/federation/charter/lineage.ts';
 import { nextCharter } from '../../../actors/zone/federation/charter/next-charter.ts';
 import type { CharterEdit } from '../../../actors/zone/federation/charter/next-charter.ts';
 import { isQuorum } from '../../../actors/objects/federation/quorum.ts';
@@ -32,13 +28,10 @@ import {
   sureUntilMs,
   watchOn,
   ZONE_LEASE_MS,
+  type LeaseAnswer,
+  type LeaseWatch,
 } from '../../../actors/zone/federation/charter/zone-lease.ts';
-import type {
-  LeaseAnswer,
-  LeaseWatch,
-} from '../../../actors/zone/federation/charter/zone-lease.ts';
-import { ok } from '../../../runtime/index.ts';
-import type { SeededRandom } from '../../../runtime/index.ts';
+import { ok, type SeededRandom } from '../../../runtime/index.ts';
 import type { Flaw } from './planted-bugs.ts';
 import type { Storm } from './storm.ts';
 import { createZoneLog } from './zone-log.ts';

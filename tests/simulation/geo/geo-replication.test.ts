@@ -6,8 +6,7 @@ import { federationFindings } from '../../../actors/peer/federation/federation-f
 import { stoppingWith } from '../../../actors/zone/federation/distribution/stopping-workloads.ts';
 import { APPS, CLAIMS, claimSpec, PLACEMENTS, workload } from '../zones/shop.ts';
 import { ZONES } from '../zones/three-zones.ts';
-import { database, geoClaim, openEmptyShop, openGeoShop } from './geo-shop.ts';
-import type { GeoShop } from './geo-shop.ts';
+import { database, geoClaim, openEmptyShop, openGeoShop, type GeoShop } from './geo-shop.ts';
 
 const volumeCounts = ({ zones }: GeoShop): readonly number[] =>
   ZONES.map(

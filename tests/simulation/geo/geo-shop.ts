@@ -1,8 +1,7 @@
 // Three simulated zones with a database on a geo-replicated volume, which writes numbered records while it runs.
 
 import assert from 'node:assert/strict';
-import { charterOf } from '../../../actors/objects/federation/charter.ts';
-import type { Writers } from '../../../actors/objects/federation/charter.ts';
+import { charterOf, type Writers } from '../../../actors/objects/federation/charter.ts';
 import { protectionOf } from '../../../actors/objects/federation/writer-status.ts';
 import { writersIn } from '../../../actors/objects/federation/writers.ts';
 import { GEO_CLASS } from '../../../actors/objects/storage/geo-volumes.ts';

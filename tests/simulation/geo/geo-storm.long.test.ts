@@ -6,8 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { askedSeed } from '../../seeds.ts';
 import { withSourceEdit } from '../source-edit.ts';
-import { runGeoStorm } from './geo-storm.ts';
-import type { StormResult } from './geo-storm.ts';
+import { runGeoStorm, type StormResult } from './geo-storm.ts';
 import { plantedBugs } from './planted-bugs.ts';
 
 const STORMS = 10;

@@ -1,11 +1,9 @@
 // A seeded series of faults and moves against a database on a geo-replicated volume.
 
 import { writersOf } from '../../../actors/objects/federation/writers.ts';
-import { wait } from '../../../runtime/index.ts';
-import type { Random } from '../../../runtime/index.ts';
+import { wait, type Random } from '../../../runtime/index.ts';
 import { ZONES } from '../zones/three-zones.ts';
-import { openGeoShop } from './geo-shop.ts';
-import type { GeoShop } from './geo-shop.ts';
+import { openGeoShop, type GeoShop } from './geo-shop.ts';
 
 interface Stage {
   readonly shop: GeoShop;

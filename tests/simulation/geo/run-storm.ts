@@ -2,8 +2,7 @@
 //
 // SEEDS is a number or a range such as 1-20.
 
-import { runGeoStorm } from './geo-storm.ts';
-import type { Episode } from './geo-storm.ts';
+import { runGeoStorm, type Episode } from './geo-storm.ts';
 
 const [seeds = '1', count = '5', episode] = process.argv.slice(2);
 const [first = 1, last = first] = seeds.split('-').map(Number);

@@ -4,8 +4,7 @@ import { withDrained } from '../../../actors/peer/federation/evacuation-resource
 import { endOf } from '../../../actors/zone/replication/job/job-status.ts';
 import { JOBS, PLACEMENTS } from '../zones/shop.ts';
 import { ZONES } from '../zones/three-zones.ts';
-import { CRON_JOBS, cronJob, jobSpec, openJobZones } from './job-zones.ts';
-import type { JobZones } from './job-zones.ts';
+import { CRON_JOBS, cronJob, jobSpec, openJobZones, type JobZones } from './job-zones.ts';
 
 export interface StormResult {
   readonly violations: readonly string[];

@@ -4,8 +4,7 @@ import { equal, notEqual, ok } from 'node:assert/strict';
 import { askedSeed } from '../../seeds.ts';
 import { failedMeshSeeds } from './failed-mesh-seeds.ts';
 import { plantedMeshBugs } from './planted-bugs.ts';
-import { runMesh } from './run.ts';
-import type { MeshReport, MeshRunOptions } from './run.ts';
+import { runMesh, type MeshReport, type MeshRunOptions } from './run.ts';
 import { meshScenarios } from './scenarios/index.ts';
 
 /** Any large seed will do. Small seeds are reserved for past failures and planted bugs. */

@@ -6,11 +6,9 @@
 
 import type { PeerId, Transport } from '../../../mesh/index.ts';
 import type { SimulatedPeer, Simulation } from '../../../runtime/index.ts';
-import { frameKinds } from './frame-kinds.ts';
-import type { FrameKind } from './frame-kinds.ts';
+import { frameKinds, type FrameKind } from './frame-kinds.ts';
 import { createHintMesh } from './hint-mesh.ts';
-import { createPaths } from './paths.ts';
-import type { Paths } from './paths.ts';
+import { createPaths, type Paths } from './paths.ts';
 import { createStation, transmit } from './station.ts';
 import type { KindCounter, NetworkCore, Station, Wire } from './stations.ts';
 

@@ -2,8 +2,7 @@
 // one.
 
 import type { SeededRandom } from '../../../runtime/index.ts';
-import { GOOD_PATH } from '../simulated-network.ts';
-import type { PathConditions } from '../simulated-network.ts';
+import { GOOD_PATH, type PathConditions } from '../simulated-network.ts';
 
 /** The largest number of peers that can be numbered uniquely. */
 const PEER_LIMIT = 65_536;

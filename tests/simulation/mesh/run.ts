@@ -1,18 +1,14 @@
 // One mesh simulation: from a seed, through its scenarios, to a report.
 
-import { LAN, WAN } from '../../../mesh/timing.ts';
-import type { MeshTiming } from '../../../mesh/timing.ts';
+import { LAN, WAN, type MeshTiming } from '../../../mesh/timing.ts';
 import type { LogLine } from '../../../runtime/index.ts';
 import type { Wrong } from './judge.ts';
 import { judgeScenario } from './checkers.ts';
 import { form } from './scenarios/arrivals.ts';
-import { meshScenarios } from './scenarios/index.ts';
-import type { MeshScenario } from './scenarios/index.ts';
-import { createStage, measured } from './stage.ts';
-import type { Times } from './stage.ts';
+import { meshScenarios, type MeshScenario } from './scenarios/index.ts';
+import { createStage, measured, type Times } from './stage.ts';
 import type { Traffic } from './traffic.ts';
-import { createWorld } from './world.ts';
-import type { Flaw, World } from './world.ts';
+import { createWorld, type Flaw, type World } from './world.ts';
 
 export interface MeshRunOptions {
   readonly seed: string | number;

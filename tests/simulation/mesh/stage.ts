@@ -1,8 +1,7 @@
 // The environment of a scenario: a formed mesh, control of time, and measurements.
 
 import type { SeededRandom } from '../../../runtime/index.ts';
-import { kindsOf } from './traffic.ts';
-import type { Traffic } from './traffic.ts';
+import { kindsOf, type Traffic } from './traffic.ts';
 import type { Spread } from './beliefs.ts';
 import type { Node, World } from './world.ts';
 

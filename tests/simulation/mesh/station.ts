@@ -1,12 +1,12 @@
 // One peer's Transport in the mesh network: links kept or made on demand, ordered lanes, datagrams.
 
-import { DATAGRAM_LIMIT_BYTES } from '../../../mesh/index.ts';
-import type {
-  Lane,
-  LinkReport,
-  PeerId,
-  Transport,
-  TransportHandlers,
+import {
+  DATAGRAM_LIMIT_BYTES,
+  type Lane,
+  type LinkReport,
+  type PeerId,
+  type Transport,
+  type TransportHandlers,
 } from '../../../mesh/index.ts';
 import { assert, failed, SkeinError } from '../../../runtime/index.ts';
 import type { SimulatedPeer, Timer } from '../../../runtime/index.ts';

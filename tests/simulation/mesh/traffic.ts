@@ -1,7 +1,6 @@
 // Traffic rates, per peer and second.
 
-import { frameKinds } from './frame-kinds.ts';
-import type { FrameKind } from './frame-kinds.ts';
+import { frameKinds, type FrameKind } from './frame-kinds.ts';
 import type { NetworkCounters } from './network.ts';
 
 export interface KindRate {

@@ -8,13 +8,11 @@ import { HINT_TOPIC } from '../../../mesh/mesh-state.ts';
 import type { NodeFacts } from '../../../mesh/mesh.ts';
 import { createActorSystem, createRingLogger, createSimulation } from '../../../runtime/index.ts';
 import type { LogLine, SimulatedPeer, Simulation } from '../../../runtime/index.ts';
-import { createBeliefs } from './beliefs.ts';
-import type { Beliefs, StampKind } from './beliefs.ts';
+import { createBeliefs, type Beliefs, type StampKind } from './beliefs.ts';
 import { createFastSigner } from './fast-signer.ts';
 import { createJudge } from '../verdict.ts';
 import type { Check, Judge } from './judge.ts';
-import { createMeshNetwork } from './network.ts';
-import type { MeshNetwork } from './network.ts';
+import { createMeshNetwork, type MeshNetwork } from './network.ts';
 import { addressOf, peerIdsOf } from './peer-names.ts';
 
 /** What a mesh is made of; a planted bug changes some of it. */

@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { bodyOf } from '../../../actors/api/request/api-request.ts';
 import type { ApiEvent, ApiRequest, User } from '../../../actors/api/request/api-request.ts';
 import { admin } from '../api-client.ts';
-import { CORE, spreadShop, ZONES } from './spread-shop.ts';
-import type { SpreadShop } from './spread-shop.ts';
+import { CORE, spreadShop, ZONES, type SpreadShop } from './spread-shop.ts';
 
 const KIND = 'coupons.shop.example.org';
 const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';

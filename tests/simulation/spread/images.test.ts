@@ -5,8 +5,7 @@ import { imageReferenceIn, keptImages } from '../../../actors/objects/federation
 import { imageSettingsKey } from '../../../actors/objects/images/image-settings.ts';
 import { loadedKey } from '../../../actors/objects/images/loaded-images.ts';
 import { APPS, workload } from '../zones/shop.ts';
-import { spreadShop, ZONES } from './spread-shop.ts';
-import type { SpreadShop } from './spread-shop.ts';
+import { spreadShop, ZONES, type SpreadShop } from './spread-shop.ts';
 
 const digestOf = (letter: string): string => `sha256:${letter.repeat(64)}`;
 

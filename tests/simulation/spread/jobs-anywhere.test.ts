@@ -6,8 +6,7 @@ import { stoppingWith } from '../../../actors/zone/federation/distribution/stopp
 import { explainRemoteJob } from '../../../actors/zone/federation/jobs/job-explanation.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
 import { runJobStorm } from '../jobs/job-storm.ts';
-import { CRON_JOBS, cronJob, jobSpec, openJobZones } from '../jobs/job-zones.ts';
-import type { JobZones } from '../jobs/job-zones.ts';
+import { CRON_JOBS, cronJob, jobSpec, openJobZones, type JobZones } from '../jobs/job-zones.ts';
 import { CLAIMS, claimSpec, JOBS, PLACEMENTS } from '../zones/shop.ts';
 import { ZONES } from '../zones/three-zones.ts';
 

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { GATEWAY_KINDS } from '../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import { job, JOBS, workload } from '../zones/shop.ts';
-import { CORE, spreadShop, ZONES } from './spread-shop.ts';
-import type { SpreadShop } from './spread-shop.ts';
+import { CORE, spreadShop, ZONES, type SpreadShop } from './spread-shop.ts';
 
 const GATEWAYS = '/apis/gateway.networking.k8s.io/v1/namespaces/shop/gateways';
 const gateway = (port: number): object => ({

@@ -6,8 +6,7 @@ import { kindsReport } from '../../../actors/objects/federation/optional-kinds.t
 import { administratorsOf } from '../../../actors/objects/federation/zone-administrators.ts';
 import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
-import { call } from '../api-client.ts';
-import type { ApiAnswer, ApiCall } from '../api-client.ts';
+import { call, type ApiAnswer, type ApiCall } from '../api-client.ts';
 import { raiseZones } from '../federated-zones.ts';
 
 export const ZONES = ['paris', 'london', 'office'] as const;

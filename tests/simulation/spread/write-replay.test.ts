@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { storedUnreplicatedWrites } from '../../../actors/zone/federation/mirroring/unreplicated-writes.ts';
 import { APPS, CLAIMS, claimSpec, workload } from '../zones/shop.ts';
-import { CORE, spreadShop, ZONES } from './spread-shop.ts';
-import type { SpreadShop } from './spread-shop.ts';
+import { CORE, spreadShop, ZONES, type SpreadShop } from './spread-shop.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const named = (name: string, value: string): object => ({ metadata: { name }, data: { value } });

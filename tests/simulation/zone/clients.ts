@@ -6,10 +6,8 @@ import type {
   Store,
   TransactionResult,
 } from '../../../consensus/index.ts';
-import { pick } from '../../../runtime/index.ts';
-import type { SeededRandom, SkeinError } from '../../../runtime/index.ts';
-import { createRecorder } from '../../linearizability/history.ts';
-import type { Invocation, Operation } from '../../linearizability/history.ts';
+import { pick, type SeededRandom, type SkeinError } from '../../../runtime/index.ts';
+import { createRecorder, type Invocation, type Operation } from '../../linearizability/history.ts';
 import type { Keyed } from '../../linearizability/model.ts';
 import type {
   RegisterInput,
@@ -17,8 +15,7 @@ import type {
   RegisterValue,
 } from '../../linearizability/register-model.ts';
 import type { Judge } from './judge.ts';
-import { names } from './plan.ts';
-import type { Plan } from './plan.ts';
+import { names, type Plan } from './plan.ts';
 import type { StateFacts } from './state-facts.ts';
 import type { Member, Zone } from './zone.ts';
 

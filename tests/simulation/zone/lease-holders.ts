@@ -2,8 +2,7 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Applied } from '../../../consensus/store/state-machine.ts';
-import type { SeededRandom } from '../../../runtime/index.ts';
-import { pick } from '../../../runtime/index.ts';
+import { pick, type SeededRandom } from '../../../runtime/index.ts';
 import type { Judge } from './judge.ts';
 import type { Member, Zone } from './zone.ts';
 

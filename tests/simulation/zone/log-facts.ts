@@ -9,8 +9,7 @@ import type { Raft } from '../../../consensus/raft/raft.ts';
 import type { Ready } from '../../../consensus/raft/ready.ts';
 import type { RaftStatus } from '../../../consensus/raft/status.ts';
 import type { ConfState, Entry, ReplicaId } from '../../../consensus/raft/types.ts';
-import { covers, createDurable } from './durable-log.ts';
-import type { DurableLog } from './durable-log.ts';
+import { covers, createDurable, type DurableLog } from './durable-log.ts';
 import type { Judge } from './judge.ts';
 
 interface Committed {

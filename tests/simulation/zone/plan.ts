@@ -3,8 +3,7 @@
 import type { RaftConfig } from '../../../consensus/raft/config.ts';
 import { MEMBERS_LIMIT } from '../../../consensus/replica/standby-selection.ts';
 import type { Retention } from '../../../consensus/store/compaction.ts';
-import type { SeededRandom } from '../../../runtime/index.ts';
-import { pick } from '../../../runtime/index.ts';
+import { pick, type SeededRandom } from '../../../runtime/index.ts';
 
 export const zoneFaults = [
   'exit',

@@ -1,10 +1,8 @@
 // Fault injection for a zone: the seed decides which faults happen, when and for how long. Then all are healed.
 
-import { pick } from '../../../runtime/index.ts';
-import type { SeededRandom } from '../../../runtime/index.ts';
+import { pick, type SeededRandom } from '../../../runtime/index.ts';
 import { calmJitterMs } from './network.ts';
-import { names } from './plan.ts';
-import type { Plan, ZoneFault } from './plan.ts';
+import { names, type Plan, type ZoneFault } from './plan.ts';
 import type { Member, Zone } from './zone.ts';
 
 /** The longest duration of a fault. */

@@ -2,8 +2,7 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { StateMachine } from '../../../consensus/store/state-machine.ts';
-import type { SeededRandom } from '../../../runtime/index.ts';
-import { pick } from '../../../runtime/index.ts';
+import { pick, type SeededRandom } from '../../../runtime/index.ts';
 import {
   checkWatch,
   createTrueHistory,

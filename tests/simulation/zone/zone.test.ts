@@ -5,8 +5,7 @@ import { askedSeed } from '../../seeds.ts';
 import { failedZoneSeeds } from './failed-zone-seeds.ts';
 import { plantedBugs } from './planted-bugs/index.ts';
 import { formatZoneFailure } from './report.ts';
-import { runZone } from './scenario.ts';
-import type { ZoneReport } from './scenario.ts';
+import { runZone, type ZoneReport } from './scenario.ts';
 
 const storms = 200;
 /** Any large seed will do. Small seeds are reserved for past failures and planted bugs. */

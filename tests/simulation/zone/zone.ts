@@ -4,18 +4,14 @@
 //                          '--leave--> left for good; a peer of that name joins anew with an empty disk
 
 import { isFenced } from '../../../consensus/replica/fence.ts';
-import { openZoneLog } from '../../../consensus/replica/open-zone-log.ts';
-import type { ZoneLog } from '../../../consensus/replica/open-zone-log.ts';
+import { openZoneLog, type ZoneLog } from '../../../consensus/replica/open-zone-log.ts';
 import type { ReplicaDependencies } from '../../../consensus/replica/replica-dependencies.ts';
-import { isDiskFull } from '../../../consensus/log/disk.ts';
-import type { Disk } from '../../../consensus/log/disk.ts';
+import { isDiskFull, type Disk } from '../../../consensus/log/disk.ts';
 import { createActorSystem, createRingLogger, parseAddress } from '../../../runtime/index.ts';
 import type { ActorSystem, LogLine, SimulatedPeer, Simulation } from '../../../runtime/index.ts';
-import { createSimulatedDisk } from '../simulated-disk.ts';
-import type { SimulatedDisk } from '../simulated-disk.ts';
+import { createSimulatedDisk, type SimulatedDisk } from '../simulated-disk.ts';
 import type { Judge } from './judge.ts';
-import { createZoneNetwork } from './network.ts';
-import type { ZoneNetwork } from './network.ts';
+import { createZoneNetwork, type ZoneNetwork } from './network.ts';
 import type { Plan } from './plan.ts';
 import { withRefs } from './wire.ts';
 

@@ -6,8 +6,7 @@ import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
 import { sharingOf } from '../../../actors/objects/federation/charter.ts';
 import { withDrained } from '../../../actors/peer/federation/evacuation-resource.ts';
 import type { Operation } from '../../../consensus/index.ts';
-import { call } from '../api-client.ts';
-import type { ApiAnswer, ApiCall } from '../api-client.ts';
+import { call, type ApiAnswer, type ApiCall } from '../api-client.ts';
 import { raiseZones } from '../federated-zones.ts';
 
 export const CLAIMS = '/api/v1/namespaces/shop/persistentvolumeclaims';

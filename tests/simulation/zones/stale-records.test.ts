@@ -5,8 +5,7 @@ import { sharingOf, zonesPrefix } from '../../../actors/objects/federation/chart
 import { originKey } from '../../../actors/objects/federation/mirror-origins.ts';
 import { acceptedKey } from '../../../actors/zone/federation/mirroring/mirror-conflict.ts';
 import { rangeOf } from '../../../actors/zone/federation/mirroring/published-keys.ts';
-import { APPS, job, JOBS, openShop, PLACEMENTS, workload } from './shop.ts';
-import type { Shop } from './shop.ts';
+import { APPS, job, JOBS, openShop, PLACEMENTS, workload, type Shop } from './shop.ts';
 
 describe('the records of a shared namespace', () => {
   let shop: Shop;

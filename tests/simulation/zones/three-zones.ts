@@ -6,8 +6,7 @@ import { charterOf } from '../../../actors/objects/federation/charter.ts';
 import { withDrained } from '../../../actors/peer/federation/evacuation-resource.ts';
 import type { AlertNotification } from '../../../actors/zone/health/notification.ts';
 import { ok } from '../../../runtime/index.ts';
-import { call } from '../api-client.ts';
-import type { ApiAnswer, ApiCall } from '../api-client.ts';
+import { call, type ApiAnswer, type ApiCall } from '../api-client.ts';
 import { raiseZones } from '../federated-zones.ts';
 import { APPS, PLACEMENTS, workload } from './shop.ts';
 

@@ -1,7 +1,6 @@
 // Users of a shared namespace, at any peer of any zone: they create notes that are never deleted, and scale workloads.
 
-import type { Random } from '../../../runtime/index.ts';
-import { pick } from '../../../runtime/index.ts';
+import { pick, type Random } from '../../../runtime/index.ts';
 import { call } from '../api-client.ts';
 import type { TiedZones } from '../federated-zones.ts';
 

@@ -1,7 +1,6 @@
 // Cross-zone invariants, checked during a run and at its end.
 
-import { charterKey } from '../../../actors/objects/federation/charter.ts';
-import type { Charter } from '../../../actors/objects/federation/charter.ts';
+import { charterKey, type Charter } from '../../../actors/objects/federation/charter.ts';
 import { failoverStatesOf } from '../../../actors/objects/federation/zone-records.ts';
 import { isPodActive } from '../../../actors/kinds/pod/pod-status.ts';
 import type { KindName } from '../../../actors/kinds/kinds.ts';

@@ -1,15 +1,11 @@
 // One seeded run of several zones: they federate, share a namespace, go through a storm, heal, and are checked.
 
 import type { LogLine } from '../../../runtime/index.ts';
-import { call } from '../api-client.ts';
-import type { ApiCall } from '../api-client.ts';
-import { createJudge } from '../verdict.ts';
-import type { Wrong } from '../verdict.ts';
-import { raiseZones } from '../federated-zones.ts';
-import type { TiedZones } from '../federated-zones.ts';
+import { call, type ApiCall } from '../api-client.ts';
+import { createJudge, type Wrong } from '../verdict.ts';
+import { raiseZones, type TiedZones } from '../federated-zones.ts';
 import { startZoneClients } from './zone-clients.ts';
-import { judgeNotes, unmetOf, watchRecovery, watchZones } from './zone-judges.ts';
-import type { ZoneCheck } from './zone-judges.ts';
+import { judgeNotes, unmetOf, watchRecovery, watchZones, type ZoneCheck } from './zone-judges.ts';
 import { startZoneStorm } from './zone-storm.ts';
 
 /** Virtual times, ms. */

@@ -1,7 +1,6 @@
 // Cross-zone faults: links that fail singly, together, in one direction or for a long time, and zones that lose power.
 
-import type { Random } from '../../../runtime/index.ts';
-import { pick } from '../../../runtime/index.ts';
+import { pick, type Random } from '../../../runtime/index.ts';
 import type { TiedZones } from '../federated-zones.ts';
 
 const zoneFaults = ['link', 'one-way', 'island', 'blackout', 'crash'] as const;

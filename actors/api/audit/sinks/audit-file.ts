@@ -2,12 +2,10 @@
 //
 //   audit.log  --full-->  audit-2026-11-22T12-00-00.000Z.log  --too many or too old-->  deleted
 
-import { open, readdir, rename, stat, unlink } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { open, readdir, rename, stat, unlink, type FileHandle } from 'node:fs/promises';
 import { mkdirSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
-import { asSkeinError } from '../../../../runtime/index.ts';
-import type { Clock, Logger } from '../../../../runtime/index.ts';
+import { asSkeinError, type Clock, type Logger } from '../../../../runtime/index.ts';
 import type { AuditEvent } from '../audit-event.ts';
 
 export interface AuditFileOptions {
@@ -33,7 +31,8 @@ export function createAuditFile(
   clock: Clock,
   log: Logger,
 ): AuditSink {
-  const [folder, ending] = [dirname(path), extname(path)];
+  const folder = dirname(path);
+  const ending = extname(path);
   const stem = path.slice(folder === '.' ? 0 : folder.length + 1, path.length - ending.length);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   let waiting: string[] = [];
@@ -84,7 +83,8 @@ export function createAuditFile(
   const writeAll = async (): Promise<void> => {
     while (waiting.length > 0) {
       const lines = waiting;
-      [waiting, waitingBytes] = [[], 0];
+      waiting = [];
+      waitingBytes = 0;
       try {
         file ??= await opened();
         const text = Buffer.from(lines.join(''));

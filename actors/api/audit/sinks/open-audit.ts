@@ -1,12 +1,10 @@
 // Opens the audit log that a peer was started with: its policy, and the sinks for its events.
 
 import { readFileSync } from 'node:fs';
-import { asSkeinError, SkeinError } from '../../../../runtime/index.ts';
-import type { Clock, Logger } from '../../../../runtime/index.ts';
+import { asSkeinError, SkeinError, type Clock, type Logger } from '../../../../runtime/index.ts';
 import { parseAuditPolicy } from '../audit-policy.ts';
 import type { AuditRecorder } from '../audit-trail.ts';
-import { createAuditFile } from './audit-file.ts';
-import type { AuditFileOptions } from './audit-file.ts';
+import { createAuditFile, type AuditFileOptions } from './audit-file.ts';
 import { createAuditWebhook } from './audit-webhook.ts';
 import { readWebhookAccess } from './webhook-access.ts';
 

@@ -41,7 +41,8 @@ export function readWebhookAccess(path: string): WebhookAccess {
   }
   /** The bytes given inline in the kubeconfig field, or the content of the file that the field names. */
   const bytes = (from: JsonObject, field: string): Buffer | undefined => {
-    const [data, file] = [from[`${field}-data`], from[field]];
+    const data = from[`${field}-data`];
+    const file = from[field];
     if (typeof data === 'string') return Buffer.from(data, 'base64');
     return typeof file === 'string' ? readFileSync(resolve(dirname(path), file)) : undefined;
   };

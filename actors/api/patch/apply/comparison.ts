@@ -97,7 +97,8 @@ function compareItems(
 ): void {
   // Most lists are unchanged, and building the path elements of their items costs more than comparing them.
   if (sameJson(old, next)) return;
-  const [before, after] = [itemsByElement(type, old), itemsByElement(type, next)];
+  const before = itemsByElement(type, old);
+  const after = itemsByElement(type, next);
   for (const element of new Set([...before.keys(), ...after.keys()])) {
     const [was = [], is = []] = [before.get(element), after.get(element)];
     walk.path.push(element);

@@ -4,8 +4,7 @@ import { isObject } from '../../../../runtime/index.ts';
 import { isResource, schemaOfField } from '../../../kinds/custom/structural-schema.ts';
 import type { StructuralSchema } from '../../../kinds/custom/structural-schema.ts';
 import type { ObjectSchema } from '../../../kinds/kind-definition.ts';
-import { schemaFields } from '../../../kinds/schema/schema.ts';
-import type { SchemaField } from '../../../kinds/schema/schema.ts';
+import { schemaFields, type SchemaField } from '../../../kinds/schema/schema.ts';
 import { fieldElement, keyElement, valueElement } from './field-set.ts';
 
 export interface FieldType {

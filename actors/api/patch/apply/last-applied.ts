@@ -2,11 +2,9 @@
 
 import { isObject } from '../../../../runtime/index.ts';
 import type { JsonObject } from '../../request/json-object.ts';
-import type { FieldSet } from './field-set.ts';
-import { difference, EMPTY, isEmpty } from './field-set.ts';
+import { difference, EMPTY, isEmpty, type FieldSet } from './field-set.ts';
 import type { FieldType } from './field-type.ts';
-import type { Conflict } from './tracking.ts';
-import { takenOver } from './tracking.ts';
+import { takenOver, type Conflict } from './tracking.ts';
 
 const ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration';
 

@@ -2,8 +2,7 @@
 
 import { isObject, ownField, setOwnField } from '../../../../runtime/index.ts';
 import type { JsonObject } from '../../request/json-object.ts';
-import type { FieldSet } from './field-set.ts';
-import { fieldElement } from './field-set.ts';
+import { fieldElement, type FieldSet } from './field-set.ts';
 import {
   isListForm,
   isObjectForm,
@@ -11,8 +10,8 @@ import {
   itemsByElement,
   LEAF_TYPE,
   typeFor,
+  type FieldType,
 } from './field-type.ts';
-import type { FieldType } from './field-type.ts';
 
 /** Merges the applied configuration into the object. Neither is changed; parts are shared. */
 export function mergeWanted(live: unknown, wanted: unknown, given: FieldType): unknown {

@@ -1,8 +1,7 @@
 // The set of fields that an applied configuration contains, which its manager then owns.
 
 import { isObject } from '../../../../runtime/index.ts';
-import { elementText, EMPTY, fieldSet, LEAF } from './field-set.ts';
-import type { FieldSet } from './field-set.ts';
+import { elementText, EMPTY, fieldSet, LEAF, type FieldSet } from './field-set.ts';
 import {
   entriesByElement,
   isListForm,
@@ -11,8 +10,8 @@ import {
   itemsByElement,
   LEAF_TYPE,
   typeFor,
+  type FieldType,
 } from './field-type.ts';
-import type { FieldType } from './field-type.ts';
 
 /** The leaves, items and empty objects in a value. */
 export function fieldsOf(value: unknown, given: FieldType): FieldSet {

@@ -1,8 +1,6 @@
 // Updates the ownership of fields after an update or an apply. Pure.
 
-import type { Comparison } from './comparison.ts';
-import { compare, isSame } from './comparison.ts';
-import type { FieldSet } from './field-set.ts';
+import { compare, isSame, type Comparison } from './comparison.ts';
 import {
   difference,
   EMPTY,
@@ -11,10 +9,10 @@ import {
   isEmpty,
   union,
   unionOf,
+  type FieldSet,
 } from './field-set.ts';
 import type { FieldType } from './field-type.ts';
-import type { Manager, Writer } from './managers.ts';
-import { isBy, kept } from './managers.ts';
+import { isBy, kept, type Manager, type Writer } from './managers.ts';
 import { mergeWanted, withoutFields } from './merge.ts';
 import { fieldsOf, withNamedFields } from './object-fields.ts';
 

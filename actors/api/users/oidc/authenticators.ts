@@ -4,11 +4,9 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import { unverifiedClaims } from '../../../objects/users/credentials.ts';
 import { oidcKey } from '../../../objects/users/records.ts';
 import type { User } from '../../request/api-request.ts';
-import { unauthorized, unavailable } from '../../status.ts';
-import type { StatusError } from '../../status.ts';
+import { unauthorized, unavailable, type StatusError } from '../../status.ts';
 import type { Result, SkeinError } from '../../../../runtime/index.ts';
-import { compileClaimMapping } from './claim-mapping.ts';
-import type { ClaimMapping } from './claim-mapping.ts';
+import { compileClaimMapping, type ClaimMapping } from './claim-mapping.ts';
 import type { AuthenticationSpec } from './configuration.ts';
 import type { OidcProvider, OpenOidcProvider } from './provider.ts';
 

@@ -1,7 +1,6 @@
 // Maps the claims of an ID token to a user, by the claim mappings and validation rules of an authenticator. Pure.
 
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { Budget } from '../../../cel/budget.ts';
 import { compileExpression } from '../../../cel/expression.ts';
 import { jsonOf } from '../../../cel/json-of.ts';

@@ -3,8 +3,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../runtime/index.ts';
 import type { CriClient } from './cri-client.ts';
 
 /**

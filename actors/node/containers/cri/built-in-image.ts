@@ -9,8 +9,8 @@ import {
   runProgram,
   SkeinError,
   unwrap,
+  type Result,
 } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
 import { fullImageName } from '../../../kinds/values/image-reference.ts';
 import { singleChunk } from '../../../objects/images/engine-content.ts';
 import type { ContainerdClient } from './containerd-client.ts';

@@ -1,7 +1,6 @@
 // Runs many queries to a container engine with limited concurrency.
 
-import { ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../runtime/index.ts';
 
 /** The maximum number of concurrent queries. */
 const CONCURRENCY_LIMIT = 16;

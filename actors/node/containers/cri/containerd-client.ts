@@ -1,12 +1,9 @@
 // The client for containerd's native API, on the same socket as CRI: image content, image names and snapshots.
 
-import { Readable } from 'node:stream';
-import type { Writable } from 'node:stream';
-import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
-import type { ServiceError } from '@grpc/grpc-js';
+import { Readable, type Writable } from 'node:stream';
+import { Client, credentials, Metadata, status, type ServiceError } from '@grpc/grpc-js';
 import protobuf from 'protobufjs/light.js';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { OpenBlob } from '../../../objects/images/engine-content.ts';
 import { RECONNECT } from './cri-client.ts';
 

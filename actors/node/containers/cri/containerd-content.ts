@@ -1,8 +1,7 @@
 // Access to containerd's content store and image names.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { EngineContent } from '../../../objects/images/engine-content.ts';
 import type { ContainerdClient, NamedImage } from './containerd-client.ts';
 import type { CriClient } from './cri-client.ts';

@@ -1,12 +1,9 @@
 // The client for CRI v1 over a container engine's unix socket. Every call has a timeout.
 
-import { Client, credentials, status } from '@grpc/grpc-js';
-import type { ServiceError } from '@grpc/grpc-js';
+import { Client, credentials, status, type ServiceError } from '@grpc/grpc-js';
 import protobuf from 'protobufjs/light.js';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
-import { CRI_CALLS, CRI_MESSAGES } from './messages.generated.ts';
-import type { CriCalls } from './messages.generated.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { CRI_CALLS, CRI_MESSAGES, type CriCalls } from './messages.generated.ts';
 
 /** A message to encode; missing fields get their zero value. */
 export type Given<T> = T extends string | number | boolean | null | Uint8Array

@@ -4,9 +4,12 @@
 // While the engine is down, commands answer `unavailable` and pods continue.
 
 import { join } from 'node:path';
-import { ok } from '../../../../runtime/index.ts';
-import type { Logger } from '../../../../runtime/index.ts';
-import type { ContainerDriver, ContainerStatus } from '../driver/container-driver.ts';
+import { ok, type Logger } from '../../../../runtime/index.ts';
+import type {
+  ContainerDriver,
+  ContainerStatus,
+  ContainerUsage,
+} from '../driver/container-driver.ts';
 import { handOverTo, logNameText } from '../../../objects/logs/log-inbox.ts';
 import type { LogInbox, LogName } from '../../../objects/logs/log-inbox.ts';
 import type { DisposeFile } from '../../../objects/logs/rotated-files.ts';
@@ -14,10 +17,9 @@ import { createBuiltInImporter } from './built-in-image.ts';
 import { freezeContainers } from './container-freezer.ts';
 import { createContainerdClient } from './containerd-client.ts';
 import { createContainerdContent } from './containerd-content.ts';
-import { createCriClient } from './cri-client.ts';
+import { createCriClient, type CriClient } from './cri-client.ts';
 import { createCriImages } from './cri-images.ts';
-import { followEngine } from './engine-follower.ts';
-import type { EngineFollower } from './engine-follower.ts';
+import { followEngine, type EngineFollower } from './engine-follower.ts';
 import { readEngineMachine } from './engine-machine.ts';
 import { createEngineStreams } from './engine-streams.ts';
 import { createEngineTable } from './engine-table.ts';
@@ -27,15 +29,14 @@ import { createPodContainers, fencedStopOf, idsOf, notHere } from './pod-contain
 import { createPodFences } from './pod-fences.ts';
 import { createPodCgroups } from './pod-groups.ts';
 import { createPodSandboxes } from './pod-sandboxes.ts';
-import { readUsage } from './engine-usage.ts';
+import { milliseconds } from './engine-status.ts';
+import { LABEL, podLogDirectory } from './sandbox-config.ts';
 import { createPodTrafficReader } from './pod-traffic.ts';
-import { podLogDirectory } from './sandbox-config.ts';
 import { createEngineRegistries } from './engine-registries.ts';
 import { provideSandboxImage } from './sandbox-image.ts';
 import { directoryUsage } from '../volumes/disk/directory-usage.ts';
 import type { CriDependencies } from './engine-part.ts';
-import { createPodLogDirectories } from './var-log.ts';
-import type { VarLog } from './var-log.ts';
+import { createPodLogDirectories, type VarLog } from './var-log.ts';
 
 export interface CriDriverOptions {
   /** The engine's unix socket. */
@@ -73,6 +74,26 @@ function restoreLogLinks({ table, logDirectories }: CriDependencies): void {
     const pod = pods.find(({ uid }) => uid === status.podUid);
     if (pod !== undefined && status.state !== 'created') logDirectories.linkContainer(pod, status);
   }
+}
+
+/** For this peer's running containers; empty while the engine is down. */
+async function readUsage(client: CriClient, owner: string): Promise<readonly ContainerUsage[]> {
+  const filter = { labelSelector: { [LABEL.owner]: owner } };
+  const response = await client.call('ListContainerStats', { filter });
+  if (!response.ok) return [];
+  return response.value.stats.flatMap(({ attributes, cpu, memory, writableLayer }) => {
+    // Without a timestamp the container is not running.
+    if (attributes === null || cpu === null || cpu.timestamp === 0) return [];
+    return [
+      {
+        podUid: attributes.labels[LABEL.podUid] ?? '',
+        name: attributes.metadata?.name ?? '',
+        cpuMs: milliseconds(cpu.usageCoreNanoSeconds?.value ?? 0),
+        memoryBytes: memory?.workingSetBytes?.value ?? 0,
+        diskBytes: writableLayer?.usedBytes?.value ?? 0,
+      },
+    ];
+  });
 }
 
 export function createCriContainerDriver(options: CriDriverOptions): ContainerDriver {

@@ -1,10 +1,8 @@
 // Inspects everything in a container engine, whichever peer created it.
 
-import { ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../runtime/index.ts';
 import { BUILT_IN_IMAGE } from '../../../objects/images/built-in-image.ts';
-import { createCriClient } from './cri-client.ts';
-import type { CriClient } from './cri-client.ts';
+import { createCriClient, type CriClient } from './cri-client.ts';
 import { LABEL } from './sandbox-config.ts';
 
 async function withClient<T>(socket: string, use: (client: CriClient) => Promise<T>): Promise<T> {

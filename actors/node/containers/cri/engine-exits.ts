@@ -2,8 +2,7 @@
 
 import protobuf from 'protobufjs/light.js';
 import type { SkeinError } from '../../../../runtime/index.ts';
-import type { CriClient, EngineListening } from './cri-client.ts';
-import { decodeCri } from './cri-client.ts';
+import { decodeCri, type CriClient, type EngineListening } from './cri-client.ts';
 import type { ContainerEventResponse } from './messages.generated.ts';
 
 export interface ExitListening {

@@ -5,8 +5,7 @@
 //                      every 250 ms while the engine does not answer
 
 import { setTimeout as pause } from 'node:timers/promises';
-import { asSkeinError, failed } from '../../../../runtime/index.ts';
-import type { Logger } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, type Logger } from '../../../../runtime/index.ts';
 import type { CriClient } from './cri-client.ts';
 import { listenForExits } from './engine-exits.ts';
 import type { EngineTable } from './engine-table.ts';

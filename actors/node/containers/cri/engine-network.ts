@@ -4,11 +4,9 @@ import { existsSync, readdirSync } from 'node:fs';
 import { mkdir, readlink, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { failed, ok, SkeinError, writeFileAtomic } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, writeFileAtomic, type Result } from '../../../../runtime/index.ts';
 import { reserveAddresses } from './address-reservations.ts';
-import { createCriClient } from './cri-client.ts';
-import type { CriClient } from './cri-client.ts';
+import { createCriClient, type CriClient } from './cri-client.ts';
 
 /** Engines use the first configuration by name. */
 const OWN_FILE = '05-skein.conflist';

@@ -21,8 +21,8 @@ import {
   overridesRegistry,
   parseConfigDump,
   parseStatusConfig,
+  type RegistryConfig,
 } from './registry-config.ts';
-import type { RegistryConfig } from './registry-config.ts';
 
 const DUMP_TIMEOUT_MS = 10_000;
 const OWN_MARK = '# Written by Skein while containerd pulls an image from this address.';

@@ -10,11 +10,10 @@ import {
   failed,
   ok,
   SkeinError,
+  type Result,
 } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
 import type { ExecOptions, ExecSession } from '../../../objects/containers/pod-streams.ts';
-import { connectSpdy } from '../../../objects/spdy/spdy-connection.ts';
-import type { SpdyClient } from '../../../objects/spdy/spdy-connection.ts';
+import { connectSpdy, type SpdyClient } from '../../../objects/spdy/spdy-connection.ts';
 import type { CommandEnd } from '../driver/container-driver.ts';
 import type { CriClient } from './cri-client.ts';
 

@@ -3,8 +3,7 @@
 // A state only moves forward (created -> running -> exited), so an old answer that arrives late changes nothing. If
 // the engine does not know a container's state, it counts as running, and is ended before an exit is reported.
 
-import { createSingleFlight, ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { createSingleFlight, ok, type Result } from '../../../../runtime/index.ts';
 import type { ContainerStatus } from '../driver/container-driver.ts';
 import { exitAtDeadline } from '../driver/graceful-stop.ts';
 import { isTerminal } from './container-request.ts';
@@ -17,8 +16,7 @@ import type { PodFences } from './pod-fences.ts';
 import type { PodCgroups } from './pod-groups.ts';
 import { LABEL } from './sandbox-config.ts';
 import { queryEach } from './concurrent-queries.ts';
-import { createSandboxTable } from './sandbox-table.ts';
-import type { SandboxTable } from './sandbox-table.ts';
+import { createSandboxTable, type SandboxTable } from './sandbox-table.ts';
 
 export interface HeldContainer {
   readonly status: ContainerStatus;

@@ -1,8 +1,7 @@
 // Finds a container engine on this machine that answers and can run pods.
 
 import { existsSync } from 'node:fs';
-import type { Result } from '../../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { createCriClient } from './cri-client.ts';
 import { missingForNetwork } from './engine-network.ts';
 

@@ -2,8 +2,7 @@
 
 import { parse } from 'smol-toml';
 import { z } from 'zod';
-import { defaultServer } from '../../../objects/images/registry-host.ts';
-import type { RegistryHost } from '../../../objects/images/registry-host.ts';
+import { defaultServer, type RegistryHost } from '../../../objects/images/registry-host.ts';
 
 const texts = z.union([z.string().transform((one) => [one]), z.array(z.string())]);
 const hostTable = z.object({

@@ -1,7 +1,6 @@
 // Image volumes: newer engines mount them natively, and for an older containerd the peer mounts snapshot views.
 
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig, ImageMount, Mount } from '../driver/container-config.ts';
 import type { CriClient } from './cri-client.ts';
 import type { ImageViews } from './image-views.ts';

@@ -13,14 +13,13 @@ import {
   failed,
   ok,
   SkeinError,
+  type Result,
 } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
 import type { ImageMount } from '../driver/container-config.ts';
 import { mountsBelow, unmountBelow } from '../volumes/disk/mount-table.ts';
 import type { ContainerdClient } from './containerd-client.ts';
 import type { CriClient } from './cri-client.ts';
-import { mountSnapshot } from './snapshot-mount.ts';
-import type { SnapshotMount } from './snapshot-mount.ts';
+import { mountSnapshot, type SnapshotMount } from './snapshot-mount.ts';
 
 /** Without this label, containerd soon garbage-collects a snapshot that no container uses. */
 const GC_ROOT_LABEL = { 'containerd.io/gc.root': 'skein' };

@@ -3,8 +3,7 @@
 import { stat } from 'node:fs/promises';
 import type { Result } from '../../../../runtime/index.ts';
 import type { ContainerStatus } from '../driver/container-driver.ts';
-import { rotateFiles } from '../../../objects/logs/rotated-files.ts';
-import type { DisposeFile } from '../../../objects/logs/rotated-files.ts';
+import { rotateFiles, type DisposeFile } from '../../../objects/logs/rotated-files.ts';
 
 export interface LogLimits {
   readonly logFileBytes: number;

@@ -19,8 +19,8 @@ import {
   readFired,
   stopsAtMs,
   writeFencedPod,
+  type FencedPod,
 } from './fence/fence-files.ts';
-import type { FencedPod } from './fence/fence-files.ts';
 import { containedProcesses, seesAllProcesses } from './fence/pod-processes.ts';
 
 const PROGRAM = 'dist/program/fence.js';

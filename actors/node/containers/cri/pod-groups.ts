@@ -1,7 +1,6 @@
 // Finds the cgroups that an engine created for pods: by path (cgroupfs), or as systemd slices.
 
-import { createSingleFlight, ok, runProgram } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { createSingleFlight, ok, runProgram, type Result } from '../../../../runtime/index.ts';
 import {
   cpuWeightOf,
   findCgroup,

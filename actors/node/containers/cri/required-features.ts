@@ -1,7 +1,6 @@
 // Checks whether the engine supports the optional features that a pod needs. Older engines would silently ignore them.
 
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig } from '../driver/container-config.ts';
 import type { PodConfig } from '../driver/pod-config.ts';
 import type { CriClient } from './cri-client.ts';

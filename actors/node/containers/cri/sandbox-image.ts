@@ -3,8 +3,7 @@
 import { createSingleFlight, ok } from '../../../../runtime/index.ts';
 import type { Logger, Result, SkeinError } from '../../../../runtime/index.ts';
 import { BUILT_IN_IMAGE } from '../../../objects/images/built-in-image.ts';
-import { BUILT_IN_USER, isBuiltInImage } from './built-in-image.ts';
-import type { ImportBuiltInImage } from './built-in-image.ts';
+import { BUILT_IN_USER, isBuiltInImage, type ImportBuiltInImage } from './built-in-image.ts';
 import type { CriClient } from './cri-client.ts';
 
 /** The image is small. Behind a firewall that drops packets, the engine itself would wait for minutes. */

@@ -6,8 +6,7 @@
 // The engine reports a crashed sandbox in the same way as a removed one. So only sandboxes that this peer stopped count
 // as stopped, and are forgotten once the engine no longer lists them. All others are stopped again, which does no harm.
 
-import { ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../runtime/index.ts';
 import { isIpv4, isIpv6 } from '../../../values/ip-addresses.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
 import type { PodConfig } from '../driver/pod-config.ts';

@@ -3,8 +3,7 @@
 //   prepare --> recorded --> each driver prepares --> recorded with the CDI names
 //   release --> no pod left? --> each driver unprepares --> record deleted
 
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Logger, Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Logger, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { claimNameFor, claimUses, podClaims } from '../../../kinds/pod/device-claims.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
@@ -109,7 +108,7 @@ export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
     if (pod === undefined || podClaims(pod.spec).length === 0 || !isPodTerminal(pod)) return;
     if (pod.spec?.nodeName !== options.nodeName) return;
     if (previous !== undefined && isPodTerminal(previous as Stored<'Pod'>)) return;
-    void release(pod.metadata?.uid ?? '').then((done) => {
+    void release(pod.metadata.uid).then((done) => {
       if (!done.ok)
         log.info('failed to unprepare devices; retrying later', { why: done.error.message });
     });
@@ -138,7 +137,7 @@ export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
         const entry = podClaims(pod.spec).find((one) => one.name === name);
         const claimName = entry && claimNameFor(pod, entry);
         const record = [...(known?.values() ?? [])].find(
-          (one) => one.name === claimName && one.namespace === pod.metadata?.namespace,
+          (one) => one.name === claimName && one.namespace === pod.metadata.namespace,
         );
         return (record?.prepared ?? [])
           .filter(({ requests }) => isMeant(requests, request))
@@ -176,7 +175,7 @@ function claimsOf(
   objects: Pick<ObjectView, 'get'>,
   all: ReadonlyMap<string, ClaimRecord>,
 ): Result<readonly WantedClaim[]> {
-  const { namespace = '', uid: podUid = '' } = pod.metadata ?? {};
+  const { namespace, uid: podUid } = pod.metadata;
   const wanted = new Map<string, WantedClaim>();
   for (const entry of podClaims(pod.spec)) {
     const name = claimNameFor(pod, entry);
@@ -189,7 +188,7 @@ function claimsOf(
     if (!reservedFor.some(({ uid }) => uid === podUid)) {
       return refused(`resourceclaim "${name}" is not reserved for the pod`);
     }
-    const uid = claim.metadata?.uid ?? '';
+    const uid = claim.metadata.uid;
     const results = allocation.devices?.results ?? [];
     const devices = results.filter(({ adminAccess }) => adminAccess !== true).map(deviceKey);
     const before = all.get(uid);

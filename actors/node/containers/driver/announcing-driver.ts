@@ -2,8 +2,7 @@
 // containers' start.
 
 import type { Result } from '../../../../runtime/index.ts';
-import { addressesOf } from './container-driver.ts';
-import type { ContainerDriver, PodSandbox } from './container-driver.ts';
+import { addressesOf, type ContainerDriver, type PodSandbox } from './container-driver.ts';
 
 /** Resolves once containers may start at these addresses, or with an error that explains why they may not. */
 export type Announce = (uid: string, addresses: readonly string[]) => Promise<Result<void>>;

@@ -1,7 +1,6 @@
 // Uses two drivers at one peer: the machine's engine, and plain processes for pods whose RuntimeClass asks for them.
 
-import { ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../runtime/index.ts';
 import type { ContainerDriver } from './container-driver.ts';
 import { runCommand } from './run-command.ts';
 

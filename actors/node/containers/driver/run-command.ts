@@ -1,7 +1,6 @@
 // Runs a command in a container with a timeout, by the engine's own call or by a session that can be killed.
 
-import { abortWithin, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { abortWithin, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { CommandEnd, ContainerDriver } from './container-driver.ts';
 
 /** How much of the output is kept. */

@@ -17,8 +17,8 @@ import {
   setDeadline,
   uidOf,
   writersHere,
+  type FenceArgs,
 } from './writer-deadlines.ts';
-import type { FenceArgs } from './writer-deadlines.ts';
 import {
   heldLease,
   ownLeaseId,
@@ -26,8 +26,8 @@ import {
   RENEW_INTERVAL_MS,
   renewalTimeoutMs,
   takeLease,
+  type HeldLease,
 } from './writer-lease.ts';
-import type { HeldLease } from './writer-lease.ts';
 
 export type FenceMessage =
   | { readonly type: 'look' }
@@ -276,7 +276,7 @@ async function mayStart(
   nowMs: number,
 ): Promise<Result<void>> {
   const pod = args.objects.view.getByUid('Pod', uid);
-  const isOurs = pod?.spec?.nodeName === args.node && pod.metadata?.deletionTimestamp === undefined;
+  const isOurs = pod?.spec?.nodeName === args.node && pod.metadata.deletionTimestamp === undefined;
   if (!isOurs) {
     const sentence = `pod ${uid} is no longer assigned to node ${args.node}: its containers may not start`;
     return failed(new SkeinError('not-found', sentence));
@@ -288,8 +288,8 @@ async function mayStart(
     // Another write of the pod's status came first, perhaps of the same condition.
     const isOutdated = !lifted.ok && lifted.error.code === 'conflict';
     const hasNewer =
-      args.objects.view.getByUid('Pod', uid)?.metadata?.resourceVersion !==
-      pod.metadata?.resourceVersion;
+      args.objects.view.getByUid('Pod', uid)?.metadata.resourceVersion !==
+      pod.metadata.resourceVersion;
     return isOutdated && hasNewer ? mayStart(args, held, uid, nowMs) : lifted;
   }
   const armed = await setDeadline(args, held, pod);

@@ -1,8 +1,7 @@
 // Wraps a driver for single writers: starts such a pod only with a deadline, and gives it a fencing token for its
 // storage.
 
-import { failed, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig } from '../driver/container-config.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 

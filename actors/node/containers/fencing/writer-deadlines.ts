@@ -1,9 +1,8 @@
 // The single writers of this node: which of them need a deadline, and how a deadline is set or lifted.
 
-import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import { hasLevelFeature } from '../../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
@@ -45,7 +44,7 @@ export interface FenceArgs extends LeaseSource {
   readonly extension?: HeldLease | undefined;
 }
 
-export const uidOf = ({ metadata }: Readonly<Pod>): string => metadata?.uid ?? '';
+export const uidOf = ({ metadata }: Stored<'Pod'>): string => metadata.uid;
 
 export const writersHere = ({ objects, node, peer }: FenceArgs): readonly Stored<'Pod'>[] =>
   objects.view
@@ -118,7 +117,7 @@ export async function setDeadline(
   return failed(new SkeinError('unavailable', 'the lease was renewed too late'));
 }
 
-const stopHooksOf = (pod: Readonly<Pod>): Readonly<Record<string, StopHook>> =>
+const stopHooksOf = (pod: Stored<'Pod'>): Readonly<Record<string, StopHook>> =>
   Object.fromEntries(
     lastingContainers(pod.spec).flatMap((container) => {
       const hook = stopHookOf(container, pod.status?.podIP ?? '');

@@ -16,14 +16,13 @@ import { isQuorum } from '../../../objects/federation/quorum.ts';
 import {
   EXTENDED_WRITER_LEASE_MS,
   WRITER_LEASE_MS,
+  type AskWriterLease,
 } from '../../../objects/federation/writer-leases.ts';
-import type { AskWriterLease } from '../../../objects/federation/writer-leases.ts';
 import { writeRefusal, writersOf, writtenClaims } from '../../../objects/federation/writers.ts';
 import { isGeoVolume, nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import { localVolumesOf } from '../../../objects/storage/local-claims.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
-import { setDeadline, uidOf } from './writer-deadlines.ts';
-import type { FenceArgs, ZoneDeadlines } from './writer-deadlines.ts';
+import { setDeadline, uidOf, type FenceArgs, type ZoneDeadlines } from './writer-deadlines.ts';
 import { heldLease } from './writer-lease.ts';
 
 const RENEW_INTERVAL_MS = 3_000;
@@ -89,9 +88,7 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
   const podsIn = (namespace: string): readonly Pod[] =>
     objects.view
       .podsOnNode(node)
-      .filter(
-        (pod) => pod.metadata?.namespace === namespace && !isPodTerminal(pod) && governs(pod),
-      );
+      .filter((pod) => pod.metadata.namespace === namespace && !isPodTerminal(pod) && governs(pod));
 
   function leasesOf(namespace: string, writers: Writers): Leases {
     const takeover = writers.takeover?.version ?? 0;
@@ -113,7 +110,7 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
 
   /** Sets or lifts the pod's deadline, as the charter and the leases require now. */
   function arm(pod: Pod): Promise<Result<void>> {
-    const namespace = pod.metadata?.namespace ?? '';
+    const namespace = pod.metadata.namespace;
     const writers = writersOf(records, namespace);
     const isWriter = writers !== undefined && writtenClaims(pod, writers).length > 0;
     if (isWriter && writers.zone !== ownZone(records)) return setDeadline(deps, NOW, pod);
@@ -214,7 +211,7 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     proof,
     stop,
     guard: async (pod) => {
-      const namespace = pod.metadata?.namespace ?? '';
+      const namespace = pod.metadata.namespace;
       if (!proof(namespace).isLeaseHeld) await requestWithin(namespace, 'renew');
       const writers = writersOf(records, namespace);
       const [claim] = writers === undefined ? [] : writtenClaims(pod, writers);
@@ -224,7 +221,7 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
       return isRetired ? failed(new SkeinError('stopped', 'this peer is stopping')) : arm(pod);
     },
     leftMs: (pod) => {
-      const namespace = pod.metadata?.namespace ?? '';
+      const namespace = pod.metadata.namespace;
       const writers = writersOf(records, namespace);
       return writers?.fence === undefined || writtenClaims(pod, writers).length === 0
         ? Infinity

@@ -2,8 +2,7 @@
 
 import type { Socket } from 'node:net';
 import type { Attachment, AttachedOutput } from './attachments.ts';
-import type { AttachedInput, KeeperReply } from './keeper-protocol.ts';
-import { ATTACHED_BYTES } from './keeper-protocol.ts';
+import { ATTACHED_BYTES, type AttachedInput, type KeeperReply } from './keeper-protocol.ts';
 
 /** A client that is further behind is disconnected, because its container must not wait for it. */
 const BACKLOG_BYTES = 4 * 1024 * 1024;

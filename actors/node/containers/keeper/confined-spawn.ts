@@ -1,7 +1,6 @@
 // Starts the first process of a container in its cgroup, with its OOM score and as its user.
 
-import { spawn } from 'node:child_process';
-import type { ChildProcess, SpawnOptions } from 'node:child_process';
+import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { withScore } from '../../../objects/containers/processes/oom-score.ts';

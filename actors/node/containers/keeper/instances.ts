@@ -12,8 +12,8 @@ import {
   startFirstProcess,
   startRecordIn,
   UNKNOWN_ENDING,
+  type FirstProcess,
 } from './first-process.ts';
-import type { FirstProcess } from './first-process.ts';
 import type { InstanceStatus, KeeperConfig, ProcessConfig } from './keeper-protocol.ts';
 import { containerId } from './pod-files.ts';
 import { identityOf, isAlive } from './process-identity.ts';

@@ -3,8 +3,7 @@
 import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 import { createLineCutter, criTime, formatCriLine } from '../../../objects/logs/cri-log.ts';
 import type { CriStream, LineCutter } from '../../../objects/logs/cri-log.ts';
-import { rotateFiles } from '../../../objects/logs/rotated-files.ts';
-import type { DisposeFile } from '../../../objects/logs/rotated-files.ts';
+import { rotateFiles, type DisposeFile } from '../../../objects/logs/rotated-files.ts';
 
 export interface LogFile {
   readonly write: (stream: CriStream, chunk: Buffer) => void;

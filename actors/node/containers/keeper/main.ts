@@ -2,8 +2,7 @@
 // directory as `keeper.cjs GENERATION [DEADLINE]`; the deadline is that of a keeper that died.
 
 import { readdirSync, unlinkSync, writeSync, closeSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import type { GracefulStop } from '../driver/graceful-stop.ts';
 import type { Attachment } from './attachments.ts';
 import { outputTo, takeInput } from './attached-connection.ts';

@@ -1,8 +1,7 @@
 // The standby: a shell that waits for EOF on a pipe from this process, and so can act when this process is killed. If
 // the shell is killed, another is started.
 
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 
 /** The pause before a failed shell is replaced, so that there is no rapid loop. */
 const RESTART_DELAY_MS = 50;

@@ -10,8 +10,7 @@ import type { ProcessIdentity } from './keeper-protocol.ts';
 import { WATCHDOG_RECORD } from './pod-files.ts';
 import { identityOf, isAlive } from './process-identity.ts';
 import { readRecordIfWhole, writeRecord } from './record-file.ts';
-import { startStandby } from './standby.ts';
-import type { Standby } from './standby.ts';
+import { startStandby, type Standby } from './standby.ts';
 import { kill } from './stray-processes.ts';
 
 /**

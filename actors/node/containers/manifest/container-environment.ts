@@ -5,13 +5,11 @@
 
 import type { Container, EnvFromSource, EnvVar } from 'kubernetes-types/core/v1.d.ts';
 import { closed, isClosed } from '../../../objects/store/sealing/closed-secret.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import type { PodSandbox, ServedPort } from '../driver/container-driver.ts';
-import { addressesOf } from '../driver/container-driver.ts';
-import { apiVariables } from './api-variables.ts';
+import { addressesOf, type PodSandbox, type ServedPort } from '../driver/container-driver.ts';
+import { TOKEN_DIRECTORY } from '../../../objects/pod-admission/service-account.ts';
 import { noSuchField, podField } from './pod-fields.ts';
 import { hostnameOf } from './pod-hostname.ts';
 import { resourceField } from './resource-fields.ts';
@@ -67,6 +65,21 @@ function tooLarge(): Result<never> {
   return failed(new SkeinError('invalid', sentence));
 }
 
+/** Client libraries need these variables together with the account's token, so pods without a token do not get them. */
+function apiVariables(
+  { volumeMounts = [] }: Container,
+  address: string | undefined,
+): Readonly<Record<string, string>> {
+  const hasToken = volumeMounts.some(({ mountPath }) => mountPath === TOKEN_DIRECTORY);
+  const [, host, port] = /^(.*):(\d+)$/.exec(address ?? '') ?? [];
+  if (!hasToken || host === undefined || port === undefined) return {};
+  return {
+    KUBERNETES_SERVICE_HOST: host.replace(/^\[|\]$/g, ''),
+    KUBERNETES_SERVICE_PORT: port,
+    KUBERNETES_SERVICE_PORT_HTTPS: port,
+  };
+}
+
 /** Errors: those of containerCommand. */
 export function containerVariables(
   pod: Stored<'Pod'>,
@@ -118,7 +131,7 @@ function settingsIn(
   pod: Stored<'Pod'>,
   { objects }: PodContext,
 ): Settings | 'closed' | undefined {
-  const found = objects.get(kind, pod.metadata?.namespace ?? '', name);
+  const found = objects.get(kind, pod.metadata.namespace, name);
   if (found !== undefined && isClosed(found)) return 'closed';
   return found && (found.data ?? {});
 }
@@ -184,7 +197,7 @@ function keyValue(
   if (found !== undefined && Object.hasOwn(found, key)) return ok(decoded(kind, found[key]!));
   if (optional === true) return ok(undefined);
   if (found === undefined) return notFound(`${kind.toLowerCase()} "${name}" not found`);
-  return notFound(`couldn't find key ${key} in ${kind} ${pod.metadata?.namespace}/${name}`);
+  return notFound(`couldn't find key ${key} in ${kind} ${pod.metadata.namespace}/${name}`);
 }
 
 /** The fields that the downward API offers for variables. */

@@ -7,26 +7,23 @@
 //        users and rights      container-security.ts
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
 import { isMarkedSingleWriter } from '../../../kinds/pod/single-writer.ts';
 import { hasRuntimeClass, runtimeHandlerOf } from '../../../objects/containers/runtime-handler.ts';
-import type { ContainerConfig, Mount } from '../driver/container-config.ts';
+import type { ContainerConfig, Mount, ImageMount } from '../driver/container-config.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
-import { containerCommand } from './container-environment.ts';
-import type { VolumeImages } from './container-images.ts';
-import { podSharesOf, resourcesOf } from './container-resources.ts';
-import type { NodeMemory } from './container-resources.ts';
+import { containerCommand, type PodContext } from './container-environment.ts';
+import { podSharesOf, resourcesOf, type NodeMemory } from './container-resources.ts';
 import { podSecurityOf, securityOf } from './container-security.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
 import type { DnsConfig, HostPort, PodConfig, PodNamespaces } from '../driver/pod-config.ts';
-import { imageMountsOf } from './mounted-images.ts';
+import { volumeImagesOf, type VolumeImages } from './container-images.ts';
+import { subPathsOf } from './mount-sub-path.ts';
 import { cgroupParentOf } from './pod-cgroup.ts';
-import { dnsConfigOf } from './pod-dns.ts';
-import type { ClusterDns } from './pod-dns.ts';
+import { dnsConfigOf, type ClusterDns } from './pod-dns.ts';
 import { kernelHostname } from './pod-hostname.ts';
 import { graceMsOf } from '../pod/pod-state.ts';
 import { declaredPorts } from '../pod/prober.ts';
@@ -81,9 +78,9 @@ export function podConfigOf(
   const sysctls = spec?.securityContext?.sysctls ?? [];
   const security = podSecurityOf(pod);
   return ok({
-    uid: metadata?.uid ?? '',
-    name: metadata?.name ?? '',
-    namespace: metadata?.namespace ?? '',
+    uid: metadata.uid,
+    name: metadata.name,
+    namespace: metadata.namespace,
     hostname: hostname.value,
     ports: declaredPorts(pod),
     graceMs: graceMsOf(pod),
@@ -98,6 +95,26 @@ export function podConfigOf(
       ? {}
       : { sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [name, value])) }),
   });
+}
+
+/** Errors: those of a subPath. */
+function imageMountsOf(
+  pod: Stored<'Pod'>,
+  container: Container,
+  held: VolumeImages,
+  context: PodContext,
+): Result<readonly ImageMount[]> {
+  const mounts: ImageMount[] = [];
+  const subPathOf = subPathsOf(pod, container, context);
+  for (const { image: imageName, volume } of volumeImagesOf(pod, container)) {
+    for (const mount of container.volumeMounts!.filter(({ name }) => name === volume)) {
+      const subPath = subPathOf(mount);
+      if (!subPath.ok) return subPath;
+      const image = held.get(mount.name)!.id;
+      mounts.push({ image, imageName, subPath: subPath.value, containerPath: mount.mountPath });
+    }
+  }
+  return ok(mounts);
 }
 
 /** Errors are shown with the reason CreateContainerConfigError. */
@@ -118,7 +135,7 @@ export function containerConfigOf(
   const imageMounts = imageMountsOf(pod, container, volumeImages, context);
   if (!imageMounts.ok) return imageMounts;
   return ok({
-    podUid: pod.metadata?.uid ?? '',
+    podUid: pod.metadata.uid,
     name: container.name,
     attempt,
     image: image?.id ?? container.image ?? '',
@@ -135,7 +152,7 @@ export function containerConfigOf(
     ...(stopSignal === undefined ? {} : { stopSignal }),
     ...(target === undefined ? {} : { target }),
     // The zone creates a successor only after the last change of this pod, so the successor gets a higher revision.
-    ...(isMarkedSingleWriter(pod) ? { fencingToken: pod.metadata?.resourceVersion ?? '' } : {}),
+    ...(isMarkedSingleWriter(pod) ? { fencingToken: pod.metadata.resourceVersion ?? '' } : {}),
   });
 }
 

@@ -1,8 +1,7 @@
 // Computes a container's user and privileges from its `securityContext` and the pod's. Pure.
 
 import type { Container, PodSecurityContext, SecurityContext } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { qualifiedName } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { APPARMOR_ANNOTATION, notedProfile } from '../../../kinds/pod/apparmor-annotation.ts';
@@ -119,7 +118,7 @@ function seccompOf(profile: SecurityContext['seccompProfile']): ContainerSecurit
  * securityContext.
  */
 function apparmorOf(pod: Stored<'Pod'>, container: Container): ContainerSecurity['apparmor'] {
-  const noted = pod.metadata?.annotations?.[`${APPARMOR_ANNOTATION}${container.name}`];
+  const noted = pod.metadata.annotations?.[`${APPARMOR_ANNOTATION}${container.name}`];
   const profile =
     container.securityContext?.appArmorProfile ??
     notedProfile(noted) ??

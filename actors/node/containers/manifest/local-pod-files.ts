@@ -2,8 +2,7 @@
 
 import { open, mkdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { asSkeinError, failed, ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, type Result } from '../../../../runtime/index.ts';
 import { readLogLines } from '../streams/log-reader.ts';
 import type { PodFiles } from './pod-files.ts';
 

@@ -1,8 +1,7 @@
 // The files that every container gets without a volume: /etc/hosts and the termination message.
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
-import { ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Mount } from '../driver/container-config.ts';
 import type { ContainerDriver, PodAddresses } from '../driver/container-driver.ts';
@@ -30,7 +29,7 @@ export async function managedMounts(
   sandbox: PodAddresses,
 ): Promise<Result<readonly Mount[]>> {
   if (files === undefined) return ok([]);
-  const uid = pod.metadata?.uid ?? '';
+  const uid = pod.metadata.uid;
   const mounts: Mount[] = [];
   const add = async (
     containerPath: string,

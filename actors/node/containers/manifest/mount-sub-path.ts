@@ -1,11 +1,9 @@
 // Resolves a volume mount's `subPath` or `subPathExpr`. Pure.
 
 import type { Container, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { containerVariables } from './container-environment.ts';
-import type { PodContext } from './container-environment.ts';
+import { containerVariables, type PodContext } from './container-environment.ts';
 import { expandVariables } from './variable-expansion.ts';
 
 /** Linux's PATH_MAX. */

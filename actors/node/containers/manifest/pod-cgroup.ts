@@ -7,7 +7,7 @@ export const PODS_CGROUP = '/skein';
 
 /** The pod's group, such as `/skein/pod6f1c…`. All pods' groups are siblings, so that their weights are comparable. */
 export const cgroupParentOf = ({ metadata }: Stored<'Pod'>): string =>
-  `${PODS_CGROUP}/pod${metadata?.uid ?? ''}`;
+  `${PODS_CGROUP}/pod${metadata.uid}`;
 
 /** The same group as a slice of systemd: `skein-pod6f1c….slice`. systemd nests slices at each hyphen. */
 export const systemdSliceOf = (path: string): string =>

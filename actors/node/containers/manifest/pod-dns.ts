@@ -65,7 +65,7 @@ function clusterFirst(
   { servers, domain }: ClusterDns,
   node: DnsConfig,
 ): DnsConfig {
-  const own = [`${metadata?.namespace}.svc.${domain}`, `svc.${domain}`, domain];
+  const own = [`${metadata.namespace}.svc.${domain}`, `svc.${domain}`, domain];
   return { servers, searches: [...own, ...node.searches], options: ['ndots:5'] };
 }
 

@@ -1,7 +1,6 @@
 // The downward API: a pod's own fields as environment variables and files. Pure.
 
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The fields whose value is the same in an environment variable and in a file; undefined for other paths. */
@@ -9,15 +8,15 @@ export function podField(pod: Stored<'Pod'>, path: string): string | undefined {
   const { metadata } = pod;
   const keyed = /^metadata\.(labels|annotations)\['([^']+)'\]$/.exec(path);
   if (keyed !== null) {
-    return metadata?.[keyed[1] as 'labels' | 'annotations']?.[keyed[2]!] ?? '';
+    return metadata[keyed[1] as 'labels' | 'annotations']?.[keyed[2]!] ?? '';
   }
   switch (path) {
     case 'metadata.name':
-      return metadata?.name ?? '';
+      return metadata.name;
     case 'metadata.namespace':
-      return metadata?.namespace ?? '';
+      return metadata.namespace;
     case 'metadata.uid':
-      return metadata?.uid ?? '';
+      return metadata.uid;
     default:
       return undefined;
   }
@@ -25,8 +24,8 @@ export function podField(pod: Stored<'Pod'>, path: string): string | undefined {
 
 /** The contents of a file: a single field, or all labels or annotations, one per line. Errors: invalid. */
 export function fileField(pod: Stored<'Pod'>, path: string): Result<string> {
-  if (path === 'metadata.labels') return ok(linesOf(pod.metadata?.labels));
-  if (path === 'metadata.annotations') return ok(linesOf(pod.metadata?.annotations));
+  if (path === 'metadata.labels') return ok(linesOf(pod.metadata.labels));
+  if (path === 'metadata.annotations') return ok(linesOf(pod.metadata.annotations));
   const value = podField(pod, path);
   return value === undefined ? noSuchField(path, 'a file') : ok(value);
 }

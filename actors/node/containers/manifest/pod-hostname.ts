@@ -1,7 +1,6 @@
 // A pod's hostname and domain name. Pure.
 
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { HOSTNAME_LIMIT, hostnameOverrideOf } from '../../../kinds/pod/hostname-override.ts';
 
@@ -9,7 +8,7 @@ import { HOSTNAME_LIMIT, hostnameOverrideOf } from '../../../kinds/pod/hostname-
 export function hostnameOf({ spec, metadata }: Stored<'Pod'>): string {
   const override = hostnameOverrideOf(spec);
   if (override !== undefined) return override;
-  const name = spec?.hostname ?? metadata?.name ?? '';
+  const name = spec?.hostname ?? metadata.name;
   return name.slice(0, 63).replace(/[-.]+$/, '');
 }
 
@@ -17,7 +16,7 @@ export function hostnameOf({ spec, metadata }: Stored<'Pod'>): string {
 export function domainNameOf(pod: Stored<'Pod'>, clusterDomain: string): string | undefined {
   const { subdomain = '' } = pod.spec ?? {};
   if (subdomain === '' || hostnameOverrideOf(pod.spec) !== undefined) return undefined;
-  return `${hostnameOf(pod)}.${subdomain}.${pod.metadata?.namespace}.svc.${clusterDomain}`;
+  return `${hostnameOf(pod)}.${subdomain}.${pod.metadata.namespace}.svc.${clusterDomain}`;
 }
 
 /** The hostname inside the containers; '' for the machine's own. Errors: invalid, for a name that is too long. */

@@ -1,6 +1,5 @@
 // The environment variables that describe Services, such as `WEB_SERVICE_HOST`. Pure.
 
-import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { API_SERVICE } from '../../../objects/routing/cluster-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -15,9 +14,7 @@ export function serviceVariables(
 ): Readonly<Record<string, string>> {
   const api = objects.get('Service', API_SERVICE.namespace, API_SERVICE.name);
   const linked =
-    pod.spec?.enableServiceLinks === false
-      ? []
-      : objects.list('Service', pod.metadata?.namespace ?? '');
+    pod.spec?.enableServiceLinks === false ? [] : objects.list('Service', pod.metadata.namespace);
   const variables: Record<string, string> = {};
   for (const service of [...(api === undefined ? [] : [api]), ...linked]) {
     if (hasAddress(service)) Object.assign(variables, variablesOf(service));
@@ -25,11 +22,11 @@ export function serviceVariables(
   return variables;
 }
 
-const hasAddress = ({ spec }: Readonly<Service>): boolean =>
+const hasAddress = ({ spec }: Stored<'Service'>): boolean =>
   !['', 'None'].includes(spec?.clusterIP ?? '') && (spec?.ports ?? []).length > 0;
 
-function variablesOf({ metadata, spec }: Readonly<Service>): Record<string, string> {
-  const name = variableName(metadata?.name ?? '');
+function variablesOf({ metadata, spec }: Stored<'Service'>): Record<string, string> {
+  const name = variableName(metadata.name);
   const address = spec?.clusterIP ?? '';
   const host = address.includes(':') ? `[${address}]` : address;
   const ports = spec?.ports ?? [];

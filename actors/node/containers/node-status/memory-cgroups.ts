@@ -10,8 +10,7 @@ import {
   serviceGroup,
 } from '../../../objects/containers/processes/peer-protection.ts';
 import { PODS_CGROUP, systemdPathOf } from '../manifest/pod-cgroup.ts';
-import { podsMemoryLimit } from './memory-reservation.ts';
-import type { MemoryBudget, PodsMemory } from './memory-reservation.ts';
+import { podsMemoryLimit, type MemoryBudget, type PodsMemory } from './memory-reservation.ts';
 
 const SYSTEMD_TIMEOUT_MS = 10_000;
 /**

@@ -105,7 +105,8 @@ export function memoryLimit(): number {
 
 /** The CPU time of all cores since boot, in milliseconds. */
 export function cpuTimes(): { readonly busy: number; readonly total: number } {
-  let [busy, total] = [0, 0];
+  let busy = 0;
+  let total = 0;
   for (const { times } of cpus()) {
     const all = times.user + times.nice + times.sys + times.irq + times.idle;
     total += all;

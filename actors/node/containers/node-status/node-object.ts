@@ -85,9 +85,9 @@ export function nodeObject(
     metadata: {
       ...existing?.metadata,
       name: self.name,
-      labels: { ...existing?.metadata?.labels, ...ownLabels(self) },
+      labels: { ...existing?.metadata.labels, ...ownLabels(self) },
       annotations: {
-        ...existing?.metadata?.annotations,
+        ...existing?.metadata.annotations,
         'skein.dev/peer-id': self.peerId,
         'skein.dev/drivers': self.drivers.join(','),
         [LOCAL_STORAGE_KEY]: bytesQuantity(self.localStorageBytes),
@@ -164,11 +164,11 @@ function conditionsOf(
   ];
 }
 
-const isSameMachine = ({ peerId }: NodeSelf, existing: Readonly<Node> | undefined): boolean =>
-  (existing?.metadata?.annotations?.['skein.dev/peer-id'] ?? peerId) === peerId;
+const isSameMachine = ({ peerId }: NodeSelf, existing: Stored<'Node'> | undefined): boolean =>
+  (existing?.metadata.annotations?.['skein.dev/peer-id'] ?? peerId) === peerId;
 
 /** An id that another program has set stays, but does not outlive its machine. */
-function providerIdOf(self: NodeSelf, existing: Readonly<Node> | undefined): string | undefined {
+function providerIdOf(self: NodeSelf, existing: Stored<'Node'> | undefined): string | undefined {
   const { providerId, peerId } = self;
   const known = isSameMachine(self, existing) ? existing?.spec?.providerID : undefined;
   const own = `skein://${peerId}`;

@@ -6,8 +6,7 @@ import { randomUuid, wait } from '../../../../runtime/index.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { allocatableMemory } from './memory-reservation.ts';
-import { LOOPBACK_RANGE_KEY, nodeObject } from './node-object.ts';
-import type { NodeSelf } from './node-object.ts';
+import { LOOPBACK_RANGE_KEY, nodeObject, type NodeSelf } from './node-object.ts';
 import { freePodRange, nodeAddressIn, podRangeKey } from './pod-range.ts';
 
 const BARRIER_TIMEOUT_MS = 2_000;
@@ -65,8 +64,8 @@ export async function allocateNodeAddresses(
   const takenHere = new Set<string>();
   while (!options.signal.aborted) {
     const known = objects.view.get('Node', '', self.name);
-    const own = known?.metadata?.annotations?.[LOOPBACK_RANGE_KEY];
-    if (own !== undefined && known?.metadata?.annotations?.['skein.dev/peer-id'] === self.peerId) {
+    const own = known?.metadata.annotations?.[LOOPBACK_RANGE_KEY];
+    if (own !== undefined && known?.metadata.annotations?.['skein.dev/peer-id'] === self.peerId) {
       if (!(await options.claim(nodeAddressIn(own)))) {
         const remedy = 'stop the other peer, or remove this data directory and join again';
         options.log.warn("another peer on this machine uses this peer's addresses", {

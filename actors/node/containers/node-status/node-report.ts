@@ -6,10 +6,11 @@ import { timestamp } from '../../../kinds/meta/meta.ts';
 import {
   INGRESS_CONDITION,
   readinessCondition,
+  type IngressReadiness,
 } from '../../../objects/ingress/ingress-readiness.ts';
-import type { IngressReadiness } from '../../../objects/ingress/ingress-readiness.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
 import type { Pressure } from '../pressure/signals.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** Kubernetes' texts for each condition: the taint that keeps pods away, and the reasons with and without a shortage. */
 const PRESSURES: Readonly<
@@ -156,7 +157,11 @@ function withIngress(
 }
 
 /** The updated Node; equal to `node` when nothing has changed. */
-export function reportedNode<N extends Node>(node: N, report: NodeReport, nowMs: number): N {
+export function reportedNode<N extends Stored<'Node'>>(
+  node: N,
+  report: NodeReport,
+  nowMs: number,
+): N {
   const { pressures, images, engine, isEngineAway } = report;
   const info = node.status?.nodeInfo;
   const pressing =

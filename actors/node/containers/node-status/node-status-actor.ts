@@ -1,13 +1,11 @@
 // The actor that keeps this peer's Node up to date. It writes only when something changed.
 
 import { isDeepStrictEqual } from 'node:util';
-import { unreachable } from '../../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import { unreachable, type Actor, type Context, type Result } from '../../../../runtime/index.ts';
 import type { IngressReadiness } from '../../../objects/ingress/ingress-readiness.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
-import { reportedNode } from './node-report.ts';
-import type { NodeReport } from './node-report.ts';
+import { reportedNode, type NodeReport } from './node-report.ts';
 import type { Pressure } from '../pressure/signals.ts';
 
 const ENGINE_POLL_INTERVAL_MS = 15_000;

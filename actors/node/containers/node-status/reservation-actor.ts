@@ -7,8 +7,7 @@ import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { quantityUnits } from '../../../values/quantity.ts';
 import type { Objects } from '../../../objects/objects.ts';
-import { allocatableMemory, memoryBudget } from './memory-reservation.ts';
-import type { MemoryBudget } from './memory-reservation.ts';
+import { allocatableMemory, memoryBudget, type MemoryBudget } from './memory-reservation.ts';
 import type { Machine } from './node-object.ts';
 
 const CHECK_INTERVAL_MS = 10_000;

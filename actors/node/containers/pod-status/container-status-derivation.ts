@@ -76,7 +76,7 @@ function isBackingOff(
 
 function backOff(pod: Stored<'Pod'>, { name, backoffMs }: ContainerLifecycle): ContainerState {
   const { metadata } = pod;
-  const which = `${metadata?.name}_${metadata?.namespace}(${metadata?.uid})`;
+  const which = `${metadata.name}_${metadata.namespace}(${metadata.uid})`;
   const message = `back-off ${backoffMs / 1_000}s restarting failed container=${name} pod=${which}`;
   return { waiting: { reason: 'CrashLoopBackOff', message } };
 }

@@ -104,7 +104,7 @@ function condition(
 ): PodCondition {
   const before = findCondition(pod.status?.conditions, type);
   const isSame = before?.status === derived.status && before.lastTransitionTime !== undefined;
-  const { generation } = pod.metadata ?? {};
+  const { generation } = pod.metadata;
   return {
     type,
     status: derived.status,

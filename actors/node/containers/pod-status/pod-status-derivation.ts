@@ -36,7 +36,7 @@ export function derivePodStatus(
   const hasStarted = life.sandbox.type !== 'none' && life.sandbox.type !== 'creating';
   const startTime = pod.status?.startTime ?? (hasStarted ? timestamp(nowMs) : undefined);
   const failure = phase === 'Failed' ? life.ending?.failure : undefined;
-  const { generation } = pod.metadata ?? {};
+  const { generation } = pod.metadata;
   return {
     ...pod.status,
     // This field exists since Kubernetes 1.33, but not in the type declarations.

@@ -1,18 +1,15 @@
 // Launches a container: mounts, configuration, the driver, until its first status.
 
 import type { PodArgs } from './pod-args.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
-import { programOf } from '../driver/container-config.ts';
-import type { ContainerConfig } from '../driver/container-config.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { programOf, type ContainerConfig } from '../driver/container-config.ts';
 import type { ContainerDriver, ContainerStatus } from '../driver/container-driver.ts';
 import { volumeImagesOf } from '../manifest/container-images.ts';
 import { containerConfigOf } from '../manifest/container-plan.ts';
 import type { ContainerAction } from './container-steps.ts';
 import type { PodEvent } from './pod-events.ts';
 import { managedMounts } from '../manifest/managed-mounts.ts';
-import { specOf } from './pod-state.ts';
-import type { PodLifecycle } from './pod-state.ts';
+import { specOf, type PodLifecycle } from './pod-state.ts';
 
 type Start = Extract<ContainerAction, { type: 'start' }>;
 type Launching = Omit<PodArgs, 'found' | 'parent' | 'isEnding'> & {

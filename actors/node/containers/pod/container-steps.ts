@@ -7,8 +7,7 @@ import type { VolumeImages, WantedImage } from '../manifest/container-images.ts'
 import { stopped, waiting } from './pod-events.ts';
 import { awaitedImage, graceMsOf, isStarted, specOf } from './pod-state.ts';
 import type { ContainerLifecycle, HookKind, RunningContainer, StopOrder } from './pod-state.ts';
-import { markProbing } from './probe-state.ts';
-import type { ProbeKind } from './probe-state.ts';
+import { markProbing, type ProbeKind } from './probe-state.ts';
 import { backoffAfterRestart, waitAfterEnd } from './restart-backoff.ts';
 import { isRestarted } from './restart-rules.ts';
 

@@ -4,8 +4,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import type { WantedImage } from '../manifest/container-images.ts';
 import type { ContainerAction } from './container-steps.ts';
 import { pullProblem } from './image-policy.ts';
-import { awaitedImage } from './pod-state.ts';
-import type { ContainerLifecycle, PodLifecycle } from './pod-state.ts';
+import { awaitedImage, type ContainerLifecycle, type PodLifecycle } from './pod-state.ts';
 import type { PodEvent } from './pod-events.ts';
 import { isRestarted } from './restart-rules.ts';
 
@@ -173,7 +172,7 @@ function messagesOfExit(
   const isReplaced = run.type === 'running' && run.stop?.isReplaced === true;
   if (life.ending !== undefined || backoffMs === 0 || isReplaced) return [];
   if (!isRestarted(pod, container, exitCode)) return [];
-  const { name: podName, namespace, uid } = pod.metadata ?? {};
+  const { name: podName, namespace, uid } = pod.metadata;
   const which = `${podName}_${namespace}(${uid})`;
   const message = `Back-off restarting failed container ${name} in pod ${which}`;
   return [warning('BackOff', message, name)];

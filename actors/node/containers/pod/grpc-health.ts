@@ -1,7 +1,6 @@
 // The gRPC health probe, by the protocol grpc.health.v1. Adapter.
 
-import { Client, credentials, status } from '@grpc/grpc-js';
-import type { ServiceError } from '@grpc/grpc-js';
+import { Client, credentials, status, type ServiceError } from '@grpc/grpc-js';
 
 const CHECK = '/grpc.health.v1.Health/Check';
 

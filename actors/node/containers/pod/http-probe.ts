@@ -2,9 +2,8 @@
 
 import type { IncomingMessage } from 'node:http';
 import { sendHttpRequest } from '../../../../runtime/index.ts';
-import { bracketed } from './prober.ts';
+import { bracketed, type ProbeTarget } from './prober.ts';
 import type { ProbeOutcome } from './probe-result.ts';
-import type { ProbeTarget } from './prober.ts';
 
 type HttpTarget = Extract<ProbeTarget, { type: 'http' }>;
 

@@ -1,15 +1,12 @@
 // Runs a container's postStart and preStop hooks.
 
-import { wait } from '../../../../runtime/index.ts';
-import type { Clock } from '../../../../runtime/index.ts';
+import { wait, type Clock } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ContainerAction } from './container-steps.ts';
 import type { PodEvent } from './pod-events.ts';
-import { specOf } from './pod-state.ts';
-import type { PodLifecycle } from './pod-state.ts';
+import { specOf, type PodLifecycle } from './pod-state.ts';
 import { problemOf } from './probe-result.ts';
-import { handlerTarget } from './prober.ts';
-import type { Prober } from './prober.ts';
+import { handlerTarget, type Prober } from './prober.ts';
 
 interface Hooked {
   readonly pod: Stored<'Pod'>;

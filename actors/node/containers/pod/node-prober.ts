@@ -6,9 +6,8 @@ import type { ContainerDriver } from '../driver/container-driver.ts';
 import { runCommand } from '../driver/run-command.ts';
 import { checkGrpcHealth } from './grpc-health.ts';
 import { probeByHttp } from './http-probe.ts';
-import { bracketed } from './prober.ts';
+import { bracketed, type Prober, type ProbeTarget } from './prober.ts';
 import type { ProbeOutcome } from './probe-result.ts';
-import type { Prober, ProbeTarget } from './prober.ts';
 
 type TcpTarget = Extract<ProbeTarget, { type: 'tcp' }>;
 type ExecTarget = Extract<ProbeTarget, { type: 'exec' }>;

@@ -8,20 +8,17 @@ import { launchContainer } from './container-launch.ts';
 import { podConfigOf } from '../manifest/container-plan.ts';
 import { runHook } from './lifecycle-hook.ts';
 import { initialLifecycle } from './pod-adoption.ts';
-import { afterEvent } from './pod-events.ts';
-import type { PodEvent } from './pod-events.ts';
+import { afterEvent, type PodEvent } from './pod-events.ts';
 import { findImage, pullImage } from './pod-images.ts';
-import { graceMsOf, specOf } from './pod-state.ts';
-import type { PodLifecycle } from './pod-state.ts';
-import { decide } from './pod-lifecycle.ts';
-import type { PodAction } from './pod-lifecycle.ts';
+import { graceMsOf, specOf, type PodLifecycle } from './pod-state.ts';
+import { decide, type PodAction } from './pod-lifecycle.ts';
 import {
   messageOfFailedStop,
   messagesOfAction,
   messagesOfEvent,
   messagesOfSecrets,
+  type PodEventMessage,
 } from './event-messages.ts';
-import type { PodEventMessage } from './event-messages.ts';
 import { probeTarget } from './prober.ts';
 import { missingPullSecrets } from './pull-credentials.ts';
 import type { ProbeOutcome } from './probe-result.ts';
@@ -54,7 +51,7 @@ type ActorContext = Context<PodMessage>;
 
 export const podActor: Actor<PodMessage, PodState, PodArgs> = {
   start: (args, ctx) => {
-    const uid = args.pod.metadata?.uid ?? '';
+    const uid = args.pod.metadata.uid;
     const nowMs = ctx.clock.wallMs();
     const offsetMs = nowMs - ctx.clock.monotonicMs();
     const begun = initialLifecycle(args.pod, args.found, args.driver.images !== undefined, nowMs);

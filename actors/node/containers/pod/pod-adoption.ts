@@ -12,8 +12,7 @@ import type {
   PodLifecycle,
   RoledContainer,
 } from './pod-state.ts';
-import { beginProbe } from './probe-state.ts';
-import type { ProbeKind, ProbeState } from './probe-state.ts';
+import { beginProbe, type ProbeKind, type ProbeState } from './probe-state.ts';
 import { isRestarted, KILLED } from './restart-rules.ts';
 
 /** What the driver already has of a pod. */

@@ -8,8 +8,7 @@ import type { HeldImage, PulledImage } from '../../../objects/images/image-store
 import { beginProbes, interrupted, renewed, runOf } from './pod-adoption.ts';
 import { awaitedImage, graceMsOf, specOf } from './pod-state.ts';
 import type { ContainerLifecycle, Ending, HookKind, PodLifecycle, StopOrder } from './pod-state.ts';
-import { afterProbe } from './probe-state.ts';
-import type { ProbeKind } from './probe-state.ts';
+import { afterProbe, type ProbeKind } from './probe-state.ts';
 import type { ProbeOutcome } from './probe-result.ts';
 import { backoffAfterRestart, waitAfterRefusal } from './restart-backoff.ts';
 

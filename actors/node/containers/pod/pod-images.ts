@@ -22,7 +22,7 @@ interface Asking {
 }
 
 const referenceOf = ({ pod, driver }: Pulling, image: string): string =>
-  driver.images!.referenceIn?.(pod.metadata?.namespace ?? '', image) ?? image;
+  driver.images!.referenceIn?.(pod.metadata.namespace, image) ?? image;
 
 export async function findImage(
   pulling: Pulling,

@@ -20,13 +20,11 @@ import {
   isStarted,
   newContainer,
   specOf,
-} from './pod-state.ts';
-import type {
-  ContainerLifecycle,
-  Ending,
-  LostSandbox,
-  PodLifecycle,
-  SandboxLifecycle,
+  type ContainerLifecycle,
+  type Ending,
+  type LostSandbox,
+  type PodLifecycle,
+  type SandboxLifecycle,
 } from './pod-state.ts';
 import { hasRunItsCourse, hasSucceeded, outlivesSandbox } from './restart-rules.ts';
 

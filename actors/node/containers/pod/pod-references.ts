@@ -22,7 +22,7 @@ export function refersTo(
   referencesOf: (pod: Stored<'Pod'>) => ReadonlySet<string>,
 ): boolean {
   if (kind === 'ClusterTrustBundle') return referencesOf(pod).has(ANY_BUNDLE);
-  return pod.metadata?.namespace === namespace && referencesOf(pod).has(reference(kind, name));
+  return pod.metadata.namespace === namespace && referencesOf(pod).has(reference(kind, name));
 }
 
 /** The name of the PodCertificateRequest for this projection source. Identical sources share one request. */
@@ -31,9 +31,9 @@ export function certificateRequestName(
   source: PodCertificateProjection,
 ): string {
   const hash = createHash('sha256')
-    .update(canonicalJson([metadata?.uid, source]))
+    .update(canonicalJson([metadata.uid, source]))
     .digest('hex');
-  const [label = ''] = (metadata?.name ?? '').split('.', 1);
+  const [label = ''] = metadata.name.split('.', 1);
   return `${label.slice(0, 200)}-${hash.slice(0, 16)}`;
 }
 

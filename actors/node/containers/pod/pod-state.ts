@@ -10,8 +10,7 @@ import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ContainerExit, PodSandbox } from '../driver/container-driver.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
-import { nextImageOf } from '../manifest/container-images.ts';
-import type { VolumeImages, WantedImage } from '../manifest/container-images.ts';
+import { nextImageOf, type VolumeImages, type WantedImage } from '../manifest/container-images.ts';
 import type { ProbeKind, ProbeState } from './probe-state.ts';
 
 /** When a refused request to the driver is repeated. */
@@ -168,7 +167,7 @@ const DEFAULT_GRACE_MS = 30_000;
 
 /** The terminationGracePeriodSeconds, or the period that the deletion asked for. */
 export function graceMsOf(pod: Stored<'Pod'>): number {
-  const asked = pod.metadata?.deletionGracePeriodSeconds ?? pod.spec?.terminationGracePeriodSeconds;
+  const asked = pod.metadata.deletionGracePeriodSeconds ?? pod.spec?.terminationGracePeriodSeconds;
   return asked === undefined ? DEFAULT_GRACE_MS : asked * 1_000;
 }
 

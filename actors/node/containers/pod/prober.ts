@@ -1,12 +1,12 @@
 // The port that runs a probe, and a pure function that turns a probe of the manifest into its target.
 
-import type { Container, Pod, Probe } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import type { Container, Probe } from 'kubernetes-types/core/v1.d.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
 import type { ProbeOutcome } from './probe-result.ts';
 import { timeoutMs } from './probe-state.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 export type ProbeTarget =
   | {
@@ -108,7 +108,7 @@ function portOf(port: number | string, container: Container): number | undefined
 
 /** The ports that a pod's containers declare, including sidecars. */
 export function declaredPorts(
-  pod: Readonly<Pod>,
+  pod: Stored<'Pod'>,
 ): readonly { readonly name: string; readonly containerPort: number }[] {
   return lastingContainers(pod.spec).flatMap(({ ports }) =>
     (ports ?? []).map(({ name, containerPort }) => ({ name: name ?? '', containerPort })),

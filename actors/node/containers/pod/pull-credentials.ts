@@ -11,7 +11,7 @@ export function pullCredentials(
   image: string,
   objects: Pick<ObjectView, 'get'>,
 ): readonly RegistryCredentials[] {
-  const namespace = pod.metadata?.namespace ?? '';
+  const namespace = pod.metadata.namespace;
   const account = objects.get(
     'ServiceAccount',
     namespace,
@@ -29,4 +29,4 @@ export const missingPullSecrets = (
 ): readonly string[] =>
   (pod.spec?.imagePullSecrets ?? [])
     .map(({ name = '' }) => name)
-    .filter((name) => objects.get('Secret', pod.metadata?.namespace ?? '', name) === undefined);
+    .filter((name) => objects.get('Secret', pod.metadata.namespace, name) === undefined);

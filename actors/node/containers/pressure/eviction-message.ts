@@ -1,8 +1,7 @@
 // The message of an evicted pod, in the words that Kubernetes' users search for. Pure.
 
 import { formatQuantity } from '../../../values/quantity.ts';
-import { requested, resourceOf, usedBy } from './eviction-order.ts';
-import type { Resource, UsingPod } from './eviction-order.ts';
+import { requested, resourceOf, usedBy, type Resource, type UsingPod } from './eviction-order.ts';
 import type { Signal } from './signals.ts';
 import type { Shortage } from './thresholds.ts';
 

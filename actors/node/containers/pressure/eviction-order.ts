@@ -4,7 +4,6 @@
 //   2. lower priority
 //   3. higher use beyond the request              for process IDs: higher use
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import { quantityUnits } from '../../../values/quantity.ts';
@@ -31,7 +30,7 @@ export interface UsingPod {
   readonly sharedBytes: number;
 }
 
-export function isCritical({ spec }: Readonly<Pod>): boolean {
+export function isCritical({ spec }: Stored<'Pod'>): boolean {
   const { priority = 0, priorityClassName = '' } = spec ?? {};
   return priority >= CRITICAL_PRIORITY || CRITICAL_CLASSES.includes(priorityClassName);
 }

@@ -6,15 +6,12 @@
 //                    \--> none of them left: delete logs of pods that are gone --> measure again
 //                    \--> none of these left: evict one pod --> it ended --> measure again
 
-import { unreachable } from '../../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import { unreachable, type Actor, type Context, type Result } from '../../../../runtime/index.ts';
 import type { MachineState, ReadMachineState } from '../../../objects/containers/machine-state.ts';
-import { excessBytes } from './image-collection.ts';
-import type { ImageRecords } from './image-collection.ts';
+import { excessBytes, type ImageRecords } from './image-collection.ts';
 import { chooseVictim, collectImages, findExcess, removeDead } from './reclaim.ts';
 import type { ReclaimDependencies, Victim } from './reclaim.ts';
-import { pressureOf, readingsOf } from './signals.ts';
-import type { Pressure } from './signals.ts';
+import { pressureOf, readingsOf, type Pressure } from './signals.ts';
 import { assess, DEFAULT_THRESHOLDS, isMemoryLow, NO_PRESSURE } from './thresholds.ts';
 import type { PressureMemory, Shortage, Threshold } from './thresholds.ts';
 

@@ -12,13 +12,10 @@ import type {
 import type { HeldImage } from '../../../objects/images/image-store.ts';
 import { graceMsOf } from '../pod/pod-state.ts';
 import { shortageMessage } from './eviction-message.ts';
-import { evictionOrder, resourceOf } from './eviction-order.ts';
-import type { UsingPod } from './eviction-order.ts';
-import { imagesToRemove, recordImages } from './image-collection.ts';
-import type { ImageRecords } from './image-collection.ts';
+import { evictionOrder, resourceOf, type UsingPod } from './eviction-order.ts';
+import { imagesToRemove, recordImages, type ImageRecords } from './image-collection.ts';
 import { pressureOf } from './signals.ts';
-import { hasStorageLimits, podDiskBytes, storageExcess } from './storage-limits.ts';
-import type { PodDisk } from './storage-limits.ts';
+import { hasStorageLimits, podDiskBytes, storageExcess, type PodDisk } from './storage-limits.ts';
 import type { Shortage } from './thresholds.ts';
 
 export interface ReclaimDependencies {
@@ -81,7 +78,7 @@ export async function findExcess(deps: ReclaimDependencies): Promise<readonly Vi
   return victims;
 }
 
-const uidOf = ({ metadata }: Stored<'Pod'>): string => metadata?.uid ?? '';
+const uidOf = ({ metadata }: Stored<'Pod'>): string => metadata.uid;
 
 async function usageByPod({
   driver,

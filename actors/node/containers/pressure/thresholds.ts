@@ -5,8 +5,7 @@
 //      ^                                                                                 |
 //      +--- threshold and minimum to reclaim are free, five minutes without shortage ----+
 
-import { pressureOf } from './signals.ts';
-import type { Pressure, Reading, Readings, Signal } from './signals.ts';
+import { pressureOf, type Pressure, type Reading, type Readings, type Signal } from './signals.ts';
 
 export interface Threshold {
   readonly signal: Signal;

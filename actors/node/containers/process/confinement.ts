@@ -1,8 +1,7 @@
 // Confines a pod's processes as far as this machine allows: their rights, their resources, their OOM score.
 
 import { existsSync, readFileSync } from 'node:fs';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Logger, Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Logger, type Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig, ContainerResources } from '../driver/container-config.ts';
 import { mayLowerScore } from '../../../objects/containers/processes/oom-score.ts';
 import { claimCgroup, findCgroup, makeCgroup, setCgroupWeight } from '../keeper/cgroup.ts';

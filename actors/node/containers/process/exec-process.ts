@@ -1,12 +1,9 @@
 // Runs a command in a pod's container: with its user, environment and directory, in a session of its own.
 
-import { spawn } from 'node:child_process';
-import type { ChildProcess, ChildProcessWithoutNullStreams } from 'node:child_process';
+import { spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { constants } from 'node:os';
-import { PassThrough } from 'node:stream';
-import type { Readable } from 'node:stream';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { PassThrough, type Readable } from 'node:stream';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { ExecOptions, ExecSession } from '../../../objects/containers/pod-streams.ts';
 import { enterCgroup } from '../keeper/cgroup.ts';
 import { spawnUnprotected } from '../../../objects/containers/processes/peer-protection.ts';

@@ -1,8 +1,7 @@
 // Keeps a process from taking a user or group that gives access to another namespace or to the machine. Pure.
 
 import type { ProcessRights } from '../keeper/keeper-protocol.ts';
-import { isDerivedId } from './pod-user.ts';
-import type { UserIds } from './pod-user.ts';
+import { isDerivedId, type UserIds } from './pod-user.ts';
 
 /** Distributions create the groups of devices and services below this id. */
 const FIRST_ORDINARY_ID = 1_000;

@@ -1,11 +1,9 @@
 // Attaches a peer to a running container: converts the keeper's lines to the streams of a session.
 
 import { PassThrough, Writable } from 'node:stream';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { ExecSession } from '../../../objects/containers/pod-streams.ts';
-import { ATTACHED_BYTES } from '../keeper/keeper-protocol.ts';
-import type { AttachedInput, KeeperReply } from '../keeper/keeper-protocol.ts';
+import { ATTACHED_BYTES, type AttachedInput, type KeeperReply } from '../keeper/keeper-protocol.ts';
 import { readLines } from './keeper-client.ts';
 import { openKeeperSocket } from './keeper-socket.ts';
 
@@ -18,7 +16,8 @@ export function attachThroughKeeper(
   const reached = openKeeperSocket(podPath);
   if (!reached.ok) return Promise.resolve(reached);
   const socket = reached.value;
-  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
   const say = (message: AttachedInput, done?: () => void): void => {
     if (socket.writable) socket.write(`${JSON.stringify(message)}\n`, () => done?.());
     else done?.();

@@ -1,8 +1,7 @@
 // A peer's connection to the keeper of one pod.
 
 import type { Socket } from 'node:net';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { createLineReader } from '../keeper/keeper-protocol.ts';
 import type { InstanceStatus, KeeperCommand, KeeperReply } from '../keeper/keeper-protocol.ts';
 import { openKeeperSocket } from './keeper-socket.ts';

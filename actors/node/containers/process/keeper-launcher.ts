@@ -2,8 +2,7 @@
 
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageProgram } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { packageProgram, type Result } from '../../../../runtime/index.ts';
 import type { ProcessIdentity } from '../keeper/keeper-protocol.ts';
 import { launchDetached } from '../keeper/detached-program.ts';
 import { claimName, generationOf } from '../keeper/pod-files.ts';

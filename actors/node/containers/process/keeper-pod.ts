@@ -3,8 +3,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../runtime/index.ts';
-import { programOf } from '../driver/container-config.ts';
-import type { ContainerConfig } from '../driver/container-config.ts';
+import { programOf, type ContainerConfig } from '../driver/container-config.ts';
 import type { ContainerStatus, PodSandbox } from '../driver/container-driver.ts';
 import type {
   InstanceStatus,
@@ -15,14 +14,11 @@ import type {
 import type { GracefulStop } from '../driver/graceful-stop.ts';
 import { INSTANCES } from '../keeper/instances.ts';
 import { startRecordIn } from '../keeper/first-process.ts';
-import { connectKeeper } from './keeper-client.ts';
-import type { KeeperClient } from './keeper-client.ts';
+import { connectKeeper, type KeeperClient } from './keeper-client.ts';
 import { findKeeper, launchKeeper } from './keeper-launcher.ts';
 import { withOwnNode } from './own-node.ts';
-import { linkedDirectory, makeLinks, ROOT_VARIABLE } from './mount-links.ts';
-import type { MountLinks } from './mount-links.ts';
-import { statusOf } from './pod-directory.ts';
-import type { PodDirectory, PodRecord } from './pod-directory.ts';
+import { linkedDirectory, makeLinks, ROOT_VARIABLE, type MountLinks } from './mount-links.ts';
+import { statusOf, type PodDirectory, type PodRecord } from './pod-directory.ts';
 import type { UserIds } from './pod-user.ts';
 
 /** The part of a ProcessConfig that confines the process. */

@@ -1,11 +1,9 @@
 // Adapter: connects to the unix socket in a pod's directory, however long the directory's path is.
 
 import { closeSync, mkdtempSync, openSync, rmSync, symlinkSync } from 'node:fs';
-import { connect } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
-import { asSkeinError, failed, ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, type Result } from '../../../../runtime/index.ts';
 import { KEEPER_SOCKET } from '../keeper/pod-files.ts';
 
 /** The longest path of a unix socket that every system accepts (sun_path has 104 to 108 bytes). */

@@ -5,8 +5,7 @@
 
 import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Mount } from '../driver/container-config.ts';
 
 export const ROOT_VARIABLE = 'SKEIN_ROOT';

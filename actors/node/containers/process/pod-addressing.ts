@@ -1,8 +1,7 @@
 // Assigns addresses to pods: one address per pod from the node's range, or mapped ports on one shared address.
 
 import { createServer } from 'node:net';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { PodPort } from '../driver/pod-config.ts';
 import type { ServedPort } from '../driver/container-driver.ts';
 import { formatAddress, nextFreeAddress, parseAddressRange } from './address-range.ts';

@@ -15,8 +15,7 @@ import { INSTANCES } from '../keeper/instances.ts';
 import type { KeeperConfig, ProcessConfig } from '../keeper/keeper-protocol.ts';
 import { containerId, KEEPER_CONFIG } from '../keeper/pod-files.ts';
 import { readRecord, readRecordIfWhole, writeRecord } from '../keeper/record-file.ts';
-import { handOverAll, handOverTo } from '../../../objects/logs/log-inbox.ts';
-import type { LogInbox } from '../../../objects/logs/log-inbox.ts';
+import { handOverAll, handOverTo, type LogInbox } from '../../../objects/logs/log-inbox.ts';
 import type { UserIds } from './pod-user.ts';
 
 /** The contents of `pod.json`. */

@@ -11,13 +11,11 @@ import { deleteCgroup } from '../keeper/cgroup.ts';
 import { KEEPER_VERSION } from '../keeper/keeper-protocol.ts';
 import { killStrays } from '../keeper/stray-processes.ts';
 import { connectKeeper } from './keeper-client.ts';
-import { createKeeperPod } from './keeper-pod.ts';
-import type { KeeperPod } from './keeper-pod.ts';
+import { createKeeperPod, type KeeperPod } from './keeper-pod.ts';
 import type { PodAddressing } from './pod-addressing.ts';
 import { instanceOf, podDirectory, podUids } from './pod-directory.ts';
 import type { PodDirectory, PodRecord } from './pod-directory.ts';
-import { userOf } from './pod-user.ts';
-import type { PodUsers } from './pod-user.ts';
+import { userOf, type PodUsers } from './pod-user.ts';
 
 export interface PodTable {
   readonly open: () => Promise<Result<void>>;

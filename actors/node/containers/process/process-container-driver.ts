@@ -1,8 +1,7 @@
 // The `process` driver: runs pods as plain processes of this machine, each under a keeper that outlives the peer.
 
 import { join } from 'node:path';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Logger, Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Logger, type Result } from '../../../../runtime/index.ts';
 import { programOf } from '../driver/container-config.ts';
 import type { ContainerDriver, ContainerStatus, PodSandbox } from '../driver/container-driver.ts';
 import { createConfinement, reconfine } from './confinement.ts';
@@ -10,8 +9,7 @@ import { execProcess } from './exec-process.ts';
 import { attachThroughKeeper } from './keeper-attachment.ts';
 import { hasTerminal, noTerminal } from '../keeper/script-terminal.ts';
 import { mountLinks } from './mount-links.ts';
-import { defaultPodUsers } from './pod-user.ts';
-import type { PodUsers } from './pod-user.ts';
+import { defaultPodUsers, type PodUsers } from './pod-user.ts';
 import { containerId } from '../keeper/pod-files.ts';
 import { instanceOf, isPodUid } from './pod-directory.ts';
 import { createPodTable } from './pod-table.ts';

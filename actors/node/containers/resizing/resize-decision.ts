@@ -10,8 +10,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { withCondition, withoutCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
-import { allocated } from '../../../objects/scheduling/allocation.ts';
-import type { NodeAllocation } from '../../../objects/scheduling/allocation.ts';
+import { allocated, type NodeAllocation } from '../../../objects/scheduling/allocation.ts';
 
 export type ResizeDecision = 'promised' | 'fits' | Pending;
 
@@ -25,8 +24,10 @@ export function decideResize(
   node: Stored<'Node'>,
   allocation: NodeAllocation,
 ): ResizeDecision {
-  const { [pod.metadata?.uid ?? '']: held, ...others } = allocation;
-  const [wanted, allocatable, used] = [podRequests(pod), nodeAllocatable(node), allocated(others)];
+  const { [pod.metadata.uid]: held, ...others } = allocation;
+  const wanted = podRequests(pod);
+  const allocatable = nodeAllocatable(node);
+  const used = allocated(others);
   const amounts = [
     ['cpu', 'cpuMillis'],
     ['memory', 'memoryBytes'],

@@ -1,8 +1,7 @@
 // Parses the manifests of static pods, which run whether or not the zone answers. Pure.
 
 import type { Pod, Toleration } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, readYaml, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, readYaml, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { foreignReference, MIRROR_ANNOTATION, staticUid } from '../../../kinds/pod/mirror-pod.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
@@ -44,7 +43,7 @@ export function readStaticPods(
       return invalid(`a static pod cannot refer to API objects, but it uses ${foreign}`);
     const prepared = prepareCreate('Pod', bound(given, nodeName, uid), { nowMs, uid });
     if (!prepared.ok) return invalid(prepared.message);
-    pods.push(prepared.object);
+    pods.push(prepared.object as Stored<'Pod'>);
   }
   return ok(pods);
 }

@@ -2,8 +2,7 @@
 
 import { createSocket } from 'node:dgram';
 import type { Duplex } from 'node:stream';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { createDatagramStream } from '../../../objects/containers/datagram-stream.ts';
 
 /** Only a reply shows whether anything is listening. */

@@ -1,10 +1,8 @@
 // Logs, exec, attach and port-forward for the pods on this peer.
 
 import { connect } from 'node:net';
-import { Readable } from 'node:stream';
-import type { Duplex } from 'node:stream';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { Readable, type Duplex } from 'node:stream';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { LogOptions, PodStreams, PodTarget } from '../../../objects/containers/pod-streams.ts';
 import type { ContainerDriver, ContainerStatus } from '../driver/container-driver.ts';
 import { dialDatagrams } from './dial-datagrams.ts';

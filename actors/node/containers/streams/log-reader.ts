@@ -1,16 +1,12 @@
 // Reads and follows the log of one container instance across its rotated files.
 
-import { watch } from 'node:fs';
-import type { FSWatcher } from 'node:fs';
-import { open } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { watch, type FSWatcher } from 'node:fs';
+import { open, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { parseCriLine } from '../../../objects/logs/cri-log.ts';
-import type { CriLine } from '../../../objects/logs/cri-log.ts';
+import { parseCriLine, type CriLine } from '../../../objects/logs/cri-log.ts';
 import { createLineAssembler } from '../../../objects/logs/line-assembler.ts';
 import { filesOfLog, newestNumber } from '../../../objects/logs/rotated-files.ts';
-import { createTailFinder } from './log-tail.ts';
-import type { TailBegin } from './log-tail.ts';
+import { createTailFinder, type TailBegin } from './log-tail.ts';
 
 const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 0x0a;

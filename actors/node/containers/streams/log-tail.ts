@@ -25,7 +25,8 @@ export function createTailFinder<P>(wanted: number, empty: P): TailFinder<P> {
   /** The streams that have had a record. A last record with tag P is an incomplete line, which counts too. */
   const seen = new Set<CriStream>();
   let begin: TailBegin<P> = { position: empty, skip: 0 };
-  let [lines, unwantedRecords] = [0, 0];
+  let lines = 0;
+  let unwantedRecords = 0;
   return {
     take: ({ stream, tag }, position) => {
       if (tag === 'F' || !seen.has(stream)) {

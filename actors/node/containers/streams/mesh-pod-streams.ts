@@ -1,11 +1,9 @@
 // Logs, exec, attach and port-forward for pods on any peer: directly for local pods, and over a mesh stream for remote
 // pods.
 
-import { PassThrough } from 'node:stream';
-import type { Duplex } from 'node:stream';
+import { PassThrough, type Duplex } from 'node:stream';
 import type { Member, Mesh } from '../../../../mesh/index.ts';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type {
   ExecSession,
   PodStreams,
@@ -152,7 +150,9 @@ async function answered(stream: Duplex): Promise<Result<Duplex>> {
 }
 
 function remoteSession(stream: Duplex, hasInput: boolean): ExecSession {
-  const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()];
+  const stdin = new PassThrough();
+  const stdout = new PassThrough();
+  const stderr = new PassThrough();
   // If a peer sends data after the end, only these streams break.
   for (const one of [stdin, stdout, stderr]) one.on('error', () => undefined);
   const exited = new Promise<Result<number>>((resolve) => {

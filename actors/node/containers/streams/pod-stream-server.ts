@@ -1,8 +1,7 @@
 // Serves other peers' requests for logs, exec, attach and port-forward of the pods here.
 
 import type { Duplex, Readable, Writable } from 'node:stream';
-import { asSkeinError, failed, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type {
   AttachOptions,
   ExecOptions,

@@ -2,8 +2,7 @@
 
 import type { Duplex, Readable, Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { SkeinError } from '../../../../runtime/index.ts';
-import type { ErrorCode } from '../../../../runtime/index.ts';
+import { SkeinError, type ErrorCode } from '../../../../runtime/index.ts';
 
 /** The types of frames; their numbers are part of the protocol. */
 export const frameTypes = {

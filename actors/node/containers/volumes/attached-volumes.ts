@@ -3,8 +3,7 @@
 //   pod needs it --> recorded --> attached --> opened for the pod
 //   pod ends --> closed --> no pod left? --> detached --> record deleted
 
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type {
   RequestedVolume,
   AttachedPath,
@@ -49,7 +48,7 @@ const isUser =
     one.podUid === other.podUid && one.name === other.name;
 
 const userOf = ({ asked }: AttachmentPlan): VolumeUser => ({
-  podUid: asked.pod.metadata?.uid ?? '',
+  podUid: asked.pod.metadata.uid,
   name: asked.name,
 });
 

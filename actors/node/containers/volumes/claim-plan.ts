@@ -1,8 +1,7 @@
 // Plans a claim's local directory as a pod's volume. Pure.
 
 import type { Volume } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { claimNameOf, isBoundTo } from '../../../objects/storage/volume-claims.ts';
 import type { VolumeSources } from './volume-file.ts';
@@ -26,12 +25,12 @@ export function boundClaim(
   volume: Volume,
   { objects }: VolumeSources,
 ): Result<BoundClaim> {
-  const namespace = pod.metadata?.namespace ?? '';
+  const namespace = pod.metadata.namespace;
   const name = claimNameOf(pod, volume)!;
   const claim = objects.get('PersistentVolumeClaim', namespace, name);
   if (claim === undefined) return refuse('not-found', `persistentvolumeclaim "${name}" not found`);
   if (volume.ephemeral !== undefined && !isOwnedBy(claim, pod)) {
-    const message = `PVC ${namespace}/${name} was not created for pod ${namespace}/${pod.metadata?.name} (pod is not owner)`;
+    const message = `PVC ${namespace}/${name} was not created for pod ${namespace}/${pod.metadata.name} (pod is not owner)`;
     return refuse('conflict', message);
   }
   const volumeName = claim.spec?.volumeName ?? '';
@@ -50,7 +49,7 @@ export function boundClaim(
 
 /** A volume that is a directory of this machine already. Errors: unsupported. */
 export function claimPlan(volume: Volume, { volume: found }: BoundClaim): Result<ClaimPlan> {
-  const name = found.metadata?.name;
+  const name = found.metadata.name;
   if (found.spec?.volumeMode === 'Block') {
     return refuse('unsupported', `"${name}" is a block device; only file systems are mounted`);
   }
@@ -69,7 +68,7 @@ export function claimPlan(volume: Volume, { volume: found }: BoundClaim): Result
 }
 
 const isOwnedBy = ({ metadata }: Stored<'PersistentVolumeClaim'>, pod: Stored<'Pod'>): boolean =>
-  metadata?.ownerReferences?.some(({ uid }) => uid === pod.metadata?.uid) === true;
+  metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) === true;
 
 const refuse = (code: 'not-found' | 'conflict' | 'unsupported', message: string): Result<never> =>
   failed(new SkeinError(code, message));

@@ -2,8 +2,7 @@
 
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { keyedFiles } from './keyed-files.ts';
-import type { KeyedSource } from './keyed-files.ts';
+import { keyedFiles, type KeyedSource } from './keyed-files.ts';
 import type { VolumeFile, VolumeSources } from './volume-file.ts';
 
 /** Errors: not-found, invalid. */
@@ -12,7 +11,7 @@ export function configMapFiles(
   source: KeyedSource,
   { objects }: VolumeSources,
 ): Result<readonly VolumeFile[]> {
-  const found = objects.get('ConfigMap', pod.metadata?.namespace ?? '', source.name ?? '');
+  const found = objects.get('ConfigMap', pod.metadata.namespace, source.name ?? '');
   const values = found && [
     ...Object.entries(found.data ?? {}).map(([key, text]) => [key, Buffer.from(text)] as const),
     ...Object.entries(found.binaryData ?? {}).map(

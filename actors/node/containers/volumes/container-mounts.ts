@@ -1,8 +1,7 @@
 // Builds a container's mounts from its pod's volumes; subPaths cannot leave their volume.
 
 import type { Container, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Mount } from '../driver/container-config.ts';
 import type { PodContext } from '../manifest/container-environment.ts';
@@ -70,7 +69,7 @@ export async function containerMounts(
       const owner = sources.user && ownerOf(pod, wanted.name, sources.user);
       const isShared = volume.isShared?.() === true;
       const access = sources.user === undefined ? CHECK_ONLY : claimAccess(pod, owner, isShared);
-      const opened = await sources.disk.openClaim(pod.metadata?.uid ?? '', volume.claim, access);
+      const opened = await sources.disk.openClaim(pod.metadata.uid, volume.claim, access);
       if (!opened.ok) return opened;
     }
     const path = await pathOf(pod, container, subPathOf(wanted), i, volume, sources);
@@ -130,7 +129,7 @@ async function pathOf(
 ): Promise<Result<string>> {
   if (!wanted.ok) return wanted;
   if (wanted.value === '') return ok(volume.path);
-  const mount = { podUid: pod.metadata?.uid ?? '', name: `${container.name}-${index}` };
+  const mount = { podUid: pod.metadata.uid, name: `${container.name}-${index}` };
   return disk.subPath(volume.path, wanted.value, mount);
 }
 

@@ -1,13 +1,11 @@
 // The files of a downward API volume. Pure.
 
 import type { DownwardAPIVolumeFile } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { fileField } from '../manifest/pod-fields.ts';
 import { resourceField } from '../manifest/resource-fields.ts';
-import { FILE_MODE, fileInVolume } from './volume-file.ts';
-import type { VolumeFile, VolumeSources } from './volume-file.ts';
+import { FILE_MODE, fileInVolume, type VolumeFile, type VolumeSources } from './volume-file.ts';
 
 /** Errors: invalid. */
 export function downwardFiles(

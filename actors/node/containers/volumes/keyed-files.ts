@@ -1,10 +1,8 @@
 // Turns keys and values into files, for ConfigMap and Secret volumes. Pure.
 
 import type { KeyToPath } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
-import { FILE_MODE, fileInVolume } from './volume-file.ts';
-import type { VolumeFile } from './volume-file.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { FILE_MODE, fileInVolume, type VolumeFile } from './volume-file.ts';
 
 /** Which keys of a ConfigMap or Secret a volume projects, and to which paths and modes. */
 export interface KeyedSource {

@@ -24,8 +24,7 @@ import {
   volumesInPlace,
 } from './pod-volume-setup.ts';
 import type { HeldPod, VolumeWork } from './pod-volume-setup.ts';
-import { createPodCertificates } from './pod-certificates.ts';
-import type { Signers } from './pod-certificates.ts';
+import { createPodCertificates, type Signers } from './pod-certificates.ts';
 import { createPodTokens } from './pod-tokens.ts';
 import type { VolumeDisk } from './volume-disk.ts';
 import { planVolume } from './volume-plan.ts';
@@ -87,11 +86,11 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
     [
       ...objects.podsOnNode(nodeName).filter((pod) => !isPodTerminal(pod)),
       ...[...held.values()].map(({ pod }) => pod),
-    ].filter((pod) => pod.metadata?.namespace === namespace && claimNamesOf(pod).includes(claim));
+    ].filter((pod) => pod.metadata.namespace === namespace && claimNamesOf(pod).includes(claim));
   const work: VolumeWork = { ...options, usersOf };
 
   const hold = (pod: Stored<'Pod'>): HeldPod => {
-    const uid = pod.metadata?.uid ?? '';
+    const uid = pod.metadata.uid;
     const one = held.get(uid) ?? newlyHeld(pod, options);
     one.pod = pod;
     held.set(uid, one);
@@ -128,14 +127,14 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
   };
   /** The Pod object may remain for a long time, so nothing else would retry a failed release. */
   const releaseEnded = async (one: HeldPod): Promise<void> => {
-    const uid = one.pod.metadata?.uid ?? '';
+    const uid = one.pod.metadata.uid;
     const released = await release(uid);
     if (released.ok || isClosed || held.get(uid) !== one) return;
     one.timer?.cancel();
     one.timer = clock.setTimer(RETRY_MS, () => void releaseEnded(one));
   };
   const meetAgain = async (pod: Stored<'Pod'>): Promise<void> => {
-    const uid = pod.metadata?.uid ?? '';
+    const uid = pod.metadata.uid;
     if (!(await left).has(uid) || held.has(uid)) return;
     const one = hold(pod);
     if (hasEnded(pod)) await releaseEnded(one);
@@ -143,7 +142,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
   };
   const podChanged = ({ object, previous }: ObjectChange<'Pod'>): void => {
     if (object === undefined || object.spec?.nodeName !== nodeName) return;
-    const one = held.get(object.metadata?.uid ?? '');
+    const one = held.get(object.metadata.uid);
     if (one === undefined) return void meetAgain(object);
     one.pod = object;
     if (hasEnded(object)) return void releaseEnded(one);
@@ -154,7 +153,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
     if (kind === 'Pod') return podChanged(change as ObjectChange<'Pod'>);
     const isClaim = kind === 'PersistentVolumeClaim';
     for (const one of held.values()) {
-      const isNear = one.pod.metadata?.namespace === key.namespace;
+      const isNear = one.pod.metadata.namespace === key.namespace;
       const isMeant = isClaim
         ? isNear &&
           attached !== undefined &&
@@ -197,7 +196,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       const context = { nodeName, hostIP, sandbox, objects };
       return inTurn(one, async () => {
         if (user !== undefined && one.volumes.size > 0) {
-          const given = await disk.giveTo(pod.metadata?.uid ?? '', user);
+          const given = await disk.giveTo(pod.metadata.uid, user);
           if (!given.ok) return given;
         }
         return containerMounts(pod, container, {
@@ -215,7 +214,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
         if (volume.emptyDir === undefined) continue;
         const plan = planVolume(pod, volume, work);
         if (!plan.ok || plan.value.type !== 'empty' || plan.value.isMemory) continue;
-        const found = await disk.usage(pod.metadata?.uid ?? '', volume.name);
+        const found = await disk.usage(pod.metadata.uid, volume.name);
         if (!found.ok) return found;
         const { sizeLimitBytes } = plan.value;
         used.push({ name: volume.name, ...found.value, sizeLimitBytes });
@@ -223,7 +222,8 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       return ok(used);
     },
     pods: async () => {
-      const [own, others] = [await disk.pods(), await attached?.pods()];
+      const own = await disk.pods();
+      const others = await attached?.pods();
       return own.ok && others?.ok === true
         ? ok([...new Set([...own.value, ...others.value])])
         : own;
@@ -238,7 +238,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
         (one.pod.spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim }) => {
           const ready = one.volumes.get(name) ?? one.found.get(name);
           if (persistentVolumeClaim === undefined || ready === undefined) return [];
-          const { namespace = '' } = one.pod.metadata ?? {};
+          const { namespace } = one.pod.metadata;
           const { claimName: claim } = persistentVolumeClaim;
           return ready.isDevice === true ? [] : [{ namespace, claim, path: ready.path }];
         }),
@@ -293,8 +293,8 @@ const hasEnded = (pod: Stored<'Pod'>): boolean =>
 const changesDownwardFiles = (pod: Stored<'Pod'>, previous: Stored<'Pod'> | undefined): boolean => {
   const fingerprint = ({ metadata, spec }: Stored<'Pod'>): string =>
     JSON.stringify([
-      metadata?.labels,
-      metadata?.annotations,
+      metadata.labels,
+      metadata.annotations,
       spec?.containers.map(({ resources }) => resources),
     ]);
   return previous === undefined || fingerprint(pod) !== fingerprint(previous);

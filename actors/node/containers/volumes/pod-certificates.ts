@@ -9,7 +9,7 @@ import type { Clock, Random, Result } from '../../../../runtime/index.ts';
 import type { KeyType } from '../../../kinds/certificates/certificate-kinds.ts';
 import { answerOf } from '../../../kinds/certificates/pod-certificate-answer.ts';
 import { DEFAULT_LIFETIME_SECONDS } from '../../../kinds/certificates/signer-rules.ts';
-import type { Stored } from '../../../kinds/kinds.ts';
+import type { ObjectTypes, Stored } from '../../../kinds/kinds.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
@@ -111,7 +111,7 @@ async function obtain(
     return refusal('unsupported', 'this peer cannot create keys for pod certificates');
   one.asked ??= { ...(await signers.createKey(keyType)), atMs: clock.wallMs() };
   const { key, request: stub, atMs } = one.asked;
-  const request = objects.get(KIND, pod.metadata?.namespace ?? '', spec.request);
+  const request = objects.get(KIND, pod.metadata.namespace, spec.request);
   const about = `${KIND} "${spec.request}"`;
   const isCurrent = request?.spec?.stubPKCS10Request === stub;
   const outcome = isCurrent ? answerOf(request) : undefined;
@@ -147,8 +147,8 @@ function requestFor(
   pod: Stored<'Pod'>,
   { request: name, source }: CertificateSpec,
   stubPKCS10Request: string,
-): Result<Stored<'PodCertificateRequest'>> {
-  const { namespace = '', name: podName, uid: podUID } = pod.metadata ?? {};
+): Result<ObjectTypes['PodCertificateRequest']> {
+  const { namespace, name: podName, uid: podUID } = pod.metadata;
   const { serviceAccountName = 'default' } = pod.spec ?? {};
   const account = objects.get('ServiceAccount', namespace, serviceAccountName);
   if (account === undefined) {
@@ -159,9 +159,9 @@ function requestFor(
     podName,
     podUID,
     serviceAccountName,
-    serviceAccountUID: account.metadata?.uid,
+    serviceAccountUID: account.metadata.uid,
     nodeName,
-    nodeUID: objects.get('Node', '', nodeName)?.metadata?.uid ?? '',
+    nodeUID: objects.get('Node', '', nodeName)?.metadata.uid ?? '',
     maxExpirationSeconds: source.maxExpirationSeconds ?? DEFAULT_LIFETIME_SECONDS,
     unverifiedUserAnnotations: source.userAnnotations ?? {},
     stubPKCS10Request,

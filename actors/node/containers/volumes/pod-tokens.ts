@@ -2,8 +2,7 @@
 
 import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../../runtime/index.ts';
-import { accountClaims } from '../../../objects/pki/account-claims.ts';
-import type { AccountTokens } from '../../../objects/pki/account-claims.ts';
+import { accountClaims, type AccountTokens } from '../../../objects/pki/account-claims.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { TokenSpec } from './volume-file.ts';
@@ -70,7 +69,7 @@ async function signToken(
   pod: Stored<'Pod'>,
   { audience, seconds }: TokenSpec,
 ): Promise<Result<PodToken>> {
-  const { namespace = '', name = '', uid = '' } = pod.metadata ?? {};
+  const { namespace, name, uid } = pod.metadata;
   const accountName = pod.spec?.serviceAccountName ?? 'default';
   const account = objects.get('ServiceAccount', namespace, accountName);
   if (account === undefined) {
@@ -78,10 +77,10 @@ async function signToken(
   }
   const nowMs = clock.wallMs();
   const lasting = Math.max(seconds, SHORTEST_SECONDS);
-  const node = objects.get('Node', '', nodeName)?.metadata?.uid;
+  const node = objects.get('Node', '', nodeName)?.metadata.uid;
   const claims = accountClaims({
     namespace,
-    account: { name: accountName, uid: account.metadata?.uid ?? '' },
+    account: { name: accountName, uid: account.metadata.uid },
     audiences: audience === '' ? [] : [audience],
     nowSeconds: Math.floor(nowMs / 1_000),
     seconds: lasting,

@@ -11,15 +11,13 @@ import {
 import { claimNameOf, claimNamesOf } from '../../../objects/storage/volume-claims.ts';
 import type { AttachmentPlan, AttachedVolumes } from './attached-volumes.ts';
 import type { ClaimPlan } from './claim-plan.ts';
-import { claimAccess } from './container-mounts.ts';
-import type { ReadyVolume } from './container-mounts.ts';
+import { claimAccess, type ReadyVolume } from './container-mounts.ts';
 import type { Credentials, PodCertificates } from './pod-certificates.ts';
 import type { PodTokens } from './pod-tokens.ts';
 import type { VolumeDisk, VolumeLocation, WrittenFile } from './volume-disk.ts';
 import { bytesOfFiles, POD_FILES_LIMIT_BYTES, tooManyFileBytes } from './volume-file.ts';
 import type { VolumeFile, VolumeSources } from './volume-file.ts';
-import { notSetUp, planVolume } from './volume-plan.ts';
-import type { FilesPlan, VolumePlan } from './volume-plan.ts';
+import { notSetUp, planVolume, type FilesPlan, type VolumePlan } from './volume-plan.ts';
 
 export interface HeldPod {
   pod: Stored<'Pod'>;
@@ -78,7 +76,7 @@ export function refusePendingRestore(
   pod: Stored<'Pod'>,
   objects: VolumeSources['objects'],
 ): Result<void> {
-  const namespace = pod.metadata?.namespace ?? '';
+  const namespace = pod.metadata.namespace;
   const claim = claimNamesOf(pod).find((name) =>
     isRestorePending(objects.get('PersistentVolumeClaim', namespace, name)),
   );
@@ -139,7 +137,7 @@ async function openClaim(
 ): Promise<Result<ReadyVolume>> {
   const isShared = (): boolean => isUsedByOthers(work, pod, volume);
   const access = claimAccess(pod, undefined, isShared());
-  const opened = await work.disk.openClaim(pod.metadata?.uid ?? '', plan, access);
+  const opened = await work.disk.openClaim(pod.metadata.uid, plan, access);
   const { path, isReadOnly } = plan;
   const isOwned = plan.isOwned && !isReadOnly;
   return opened.ok ? ok({ path, isReadOnly, isOwned, claim: plan, isShared }) : opened;
@@ -168,7 +166,7 @@ async function openAttached(
       ...claimAccess(pod, undefined, false),
       mayBeRecreated: volume.csi !== undefined,
     };
-    const given = await work.disk.openClaim(pod.metadata?.uid ?? '', files, access);
+    const given = await work.disk.openClaim(pod.metadata.uid, files, access);
     if (!given.ok) return given;
   }
   return ok({ path, isReadOnly, isOwned, isDevice, isRenewed });
@@ -178,14 +176,14 @@ const at = (path: Result<string>, isReadOnly: boolean): Result<ReadyVolume> =>
   path.ok ? ok({ path: path.value, isReadOnly, isOwned: true }) : path;
 
 const volumeLocationOf = ({ metadata, spec }: Stored<'Pod'>, { name }: Volume): VolumeLocation => ({
-  podUid: metadata?.uid ?? '',
+  podUid: metadata.uid,
   volume: name,
   group: spec?.securityContext?.fsGroup,
 });
 
 const isUsedByOthers = ({ usersOf }: VolumeWork, pod: Stored<'Pod'>, volume: Volume): boolean =>
-  usersOf(pod.metadata?.namespace ?? '', claimNameOf(pod, volume) ?? '').some(
-    ({ metadata }) => metadata?.uid !== pod.metadata?.uid,
+  usersOf(pod.metadata.namespace, claimNameOf(pod, volume) ?? '').some(
+    ({ metadata }) => metadata.uid !== pod.metadata.uid,
   );
 
 async function writeFiles(
@@ -250,7 +248,8 @@ export async function refreshFiles(work: VolumeWork, one: HeldPod): Promise<bool
     const written = plan.ok && (await refresh(work, one, volume, plan.value));
     if (written === false || written.ok) continue;
     isWell = false;
-    const [pod, why] = [one.pod.metadata?.uid ?? '', written.error.message];
+    const pod = one.pod.metadata.uid;
+    const why = written.error.message;
     work.log.warn('failed to update the files of a volume', { pod, volume: volume.name, why });
   }
   return isWell;

@@ -4,12 +4,11 @@ import type {
   ProjectedVolumeSource,
   ServiceAccountTokenProjection,
 } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
-import { CERTIFICATE_PATHS } from '../../../kinds/certificates/certificate-kinds.ts';
-import type {
-  PodCertificateProjection,
-  ProjectedSource,
+import { failed, ok, type Result } from '../../../../runtime/index.ts';
+import {
+  CERTIFICATE_PATHS,
+  type PodCertificateProjection,
+  type ProjectedSource,
 } from '../../../kinds/certificates/certificate-kinds.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { certificateRequestName } from '../pod/pod-references.ts';

@@ -1,11 +1,9 @@
 // The files of a Secret volume. Pure.
 
-import { failed } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, type Result } from '../../../../runtime/index.ts';
 import { closed, isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { keyedFiles } from './keyed-files.ts';
-import type { KeyedSource } from './keyed-files.ts';
+import { keyedFiles, type KeyedSource } from './keyed-files.ts';
 import type { VolumeFile, VolumeSources } from './volume-file.ts';
 
 /** Errors: not-found, invalid, unavailable (this peer cannot decrypt Secrets yet). */
@@ -14,7 +12,7 @@ export function secretFiles(
   source: KeyedSource,
   { objects }: VolumeSources,
 ): Result<readonly VolumeFile[]> {
-  const found = objects.get('Secret', pod.metadata?.namespace ?? '', source.name ?? '');
+  const found = objects.get('Secret', pod.metadata.namespace, source.name ?? '');
   if (found !== undefined && isClosed(found)) return failed(closed());
   const values = Object.entries(found?.data ?? {}).map(
     ([key, text]) => [key, Buffer.from(text, 'base64')] as const,

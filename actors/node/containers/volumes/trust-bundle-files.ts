@@ -1,13 +1,11 @@
 // The file with the certificates of ClusterTrustBundles. Pure.
 
 import type { ClusterTrustBundleProjection } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { pemBlocks, pemText } from '../../../kinds/certificates/pem-blocks.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
-import { fileInVolume } from './volume-file.ts';
-import type { VolumeFile, VolumeSources } from './volume-file.ts';
+import { fileInVolume, type VolumeFile, type VolumeSources } from './volume-file.ts';
 
 /**
  * The certificates are deduplicated and sorted, so the file changes only when the set of certificates does. Errors:
@@ -47,6 +45,6 @@ function bundlesFor(
     .list('ClusterTrustBundle')
     .filter(
       ({ spec, metadata }) =>
-        spec?.signerName === signerName && matchesLabels(selector, metadata?.labels),
+        spec?.signerName === signerName && matchesLabels(selector, metadata.labels),
     );
 }

@@ -1,7 +1,6 @@
 // The type of one generated file in a volume, and where in the volume it may lie. Pure.
 
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { PodCertificateProjection } from '../../../kinds/certificates/certificate-kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { AttachedVolumes } from './attached-volumes.ts';

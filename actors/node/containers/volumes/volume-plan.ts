@@ -7,16 +7,13 @@
 //   brought  a volume that this machine must attach first, such as an NFS export
 
 import type { Volume } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { AttachmentPlan } from './attached-volumes.ts';
-import { boundClaim, claimPlan } from './claim-plan.ts';
-import type { ClaimPlan } from './claim-plan.ts';
+import { boundClaim, claimPlan, type ClaimPlan } from './claim-plan.ts';
 import { configMapFiles } from './config-map-files.ts';
 import { downwardFiles } from './downward-files.ts';
-import { emptyPlan } from './empty-plan.ts';
-import type { EmptyPlan } from './empty-plan.ts';
+import { emptyPlan, type EmptyPlan } from './empty-plan.ts';
 import type { HostPathType } from './host-path-type.ts';
 import { projectedFiles } from './projected-files.ts';
 import { secretFiles } from './secret-files.ts';

@@ -1,8 +1,7 @@
 // Reads the Secrets with the credentials for mounting volumes. Pure.
 
 import type { SecretReference } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { closed, isClosed } from '../../../objects/store/sealing/closed-secret.ts';

@@ -3,7 +3,8 @@
 import type { Check, Finding } from '../finding.ts';
 
 /** Thresholds for fsync latency. Above the first, a zone feels slow; above the second, elections and leases suffer. */
-const [SLOW_MS, BAD_MS] = [25, 150];
+const SLOW_MS = 25;
+const BAD_MS = 150;
 
 /** This many slow writes in ten minutes indicate a persistent problem. */
 const REPEATED_WRITES = 3;

@@ -3,7 +3,8 @@
 import type { Check } from '../finding.ts';
 
 /** Kubernetes' range for NodePorts. */
-const [FIRST, LAST] = [30_000, 32_767];
+const FIRST = 30_000;
+const LAST = 32_767;
 
 export const portCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }) => {

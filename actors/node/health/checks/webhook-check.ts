@@ -14,7 +14,8 @@ export const webhookCheck: Check = ({ peers, servers = [] }) =>
     );
     if (webhook === undefined || seen.length === 0) return [];
     const sum = (of: 'passed' | 'refused'): number => seen.reduce((all, one) => all + one[of], 0);
-    const [refused, passed] = [sum('refused'), sum('passed')];
+    const refused = sum('refused');
+    const passed = sum('passed');
     const effects = [
       ...(refused > 0 ? [`${requests(refused)} refused`] : []),
       ...(passed > 0 ? [`${requests(passed)} admitted without it`] : []),

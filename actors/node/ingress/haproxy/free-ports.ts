@@ -2,8 +2,7 @@
 // new configuration without saying why.
 
 import { createServer } from 'node:net';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { DEFAULT_LISTEN_PORTS } from '../../../objects/ingress/http-routes.ts';
 import { portMark } from '../proxy-site.ts';
 

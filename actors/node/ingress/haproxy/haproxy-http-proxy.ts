@@ -11,17 +11,16 @@ import {
   ok,
   SkeinError,
   writeFileAtomic,
+  wait,
+  type Clock,
+  type Result,
 } from '../../../../runtime/index.ts';
-import type { Clock, Result } from '../../../../runtime/index.ts';
-import { wait } from '../../../../runtime/index.ts';
 import type { HttpProxy } from '../http-proxy.ts';
 import { ADMIN_SOCKET, CONFIGURATION, filesOf, DEFAULT_CERTIFICATE } from '../proxy-files.ts';
 import type { ProxyEnvironment } from '../proxy-files.ts';
-import { findRejected, newParts } from '../proxy-probe.ts';
-import type { Probe } from '../proxy-probe.ts';
+import { findRejected, newParts, type Probe } from '../proxy-probe.ts';
 import type { ProxySite } from '../proxy-site.ts';
-import { updateOf } from '../proxy-update.ts';
-import type { LoadedSite } from '../proxy-update.ts';
+import { updateOf, type LoadedSite } from '../proxy-update.ts';
 import { checkBindAddresses } from './free-ports.ts';
 import {
   check,
@@ -32,8 +31,7 @@ import {
   stopOrphan,
   workerUid,
 } from './haproxy-program.ts';
-import { command, masterAt, watchEnd } from './proxy-console.ts';
-import type { ProxyMaster } from './proxy-console.ts';
+import { command, masterAt, watchEnd, type ProxyMaster } from './proxy-console.ts';
 import { createTrafficMeter } from './traffic-meter.ts';
 
 const MASTER_SOCKET = 'master.sock';

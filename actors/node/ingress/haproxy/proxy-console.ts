@@ -1,8 +1,7 @@
 // A client for HAProxy's runtime API and master CLI, over their unix sockets.
 
 import { connect } from 'node:net';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { ProxyCommand } from '../proxy-update.ts';
 
 /** A proxy that does not respond for this long is stuck. */

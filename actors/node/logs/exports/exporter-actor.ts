@@ -3,8 +3,7 @@
 import { requestedWaitMs } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { LiveLog } from '../archive-paths.ts';
-import { openReplicationSession } from '../replicas/replica-session.ts';
-import type { ReplicationSession } from '../replicas/replica-session.ts';
+import { openReplicationSession, type ReplicationSession } from '../replicas/replica-session.ts';
 import type { OwnLogs } from '../replicas/own-logs.ts';
 import type { LogArchive } from '../log-archive.ts';
 import { createExportLink } from './export-link.ts';

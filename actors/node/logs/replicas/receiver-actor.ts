@@ -3,8 +3,7 @@
 import type { Mesh } from '../../../../mesh/index.ts';
 import { receiverChecksOf } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import { logReplicationProtocol } from './replica-protocol.ts';
-import type { LogReplicationRequest } from './replica-protocol.ts';
+import { logReplicationProtocol, type LogReplicationRequest } from './replica-protocol.ts';
 import type { HeldLogReplicas } from './held-replicas.ts';
 
 export interface LogReceiverOptions {

@@ -103,7 +103,8 @@ export function createReplicationProgress(
 
 function fileNamed(name: string): OwnFile | undefined {
   const at = name.lastIndexOf('.');
-  const [log, number] = [name.slice(0, at), Number(name.slice(at + 1))];
+  const log = name.slice(0, at);
+  const number = Number(name.slice(at + 1));
   const podUid = readLogName(log)?.podUid;
   if (podUid === undefined || !Number.isInteger(number)) return undefined;
   return { log, number, podUid, bytes: undefined, endedMs: undefined, path: undefined };

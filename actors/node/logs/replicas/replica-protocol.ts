@@ -4,8 +4,7 @@
 //   take: new bytes of some files --> how much of each is there now
 
 import { z } from 'zod';
-import { question } from '../../../../runtime/index.ts';
-import type { ActorRef, Protocol } from '../../../../runtime/index.ts';
+import { question, type ActorRef, type Protocol } from '../../../../runtime/index.ts';
 
 /** The compressed size of a batch as defined in `replica-batch.ts`. */
 const BATCH_LIMIT_BYTES = 2 * 1024 * 1024;

@@ -4,8 +4,7 @@ import type { Clock } from '../../../../runtime/index.ts';
 import type { PodRecord } from '../pod-record.ts';
 import { BATCH_BYTES, PARTS_LIMIT } from './replica-batch.ts';
 import type { ReplicationBatch, ReplicationBatchPart } from './replica-batch.ts';
-import { createReplicationProgress } from './replica-progress.ts';
-import type { OwedFile } from './replica-progress.ts';
+import { createReplicationProgress, type OwedFile } from './replica-progress.ts';
 import type { HeldFiles } from './replica-protocol.ts';
 import type { OwnFile, OwnLogs } from './own-logs.ts';
 

@@ -17,16 +17,14 @@ import {
 } from 'node:fs';
 import { basename, join } from 'node:path';
 import { handOverAll, handOverTo } from '../../../objects/logs/log-inbox.ts';
-import { archivePaths, EVENTS_CONTAINER } from '../archive-paths.ts';
-import type { ArchivePaths } from '../archive-paths.ts';
+import { archivePaths, EVENTS_CONTAINER, type ArchivePaths } from '../archive-paths.ts';
 import type { CompressReport, CompressTask } from '../archive-tasks.ts';
 import { identityOf, compressedName } from '../segment-name.ts';
 import { allLogReplicas } from './replica-metadata.ts';
 import { keepWithinBudget } from './retention.ts';
 import { openSegment } from './open-segment.ts';
 import { compressBlock } from './compressed-blocks.ts';
-import { inboxSegments, namesIn, compressedSegments } from './segments.ts';
-import type { Segment } from './segments.ts';
+import { inboxSegments, namesIn, compressedSegments, type Segment } from './segments.ts';
 import { timesOf } from './raw-blocks.ts';
 
 /** Events older than this are compressed even if there are few. */

@@ -1,7 +1,6 @@
 // Finds the context lines before and after a match, across block boundaries but not beyond the file.
 
-import type { LinePosition } from '../line-matcher.ts';
-import { lineTest } from '../line-matcher.ts';
+import { lineTest, type LinePosition } from '../line-matcher.ts';
 import { readOrEmpty } from './joined-segment.ts';
 import type { OpenSegment } from './open-segment.ts';
 

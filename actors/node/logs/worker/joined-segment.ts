@@ -1,7 +1,6 @@
 // Presents a log segment as blocks of whole lines, also where a line continues in the next block or the next file.
 
-import { openSegment } from './open-segment.ts';
-import type { OpenSegment } from './open-segment.ts';
+import { openSegment, type OpenSegment } from './open-segment.ts';
 import type { Segment } from './segments.ts';
 import { FRAGMENT_DISTANCE, wholeLines } from './whole-lines.ts';
 

@@ -1,8 +1,7 @@
 // Opens one log segment, compressed or not, as numbered blocks of lines.
 
 import { closeSync, fstatSync, openSync } from 'node:fs';
-import { readBlock, readHeads } from './compressed-blocks.ts';
-import type { BlockHead } from './compressed-blocks.ts';
+import { readBlock, readHeads, type BlockHead } from './compressed-blocks.ts';
 import { blockCount, readRawBlock } from './raw-blocks.ts';
 import type { Segment } from './segments.ts';
 

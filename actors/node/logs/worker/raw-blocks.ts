@@ -1,8 +1,7 @@
 // Reads an uncompressed log file in blocks of whole lines, with random access.
 
 import { readSync } from 'node:fs';
-import { readLineTime } from '../found-line.ts';
-import type { LineTime } from '../found-line.ts';
+import { readLineTime, type LineTime } from '../found-line.ts';
 import { BLOCK_BYTES } from './compressed-blocks.ts';
 
 const NEWLINE = 0x0a;

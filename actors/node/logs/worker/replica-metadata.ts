@@ -2,8 +2,7 @@
 
 import { readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
-import { replicasIn, logReplicaPaths } from '../archive-paths.ts';
-import type { LogReplicaPaths } from '../archive-paths.ts';
+import { replicasIn, logReplicaPaths, type LogReplicaPaths } from '../archive-paths.ts';
 import { namesIn } from './segments.ts';
 
 const about = z.object({

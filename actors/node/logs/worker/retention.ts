@@ -3,11 +3,9 @@
 
 import { rmSync, statSync, utimesSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { archivePaths } from '../archive-paths.ts';
-import type { ArchivePaths, LogReplicaPaths } from '../archive-paths.ts';
+import { archivePaths, type ArchivePaths, type LogReplicaPaths } from '../archive-paths.ts';
 import type { CompressReport, CompressTask, ShrinkReport, ShrinkTask } from '../archive-tasks.ts';
-import { beyondBudget, replicaBudget, largestNamespaces } from '../budget.ts';
-import type { StoredSegment } from '../budget.ts';
+import { beyondBudget, replicaBudget, largestNamespaces, type StoredSegment } from '../budget.ts';
 import { readGrowingName } from '../segment-name.ts';
 import { holderOf } from '../pod-record.ts';
 import { allLogReplicas, isInactive, readReplicaMetadata } from './replica-metadata.ts';

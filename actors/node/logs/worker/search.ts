@@ -5,19 +5,16 @@ import { archivePaths } from '../archive-paths.ts';
 import type { SearchTask } from '../archive-tasks.ts';
 import type { ResultEnd, FoundLine, LineTime } from '../found-line.ts';
 import { mayContain } from '../ngram-bloom-filter.ts';
-import { lineTest } from '../line-matcher.ts';
-import type { LinePosition, LineTest } from '../line-matcher.ts';
+import { lineTest, type LinePosition, type LineTest } from '../line-matcher.ts';
 import { matchesQuery } from '../peer-query.ts';
 import { createNewestLines, newerFirst } from '../newest-lines.ts';
 import type { NewestLines, PositionedLine } from '../newest-lines.ts';
 import type { PodRecord } from '../pod-record.ts';
 import { missingSegments } from './gaps.ts';
 import { joinedSegment } from './joined-segment.ts';
-import { shownLine } from './long-lines.ts';
-import { openSegment } from './open-segment.ts';
-import type { OpenSegment } from './open-segment.ts';
-import { allSegments, readPodRecord, unknownPod } from './segments.ts';
-import type { Segment } from './segments.ts';
+import { isUtf8 } from 'node:buffer';
+import { openSegment, type OpenSegment } from './open-segment.ts';
+import { allSegments, readPodRecord, unknownPod, type Segment } from './segments.ts';
 import { timeAt } from './raw-blocks.ts';
 import { linesAround } from './context-lines.ts';
 
@@ -174,6 +171,31 @@ function linesOf(
     newest.add(heldNote(text, atMs, segment, record, index));
     return Buffer.alloc(0);
   }
+}
+
+/** As JSON a line is up to seven times as long, and readers accept at most 1 MiB per document. */
+const TEXT_LIMIT_BYTES = 128 * 1024;
+/** The most bytes in a UTF-8 character. */
+const CHARACTER_BYTES = 4;
+
+/** `size` is that of the text, in bytes. */
+function shownLine(line: Buffer): Pick<FoundLine, 'text' | 'bytes'> & { readonly size: number } {
+  const bytes = line.subarray(0, endWithin(line, TEXT_LIMIT_BYTES));
+  const left = line.length - bytes.length;
+  const note = left === 0 ? '' : ` … skein: ${left} more bytes of this line are not shown`;
+  return {
+    text: `${bytes.toString('utf8')}${note}`,
+    ...(isUtf8(bytes) ? {} : { bytes: bytes.toString('base64') }),
+    size: bytes.length,
+  };
+}
+
+/** Where to cut, so that no character is cut through. */
+function endWithin(line: Buffer, limit: number): number {
+  if (line.length <= limit) return line.length;
+  let end = limit;
+  while (end > limit - CHARACTER_BYTES && (line[end]! & 0xc0) === 0x80) end--;
+  return end;
 }
 
 function heldLine(

@@ -5,10 +5,8 @@ import { join } from 'node:path';
 import { filesOfLog } from '../../../objects/logs/rotated-files.ts';
 import { archivePaths, EVENTS_CONTAINER, growingIn } from '../archive-paths.ts';
 import type { ArchivePaths, LiveLog } from '../archive-paths.ts';
-import { identityOf, readGrowingName, readSegmentName } from '../segment-name.ts';
-import type { SegmentName } from '../segment-name.ts';
-import { podRecord } from '../pod-record.ts';
-import type { PodRecord } from '../pod-record.ts';
+import { identityOf, readGrowingName, readSegmentName, type SegmentName } from '../segment-name.ts';
+import { podRecord, type PodRecord } from '../pod-record.ts';
 
 export interface Segment extends SegmentName {
   readonly path: string;

@@ -2,8 +2,7 @@
 //
 // A line belongs to the block in which it begins, and has the time and the position of its first fragment.
 
-import { parseCriLine, recordsOf } from '../../../objects/logs/cri-log.ts';
-import type { CriStream } from '../../../objects/logs/cri-log.ts';
+import { parseCriLine, recordsOf, type CriStream } from '../../../objects/logs/cri-log.ts';
 
 /** Text beyond this length of a line is not searched. */
 const LINE_LIMIT_BYTES = 16 * 1024 * 1024;
@@ -29,7 +28,8 @@ export function openStreams(blocks: readonly Buffer[]): Set<CriStream> {
 }
 
 function* restOfLine(stream: CriStream, blocks: Iterable<Buffer>): Generator<Buffer> {
-  let [bytes, distance] = [0, 0];
+  let bytes = 0;
+  let distance = 0;
   for (const block of blocks) {
     distance++;
     for (const record of recordsOf(block)) {

@@ -1,7 +1,6 @@
 // Prints the pages of the kubelet's API for this node. Nothing is measured until a page is requested.
 
-import { createSingleFlight } from '../../../../runtime/index.ts';
-import type { Clock } from '../../../../runtime/index.ts';
+import { createSingleFlight, type Clock } from '../../../../runtime/index.ts';
 import type { ReadMachineState } from '../../../objects/containers/machine-state.ts';
 import type { KubeletPage, KubeletPath } from '../../../objects/metrics/kubelet-api.ts';
 import type { UsageCollection } from '../../../objects/metrics/node-usage.ts';

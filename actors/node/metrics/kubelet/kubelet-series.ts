@@ -13,8 +13,8 @@ interface Usage {
 }
 
 const podLabels = ({ pod: { metadata } }: RunningPod): Labels => ({
-  namespace: metadata?.namespace ?? '',
-  pod: metadata?.name ?? '',
+  namespace: metadata.namespace,
+  pod: metadata.name,
 });
 
 const labelledContainers = (sample: NodeSample): readonly (Usage & StartedContainer)[] =>

@@ -31,7 +31,7 @@ export interface RunningPod {
 
 export const runningPods = (sample: NodeSample): readonly RunningPod[] =>
   sample.pods.flatMap((pod) => {
-    const containers = sample.containers.filter(({ podUid }) => podUid === pod.metadata?.uid);
+    const containers = sample.containers.filter(({ podUid }) => podUid === pod.metadata.uid);
     const sum = (field: 'cpuMs' | 'memoryBytes'): number =>
       containers.reduce((total, container) => total + container[field], 0);
     return containers.length === 0

@@ -5,8 +5,7 @@ import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { DiskState } from '../../../objects/containers/machine-state.ts';
 import type { NodeUsage } from '../../../objects/metrics/node-usage.ts';
 import type { MetricFamily } from '../telemetry/peer/metric-family.ts';
-import { runningPods, workingSetOf } from './node-sample.ts';
-import type { NodeSample, RunningPod } from './node-sample.ts';
+import { runningPods, workingSetOf, type NodeSample, type RunningPod } from './node-sample.ts';
 
 /** The field of a volume's stats for each metric `kubelet_volume_stats_…`. */
 const VOLUME_FIELDS: Readonly<Record<string, string>> = {
@@ -44,7 +43,7 @@ const volumeStats = (
   claims: readonly MetricFamily[],
 ): readonly object[] =>
   (pod.spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) => {
-    const { namespace, name: podName } = pod.metadata ?? {};
+    const { namespace, name: podName } = pod.metadata;
     const claim = ephemeral === undefined ? persistentVolumeClaim?.claimName : `${podName}-${name}`;
     const fields = claims.flatMap((family) => {
       const field = VOLUME_FIELDS[family.name.replace('kubelet_volume_stats_', '')];
@@ -69,7 +68,7 @@ export function statsSummary(
   const { machine } = sample;
   const time = timestamp(sample.atMs);
   const podStats = (running: RunningPod): object => {
-    const { name, namespace, uid = '' } = running.pod.metadata ?? {};
+    const { name, namespace, uid } = running.pod.metadata;
     const podRates = rates?.pods.get(uid);
     const nanoCores = podRates?.reduce((sum, { cpuNanoCores }) => sum + cpuNanoCores, 0);
     const firstStartMs = Math.min(...running.containers.map(({ startedAtMs }) => startedAtMs));

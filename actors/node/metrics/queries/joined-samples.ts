@@ -1,11 +1,11 @@
 // Merges the samples of one series from several parts of the store. Pure.
 
-import { NO_VALUE } from '../../../promql/leaf.ts';
-import type { Samples } from '../../../promql/leaf.ts';
+import { NO_VALUE, type Samples } from '../../../promql/leaf.ts';
 
 /** How many of the times are at most `limitMs`. */
 function countUntil(times: Float64Array, limitMs: number): number {
-  let [low, high] = [0, times.length];
+  let low = 0;
+  let high = times.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (times[middle]! <= limitMs) low = middle + 1;

@@ -2,11 +2,9 @@
 // read.
 
 import type { Clock } from '../../../../runtime/index.ts';
-import { shownLabels } from '../../../promql/labels.ts';
-import type { Labels } from '../../../promql/labels.ts';
+import { shownLabels, type Labels } from '../../../promql/labels.ts';
 import { LOOKBACK_MS, NO_VALUE } from '../../../promql/leaf.ts';
-import { labelsTest, nameTest } from '../../../promql/matchers.ts';
-import type { Matcher } from '../../../promql/matchers.ts';
+import { labelsTest, nameTest, type Matcher } from '../../../promql/matchers.ts';
 import type { QueryBudget } from '../../../promql/query-budget.ts';
 import { sampleLine } from '../../../promql/sample-line.ts';
 import type { SeriesHead } from '../store/series-head.ts';

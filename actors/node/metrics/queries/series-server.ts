@@ -2,8 +2,7 @@
 
 import type { Duplex } from 'node:stream';
 import { openMessageStream } from '../../../../mesh/index.ts';
-import { labelBytes } from '../../../promql/query-budget.ts';
-import type { QueryBudget } from '../../../promql/query-budget.ts';
+import { labelBytes, type QueryBudget } from '../../../promql/query-budget.ts';
 import { OverloadError, QueryError } from '../../../promql/query-error.ts';
 import type { LocalQueryEngine } from './local-results.ts';
 import { sentSeries, seriesQuery } from '../../../promql/query-messages.ts';
@@ -14,13 +13,15 @@ const MESSAGE_BYTES = 256 * 1024;
 
 /** Splits results into messages of bounded size, since series with many steps soon reach the message size limit. */
 function* inMessages<T>(all: readonly T[], bytesOf: (one: T) => number): Generator<T[]> {
-  let [part, bytes]: [T[], number] = [[], 0];
+  let part: T[] = [];
+  let bytes: number = 0;
   for (const one of all) {
     part.push(one);
     bytes += bytesOf(one);
     if (bytes < MESSAGE_BYTES) continue;
     yield part;
-    [part, bytes] = [[], 0];
+    part = [];
+    bytes = 0;
   }
   if (part.length > 0) yield part;
 }

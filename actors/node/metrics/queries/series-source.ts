@@ -1,10 +1,8 @@
 // Fans a metrics query out to all peers, and serves their queries to this peer.
 
 import type { Duplex } from 'node:stream';
-import { openMessageStream } from '../../../../mesh/index.ts';
-import type { Member, Mesh } from '../../../../mesh/index.ts';
-import { asSkeinError, SkeinError } from '../../../../runtime/index.ts';
-import type { Clock } from '../../../../runtime/index.ts';
+import { openMessageStream, type Member, type Mesh } from '../../../../mesh/index.ts';
+import { asSkeinError, SkeinError, type Clock } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { labelsKey } from '../../../promql/labels.ts';
 import { SERIES_LIMIT, VALUES_LIMIT } from '../../../promql/leaf.ts';
@@ -13,8 +11,7 @@ import { labelBytes, READ_WORK_LIMIT, textBytes } from '../../../promql/query-bu
 import type { QueryBudget } from '../../../promql/query-budget.ts';
 import { createQueryPool } from '../../../promql/query-pool.ts';
 import { OverloadError, QueryError } from '../../../promql/query-error.ts';
-import { tooManySeries, tooManyValues } from './local-results.ts';
-import type { LocalQueryEngine } from './local-results.ts';
+import { tooManySeries, tooManyValues, type LocalQueryEngine } from './local-results.ts';
 import { receivedSeries, seriesResponse, seriesHeader } from '../../../promql/query-messages.ts';
 import type { SeriesResponse, SeriesQuery } from '../../../promql/query-messages.ts';
 import { responsesTo, serve } from './series-server.ts';
@@ -65,7 +62,8 @@ type Receive = (response: SeriesResponse) => SeriesResponse;
 function createReceiver(budget: QueryBudget): Receive {
   const seen = new Set<string>();
   const isNew = (key: string): boolean => seen.size < seen.add(key).size;
-  let [series, values] = [0, 0];
+  let series = 0;
+  let values = 0;
   return (message) => {
     let response = message;
     if ('labels' in response) {
@@ -170,7 +168,7 @@ export function createSeriesSource(deps: SeriesSourceDependencies): SeriesSource
   };
 
   const allNodes = (): readonly string[] => {
-    const nodes = view.list('Node').map(({ metadata }) => metadata?.name ?? '');
+    const nodes = view.list('Node').map(({ metadata }) => metadata.name);
     return engine === undefined || nodes.includes(node) ? nodes : [...nodes, node];
   };
 

@@ -5,14 +5,11 @@ import { createHash } from 'node:crypto';
 import { labelsKey, labelValue, METRIC_NAME, shownLabels } from '../../../promql/labels.ts';
 import type { Labels } from '../../../promql/labels.ts';
 import type { LeafFunction, Samples, StoredSeries } from '../../../promql/leaf.ts';
-import { labelsTest, nameTest } from '../../../promql/matchers.ts';
-import type { Matcher } from '../../../promql/matchers.ts';
-import { labelWork, MIB, textBytes } from '../../../promql/query-budget.ts';
-import type { QueryBudget } from '../../../promql/query-budget.ts';
+import { labelsTest, nameTest, type Matcher } from '../../../promql/matchers.ts';
+import { labelWork, MIB, textBytes, type QueryBudget } from '../../../promql/query-budget.ts';
 import { QueryError } from '../../../promql/query-error.ts';
 import { DOWNSAMPLE_STEP_MS } from '../store/downsampling.ts';
-import { COLUMN } from '../store/sealed-file.ts';
-import type { ColumnKind } from '../store/sealed-file.ts';
+import { COLUMN, type ColumnKind } from '../store/sealed-file.ts';
 import type { PartSeries, SeriesPart } from '../store/series-part.ts';
 import { labelsOfSeries, parseWork } from '../store/series-text.ts';
 import { joinSamples, rowsBetween } from './joined-samples.ts';
@@ -23,7 +20,10 @@ const SAMPLES_LIMIT = 20_000_000;
 /** How many samples are read without yielding to the event loop. */
 const BATCH_SAMPLES = 50_000;
 /** The work to decode one sample, to visit one series in one part, to read a list of series, and to open a part. */
-const [SAMPLE_WORK, VISIT_WORK, LIST_WORK, PART_WORK] = [4, 50, 300, 10_000];
+const SAMPLE_WORK = 4;
+const VISIT_WORK = 50;
+const LIST_WORK = 300;
+const PART_WORK = 10_000;
 /** The memory of a `SeriesChunk` without its text. */
 const CHUNK_BYTES = 200;
 /**

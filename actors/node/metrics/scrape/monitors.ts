@@ -1,6 +1,5 @@
 // Reads PodMonitors and ServiceMonitors, if their CRDs are installed, to find the ports of a pod to scrape. Pure.
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
 import { z } from 'zod';
 import type { CustomKind, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
@@ -16,8 +15,7 @@ import {
   SERVICE_MONITOR,
 } from '../../../objects/metrics/monitor-scope.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { PATH_LIMIT } from './scrape-target.ts';
-import type { ScrapeProblem } from './scrape-target.ts';
+import { PATH_LIMIT, type ScrapeProblem } from './scrape-target.ts';
 
 /** One port of a pod that is scraped. */
 export interface WantedPort {
@@ -147,7 +145,7 @@ export function monitorsIn(view: Pick<ObjectView, 'kinds' | 'list'>): Monitors {
 }
 
 /** Resolves a pod's port, given by number or by the name of a container port. */
-export function portOfPod(pod: Readonly<Pod>, port: string | number): number | undefined {
+export function portOfPod(pod: Stored<'Pod'>, port: string | number): number | undefined {
   if (typeof port === 'number') return port;
   const ports = lastingContainers(pod.spec).flatMap((container) => container.ports ?? []);
   const named = ports.find(({ name }) => name === port)?.containerPort;
@@ -167,7 +165,7 @@ const jobIn = (
 ): string | undefined => (Object.hasOwn(labels, jobLabel) ? labels[jobLabel] : undefined);
 
 function* ofPodMonitor(pod: Stored<'Pod'>, monitor: Monitor): Generator<WantedPort | undefined> {
-  const { labels = {} } = pod.metadata ?? {};
+  const { labels = {} } = pod.metadata;
   if (!matchesLabels(monitor.selector, labels)) return;
   const job = jobIn(labels, monitor) ?? monitor.name;
   for (const endpoint of monitor.endpoints) {
@@ -181,7 +179,7 @@ function* ofServiceMonitor(
   monitor: Monitor,
   service: Stored<'Service'>,
 ): Generator<WantedPort | undefined> {
-  const { name = '', labels = {} } = service.metadata ?? {};
+  const { name, labels = {} } = service.metadata;
   if (!matchesLabels(monitor.selector, labels)) return;
   const job = jobIn(labels, monitor) ?? name;
   for (const endpoint of monitor.endpoints) {
@@ -202,7 +200,7 @@ export function* monitoredPorts(
   monitors: Monitors,
   view: Pick<ObjectView, 'list'>,
 ): Generator<WantedPort | undefined> {
-  const { namespace = '', labels = {} } = pod.metadata ?? {};
+  const { namespace, labels = {} } = pod.metadata;
   const covers = ({ reach }: Monitor): boolean => reach === 'all' || reach.has(namespace);
   for (const monitor of monitors.ofPods.filter(covers)) {
     yield undefined;

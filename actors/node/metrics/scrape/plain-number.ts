@@ -1,6 +1,11 @@
 // Parses numbers in the common forms that exporters print, several times as fast as `Number`. Pure.
 
-const [ZERO, NINE, POINT, MINUS, PLUS, EXPONENT] = [48, 57, 46, 45, 43, 101];
+const ZERO = 48;
+const NINE = 57;
+const POINT = 46;
+const MINUS = 45;
+const PLUS = 43;
+const EXPONENT = 101;
 /** This many digits are always exact. */
 const DIGITS_LIMIT = 15;
 /**

@@ -7,8 +7,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import { labelsOf, NAMESPACE_UID } from '../../../promql/labels.ts';
 import { monitoredPorts, monitorsIn, portOfPod } from './monitors.ts';
 import type { Monitors, WantedPort } from './monitors.ts';
-import { PATH_LIMIT } from './scrape-target.ts';
-import type { ScrapePlan, ScrapeTarget } from './scrape-target.ts';
+import { PATH_LIMIT, type ScrapePlan, type ScrapeTarget } from './scrape-target.ts';
 
 const ASKED = 'prometheus.io/';
 const POD_TARGETS_LIMIT = 50;
@@ -27,7 +26,7 @@ export interface PodScrapeAddress {
 
 /** The port is that of the annotation, else the one named `metrics`, else the first that is declared. */
 function annotatedPorts(pod: Stored<'Pod'>): readonly WantedPort[] {
-  const { annotations = {}, labels = {} } = pod.metadata ?? {};
+  const { annotations = {}, labels = {} } = pod.metadata;
   if (annotations[`${ASKED}scrape`] !== 'true') return [];
   const containers = lastingContainers(pod.spec);
   const first = containers.flatMap(({ ports }) => ports ?? [])[0]?.containerPort;
@@ -96,7 +95,7 @@ export function scrapeTargets(
   const targets: ScrapeTarget[] = [];
   const problems = [...monitors.problems];
   for (const pod of view.podsOnNode(node)) {
-    const { uid = '', name = '', namespace = '' } = pod.metadata ?? {};
+    const { uid, name, namespace } = pod.metadata;
     const wanted = wantedPorts(pod, monitors, view, (why) =>
       problems.push({
         namespace,

@@ -3,16 +3,20 @@
 // A target exports the same series in the same order each time. So each line is first compared with the series that
 // is expected there, and labels are parsed only once in the life of a series.
 
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
-import { NO_VALUE } from '../../../promql/leaf.ts';
-import type { MetricDescription } from '../../../promql/leaf.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { NO_VALUE, type MetricDescription } from '../../../promql/leaf.ts';
 import type { Reading, SeriesTable } from '../store/series-head.ts';
 import { endOfNumber, plainNumber } from './plain-number.ts';
 import { readSeriesText, SERIES_TEXT_LIMIT } from '../store/series-text.ts';
 
-const [TAB, NEWLINE, SPACE, HASH, QUOTE] = [9, 10, 32, 35, 34];
-const [BACKSLASH, BEGIN, END] = [92, 123, 125];
+const TAB = 9;
+const NEWLINE = 10;
+const SPACE = 32;
+const HASH = 35;
+const QUOTE = 34;
+const BACKSLASH = 92;
+const BEGIN = 123;
+const END = 125;
 
 const isBlank = (code: number): boolean => code === SPACE || code === TAB;
 
@@ -69,7 +73,6 @@ export interface Exported extends Reading {
 const SLICE_LENGTH = 128 * 1024;
 
 /** Yields where the caller may pause. Errors: invalid, with the line; too-large, with more than `samplesLimit` samples. */
-// oxlint-disable-next-line max-statements -- the inner loop of every scrape is faster without calls
 export function* readExported(
   text: string,
   table: SeriesTable,
@@ -79,7 +82,9 @@ export function* readExported(
   const { series, places } = table;
   const known = new Float64Array(series.length).fill(NO_VALUE);
   const added = new Map<string, number>();
-  let [expected, samples, line] = [0, 0, 0];
+  let expected = 0;
+  let samples = 0;
+  let line = 0;
   const invalid = (from: number, end: number, why: string): Result<never> => {
     const shown = JSON.stringify(text.slice(from, Math.min(end, from + 80)));
     return failed(new SkeinError('invalid', `line ${line} is not a metric, ${why}: ${shown}`));

@@ -2,8 +2,7 @@
 
 import { NO_VALUE } from '../../../promql/leaf.ts';
 import { labelsKey } from '../../../promql/labels.ts';
-import { COLUMN, sealedFile } from './sealed-file.ts';
-import type { SealedColumn, SealedTable } from './sealed-file.ts';
+import { COLUMN, sealedFile, type SealedColumn, type SealedTable } from './sealed-file.ts';
 import type { PartSeries, SeriesPart } from './series-part.ts';
 import { metricNameOf } from './series-text.ts';
 import { createValueColumns, readValues } from './value-columns.ts';
@@ -36,7 +35,10 @@ export function endsOfSteps(times: Float64Array): readonly number[] {
 type Summary = readonly [mean: number, least: number, most: number];
 
 export function summaryOf(values: Float64Array): Summary {
-  let [sum, count, least, most] = [0, 0, Infinity, -Infinity];
+  let sum = 0;
+  let count = 0;
+  let least = Infinity;
+  let most = -Infinity;
   for (const value of values) {
     if (value === NO_VALUE || Number.isNaN(value)) continue;
     sum += value;

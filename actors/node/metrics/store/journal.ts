@@ -8,15 +8,15 @@
 import { crc32c } from '../../../../consensus/index.ts';
 import { pack, unpack } from '../../../../runtime/index.ts';
 import type { Labels } from '../../../promql/labels.ts';
-import { addSeries, appendRow, openTable } from './series-head.ts';
-import type { SeriesHead } from './series-head.ts';
+import { addSeries, appendRow, openTable, type SeriesHead } from './series-head.ts';
 
 const HEADER_BYTES = 8;
 /** The limit on the values in one record. It is large because a journal's first record names all series. */
 const VALUES_LIMIT = 4 * 1024 * 1024;
 
 /** Larger records are encoded and replayed with pauses. */
-const [SLICE_SERIES, SLICE_BYTES] = [5_000, 1024 * 1024];
+const SLICE_SERIES = 5_000;
+const SLICE_BYTES = 1024 * 1024;
 
 /** How much of a head is in its journal. */
 export interface JournalCursor {

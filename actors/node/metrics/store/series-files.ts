@@ -70,7 +70,8 @@ export async function openSeriesFiles(
   };
 
   const write: SeriesFiles['write'] = async ({ kind, number, times }, parts) => {
-    const [fromMs, untilMs] = [Math.floor(times[0]!), Math.ceil(times.at(-1)!)];
+    const fromMs = Math.floor(times[0]!);
+    const untilMs = Math.ceil(times.at(-1)!);
     const file = { kind, number, fromMs, untilMs };
     const name = nameOfFile(file);
     const path = pathOf(name);
@@ -120,7 +121,8 @@ async function writeWhole(disk: Disk, path: string, parts: Iterable<Uint8Array>)
   const flush = async (): Promise<void> => {
     await file.write(written, Buffer.concat(held));
     written += bytes;
-    [held, bytes] = [[], 0];
+    held = [];
+    bytes = 0;
   };
   try {
     for (const part of parts) {

@@ -9,8 +9,7 @@ import { NO_VALUE } from '../../../promql/leaf.ts';
 import type { Labels } from '../../../promql/labels.ts';
 import { textBytes } from '../../../promql/query-budget.ts';
 import { leadingName } from './series-text.ts';
-import { createValueColumns } from './value-columns.ts';
-import type { ValueColumns } from './value-columns.ts';
+import { createValueColumns, type ValueColumns } from './value-columns.ts';
 
 /** The series of one target, and the target labels that are added to all of them. */
 export interface SeriesTable {

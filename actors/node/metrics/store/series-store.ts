@@ -7,20 +7,18 @@
 // A crash loses the row that was just scraped, and a power failure those of the last five minutes. If the disk cannot
 // be written, the samples in memory are lost when the peer stops.
 
-import { isDiskFull } from '../../../../consensus/index.ts';
-import type { Disk, DiskFile } from '../../../../consensus/index.ts';
+import { isDiskFull, type Disk, type DiskFile } from '../../../../consensus/index.ts';
 import type { Logger } from '../../../../runtime/index.ts';
 import { journalRecord, JOURNAL_START, replayJournal, cursorAtEnd } from './journal.ts';
 import type { JournalCursor } from './journal.ts';
-import { filesToDownsample } from './retention.ts';
-import type { SeriesFile } from './retention.ts';
+import { filesToDownsample, type SeriesFile } from './retention.ts';
 import { downsample } from './downsampling.ts';
-import { sealedHead } from './sealed-head.ts';
+import { COLUMN, sealedFile, type SealedColumn } from './sealed-file.ts';
+import { metricNameOf } from './series-text.ts';
 import { appendRow, createSeriesHead, layOut, successorOf } from './series-head.ts';
 import type { Reading, SeriesHead } from './series-head.ts';
 import { openSeriesFiles } from './series-files.ts';
-import { filePart, headPart } from './series-part.ts';
-import type { SeriesPart } from './series-part.ts';
+import { filePart, headPart, type SeriesPart } from './series-part.ts';
 
 /** How long rows stay in memory. */
 const HEAD_MS = 2 * 3_600_000;
@@ -84,6 +82,28 @@ const newJournal = (number: number): Journal => ({
 interface Waiting {
   readonly head: SeriesHead;
   readonly number: number;
+}
+
+/** Converts the in-memory head to a sealed file. */
+function sealedHead(head: SeriesHead): Iterable<Uint8Array> {
+  const { times, tables, texts, tableOf, firstRows, columns } = head;
+  const byName = new Map<string, SealedColumn[]>();
+  texts.forEach((text, series) => {
+    const firstRow = firstRows[series]!;
+    if (firstRow >= times.length) return;
+    const column: SealedColumn = {
+      table: tableOf[series]!,
+      text,
+      firstRow,
+      kind: COLUMN.read,
+      bytes: () => columns.bytesOf(series),
+    };
+    const name = metricNameOf(text);
+    const others = byName.get(name);
+    if (others === undefined) byName.set(name, [column]);
+    else others.push(column);
+  });
+  return sealedFile(Float64Array.from(times), tables, byName);
 }
 
 export async function openSeriesStore(options: SeriesStoreOptions): Promise<SeriesStore> {

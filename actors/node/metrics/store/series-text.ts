@@ -1,7 +1,6 @@
 // Parses a series as targets write it, such as `sent_total{to="a"}`, and adds the target labels. Pure.
 
-import { labelsOf, METRIC_NAME, NAMESPACE_UID } from '../../../promql/labels.ts';
-import type { Labels } from '../../../promql/labels.ts';
+import { labelsOf, METRIC_NAME, NAMESPACE_UID, type Labels } from '../../../promql/labels.ts';
 
 /** A longer text is refused. */
 export const SERIES_TEXT_LIMIT = 16_384;

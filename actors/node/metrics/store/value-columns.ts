@@ -10,8 +10,6 @@
 // CPU, and in these a small step stays small. All columns share blocks of one buffer, because a buffer of its own would cost
 // a column more than its content.
 
-import { differenceIn, SCALES, steppedBy } from './decimal-difference.ts';
-
 const BLOCK_BYTES = 64;
 const BLOCK_BITS = BLOCK_BYTES * 8;
 /** How many blocks are reserved at once, as a power of two. */
@@ -22,7 +20,9 @@ const LEADING_LIMIT = 31;
 const ENCODING_SWITCH_BITS = 11;
 
 /** The encoding of a column's last difference. */
-const [NO_WAY, BY_BITS, BY_DIGITS] = [0, 1, 2];
+const NO_WAY = 0;
+const BY_BITS = 1;
+const BY_DIGITS = 2;
 
 export interface ValueColumns {
   /** Adds an empty column, and returns its number. */
@@ -46,6 +46,31 @@ const larger = <T extends Float64Array | Uint32Array | Int32Array | Uint8Array>(
   into.set(from);
   return into;
 };
+
+/**
+ * The scales for 0, 1, 2 and more decimal places, up to nanoseconds. At most eight scales, so that three bits select
+ * one.
+ */
+const SCALES: readonly number[] = [1, 10, 100, 1e3, 1e4, 1e6, 1e9];
+
+const STEPS_LIMIT = 2 ** 31;
+
+/** The encoded difference, below 2^32. 0 if `steppedBy` would not reproduce `value` exactly. */
+function differenceIn(scale: number, last: number, value: number): number {
+  const times = SCALES[scale]!;
+  const from = Math.round(last * times);
+  const steps = Math.round(value * times) - from;
+  const isExact =
+    steps > -STEPS_LIMIT && steps < STEPS_LIMIT && Object.is((from + steps) / times, value);
+  if (!isExact || from / times !== last) return 0;
+  return steps < 0 ? -2 * steps - 1 : 2 * steps;
+}
+
+function steppedBy(scale: number, last: number, difference: number): number {
+  const times = SCALES[scale] ?? 1;
+  const steps = difference % 2 === 1 ? -(difference + 1) / 2 : difference / 2;
+  return (Math.round(last * times) + steps) / times;
+}
 
 export function createValueColumns(): ValueColumns {
   const slabs: Uint8Array[] = [];
@@ -239,7 +264,10 @@ export function readValues(bytes: Uint8Array, count: number): Float64Array {
   halves[1] = take(32);
   halves[0] = take(32);
   let value = one[0]!;
-  let [encoding, width, trailing, scale] = [NO_WAY, 0, 0, 0];
+  let encoding = NO_WAY;
+  let width = 0;
+  let trailing = 0;
+  let scale = 0;
   for (let index = 0; index < count; index++) {
     if (index > 0 && take(1) === 1) {
       if (take(1) === 1) {

@@ -1,8 +1,7 @@
 // Gossips at once which local pods are not ready, until the EndpointSlices show the same. Such a hint only removes
 // endpoints. After this peer starts, other peers route no connections to its pods until it knows which pods run.
 
-import { UNREADY_LIMIT } from '../../../../mesh/index.ts';
-import type { Mesh } from '../../../../mesh/index.ts';
+import { UNREADY_LIMIT, type Mesh } from '../../../../mesh/index.ts';
 import type { Actor, Context } from '../../../../runtime/index.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { isPodServed } from '../../../objects/routing/service-slices.ts';
@@ -116,6 +115,6 @@ function announceStarted(
 ): void {
   if (heard === undefined || !isViewCurrent) return;
   const isUnheard = ({ metadata }: Stored<'Pod'>): boolean =>
-    !heard.has(metadata?.uid ?? '') && isPodServed(view, metadata?.uid ?? '');
+    !heard.has(metadata.uid) && isPodServed(view, metadata.uid);
   if (!view.podsOnNode(node).some(isUnheard)) ctx.after('started', 0, { type: 'started' });
 }

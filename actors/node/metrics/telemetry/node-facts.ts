@@ -1,15 +1,18 @@
 // Converts a peer's Node object to facts for the mesh. Pure.
 
-import { LABELS_LIMIT, TAINTS_LIMIT } from '../../../../mesh/index.ts';
-import type { NodeFacts } from '../../../../mesh/index.ts';
+import {
+  LABELS_LIMIT,
+  TAINTS_LIMIT,
+  PUBLIC_ADDRESSES_LIMIT,
+  type NodeFacts,
+} from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { PRICE_KEY } from '../../../objects/scheduling/node-price.ts';
-import { PUBLIC_ADDRESSES_LIMIT } from '../../../../mesh/index.ts';
 import { publicAddressesOf } from '../../../objects/routing/machine-ports.ts';
 
 /** Contains every key that comes from the Node, so that removed values are removed in the mesh as well. */
 export function nodeFacts(node: Stored<'Node'>): NodeFacts {
-  const { labels = {}, annotations = {} } = node.metadata ?? {};
+  const { labels = {}, annotations = {} } = node.metadata;
   const { taints = [], unschedulable } = node.spec ?? {};
   const price = annotations[PRICE_KEY];
   const drivers = annotations['skein.dev/drivers'];

@@ -1,7 +1,6 @@
 // Copies this machine's price from a file to its Node, for prices that change by the hour.
 
-import { unreachable } from '../../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import { unreachable, type Actor, type Context, type Result } from '../../../../runtime/index.ts';
 import { PRICE_KEY } from '../../../objects/scheduling/node-price.ts';
 import type { Objects } from '../../../objects/objects.ts';
 
@@ -20,8 +19,8 @@ type PriceMessage =
 
 function write({ name, objects }: PriceOptions, price: string, ctx: Context<PriceMessage>): void {
   const node = objects.view.get('Node', '', name);
-  if (node === undefined || node.metadata?.annotations?.[PRICE_KEY] === price) return;
-  const annotations = { ...node.metadata?.annotations, [PRICE_KEY]: price };
+  if (node === undefined || node.metadata.annotations?.[PRICE_KEY] === price) return;
+  const annotations = { ...node.metadata.annotations, [PRICE_KEY]: price };
   const object = { ...node, metadata: { ...node.metadata, annotations } };
   ctx.run(
     () => objects.write([{ type: 'update', kind: 'Node', object }]),

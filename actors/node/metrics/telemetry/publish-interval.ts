@@ -15,7 +15,8 @@ export function publishIntervalMs(peers: number): number {
       const share = toPeers === fromPeers ? 0 : (peers - fromPeers) / (toPeers - fromPeers);
       return fromMs + Math.max(0, share) * (toMs - fromMs);
     }
-    [fromPeers, fromMs] = [toPeers, toMs];
+    fromPeers = toPeers;
+    fromMs = toMs;
   }
   return (fromMs * peers) / fromPeers;
 }

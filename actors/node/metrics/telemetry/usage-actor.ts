@@ -7,8 +7,7 @@
 import { receiverChecksOf, ok, question } from '../../../../runtime/index.ts';
 import type { Actor, ActorRef, Context, Result, Protocol } from '../../../../runtime/index.ts';
 import type { MachineState } from '../../../objects/containers/machine-state.ts';
-import { usageBetween } from './usage-report.ts';
-import type { UsageReport, UsageSample } from './usage-report.ts';
+import { usageBetween, type UsageReport, type UsageSample } from './usage-report.ts';
 
 const SAMPLE_INTERVAL_MS = 30_000;
 /** The oldest sample that a response may use. A shorter window would mostly show random peaks. */

@@ -5,8 +5,7 @@ import { createSingleFlight, formatAddress } from '../../../../runtime/index.ts'
 import type { ActorRef, ActorSystem, Clock } from '../../../../runtime/index.ts';
 import type { NodeUsage, UsageCollection } from '../../../objects/metrics/node-usage.ts';
 import { FRESH_MS, usageProtocol } from './usage-actor.ts';
-import { readUsageReport } from './usage-report.ts';
-import type { UsageReport } from './usage-report.ts';
+import { readUsageReport, type UsageReport } from './usage-report.ts';
 
 /** The time limit for an answer, with a link that must be opened and a new sample. */
 const REQUEST_TIMEOUT_MS = 3_000;

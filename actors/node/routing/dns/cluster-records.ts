@@ -77,7 +77,7 @@ function aliasRecords(
 
 /** Creation times have whole seconds, so the name breaks ties. */
 const seniorityOf = ({ metadata }: Stored<'Service'>): string =>
-  `${metadata?.creationTimestamp} ${metadata?.name}`;
+  `${metadata.creationTimestamp} ${metadata.name}`;
 
 /** A Service and its pods keep their names while they are not ready, so that no alias gets their clients. */
 const ownsName = (service: Stored<'Service'>, [host]: readonly string[], view: NameView): boolean =>
@@ -162,7 +162,7 @@ export const hostOf = ({ hostname }: Endpoint, address: string): string =>
 
 /** Without a trailing dot. */
 export const domainOf = ({ metadata }: Stored<'Service'>): string =>
-  `${metadata?.name}.${metadata?.namespace}.svc.${CLUSTER_DOMAIN}`;
+  `${metadata.name}.${metadata.namespace}.svc.${CLUSTER_DOMAIN}`;
 
 function readyPods(service: Stored<'Service'>, view: NameView) {
   return slicesForDns(view, view.remoteZones, service).flatMap(({ endpoints, ports = [] }) =>

@@ -2,15 +2,13 @@
 // machines query.
 
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import { dnsAddressOf } from '../../../objects/routing/zone-network.ts';
-import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
+import { dnsAddressOf, type ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { NameView } from './cluster-records.ts';
 import type { CustomNames } from './custom-names.ts';
 import type { DnsQueryHandler, DnsSockets } from './dns-sockets.ts';
 import { createDnsForwarder, createForwardingSlots } from './dns-forwarder.ts';
 import { createDnsServer } from './dns-server.ts';
-import { upstreamServers } from './upstream-servers.ts';
-import type { MachineResolvers } from './upstream-servers.ts';
+import { upstreamServers, type MachineResolvers } from './upstream-servers.ts';
 
 /** Another peer on this machine may have the address, and release it later. */
 const RETRY_MS = 5_000;

@@ -1,7 +1,6 @@
 // Parses and encodes DNS messages: one question of at most 255 bytes, and answers within the client's size.
 
-import { decode, encode } from 'dns-packet';
-import type { Answer, Question } from 'dns-packet';
+import { decode, encode, type Answer, type Question } from 'dns-packet';
 import { CLUSTER_DOMAIN } from '../../../objects/routing/cluster-addresses.ts';
 import type { ClusterRecord } from './cluster-records.ts';
 
@@ -142,7 +141,8 @@ export function printReply(
     }
     return taken;
   };
-  const [first, second] = [fitting(answers), fitting(authorities)];
+  const first = fitting(answers);
+  const second = fitting(authorities);
   const header = Buffer.alloc(HEADER_BYTES);
   const flags =
     IS_REPLY |
@@ -230,7 +230,8 @@ export const isTruncated = (reply: Buffer): boolean => (reply.readUInt16BE(2) & 
 /** Whether the answer belongs to the question: id, name, type and class are equal. */
 export function isReplyTo(question: Buffer, reply: Buffer): boolean {
   if (reply.length < HEADER_BYTES || (reply.readUInt16BE(2) & IS_REPLY) === 0) return false;
-  const [asked, answered] = [readSection(question)?.question, readSection(reply)?.question];
+  const asked = readSection(question)?.question;
+  const answered = readSection(reply)?.question;
   return (
     reply.readUInt16BE(0) === question.readUInt16BE(0) &&
     asked !== undefined &&

@@ -6,8 +6,7 @@
 
 import type { Answer } from 'dns-packet';
 import { CLUSTER_DOMAIN } from '../../../objects/routing/cluster-addresses.ts';
-import type { ClusterRecord, NameView } from './cluster-records.ts';
-import { recordsAt } from './cluster-records.ts';
+import { recordsAt, type ClusterRecord, type NameView } from './cluster-records.ts';
 import {
   answerOf,
   isTruncated,

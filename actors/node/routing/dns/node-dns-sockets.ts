@@ -1,11 +1,8 @@
 // Implements the DNS sockets over the machine's network.
 
-import { createSocket } from 'node:dgram';
-import type { Socket as DatagramSocket } from 'node:dgram';
-import { connect, createServer, isIPv6 } from 'node:net';
-import type { Socket } from 'node:net';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
+import { connect, createServer, isIPv6, type Socket } from 'node:net';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { parseResolver } from '../../../objects/routing/dns-settings.ts';
 import { socketErrorCode } from '../tcp-proxy-listener.ts';
 import type { DnsQueryHandler, DnsSockets } from './dns-sockets.ts';

@@ -3,15 +3,14 @@
 import { cidrContains, formatAddress, parseAddress, parseCidr } from '../../../values/cidr.ts';
 import { SERVICE_LABEL } from '../../../objects/routing/service-slices.ts';
 import { slicesForDns } from '../federation/shared-routes.ts';
-import { domainOf, hostOf } from './cluster-records.ts';
-import type { NameView } from './cluster-records.ts';
+import { domainOf, hostOf, type NameView } from './cluster-records.ts';
 
 /** The names of an address; undefined when it has none. */
 export function namesOf(address: string, view: NameView): readonly string[] | undefined {
   const services = view.listLeadingTo('Service', { address }).map(domainOf);
   const { remoteZones } = view;
   const owners = view.listLeadingTo('EndpointSlice', { address }).map(({ metadata }) => {
-    const { namespace = '', labels } = metadata ?? {};
+    const { namespace, labels } = metadata;
     return view.get('Service', namespace, labels?.[SERVICE_LABEL] ?? '');
   });
   const holder = view.getByUid('Service', remoteZones?.holderOf(address) ?? '');

@@ -5,8 +5,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { createServiceRanges } from '../../../objects/routing/added-ranges.ts';
 import { isWithin } from '../../../objects/routing/foreign-addresses.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
-import { isOfMachine, podHere } from '../policies/policy-evaluator.ts';
-import type { PolicyView } from '../policies/policy-evaluator.ts';
+import { isOfMachine, podHere, type PolicyView } from '../policies/policy-evaluator.ts';
 import { proxyListenerSources } from '../policies/proxy-identity.ts';
 import type { RunningPods } from '../policies/running-pods.ts';
 

@@ -3,8 +3,7 @@
 import type { Duplex } from 'node:stream';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
-import type { Clock, Random, Result } from '../../../../runtime/index.ts';
-import { shuffled } from '../../../../runtime/index.ts';
+import { shuffled, type Clock, type Random, type Result } from '../../../../runtime/index.ts';
 import { wantsVirtualIp } from '../../../kinds/core/service-annotations.ts';
 import { isSharedWith } from '../../../objects/federation/charter.ts';
 import type {
@@ -23,12 +22,10 @@ import { isPodServed, slicesOfService } from '../../../objects/routing/service-s
 import { networkOf } from '../../../objects/routing/zone-network.ts';
 import { byAffinity } from '../balancer.ts';
 import { nodeHealthOf } from '../endpoint-health.ts';
-import { ATTEMPTS_LIMIT, connectToFirst } from '../forwarder.ts';
-import type { EndpointDialers } from '../forwarder.ts';
+import { ATTEMPTS_LIMIT, connectToFirst, type EndpointDialers } from '../forwarder.ts';
 import { partyOfPod } from '../policies/policies-in-view.ts';
 import { refusalIn } from '../policies/policy-evaluator.ts';
-import { routesOf } from '../route-table.ts';
-import type { Endpoint, EndpointHealth } from '../route-table.ts';
+import { routesOf, type Endpoint, type EndpointHealth } from '../route-table.ts';
 import { proxiedService } from '../services/proxied-services.ts';
 import { asOrdinaryService } from '../services/virtual-ip-routes.ts';
 import { createFlowTracker } from './datagram-flows.ts';
@@ -55,7 +52,7 @@ function podsWithPort(
   const found = describeEndpoints(view, networkOf(records), namespace, slices).filter(({ group }) =>
     reachablePorts(group).some((one) => one.port === port && one.protocol === protocol),
   );
-  return new Set(found.map(({ pod }) => pod?.metadata?.uid));
+  return new Set(found.map(({ pod }) => pod?.metadata.uid));
 }
 
 /** The endpoint for a connection to one pod: the pod must be behind the Service, and have the port. */
@@ -66,7 +63,7 @@ function namedEndpoint(
   const { namespace, pod: name = '', port } = target;
   const pod = options.view.get('Pod', namespace, name);
   if (pod === undefined || typeof port !== 'number') return [];
-  const podUid = pod.metadata?.uid ?? '';
+  const podUid = pod.metadata.uid;
   return podsWithPort(options, target).has(podUid)
     ? [{ node: pod.spec?.nodeName ?? '', podUid, port }]
     : [];

@@ -4,12 +4,10 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isSharedWith } from '../../../objects/federation/charter.ts';
 import type { ClientIdentity } from '../../../objects/federation/cross-zone-connection.ts';
-import { describePod } from '../../../objects/federation/endpoint-reports.ts';
-import type { PodDescription } from '../../../objects/federation/endpoint-reports.ts';
+import { describePod, type PodDescription } from '../../../objects/federation/endpoint-reports.ts';
 import { isWithin } from '../../../objects/routing/foreign-addresses.ts';
 import { allServiceRanges } from '../../../objects/routing/added-ranges.ts';
-import { networkOf } from '../../../objects/routing/zone-network.ts';
-import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
+import { networkOf, type ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import { formatAddress, parseCidr } from '../../../values/cidr.ts';
 import { specialIpProblems } from '../../../values/ip-addresses.ts';
 import { labelsOfNamespace, plainAddress } from '../policies/policies-in-view.ts';
@@ -39,7 +37,7 @@ export function remotePodEnd(
 
 /** What `zone` is told about a client pod: nothing about a namespace that it does not have. */
 export function identityOfPod(records: Records, zone: string, pod: Stored<'Pod'>): ClientIdentity {
-  const { namespace = '' } = pod.metadata ?? {};
+  const { namespace } = pod.metadata;
   const { labels } = describePod(pod);
   return labels !== undefined && isSharedWith(records, namespace, zone)
     ? { type: 'pod', namespace, labels }

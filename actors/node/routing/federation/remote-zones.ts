@@ -1,7 +1,6 @@
 // What this peer knows about the pods that other zones have for a shared Service, and about their aliases.
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { Store } from '../../../../consensus/index.ts';
+import { prefixEnd, type Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { charterKey, sharingOf, zonesPrefix } from '../../../objects/federation/charter.ts';
@@ -75,7 +74,7 @@ export function createRemoteZones(
     isShared: (namespace) => sharingOf(records, namespace) !== undefined,
     localSlices: (view, service, slices) => localSlices(view, records, service, slices),
     aliases: ({ metadata }) => {
-      const { namespace = '', name = '', uid } = metadata ?? {};
+      const { namespace, name, uid } = metadata;
       const record = aliasesOf(records, namespace, name);
       if (record === undefined || record.uid !== uid) return [];
       const zones = reachable(namespace);

@@ -1,5 +1,6 @@
 // The routes and DNS endpoints of a Service in a shared namespace, including the aliases of remote pods. Pure.
 
+import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { PodAlias } from '../../../objects/federation/pod-aliases.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -10,8 +11,6 @@ import type { EndpointHealth, Route } from '../route-table.ts';
 import type { ProxiedService } from '../services/proxied-services.ts';
 import type { RemoteZones } from './remote-zones.ts';
 
-type Slice = Stored<'EndpointSlice'>;
-
 /** Like `routesOf`. Ready pods of other zones are preferred to terminating pods of this zone. */
 export function sharedRoutes(
   view: Pick<ObjectView, 'get' | 'getByUid'>,
@@ -19,7 +18,7 @@ export function sharedRoutes(
   { service, slices: all }: ProxiedService,
   health: EndpointHealth,
 ): readonly Route[] {
-  const { namespace = '', name = '' } = service.metadata ?? {};
+  const { namespace, name } = service.metadata;
   const slices = remoteZones.localSlices(view, service, all);
   const routes = routesOf(service, slices, health);
   if (service.spec?.internalTrafficPolicy === 'Local') {
@@ -54,7 +53,7 @@ export function aliasRoutes(
   { metadata }: Stored<'Service'>,
   aliases: readonly PodAlias[],
 ): readonly Route[] {
-  const { namespace = '', name: service = '' } = metadata ?? {};
+  const { namespace, name: service } = metadata;
   return aliases.flatMap(({ zone, pod, addresses, ports }) =>
     ports.map(({ name: portName = '', port, protocol }) => ({
       key: `${namespace}/${service}:${port}/${protocol}@${zone}/${pod}`,
@@ -81,12 +80,12 @@ export function slicesForDns(
   view: Pick<ObjectView, 'get' | 'getByUid' | 'listSelected'>,
   remoteZones: RemoteZones | undefined,
   service: Stored<'Service'>,
-): readonly Slice[] {
-  const { namespace = '', name = '' } = service.metadata ?? {};
+): readonly EndpointSlice[] {
+  const { namespace, name } = service.metadata;
   const own = slicesOfService(view, namespace, name);
   if (remoteZones?.isShared(namespace) !== true) return own;
   const remote = remoteZones.aliases(service).flatMap(({ addresses, hostname, isReady, ports }) =>
-    addresses.map((address): Slice => ({
+    addresses.map((address): EndpointSlice => ({
       addressType: familyOf(address),
       ports: [...ports],
       endpoints: [

@@ -5,16 +5,15 @@ import type { Duplex } from 'node:stream';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
-import { connectToZone } from '../../../objects/federation/cross-zone-connection.ts';
-import type {
-  ClientIdentity,
-  CrossZoneTarget,
+import {
+  connectToZone,
+  type ClientIdentity,
+  type CrossZoneTarget,
 } from '../../../objects/federation/cross-zone-connection.ts';
 import type { EndpointGroup } from '../../../objects/federation/endpoint-reports.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
 import { partyOfPod } from '../policies/policies-in-view.ts';
-import { hasEgressRules, refusalIn } from '../policies/policy-evaluator.ts';
-import type { PolicyView } from '../policies/policy-evaluator.ts';
+import { hasEgressRules, refusalIn, type PolicyView } from '../policies/policy-evaluator.ts';
 import type { ConnectionEnd } from '../policies/verdict.ts';
 import type { Route } from '../route-table.ts';
 import { createFlowTracker } from './datagram-flows.ts';

@@ -1,8 +1,7 @@
 // Delays the first write to nftables: until every part of routing has synced, the rules left by the peer's previous run
 // are more complete than the new rules.
 
-import { wait } from '../../../../runtime/index.ts';
-import type { Clock, Logger } from '../../../../runtime/index.ts';
+import { wait, type Clock, type Logger } from '../../../../runtime/index.ts';
 import type { Ruleset } from './ruleset.ts';
 
 /** Allows for parts that depend on each other, and for changes that follow immediately. */

@@ -1,13 +1,11 @@
 // Adapter: one long-lived `nft -i` process. Spawning from a large process is slow and blocks its event loop.
 
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { opendir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { NftProgram } from './nft-port.ts';
 
 /** Longer commands are given in a file, which the program reads faster than its input. */

@@ -2,8 +2,7 @@
 
 import { createSocket } from 'node:dgram';
 import { readFileSync } from 'node:fs';
-import { failed, ok, runProgram, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, runProgram, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { createShellNetworkLinks } from '../pod-network/shell-network-links.ts';
 import { createPersistentShell } from '../services/persistent-shell.ts';
 import { createNftProcess } from './nft-process.ts';

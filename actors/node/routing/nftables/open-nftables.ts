@@ -10,8 +10,7 @@ import type { NftProgram } from './nft-port.ts';
 import type { EndpointSelectionMode } from './ruleset.ts';
 import { ruleSections } from './rule-sections.ts';
 import { createTableState } from './table-state.ts';
-import { createRulesetWriter } from './ruleset-writer.ts';
-import type { RulesetWriter } from './ruleset-writer.ts';
+import { createRulesetWriter, type RulesetWriter } from './ruleset-writer.ts';
 
 /** The machine's nftables adapter. */
 export interface HostNftables {

@@ -1,7 +1,6 @@
 // Syncs the desired rules to nftables: writes incremental changes, and rewrites the whole table when that fails.
 
-import { ok } from '../../../../runtime/index.ts';
-import type { Clock, Logger, Result, Timer } from '../../../../runtime/index.ts';
+import { ok, type Clock, type Logger, type Result, type Timer } from '../../../../runtime/index.ts';
 import { createFirstWrite } from './first-write.ts';
 import type { NftProgram } from './nft-port.ts';
 import type { EndpointSelectionMode, Family, RuleSection, Ruleset } from './ruleset.ts';
@@ -138,7 +137,8 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
 
   /** Lists the tables, without holding up writes, and replaces them if another program has changed them. */
   const compare = async (): Promise<void> => {
-    const [beganMs, before] = [clock.monotonicMs(), transactions];
+    const beganMs = clock.monotonicMs();
+    const before = transactions;
     if (ask === undefined || isClosed || !isLoaded || isWriting || beganMs < compareAtMs) return;
     compareAtMs = Infinity;
     const found = [];

@@ -1,12 +1,9 @@
 // The desired and the applied state of one nftables table. Prints the next transaction, or the whole table. Pure.
 
 import { assert } from '../../../../runtime/index.ts';
-import { elementsIn, isFilledByKernel, listSets } from './affinity-entries.ts';
 import type { EndpointSelectionMode, Family, Hook, RulesetChange, RuleSection } from './ruleset.ts';
-import { chainNamed, trialTable } from './rejected-rules.ts';
-import type { TrialTable } from './rejected-rules.ts';
-import { tableCheck } from './table-drift.ts';
-import type { TableCheck } from './table-drift.ts';
+import { chainNamed, trialTable, type TrialTable } from './rejected-rules.ts';
+import { tableCheck, type TableCheck } from './table-drift.ts';
 import { elementCommands, ownerOf, printElement, printTable } from './table-content.ts';
 import type { Element, NamedSet } from './table-content.ts';
 
@@ -71,6 +68,20 @@ interface TrackedSet extends NamedSet {
   readonly elements: Map<string, Element>;
   readonly before: Before<string>;
 }
+
+/** Sets that the kernel fills itself. */
+const isFilledByKernel = (holds: string): boolean => holds.includes('dynamic');
+
+/** Prints all sets of a table, but none of its maps and rules. */
+const listSets = (at: string): string => `nft list sets table ${at}`;
+
+/** The elements of each non-empty set, as nft prints them: `192.0.2.2 timeout 3h expires 2h59m`. */
+const elementsIn = (printed: string): ReadonlyMap<string, string> =>
+  new Map(
+    [...printed.matchAll(/\bset (\S+) \{[^{}]*\belements = \{([^{}]*)\}/g)].map(
+      ([, name = '', elements = '']) => [name, elements.trim()],
+    ),
+  );
 
 export function createTableState(
   family: Family,

@@ -4,12 +4,10 @@
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { KnownPaths } from './known-paths.ts';
 import type { LostMachines } from './lost-machines.ts';
-import { linksOf, machineEntries, portsOf } from './overlay-links.ts';
-import type { MachineLinks } from './overlay-links.ts';
+import { linksOf, machineEntries, portsOf, type MachineLinks } from './overlay-links.ts';
 import type { LinkEntries } from './network-links.ts';
 import type { OpenPodNetwork } from './open-pod-network.ts';
-import { areOnLan } from './remote-machines.ts';
-import type { KnownMachine } from './remote-machines.ts';
+import { areOnLan, type KnownMachine } from './remote-machines.ts';
 import { linkAddress, podRoutes } from './route-plan.ts';
 import { wireGuardPeers } from './wireguard-peers.ts';
 

@@ -4,8 +4,7 @@
 
 import type { Duplex } from 'node:stream';
 import type { Mesh, PeerId } from '../../../../mesh/index.ts';
-import { ok } from '../../../../runtime/index.ts';
-import type { Clock, Result } from '../../../../runtime/index.ts';
+import { ok, type Clock, type Result } from '../../../../runtime/index.ts';
 import type { FrameSocket, OpenFrameSocket } from './frame-socket.ts';
 import { createFrameSplitter, destinationOf, isFromRange, withLength } from './mesh-frames.ts';
 

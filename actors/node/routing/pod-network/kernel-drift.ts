@@ -47,7 +47,8 @@ export function driftedEntries(entries: LinkEntries, printed: string): readonly 
         details.some((line) => texts.every((text) => line.includes(text))),
       );
     }
-    const [found, wanted] = [present.get(name), put.split(' ')];
+    const found = present.get(name);
+    const wanted = put.split(' ');
     if (name.startsWith('wire ')) {
       const allowed = valueOf(wanted, 'allowed-ips')?.split(',') ?? [];
       return found?.length === allowed.length + 1 && allowed.every((one) => found.includes(one));

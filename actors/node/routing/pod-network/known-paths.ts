@@ -6,8 +6,7 @@
 
 import type { PeerId } from '../../../../mesh/index.ts';
 import { POD_MTU } from './overlay-links.ts';
-import { areOnLan } from './remote-machines.ts';
-import type { KnownMachine } from './remote-machines.ts';
+import { areOnLan, type KnownMachine } from './remote-machines.ts';
 import type { PodPath } from './route-plan.ts';
 import type { DirectLink } from './path-mtu-discovery.ts';
 

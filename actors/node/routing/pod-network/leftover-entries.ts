@@ -2,8 +2,7 @@
 // Pure.
 
 import type { LinkEntries, LinkEntry } from './network-links.ts';
-import { ROUTE_PROTOCOL } from './route-plan.ts';
-import type { PodLink, PodPath } from './route-plan.ts';
+import { ROUTE_PROTOCOL, type PodLink, type PodPath } from './route-plan.ts';
 
 const FRAME_LINKS = 'skein-mesh skein-lan';
 

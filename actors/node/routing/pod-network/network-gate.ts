@@ -1,7 +1,6 @@
 // A gate that holds back pod starts until this machine's pod network is ready.
 
-import type { Clock, Result } from '../../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Clock, type Result } from '../../../../runtime/index.ts';
 
 /** After this wait the pod's start fails with the reason, and is retried. */
 const WAIT_TIMEOUT_MS = 10_000;

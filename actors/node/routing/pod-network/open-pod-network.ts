@@ -2,10 +2,8 @@
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
-import type { Clock, Result } from '../../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import { networkOf } from '../../../objects/routing/zone-network.ts';
-import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
+import { failed, ok, SkeinError, type Clock, type Result } from '../../../../runtime/index.ts';
+import { networkOf, type ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { Ruleset } from '../nftables/ruleset.ts';
 import {
   leftoverEntries,
@@ -14,16 +12,13 @@ import {
   REMOVE_ALL,
   leftoverPaths,
 } from './leftover-entries.ts';
-import { openFrameCarrier } from './frame-carrier.ts';
-import type { FrameCarrier } from './frame-carrier.ts';
+import { openFrameCarrier, type FrameCarrier } from './frame-carrier.ts';
 import type { OpenFrameSocket } from './frame-socket.ts';
-import { linksOf, machineEntries, portsOf } from './overlay-links.ts';
-import type { MachineLinks } from './overlay-links.ts';
+import { linksOf, machineEntries, portsOf, type MachineLinks } from './overlay-links.ts';
 import type { NetworkGate } from './network-gate.ts';
 import type { LinkEntries, NetworkLinks } from './network-links.ts';
 import { areOnLan, createRangeTest } from './remote-machines.ts';
-import { tunnelAddress } from './route-plan.ts';
-import type { PodPath } from './route-plan.ts';
+import { tunnelAddress, type PodPath } from './route-plan.ts';
 import type { PodPathTable } from './pod-paths.ts';
 import type { OpenPathProbes, PathProbes } from './path-probes.ts';
 

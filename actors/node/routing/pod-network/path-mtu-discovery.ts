@@ -3,8 +3,7 @@
 import { isIpAddress } from '../../../values/ip-addresses.ts';
 import type { NetworkLinks } from './network-links.ts';
 import { portsOf } from './overlay-links.ts';
-import { ROUTE_PROTOCOL } from './route-plan.ts';
-import type { PathLink } from './route-plan.ts';
+import { ROUTE_PROTOCOL, type PathLink } from './route-plan.ts';
 import type { PathProbes } from './path-probes.ts';
 import { endpointOf } from './wireguard-peers.ts';
 

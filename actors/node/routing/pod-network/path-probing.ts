@@ -5,8 +5,7 @@ import { discoverPathMtu, isPathOpen, isUnderlayOpen } from './path-mtu-discover
 import type { Ctx, PodNetworkState, Working } from './pod-network-state.ts';
 import { write } from './pod-network-writing.ts';
 import type { KnownMachine } from './remote-machines.ts';
-import { linkAddress, routeArguments } from './route-plan.ts';
-import type { PathLink } from './route-plan.ts';
+import { linkAddress, routeArguments, type PathLink } from './route-plan.ts';
 
 /** How long to wait for the kernel of a machine whose peer is dead to answer a probe. */
 const LIVENESS_PROBE_TIMEOUT_MS = 500;
@@ -73,7 +72,7 @@ export function startSearches(state: PodNetworkState, working: Working, ctx: Ctx
 export function probePaths(state: PodNetworkState, ctx: Ctx): void {
   const { view, working, machines, rounds, stale } = state;
   const allNodes = (): readonly string[] =>
-    working === undefined ? [] : view.list('Node').map(({ metadata }) => metadata?.name ?? '');
+    working === undefined ? [] : view.list('Node').map(({ metadata }) => metadata.name);
   const { nodes, nextInMs } = rounds.step(allNodes);
   ctx.after('test', nextInMs, { type: 'test' });
   if (working === undefined) return;

@@ -9,8 +9,7 @@ import type { Actor, Result } from '../../../../runtime/index.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
-import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
-import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
+import { networkKey, networkOf, type ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import { peerOfNode } from '../../../objects/node-member.ts';
 import { readKernelState } from './kernel-drift.ts';
 import { createKnownPaths } from './known-paths.ts';
@@ -21,18 +20,17 @@ import {
   openPodNetwork,
   removePodNetwork,
   checkNetworkOwnership,
+  type OpenPodNetwork,
 } from './open-pod-network.ts';
-import type { OpenPodNetwork } from './open-pod-network.ts';
 import { createProbeRounds } from './probe-rounds.ts';
-import { createRemoteMachines, podRangesOf } from './remote-machines.ts';
-import type { RemoteMachines } from './remote-machines.ts';
-import { reportProblem } from './pod-network-state.ts';
-import type {
-  Ctx,
-  PodNetworkMessage,
-  PodNetworkOptions,
-  PodNetworkState,
-  Working,
+import { createRemoteMachines, podRangesOf, type RemoteMachines } from './remote-machines.ts';
+import {
+  reportProblem,
+  type Ctx,
+  type PodNetworkMessage,
+  type PodNetworkOptions,
+  type PodNetworkState,
+  type Working,
 } from './pod-network-state.ts';
 import { markAllStale, markDrift, RETRY_MS, write, handleWritten } from './pod-network-writing.ts';
 import { hasSameLinks, nextStep, SETTINGS_PROPAGATION_MS } from './settings-change.ts';

@@ -11,13 +11,11 @@ import type { NetworkGate } from './network-gate.ts';
 import type { LinkEntries } from './network-links.ts';
 import type { OpeningOptions, OpenPodNetwork } from './open-pod-network.ts';
 import type { KnownMachine, RemoteMachines } from './remote-machines.ts';
-import { createWrittenElements } from './pod-elements.ts';
-import type { WrittenElements } from './pod-elements.ts';
+import { createWrittenElements, type WrittenElements } from './pod-elements.ts';
 import type { ProbeRounds } from './probe-rounds.ts';
 import type { PodPath } from './route-plan.ts';
 import type { PodPathTable } from './pod-paths.ts';
-import { createWrittenEntries } from './written-entries.ts';
-import type { WrittenEntries } from './written-entries.ts';
+import { createWrittenEntries, type WrittenEntries } from './written-entries.ts';
 
 export interface PodNetworkOptions extends OpeningOptions {
   /** The name of this peer's Node. */

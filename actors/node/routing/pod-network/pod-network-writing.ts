@@ -25,7 +25,7 @@ const PROGRAMS = ['wg ', 'bridge ', 'ip '];
 export function markAllStale(state: PodNetworkState): void {
   const { view, memory, machines, stale } = state;
   const nodes = [
-    ...view.list('Node').map(({ metadata }) => metadata?.name ?? ''),
+    ...view.list('Node').map(({ metadata }) => metadata.name),
     ...machines.all().map(({ node }) => node),
     ...memory.elements.owners(),
     ...memory.published,

@@ -1,9 +1,7 @@
 // Adapter: one long-lived shell that runs `ip`, `bridge` and `wg`. Spawning from a large process blocks its event loop.
 
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { spawn, type ChildProcess } from 'node:child_process';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { NetworkLinks } from './network-links.ts';
 
 /** How long all commands of one call may take: thousands of routes on a busy machine take a second. */

@@ -126,7 +126,8 @@ function portOf({ destinationNamedPort, ...byProtocol }: ProtocolSpec): PortMatc
     const portSpec = byProtocol[protocol];
     if (portSpec === undefined) continue;
     const { number, range } = portSpec.destinationPort ?? { range: { start: 1, end: LAST_PORT } };
-    const [first, last] = [number ?? range?.start, number ?? range?.end];
+    const first = number ?? range?.start;
+    const last = number ?? range?.end;
     if (!isPort(first) || !isPort(last)) return undefined;
     return { protocol: protocol.toUpperCase() as Protocol, first, last };
   }

@@ -6,10 +6,8 @@
 //   namespace changed   -> the elements of its pods
 
 import type { RulesetChange } from '../nftables/ruleset.ts';
-import { createElementLedger } from './element-owners.ts';
-import type { Element } from './element-owners.ts';
-import { createChainPlanner } from './pod-chains.ts';
-import type { PodChainOptions, PodChains } from './pod-chains.ts';
+import { createElementLedger, type Element } from './element-owners.ts';
+import { createChainPlanner, type PodChainOptions, type PodChains } from './pod-chains.ts';
 import { labelsOfNamespace, traitsOf } from './policies-in-view.ts';
 import { CLOSED, FROM_POD, SAME_POD, TO_POD } from './base-rules.ts';
 import type { AddressSet } from './rule-matches.ts';
@@ -89,7 +87,7 @@ export function createKernelPolicies(options: PodChainOptions): KernelPolicies {
 
   const elementsOf = (uid: string): readonly Element[] => {
     const pod = view.getByUid('Pod', uid) ?? leaving.get(uid);
-    const traits = pod && traitsOf(pod, labelsOfNamespace(view, pod.metadata?.namespace ?? ''));
+    const traits = pod && traitsOf(pod, labelsOfNamespace(view, pod.metadata.namespace));
     if (pod === undefined) return closedTo(uid);
     if (traits === undefined) return [];
     const addresses = seenAddresses(options, pod);
@@ -111,7 +109,7 @@ export function createKernelPolicies(options: PodChainOptions): KernelPolicies {
 
   const membersOf = (set: AddressSet): readonly RulesetChange[] =>
     [...('nodes' in set ? [] : podsIn(view, set))].flatMap((pod) => {
-      const traits = traitsOf(pod, labelsOfNamespace(view, pod.metadata?.namespace ?? ''));
+      const traits = traitsOf(pod, labelsOfNamespace(view, pod.metadata.namespace));
       if (traits === undefined) return [];
       const elements = inSet(set, traits, seenAddresses(options, pod));
       return elements.flatMap((element) => ledger.add(traits.uid, element));
@@ -159,7 +157,7 @@ export function createKernelPolicies(options: PodChainOptions): KernelPolicies {
       const pods = new Set([...ledger.owners()].filter((owner) => owner !== MACHINES));
       for (const set of plan.sets.values()) {
         if ('nodes' in set) continue;
-        for (const { metadata } of podsIn(view, set)) pods.add(metadata?.uid ?? '');
+        for (const { metadata } of podsIn(view, set)) pods.add(metadata.uid);
       }
       return [...first, ...follow({ areRulesNew: false, pods, areNodesNew: false })];
     },

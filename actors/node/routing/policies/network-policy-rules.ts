@@ -17,7 +17,7 @@ import type {
 export const LAST_PORT = 65_535;
 
 export function trafficPolicyOf({ metadata, spec }: Stored<'NetworkPolicy'>): TrafficPolicy {
-  const { name = '', namespace = '' } = metadata ?? {};
+  const { name, namespace } = metadata;
   const { podSelector = {}, policyTypes, ingress = [], egress = [] } = spec ?? {};
   // Without `policyTypes`, a policy applies to ingress, and to egress only if it has egress rules.
   const types = policyTypes ?? (egress.length > 0 ? ['Ingress', 'Egress'] : ['Ingress']);

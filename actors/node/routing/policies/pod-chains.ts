@@ -1,7 +1,6 @@
 // Plans the policy chains of this node's pods: which policies select each pod, and which of them fit the node's budget.
 
-import { untraced } from '../../../../runtime/index.ts';
-import type { Processing } from '../../../../runtime/index.ts';
+import { untraced, type Processing } from '../../../../runtime/index.ts';
 import {
   labelsOfNamespace,
   policiesOfCluster,
@@ -12,8 +11,7 @@ import { policiesOverBudget } from './policy-budget.ts';
 import { chainsOf, compilePolicy, withoutRules } from './policy-chains.ts';
 import type { Chain, CompiledPolicy } from './policy-chains.ts';
 import type { AddressSet } from './rule-matches.ts';
-import { seenAddresses } from './set-members.ts';
-import type { NodeViewpoint } from './set-members.ts';
+import { seenAddresses, type NodeViewpoint } from './set-members.ts';
 import type { Direction, TrafficPolicy } from './traffic-policy.ts';
 import { policiesSelecting } from './verdict.ts';
 
@@ -84,7 +82,7 @@ function groupsOf(
   const groups = new Map<string, Group>();
   const ofCluster = policiesOfCluster(view);
   for (const pod of [...view.podsOnNode(node), ...pods.leaving.values()]) {
-    const { uid = '', namespace = '' } = pod.metadata ?? {};
+    const { uid, namespace } = pod.metadata;
     const traits = traitsOf(pod, labelsOfNamespace(view, namespace));
     if (traits === undefined || seenAddresses(seen, pod).length === 0) continue;
     const all = [...ofCluster, ...policiesOfNamespace(view, namespace)];

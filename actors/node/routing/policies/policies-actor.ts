@@ -11,8 +11,7 @@ import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import type { Family, Ruleset } from '../nftables/ruleset.ts';
 import type { PodPaths } from '../pod-network/pod-paths.ts';
-import { createKernelPolicies } from './kernel-policies.ts';
-import type { KernelPolicies } from './kernel-policies.ts';
+import { createKernelPolicies, type KernelPolicies } from './kernel-policies.ts';
 import type { PodChainOptions } from './pod-chains.ts';
 import { addressesOfPod, CLUSTER_POLICY } from './policies-in-view.ts';
 import type { RunningPods } from './running-pods.ts';
@@ -200,19 +199,19 @@ function watchChanges(
     pending.isNotified = true;
   };
   const addPods = (pods: readonly Stored<'Pod'>[]): void => {
-    for (const { metadata } of pods) pending.pods.add(metadata?.uid ?? '');
+    for (const { metadata } of pods) pending.pods.add(metadata.uid);
   };
   const changed = ({ kind, key, object, previous }: ObjectChange): void => {
     if (kind === 'Pod') {
       // After a gap in updates, the same name may belong to a different pod.
-      const uids = new Set([previous, object].flatMap((pod) => pod?.metadata?.uid ?? []));
+      const uids = new Set([previous, object].flatMap((pod) => pod?.metadata.uid ?? []));
       const isHere = [object, previous].some((pod) => nodeOf(pod) === memory.node);
       if (!isHere && !hasSets(memory)) return;
       if (uids.size === 1 && sameValue(seenOfPod(object), seenOfPod(previous))) return;
       for (const uid of uids) pending.pods.add(uid);
       pending.areRulesNew ||= isHere;
     } else if (kind === 'Namespace') {
-      if (sameValue(object?.metadata?.labels, previous?.metadata?.labels)) return;
+      if (sameValue(object?.metadata.labels, previous?.metadata.labels)) return;
       pending.areRulesNew = true;
       addPods(view.list('Pod', key.name));
     } else if (kind === 'Node') {
@@ -242,11 +241,11 @@ const nodeOf = (pod: Change): string | undefined =>
 /** The fields of a pod that rules depend on. */
 const seenOfPod = (object: Change): unknown => {
   const pod = object as Stored<'Pod'> | undefined;
-  return pod && [pod.metadata?.labels, nodeOf(pod), addressesOfPod(pod)];
+  return pod && [pod.metadata.labels, nodeOf(pod), addressesOfPod(pod)];
 };
 
 const seenOfNode = (object: Change): unknown => [
-  object?.metadata?.labels,
+  object?.metadata.labels,
   (object as Stored<'Node'> | undefined)?.status?.addresses,
   (object as Stored<'Node'> | undefined)?.spec?.podCIDRs,
 ];

@@ -3,12 +3,10 @@
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import type { CustomKind, Stored } from '../../../kinds/kinds.ts';
-import { parseAddress } from '../../../values/cidr.ts';
-import type { Address } from '../../../values/cidr.ts';
+import { parseAddress, type Address } from '../../../values/cidr.ts';
 import type { Labels } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { clusterPolicyOf } from './cluster-policy-rules.ts';
-import type { ClusterNetworkPolicy } from './cluster-policy-rules.ts';
+import { clusterPolicyOf, type ClusterNetworkPolicy } from './cluster-policy-rules.ts';
 import { trafficPolicyOf } from './network-policy-rules.ts';
 import type { TrafficPolicy } from './traffic-policy.ts';
 import type { NamedPort, ConnectionEnd, PodTraits } from './verdict.ts';
@@ -51,7 +49,7 @@ export const policiesOfNamespace = (view: View, namespace: string): readonly Tra
   view.list('NetworkPolicy', namespace).map(ofNamespace);
 
 export const labelsOfNamespace = (view: Pick<ObjectView, 'get'>, namespace: string): Labels =>
-  view.get('Namespace', '', namespace)?.metadata?.labels ?? {};
+  view.get('Namespace', '', namespace)?.metadata.labels ?? {};
 
 /** Undefined for a `hostNetwork` pod, which policies do not treat as a pod. */
 export function traitsOf(
@@ -59,7 +57,7 @@ export function traitsOf(
   namespaceLabels: Labels,
 ): PodTraits | undefined {
   if (spec?.hostNetwork === true) return undefined;
-  const { uid = '', namespace = '', labels = {} } = metadata ?? {};
+  const { uid, namespace, labels = {} } = metadata;
   const ports = lastingContainers(spec).flatMap((container) =>
     (container.ports ?? []).flatMap(
       ({ name, protocol = 'TCP', containerPort: port }): readonly NamedPort[] =>
@@ -80,11 +78,11 @@ export function addressesOfPod(pod: Stored<'Pod'>): readonly string[] {
 }
 
 export function partyOfPod(view: View, pod: Stored<'Pod'>): ConnectionEnd {
-  const traits = traitsOf(pod, labelsOfNamespace(view, pod.metadata?.namespace ?? ''));
+  const traits = traitsOf(pod, labelsOfNamespace(view, pod.metadata.namespace));
   const addresses = addressesOfPod(pod).flatMap((text) => parseAddress(text) ?? []);
   if (traits !== undefined) return { addresses, pod: traits };
   const node = view.get('Node', '', pod.spec?.nodeName ?? '');
-  return { addresses, machine: node?.metadata?.labels ?? {} };
+  return { addresses, machine: node?.metadata.labels ?? {} };
 }
 
 /** Dual-stack sockets report IPv4 addresses as `::ffff:10.0.0.1`. */

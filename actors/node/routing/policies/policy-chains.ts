@@ -1,8 +1,7 @@
 // Compiles the policies that select a pod into nftables chains, which `return` for allowed packets. Pure.
 
 import type { Family } from '../nftables/ruleset.ts';
-import { contentName, matchesOf } from './rule-matches.ts';
-import type { AddressSet } from './rule-matches.ts';
+import { contentName, matchesOf, type AddressSet } from './rule-matches.ts';
 import type { Direction, Tier, TrafficPolicy, TrafficRule } from './traffic-policy.ts';
 
 /** One direction of a policy, for one address family. */

@@ -146,7 +146,7 @@ export function partyAt(view: PolicyView, text: string): ConnectionEnd {
   return {
     addresses: address === undefined ? [] : [address],
     get machine() {
-      return view.list('Node').find(isAt)?.metadata?.labels;
+      return view.list('Node').find(isAt)?.metadata.labels;
     },
   };
 }

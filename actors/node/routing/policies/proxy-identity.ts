@@ -8,11 +8,9 @@ import { isWithin } from '../../../objects/routing/foreign-addresses.ts';
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { addressOfNumber, intervalOf } from '../../../values/address-intervals.ts';
-import { firstAddress, formatAddress, parseCidr } from '../../../values/cidr.ts';
-import type { Address } from '../../../values/cidr.ts';
+import { firstAddress, formatAddress, parseCidr, type Address } from '../../../values/cidr.ts';
 import type { TrafficRule } from './traffic-policy.ts';
-import { isChosen } from './verdict.ts';
-import type { ConnectionEnd, PodTraits } from './verdict.ts';
+import { isChosen, type ConnectionEnd, type PodTraits } from './verdict.ts';
 
 /** The proxy has the labels of ingress-nginx's chart, so that policies written for that controller admit it. */
 export const PROXY_NAMESPACE = 'ingress-nginx';
@@ -86,7 +84,7 @@ export function remoteSources(
     .flatMap((text) => parseCidr(text) ?? [])
     .map(firstAddress);
   return {
-    node: node.metadata?.name ?? '',
+    node: node.metadata.name,
     host: { addresses },
     proxy: { addresses: proxyAddresses(node), isProxy: true },
   };

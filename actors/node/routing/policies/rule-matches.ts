@@ -9,10 +9,9 @@ import {
   differenceOf,
   intervalOf,
   unionOf,
+  type Interval,
 } from '../../../values/address-intervals.ts';
-import type { Interval } from '../../../values/address-intervals.ts';
-import { formatAddress } from '../../../values/cidr.ts';
-import type { Cidr } from '../../../values/cidr.ts';
+import { formatAddress, type Cidr } from '../../../values/cidr.ts';
 import type { Selector } from '../../../kinds/values/label-selectors.ts';
 import type { Family } from '../nftables/ruleset.ts';
 import { LAST_PORT } from './network-policy-rules.ts';

@@ -44,12 +44,12 @@ export function createRunningPods(
     return true;
   };
   const addressesOf = (pod: Stored<'Pod'>): readonly string[] =>
-    known.get(pod.metadata?.uid ?? '') ?? addressesOfPod(pod);
+    known.get(pod.metadata.uid) ?? addressesOfPod(pod);
 
   const close = view.watch(['Pod'], ({ object, previous }) => {
-    const uid = previous?.metadata?.uid;
+    const uid = previous?.metadata.uid;
     // After a gap in updates, the same name may belong to a different pod.
-    if (uid === undefined || uid === object?.metadata?.uid) return;
+    if (uid === undefined || uid === object?.metadata.uid) return;
     if ((known.get(uid) ?? []).length > 0) leaving.set(uid, previous as Stored<'Pod'>);
     else known.delete(uid);
   });

@@ -11,12 +11,10 @@ import type { Family } from '../nftables/ruleset.ts';
 import type { Element } from './element-owners.ts';
 import { addressesOfPod, traitsOf } from './policies-in-view.ts';
 import { proxyAddresses } from './proxy-identity.ts';
-import { namedPortKey } from './rule-matches.ts';
-import type { AddressSet, PodSet } from './rule-matches.ts';
+import { namedPortKey, type AddressSet, type PodSet } from './rule-matches.ts';
 import type { RunningPods } from './running-pods.ts';
 import type { PodSelection } from './traffic-policy.ts';
-import { isChosen } from './verdict.ts';
-import type { PodTraits } from './verdict.ts';
+import { isChosen, type PodTraits } from './verdict.ts';
 
 export interface NodeViewpoint {
   readonly family: Family;
@@ -119,8 +117,8 @@ export function podsChosen(
     namespace === undefined
       ? view
           .list('Namespace')
-          .filter(({ metadata }) => matchesLabels(namespaces, metadata?.labels))
-          .map(({ metadata }) => metadata?.name ?? '')
+          .filter(({ metadata }) => matchesLabels(namespaces, metadata.labels))
+          .map(({ metadata }) => metadata.name)
       : [namespace];
   return spaces.flatMap((space) => view.listSelected('Pod', space, pods));
 }
@@ -131,7 +129,7 @@ export const hasMachines = (set: AddressSet): boolean => 'nodes' in set || set.h
 export function machinesIn(set: AddressSet, { family, view }: NodeViewpoint): readonly Element[] {
   const addressesOf = (node: Stored<'Node'>): readonly string[] => {
     if (!('nodes' in set)) return proxyAddresses(node).map(formatAddress);
-    return set.nodes.some((one) => matchesLabels(one, node.metadata?.labels)) ? ipsOf(node) : [];
+    return set.nodes.some((one) => matchesLabels(one, node.metadata.labels)) ? ipsOf(node) : [];
   };
   return (hasMachines(set) ? view.list('Node') : [])
     .flatMap(addressesOf)

@@ -1,9 +1,7 @@
 // Evaluates the network policies of both ends for one connection. Pure.
 
-import { cidrContains } from '../../../values/cidr.ts';
-import type { Address, Cidr } from '../../../values/cidr.ts';
-import { matchesLabels } from '../../../kinds/values/label-selectors.ts';
-import type { Labels } from '../../../kinds/values/label-selectors.ts';
+import { cidrContains, type Address, type Cidr } from '../../../values/cidr.ts';
+import { matchesLabels, type Labels } from '../../../kinds/values/label-selectors.ts';
 import type {
   Direction,
   RulePeer,

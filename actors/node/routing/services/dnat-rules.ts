@@ -7,10 +7,8 @@
 
 import type { EndpointSelectionMode, Family, RulesetChange } from '../nftables/ruleset.ts';
 import { ANY_PORT } from '../route-table.ts';
-import { targetsOf, textOf } from './frontend-targets.ts';
-import type { TargetAddress, Target } from './frontend-targets.ts';
-import { familyOf } from './frontends.ts';
-import type { Frontend } from './frontends.ts';
+import { targetsOf, textOf, type TargetAddress, type Target } from './frontend-targets.ts';
+import { familyOf, type Frontend } from './frontends.ts';
 import { ENDPOINTS_LIMIT, slotKeys, slotsFor } from './slot-keys.ts';
 import { affinitySelection } from './session-affinity.ts';
 

@@ -2,8 +2,7 @@
 // owner, and other claimants wait. Pure.
 
 import type { RulesetChange } from '../nftables/ruleset.ts';
-import { NEAR } from './dnat-rules.ts';
-import type { RuleObject, FrontendRules } from './dnat-rules.ts';
+import { NEAR, type RuleObject, type FrontendRules } from './dnat-rules.ts';
 
 export interface FrontendTable {
   /** Replaces all frontends of an owner. */

@@ -2,8 +2,7 @@
 
 import type { Family } from '../nftables/ruleset.ts';
 import type { Endpoint } from '../route-table.ts';
-import { directAddress } from './frontends.ts';
-import type { Frontend } from './frontends.ts';
+import { directAddress, type Frontend } from './frontends.ts';
 
 export interface TargetAddress {
   readonly address: string;

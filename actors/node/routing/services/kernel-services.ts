@@ -5,14 +5,10 @@ import type { EndpointSelectionMode, Family, RulesetChange, Ruleset } from '../n
 import { ANY_PORT } from '../route-table.ts';
 import type { MachineShell } from './machine-shell.ts';
 import { enableHairpin } from './hairpin.ts';
-import { createFrontendTable } from './frontend-table.ts';
-import type { FrontendTable } from './frontend-table.ts';
-import { frontendKey, frontendRules } from './dnat-rules.ts';
-import type { FrontendRules } from './dnat-rules.ts';
-import { familyOf } from './frontends.ts';
-import type { Frontend } from './frontends.ts';
-import { deleteFlow, listFlows, staleFlows } from './stale-conntrack.ts';
-import type { Flow } from './stale-conntrack.ts';
+import { createFrontendTable, type FrontendTable } from './frontend-table.ts';
+import { frontendKey, frontendRules, type FrontendRules } from './dnat-rules.ts';
+import { familyOf, type Frontend } from './frontends.ts';
+import { deleteFlow, listFlows, staleFlows, type Flow } from './stale-conntrack.ts';
 
 export interface KernelServices {
   /**
@@ -65,8 +61,10 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
    * The frontend owners and pods that are in the kernel's rules; and, during a resync, those that have not been put
    * again yet.
    */
-  const [owners, pods] = [new Set<string>(), new Set<string>()];
-  let [oldOwners, oldPods] = [new Set<string>(), new Set<string>()];
+  const owners = new Set<string>();
+  const pods = new Set<string>();
+  let oldOwners = new Set<string>();
+  let oldPods = new Set<string>();
   for (const family of families) rules.change(family, fixedElements(family, network, hasShortWays));
 
   /** Deletes stale conntrack entries only after the rules have changed, or the same entry would be created again. */
@@ -129,7 +127,8 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
     put,
     putPod,
     begin: () => {
-      [oldOwners, oldPods] = [new Set(owners), new Set(pods)];
+      oldOwners = new Set(owners);
+      oldPods = new Set(pods);
       const markSynced = rules.expect('Services', () => owners.size);
       return () => {
         for (const owner of oldOwners) put(owner, [], () => undefined);

@@ -40,7 +40,7 @@ export function hostPortFrontends(
         staySeconds: 0,
         sources: [],
         endpoints: [
-          { node: '', podUid: pod.metadata?.uid ?? '', port: containerPort, addresses: [podIP] },
+          { node: '', podUid: pod.metadata.uid, port: containerPort, addresses: [podIP] },
         ],
         side: 'inside',
       }));
@@ -65,7 +65,7 @@ export function watchLocalPods(
   /** The host IPs of each pod that have been checked. */
   const named = new Map<string, ReadonlySet<string>>();
   const examine = (pod: Stored<'Pod'>, frontends: readonly Frontend[]): void => {
-    const { uid = '', namespace, name } = pod.metadata ?? {};
+    const { uid, namespace, name } = pod.metadata;
     const before = named.get(uid);
     const all = new Set(frontends.flatMap(({ address, isNamed }) => (isNamed ? [address] : [])));
     if (all.size === 0) return void named.delete(uid);
@@ -78,12 +78,13 @@ export function watchLocalPods(
     }
   };
   const put = (pod: Stored<'Pod'>, isHere: boolean): void => {
-    const uid = pod.metadata?.uid ?? '';
+    const uid = pod.metadata.uid;
     const frontends = isHere ? hostPortFrontends(pod, nodeAddresses) : [];
     const free = frontends.filter((frontend) => !isDenied(frontend, pod));
     kernel.put(`pod ${uid}`, free, () => undefined);
     examine(pod, free);
-    const [old, next] = [addresses.get(uid), isHere ? ownAddress(pod) : undefined];
+    const old = addresses.get(uid);
+    const next = isHere ? ownAddress(pod) : undefined;
     if (old === next) return;
     addresses.delete(uid);
     // Another pod may already have the old address.

@@ -9,8 +9,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import type { Route } from '../route-table.ts';
 import type { KernelServices } from './kernel-services.ts';
 import { watchLocalPods } from './local-pods.ts';
-import { frontendsOf } from './frontends.ts';
-import type { Frontend } from './frontends.ts';
+import { frontendsOf, type Frontend } from './frontends.ts';
 import type { AddressPort } from '../../../objects/routing/port-table.ts';
 
 export interface PortOwnership {

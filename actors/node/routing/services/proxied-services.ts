@@ -40,4 +40,4 @@ export const isProxiedByOthers = (
   view.listLeadingTo('Service', { address }).some((service) => hasLabel(service, PROXY_LABEL));
 
 const hasLabel = ({ metadata }: Pick<Stored<'Service'>, 'metadata'>, label: string): boolean =>
-  metadata?.labels?.[label] !== undefined;
+  metadata.labels?.[label] !== undefined;

@@ -11,8 +11,7 @@ import { createHash } from 'node:crypto';
 import { hash32 } from '../../../kinds/values/stable-hash.ts';
 import type { Family, RulesetChange } from '../nftables/ruleset.ts';
 import { DEFAULT_AFFINITY_SECONDS } from '../route-table.ts';
-import { textOf } from './frontend-targets.ts';
-import type { Target } from './frontend-targets.ts';
+import { textOf, type Target } from './frontend-targets.ts';
 
 /** The number of hash buckets for new clients: two per endpoint, within these limits. */
 const BUCKETS = { least: 64, most: 512 };

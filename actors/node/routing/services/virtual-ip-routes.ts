@@ -5,10 +5,8 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { RemoteZones } from '../federation/remote-zones.ts';
 import { sharedRoutes } from '../federation/shared-routes.ts';
-import { ANY_PORT, routesOf } from '../route-table.ts';
-import type { EndpointHealth, Route } from '../route-table.ts';
-import { proxiedService } from './proxied-services.ts';
-import type { ProxiedService } from './proxied-services.ts';
+import { ANY_PORT, routesOf, type EndpointHealth, type Route } from '../route-table.ts';
+import { proxiedService, type ProxiedService } from './proxied-services.ts';
 
 interface TransportPort {
   readonly protocol: string;
@@ -70,7 +68,7 @@ export function routedVirtualIps(
 ): readonly string[] {
   const addresses = virtualIpsOf(service, holderOf);
   if (addresses.length === 0) return addresses;
-  const { namespace = '', name = '' } = service.metadata ?? {};
+  const { namespace, name } = service.metadata;
   const isRouted = proxiedService(view, namespace, name)?.slices.every(({ endpoints }) =>
     endpoints.every((endpoint) => endpoint.addresses.every(isInPodNetwork)),
   );

@@ -1,7 +1,6 @@
 // Runs the programs of btrfs-progs, and checks that this machine can have Btrfs file systems on loop devices.
 
-import { spawn } from 'node:child_process';
-import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { unwrap } from '../../../../runtime/index.ts';

@@ -17,8 +17,7 @@ import {
   TRAVERSE_MODE,
 } from '../../containers/volumes/disk/pod-directories.ts';
 import { runSystemTool } from '../../containers/volumes/disk/system-tool.ts';
-import { run, showSubvolume, startTransfer, whyNoBtrfs } from './btrfs-program.ts';
-import type { Transfer } from './btrfs-program.ts';
+import { run, showSubvolume, startTransfer, whyNoBtrfs, type Transfer } from './btrfs-program.ts';
 import {
   createLoopFile,
   growLoopFile,
@@ -125,7 +124,8 @@ async function isEmpty(mount: string): Promise<boolean> {
 
 /** Whether no transaction has touched the tree since one of the two subvolumes was created from the other. */
 async function isUnchanged(tree: string, snapshotPath: string): Promise<boolean> {
-  const [live, taken] = [await showSubvolume(tree), await showSubvolume(snapshotPath)];
+  const live = await showSubvolume(tree);
+  const taken = await showSubvolume(snapshotPath);
   if (taken.parentUuid === live.uuid) return live.generation <= taken.created;
   return live.parentUuid === taken.uuid && live.generation <= live.created;
 }
@@ -140,7 +140,8 @@ function createVolumeTable({ files, mounts }: BtrfsStoreOptions) {
   const mountOf = (id: string): string => join(mounts, checked(id));
   let lastStaging = 0;
   const open = async (id: string): Promise<string> => {
-    const [file, mount] = [fileOf(id), mountOf(id)];
+    const file = fileOf(id);
+    const mount = mountOf(id);
     if (!existsSync(file)) throw new SkeinError('not-found', `this machine has no volume ${id}`);
     if (prepared.has(id) && (await isMounted(mount))) return mount;
     await mountLoopFile(file, mount);
@@ -242,7 +243,8 @@ export function createBtrfsStore(options: BtrfsStoreOptions): SnapshotStore {
       ),
     create: (id, claimBytes) =>
       table.inTurn(id, async () => {
-        const [file, bytes] = [fileOf(id), reservedBytes(claimBytes)];
+        const file = fileOf(id);
+        const bytes = reservedBytes(claimBytes);
         await makeTraversableDirectory(files);
         if (!existsSync(file)) await createLoopFile(file, bytes);
         await growLoopFile(file, await table.open(id), bytes);

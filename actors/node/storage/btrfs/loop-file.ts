@@ -25,8 +25,10 @@ async function syncPath(path: string): Promise<void> {
 
 /** Checks the free space first, because a failing `fallocate` fills the host's disk for a moment. */
 async function allocate(file: string, bytes: number): Promise<void> {
-  const [{ blocks }, { bavail, bsize }] = [await stat(file), await statfs(file)];
-  const [missingMib, freeMib] = [(bytes - blocks * 512) / MIB, (bavail * bsize) / MIB];
+  const { blocks } = await stat(file);
+  const { bavail, bsize } = await statfs(file);
+  const missingMib = (bytes - blocks * 512) / MIB;
+  const freeMib = (bavail * bsize) / MIB;
   if (missingMib > freeMib) {
     const why = `the volume needs ${Math.ceil(missingMib)} MiB more in ${dirname(file)}, where ${Math.floor(freeMib)} MiB are free: free some space there`;
     throw new SkeinError('unavailable', why);

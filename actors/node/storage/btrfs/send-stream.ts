@@ -2,8 +2,7 @@
 
 import { pipeline } from 'node:stream/promises';
 import { constants, createBrotliCompress, createBrotliDecompress } from 'node:zlib';
-import { asSkeinError, SkeinError } from '../../../../runtime/index.ts';
-import type { ErrorCode } from '../../../../runtime/index.ts';
+import { asSkeinError, SkeinError, type ErrorCode } from '../../../../runtime/index.ts';
 import type { Transfer } from './btrfs-program.ts';
 
 const CHUNK_BYTES = 256 * 1_024;

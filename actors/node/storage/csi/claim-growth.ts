@@ -1,7 +1,6 @@
 // CSI volume expansion on the node: has the driver grow the file system, and records the new capacity in the claim.
 
-import { ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import type { RequestedVolume } from '../../../objects/storage/volume-attacher.ts';
@@ -41,7 +40,7 @@ export async function growFileSystem(
 ): Promise<Result<void>> {
   const { namespace = '', name = '' } = asked.claim?.metadata ?? {};
   const claim = asked.claim && view.get('PersistentVolumeClaim', namespace, name);
-  const volume = view.get('PersistentVolume', '', asked.volume?.metadata?.name ?? '');
+  const volume = view.get('PersistentVolume', '', asked.volume?.metadata.name ?? '');
   if (claim === undefined || volume === undefined || !isPending(claim)) return ok(undefined);
   const capacity = volume.spec?.capacity?.['storage'] ?? '0';
   if (driver.can.has('EXPAND_VOLUME')) {

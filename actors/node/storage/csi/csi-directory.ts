@@ -1,7 +1,6 @@
 // Discovers this machine's CSI drivers by their sockets in the plugin registration directory.
 
-import { ok } from '../../../../runtime/index.ts';
-import type { Clock, Logger } from '../../../../runtime/index.ts';
+import { ok, type Clock, type Logger } from '../../../../runtime/index.ts';
 import { openPluginRegistry } from '../../containers/devices/plugins/plugin-registry.ts';
 import type { CsiDriver, CsiDrivers, DriverDirectories, DriverRegister } from './csi-driver.ts';
 import { openCsiSocket } from './csi-socket.ts';

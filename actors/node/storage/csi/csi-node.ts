@@ -101,7 +101,7 @@ function withLabels(
   node: Stored<'Node'>,
   { name, topology }: DriverOnNode,
 ): Result<readonly ObjectWrite[]> {
-  const labels = node.metadata?.labels ?? {};
+  const labels = node.metadata.labels ?? {};
   const conflict = Object.entries(topology).find(
     ([key, value]) => labels[key] !== undefined && labels[key] !== value,
   );

@@ -1,14 +1,11 @@
 // Calls a CSI driver over its unix socket. Every call has a timeout.
 
-import { Client, credentials, status } from '@grpc/grpc-js';
-import type { ServiceError } from '@grpc/grpc-js';
+import { Client, credentials, status, type ServiceError } from '@grpc/grpc-js';
 import protobuf from 'protobufjs/light.js';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { RECONNECT } from '../../containers/cri/cri-client.ts';
 import type { CallDriver } from './csi-driver.ts';
-import { CSI_CALLS, CSI_MESSAGES } from './messages.generated.ts';
-import type { CsiCalls } from './messages.generated.ts';
+import { CSI_CALLS, CSI_MESSAGES, type CsiCalls } from './messages.generated.ts';
 
 /** Drivers rely on a long timeout, since they format and check disks during a call. */
 const CALL_TIMEOUT_MS = 120_000;

@@ -4,8 +4,7 @@
 //   the last pod ends: unpublished --> unstaged --> detached (by the zone)
 
 import type { CSIVolumeSource } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { hash64 } from '../../../kinds/values/stable-hash.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Objects } from '../../../objects/objects.ts';
@@ -59,10 +58,10 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
   ): Result<Stored<'VolumeAttachment'> | undefined> => {
     if (!needsAttachment(view, volume)) return ok(undefined);
     const found = view.get('VolumeAttachment', '', attachmentName(volume, nodeName));
-    const isEnding = found?.metadata?.deletionTimestamp !== undefined;
+    const isEnding = found?.metadata.deletionTimestamp !== undefined;
     if (found?.status?.attached === true && !isEnding) return ok(found);
     const attachError = found?.status?.attachError?.message;
-    const name = `volume "${volume.metadata?.name}"`;
+    const name = `volume "${volume.metadata.name}"`;
     const waits =
       attachError === undefined
         ? `${name} is not attached to node ${nodeName} yet: waiting for the attacher of ${volume.spec?.csi?.driver}`
@@ -109,7 +108,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
   ): Promise<Result<{ readonly volumeContext: Texts; readonly secrets: Texts }>> => {
     const inline = asked.volume === undefined ? asked.source.csi : undefined;
     const reference = (inline ?? asked.volume?.spec?.csi)?.nodePublishSecretRef;
-    const namespace = inline === undefined ? undefined : asked.pod.metadata?.namespace;
+    const namespace = inline === undefined ? undefined : asked.pod.metadata.namespace;
     const secrets = secretsOf(view, reference, namespace);
     if (!secrets.ok) return secrets;
     const { spec } = view.get('CSIDriver', '', asked.source.csi?.driver ?? '') ?? {};
@@ -137,7 +136,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
     if (!request.ok) return request;
     const own = await publicationFor(asked, request.value.volumeContext);
     if (!own.ok) return own;
-    const targetPath = podPath(root, volume, asked.pod.metadata?.uid ?? '');
+    const targetPath = podPath(root, volume, asked.pod.metadata.uid);
     const made = await directories.make(parentOf(targetPath));
     if (!made.ok) return made;
     const isStaged = asked.volume !== undefined && driver.can.has('STAGE_UNSTAGE_VOLUME');
@@ -154,7 +153,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
 
   const grow = (volume: AttachedVolume, asked: RequestedVolume, driver: CsiDriver) =>
     growFileSystem(objects, asked, driver, {
-      volumePath: podPath(root, volume, asked.pod.metadata?.uid ?? ''),
+      volumePath: podPath(root, volume, asked.pod.metadata.uid),
       stagingTargetPath: driver.can.has('STAGE_UNSTAGE_VOLUME') ? stagePath(root, volume) : '',
     });
 
@@ -173,10 +172,10 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
         details: {
           driver,
           handle: volumeHandle,
-          volume: volume.metadata?.name ?? '',
+          volume: volume.metadata.name,
           mode: volume.spec?.volumeMode === 'Block' ? 'block' : 'mount',
           // If the volume is attached again, existing mounts here are stale.
-          attachment: attachment.value?.metadata?.uid ?? '',
+          attachment: attachment.value?.metadata.uid ?? '',
           isHeld: String(isHeld),
         },
       });
@@ -256,7 +255,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
       const message = `the driver ${driver} does not support ephemeral inline volumes (volumeLifecycleModes of its CSIDriver): use a claim`;
       return refuse('invalid', message);
     }
-    const handle = `csi-${sha256(`${pod.metadata?.uid}${name}`)}`;
+    const handle = `csi-${sha256(`${pod.metadata.uid}${name}`)}`;
     const details = { driver, handle, volume: name, mode: 'inline' };
     return ok({ id: `csi-${hash64(`${driver}\n${handle}`)}`, details });
   }

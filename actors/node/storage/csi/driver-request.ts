@@ -47,9 +47,9 @@ export function capabilityOf(
 
 /** The pod information that is passed to a CSI driver with `podInfoOnMount`. */
 export const podInfo = ({ pod, volume }: RequestedVolume): Texts => ({
-  'csi.storage.k8s.io/pod.name': pod.metadata?.name ?? '',
-  'csi.storage.k8s.io/pod.namespace': pod.metadata?.namespace ?? '',
-  'csi.storage.k8s.io/pod.uid': pod.metadata?.uid ?? '',
+  'csi.storage.k8s.io/pod.name': pod.metadata.name,
+  'csi.storage.k8s.io/pod.namespace': pod.metadata.namespace,
+  'csi.storage.k8s.io/pod.uid': pod.metadata.uid,
   'csi.storage.k8s.io/serviceAccount.name': pod.spec?.serviceAccountName ?? '',
   'csi.storage.k8s.io/ephemeral': String(volume === undefined),
 });

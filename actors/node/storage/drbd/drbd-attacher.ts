@@ -1,8 +1,7 @@
 // Attaches replicated volumes for this machine's pods: asks the replicas actor to promote the local replica and mount
 // it.
 
-import { ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../runtime/index.ts';
 import { isReplicated, replicatedPath } from '../../../objects/storage/replicated-volumes.ts';
 import type { VolumeAttacher } from '../../../objects/storage/volume-attacher.ts';
 import type { DesiredAttachment } from './replica-state.ts';
@@ -14,7 +13,7 @@ export const createDrbdAttacher = (
   name: 'replicated',
   volumeFor: ({ volume }) =>
     volume !== undefined && isReplicated(volume)
-      ? ok({ id: volume.metadata?.name ?? '', details: {} })
+      ? ok({ id: volume.metadata.name, details: {} })
       : undefined,
   attach: async ({ id }) => {
     const done = await ask(id, 'here');

@@ -7,8 +7,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { replicatedPath } from '../../../objects/storage/replicated-volumes.ts';
 import type {
   ReplicaDevices,
@@ -140,7 +139,8 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
   const attach = async (replica: LocalReplica, id: string): Promise<Result<unknown>> => {
     await writeFile(helper, FENCE_PROGRAM, { mode: 0o755 });
     await writeFile(HELPER_PARAMETER, helper);
-    const [minor, resource] = [String(minorOf(replica)), resourceOf(replica)];
+    const minor = String(minorOf(replica));
+    const resource = resourceOf(replica);
     const loop = await loopOf(fileOf(replica, id));
     if (!loop.ok) return loop;
     const disk = loop.value;

@@ -1,7 +1,6 @@
 // Publishes on this peer's Node whether its machine can hold DRBD volume replicas, and if not, what it lacks.
 
-import { failed, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import {
   REPLICAS_ADDRESS_KEY,
@@ -30,7 +29,7 @@ export async function publishCapability(
     [REPLICAS_MISSING_KEY]: oldMissing,
     [REPLICAS_CLONE_KEY]: oldClone,
     ...others
-  } = object.metadata?.annotations ?? {};
+  } = object.metadata.annotations ?? {};
   const newAddress = missing === undefined ? address : undefined;
   const clone = canClone ? 'true' : undefined;
   if (oldAddress === newAddress && oldMissing === missing && oldClone === clone) {

@@ -4,8 +4,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { readFile, rm, statfs } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { REPLICATED_MOUNTS } from '../../../objects/storage/replicated-volumes.ts';
 import { runStepCommand } from './step-command.ts';
 

@@ -70,7 +70,10 @@ export function noteOutcome(
   if (isAlone || (type === 'decide' && step.decision === 'take')) work.takenAt = revision;
   if (isAlone) work.aloneAt = revision;
   if (type === 'connect') work.refusals++;
-  if (type === 'make' && outcome.ok) [work.refusals, work.failedAttaches] = [0, 0];
+  if (type === 'make' && outcome.ok) {
+    work.refusals = 0;
+    work.failedAttaches = 0;
+  }
   if (type === 'attach') work.failedAttaches = outcome.ok ? 0 : work.failedAttaches + 1;
 }
 
@@ -114,7 +117,10 @@ export function needsOf(
 ): Omit<ReplicaNeeds, 'isLeaving'> {
   const isTogether = device !== undefined && device.otherRole !== 'Unknown';
   work.lonelySinceMs = isTogether ? undefined : (work.lonelySinceMs ?? nowMs);
-  if (isTogether) [work.refusals, work.aloneAt] = [0, undefined];
+  if (isTogether) {
+    work.refusals = 0;
+    work.aloneAt = undefined;
+  }
   const other = read?.replicas.copies.find((replica) => replica.node !== node)?.node ?? '';
   const machine = view.get('Node', '', other);
   const isNew = nowMs - (work.lonelySinceMs ?? nowMs) < CONNECT_TIMEOUT_MS;

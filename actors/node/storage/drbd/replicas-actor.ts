@@ -4,8 +4,7 @@
 //   observe --> one step for each volume, concurrently --> observe
 //     ^ a second has passed, the store has changed, or a pod starts or ends
 
-import type { Store } from '../../../../consensus/index.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { prefixEnd, type Store } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
@@ -18,11 +17,10 @@ import {
   VOLUME_REPLICAS_PREFIX,
   encodeVolumeReplicas,
   unchangedVolumeReplicas,
+  type ReadVolumeReplicas,
 } from '../../../objects/storage/volume-replicas.ts';
-import type { ReadVolumeReplicas } from '../../../objects/storage/volume-replicas.ts';
 import type { ReplicaDevices, DeviceStep, MachineReplicas } from './replica-devices.ts';
-import { nextStep } from './replica-steps.ts';
-import type { ReplicaStep } from './replica-steps.ts';
+import { nextStep, type ReplicaStep } from './replica-steps.ts';
 import {
   findReplica,
   freshWork,

@@ -1,7 +1,6 @@
 // Runs one command of a DRBD step. The timeout is fixed, and an error names the command.
 
-import { failed, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { runSystemTool } from '../../containers/volumes/disk/system-tool.ts';
 
 /** Errors: timeout, unavailable. `input` goes to standard input, for secrets. */

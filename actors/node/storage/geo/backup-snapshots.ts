@@ -40,7 +40,7 @@ export async function termToBackUp(
 ): Promise<number | undefined> {
   const term = await writableTerm(volume);
   if (term.ok) return term.value;
-  const stored = unwrap(await snapshots.inspect(volume.metadata?.name ?? ''));
+  const stored = unwrap(await snapshots.inspect(volume.metadata.name));
   const { code } = term.error;
   const isLost = code === 'not-found' && stored.terms.length + stored.snapshots.length === 0;
   if (isLost || code === 'unavailable' || code === 'timeout') throw term.error;
@@ -55,7 +55,7 @@ export async function* sendScheduledSnapshot(
   parent: string | undefined,
 ): AsyncGenerator<Uint8Array> {
   const { snapshots } = volumes;
-  const id = volume.metadata?.name ?? '';
+  const id = volume.metadata.name;
   const keepOnly = (...kept: readonly (string | undefined)[]) =>
     removeSnapshots(
       snapshots,

@@ -2,11 +2,9 @@
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { isMarkedSingleWriter, SINGLE_WRITER } from '../../../kinds/pod/single-writer.ts';
-import { charterOf } from '../../../objects/federation/charter.ts';
-import type { ReplicatedClaim } from '../../../objects/federation/charter.ts';
+import { charterOf, type ReplicatedClaim } from '../../../objects/federation/charter.ts';
 import {
   REPLACES_VOLUME,
   replicatedClaim,
@@ -35,7 +33,7 @@ export function mountRefusal(
   if (refusal !== undefined) return `${about} ${refusal}`;
   const id = replicatedClaim(writers, name)?.id;
   if (id === undefined) return `${about} waits until a majority of voting zones has registered it`;
-  if (id !== volume?.metadata?.name) {
+  if (id !== volume?.metadata.name) {
     const keep = `\`skein annotate pvc ${name} -n ${namespace} ${REPLACES_VOLUME}=${id}\``;
     return `${about} is not bound to its replicated volume ${id}. To use that volume, delete the claim in this zone, after \`skein move ${namespace} --to ZONE --failover\` if only the standby has it. To delete that volume instead: ${keep}`;
   }

@@ -1,7 +1,6 @@
 // Attaches geo-replicated volumes for this machine's pods: mounts the file system, and returns its writable tree.
 
-import { ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import type { SnapshotStore } from '../../../objects/storage/snapshot-store.ts';
@@ -25,7 +24,7 @@ export const createGeoAttacher = (
   name: 'geo-replicated',
   volumeFor: ({ volume }) =>
     volume !== undefined && isGeoVolume(volume)
-      ? ok({ id: volume.metadata?.name ?? '', details: {} })
+      ? ok({ id: volume.metadata.name, details: {} })
       : undefined,
   attach: async ({ id }, { volume }) => {
     const term = await writableTerm(volume!);

@@ -22,7 +22,8 @@ export const geoBackend = (snapshots: SnapshotStore): VolumeBackend => ({
     const made = created.ok ? await snapshots.createLive(id, 0) : created;
     if (!made.ok) return made;
     const storage = resources?.requests?.['storage'] ?? '0';
-    const [className, claimRef] = [storageClassOf(claim), referenceTo(claim)];
+    const className = storageClassOf(claim);
+    const claimRef = referenceTo(claim);
     return ok(geoVolume({ id, node, storage, className, accessModes, reclaimPolicy, claimRef }));
   },
   reserve: snapshots.create,

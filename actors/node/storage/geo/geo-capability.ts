@@ -1,9 +1,7 @@
 // Publishes on this peer's Node whether its machine supports geo-replicated volumes, and if not, what it lacks.
 
-import { hasLevelFeature } from '../../../../consensus/index.ts';
-import type { Store } from '../../../../consensus/index.ts';
-import { ok } from '../../../../runtime/index.ts';
-import type { Actor, Result } from '../../../../runtime/index.ts';
+import { hasLevelFeature, type Store } from '../../../../consensus/index.ts';
+import { ok, type Actor, type Result } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { GEO_CAPABLE, GEO_MISSING_KEY } from '../../../objects/storage/geo-volumes.ts';
 import type { SnapshotStore } from '../../../objects/storage/snapshot-store.ts';
@@ -46,8 +44,8 @@ async function publish(args: GeoCapabilityArgs): Promise<Result<boolean>> {
   const missing = await snapshots.whyUnsupported();
   const node = objects.view.get('Node', '', nodeName);
   if (node === undefined) return ok(false);
-  const { [GEO_CAPABLE]: wasCapable, ...labels } = node.metadata?.labels ?? {};
-  const { [GEO_MISSING_KEY]: wasMissing, ...annotations } = node.metadata?.annotations ?? {};
+  const { [GEO_CAPABLE]: wasCapable, ...labels } = node.metadata.labels ?? {};
+  const { [GEO_MISSING_KEY]: wasMissing, ...annotations } = node.metadata.annotations ?? {};
   if (wasMissing === missing && (wasCapable === 'true') === (missing === undefined))
     return ok(true);
   if (missing === undefined) labels[GEO_CAPABLE] = 'true';

@@ -4,29 +4,23 @@
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
-import { joinStreams } from '../../../../mesh/index.ts';
-import type { FederationLinks, Mesh } from '../../../../mesh/index.ts';
-import { failed, receiverChecksOf, SkeinError } from '../../../../runtime/index.ts';
-import type { Actor } from '../../../../runtime/index.ts';
+import { joinStreams, type FederationLinks, type Mesh } from '../../../../mesh/index.ts';
+import { failed, receiverChecksOf, SkeinError, type Actor } from '../../../../runtime/index.ts';
 import { charterKey } from '../../../objects/federation/charter.ts';
 import { standbysOf } from '../../../objects/federation/writers.ts';
 import {
   PULL_PROTOCOL,
   pullRequest,
   statusProtocol,
-} from '../../../objects/storage/geo-protocol.ts';
-import type {
-  PullRequest,
-  StatusRequest,
-  VolumeStatus,
+  type PullRequest,
+  type StatusRequest,
+  type VolumeStatus,
 } from '../../../objects/storage/geo-protocol.ts';
 import { nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { sendSnapshot } from './snapshot-transfer.ts';
-import { createVolumeLoop } from './volume-loop.ts';
-import type { VolumeLoop } from './volume-loop.ts';
-import { replicationOf } from './volume-replication.ts';
-import type { GeoDependencies } from './volume-replication.ts';
+import { createVolumeLoop, type VolumeLoop } from './volume-loop.ts';
+import { replicationOf, type GeoDependencies } from './volume-replication.ts';
 
 export interface GeoReplication {
   /** Returns false if this node does not have the volume. */
@@ -63,7 +57,7 @@ export function startGeoReplication(
     view.watch(['PersistentVolume'], ({ key }) => track(key.name)),
     watchAlways(store, charterKey, `${charterKey}\0`, { events: wakeAll, skipped: wakeAll }),
   ];
-  for (const { metadata } of view.list('PersistentVolume')) track(metadata?.name ?? '');
+  for (const { metadata } of view.list('PersistentVolume')) track(metadata.name);
   return {
     statuses,
     serve: (zone, request, stream) => {

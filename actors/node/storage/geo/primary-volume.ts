@@ -1,7 +1,6 @@
 // The primary side of one volume: takes a snapshot for each pull, and keeps only those that a standby may build on.
 
-import { failed, ok, SkeinError, unwrap } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, unwrap, type Result } from '../../../../runtime/index.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
 import { standbysOf } from '../../../objects/federation/writers.ts';
 import {
@@ -9,8 +8,8 @@ import {
   snapshotName,
   takenMsOf,
   termOf,
+  type PullRequest,
 } from '../../../objects/storage/geo-protocol.ts';
-import type { PullRequest } from '../../../objects/storage/geo-protocol.ts';
 import { promote } from './geo-access.ts';
 import type { OfferedSnapshot } from './snapshot-transfer.ts';
 import { isInUse, replicationOf } from './volume-replication.ts';

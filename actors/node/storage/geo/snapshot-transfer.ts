@@ -7,12 +7,9 @@
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
-import { openMessageStream } from '../../../../mesh/index.ts';
-import type { MessageStream } from '../../../../mesh/index.ts';
-import { asSkeinError, SkeinError } from '../../../../runtime/index.ts';
-import type { Clock, Result } from '../../../../runtime/index.ts';
-import { pullMessage } from '../../../objects/storage/geo-protocol.ts';
-import type { PullOffer } from '../../../objects/storage/geo-protocol.ts';
+import { openMessageStream, type MessageStream } from '../../../../mesh/index.ts';
+import { asSkeinError, SkeinError, type Clock, type Result } from '../../../../runtime/index.ts';
+import { pullMessage, type PullOffer } from '../../../objects/storage/geo-protocol.ts';
 
 const CHUNK_LIMIT_BYTES = 64 * 1024;
 const QUEUE_DELAY_MS = 500;
@@ -43,7 +40,8 @@ async function sendChunks(
   clock: Clock,
 ): Promise<void> {
   const acks: { readonly atMs: number; readonly bytes: number }[] = [];
-  let [inFlight, lately] = [0, 0];
+  let inFlight = 0;
+  let lately = 0;
   const awaitAck = async (): Promise<void> => {
     const ack = { bytes: await nextAck(), atMs: clock.monotonicMs() };
     acks.push(ack);

@@ -49,7 +49,7 @@ function claimsInUse({ nodeName, objects: { view } }: SpaceGuardArgs): ReadonlyM
   const claims = new Map<string, Claim>();
   for (const pod of view.podsOnNode(nodeName)) {
     for (const name of claimNamesOf(pod)) {
-      const claim = view.get('PersistentVolumeClaim', pod.metadata?.namespace ?? '', name);
+      const claim = view.get('PersistentVolumeClaim', pod.metadata.namespace, name);
       const id = claim?.spec?.volumeName ?? '';
       const volume = view.get('PersistentVolume', '', id);
       if (volume && nodeOfGeoVolume(volume) === nodeName && hasStarted(pod)) claims.set(id, claim!);

@@ -1,8 +1,7 @@
 // The standby side of one volume: pulls snapshots from the primary zone, and knows how old its newest one is.
 
 import { asSkeinError, unwrap } from '../../../../runtime/index.ts';
-import { ownZone } from '../../../objects/federation/charter.ts';
-import type { Writers } from '../../../objects/federation/charter.ts';
+import { ownZone, type Writers } from '../../../objects/federation/charter.ts';
 import { isReplicationSnapshot } from '../../../objects/storage/geo-protocol.ts';
 import type { PullOffer, VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
 import { receiveOffer } from './snapshot-transfer.ts';

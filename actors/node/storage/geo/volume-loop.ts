@@ -8,10 +8,9 @@ import {
   failed,
   SkeinError,
   unwrap,
+  type ReconcileLoop,
 } from '../../../../runtime/index.ts';
-import type { ReconcileLoop } from '../../../../runtime/index.ts';
-import { ownZone } from '../../../objects/federation/charter.ts';
-import type { ReplicatedClaim } from '../../../objects/federation/charter.ts';
+import { ownZone, type ReplicatedClaim } from '../../../objects/federation/charter.ts';
 import {
   standbysOf,
   UNREPLICATED_FROM,
@@ -23,11 +22,9 @@ import type { PullRequest, VolumeStatus } from '../../../objects/storage/geo-pro
 import type { StoredVolume } from '../../../objects/storage/snapshot-store.ts';
 import { nodeOfLocalVolume, storageBytes } from '../../../objects/storage/volume-claims.ts';
 import { promote } from './geo-access.ts';
-import { createPrimaryVolume } from './primary-volume.ts';
-import type { PrimaryVolume } from './primary-volume.ts';
+import { createPrimaryVolume, type PrimaryVolume } from './primary-volume.ts';
 import { sendSnapshot } from './snapshot-transfer.ts';
-import { createStandbyVolume } from './standby-volume.ts';
-import type { StandbyVolume } from './standby-volume.ts';
+import { createStandbyVolume, type StandbyVolume } from './standby-volume.ts';
 import { isInUse, replicationOf } from './volume-replication.ts';
 import type { GeoDependencies, LocalVolume } from './volume-replication.ts';
 
@@ -47,7 +44,7 @@ async function rescue(deps: GeoDependencies, volume: LocalVolume, term: number):
   const claim = view.get('PersistentVolumeClaim', volume.namespace, name);
   const target = view.get('PersistentVolume', '', claim?.spec?.volumeName ?? '');
   const path = target && nodeOfLocalVolume(target) === node && target.spec?.local?.path;
-  if (!path || claim?.metadata?.annotations?.[UNREPLICATED_FROM] !== `${volume.id}/${term}`)
+  if (!path || claim?.metadata.annotations?.[UNREPLICATED_FROM] !== `${volume.id}/${term}`)
     return false;
   unwrap(await volumes.copyLive(volume.id, term, path));
   return true;

@@ -44,7 +44,7 @@ export async function isInUse(
   { view, node, isClaimUsed }: GeoDependencies,
   { namespace, claim }: LocalVolume,
 ): Promise<boolean> {
-  const pods = view.podsOnNode(node).filter((pod) => pod.metadata?.namespace === namespace);
+  const pods = view.podsOnNode(node).filter((pod) => pod.metadata.namespace === namespace);
   const users = pods.filter((pod) => claimNamesOf(pod).includes(claim));
   return !users.every(isPodTerminal) || (await isClaimUsed(namespace, claim));
 }

@@ -2,8 +2,7 @@
 
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { IscsiDisk } from './iscsi-disk.ts';
 import { runSystemTool } from '../../containers/volumes/disk/system-tool.ts';
 

@@ -1,8 +1,7 @@
 // Validates a volume of type `iscsi`: which disk it refers to, and how it may be used. Pure.
 
 import type { ISCSIPersistentVolumeSource } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { hash64 } from '../../../kinds/values/stable-hash.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { RequestedVolume } from '../../../objects/storage/volume-attacher.ts';
@@ -67,7 +66,7 @@ function readsOnly({ volume, isReadOnly }: RequestedVolume, { readOnly }: Source
   if (volumeMode === 'Block' && accessModes.includes('ReadWriteMany')) return ok(false);
   if (isReadOnly) return ok(true);
   return refuse(
-    `volume "${volume.metadata?.name}" can be mounted on several machines (${accessModes.join(', ')}), and writing would corrupt its data: give it only ReadWriteOnce, or use it with readOnly`,
+    `volume "${volume.metadata.name}" can be mounted on several machines (${accessModes.join(', ')}), and writing would corrupt its data: give it only ReadWriteOnce, or use it with readOnly`,
   );
 }
 
@@ -78,7 +77,7 @@ export function secretOf(
 ): { readonly namespace: string; readonly name: string } | undefined {
   if (chapAuthSession !== true) return undefined;
   const named = volume === undefined ? undefined : secretRef?.namespace;
-  return { namespace: named || (pod.metadata?.namespace ?? ''), name: secretRef?.name ?? '' };
+  return { namespace: named || pod.metadata.namespace, name: secretRef?.name ?? '' };
 }
 
 /** Reads the credentials from the Secret keys that Kubernetes defines for CHAP. */

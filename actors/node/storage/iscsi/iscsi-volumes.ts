@@ -3,8 +3,7 @@
 //   first pod: this node is recorded as the holder --> logged in --> formatted, if empty --> mounted
 //   last pod:  unmounted --> logged out --> recorded as free
 
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { RequestedVolume, VolumeAttacher } from '../../../objects/storage/volume-attacher.ts';
@@ -61,7 +60,7 @@ export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeAttacher
           // A pod must not get a disk that was opened with another pod's password.
           secret: secret === undefined ? '' : `${secret.namespace}/${secret.name}`,
           mode: `${volume?.spec?.volumeMode ?? 'Filesystem'},${isReadOnly ? 'ro' : 'rw'}`,
-          held: volume === undefined || isForManyNodes(volume) ? '' : (volume.metadata?.name ?? ''),
+          held: volume === undefined || isForManyNodes(volume) ? '' : volume.metadata.name,
         },
       });
     },

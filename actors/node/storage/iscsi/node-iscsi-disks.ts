@@ -14,8 +14,7 @@ import {
   removeRecords,
   writeRecords,
 } from './iscsi-records.ts';
-import { multipathOf, sessionsOf } from './iscsi-sessions.ts';
-import type { Session } from './iscsi-sessions.ts';
+import { multipathOf, sessionsOf, type Session } from './iscsi-sessions.ts';
 import { runSystemTool } from '../../containers/volumes/disk/system-tool.ts';
 import { refusalOf } from '../../containers/volumes/disk/volume-programs.ts';
 

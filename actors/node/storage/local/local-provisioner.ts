@@ -6,8 +6,7 @@
 import type { Store } from '../../../../consensus/index.ts';
 import { failed, randomUuid, SkeinError, unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Random, Result } from '../../../../runtime/index.ts';
-import { recordEvent } from '../../../objects/event-recording.ts';
-import type { Occurrence } from '../../../objects/event-recording.ts';
+import { recordEvent, type Occurrence } from '../../../objects/event-recording.ts';
 import type { KindId } from '../../../kinds/kinds.ts';
 import { objectKey, storeKey } from '../../../objects/store/object-keys.ts';
 import type { ObjectChange, Objects, ObjectWrite } from '../../../objects/objects.ts';
@@ -23,8 +22,8 @@ import {
   reclaimPolicyOf,
   stepForClaim,
   stepForVolume,
+  type LocalStep,
 } from './local-provisioning.ts';
-import type { LocalStep } from './local-provisioning.ts';
 import type { NodeVolumes } from '../../containers/volumes/node-volumes.ts';
 import type { VolumeBackend } from './volume-backend.ts';
 
@@ -72,7 +71,7 @@ export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvis
     });
     for (const kind of ['PersistentVolumeClaim', 'PersistentVolume'] as const) {
       for (const { metadata } of view.list(kind)) {
-        enqueue(keyOf(kind, metadata?.namespace, metadata?.name));
+        enqueue(keyOf(kind, metadata.namespace, metadata.name));
       }
     }
     enqueue(SWEEP);
@@ -227,7 +226,7 @@ async function make(
     target: 'mod',
     key,
     is: '=',
-    to: Number(claim.metadata?.resourceVersion),
+    to: Number(claim.metadata.resourceVersion),
   } as const;
   return objects.write(writes, { compare: [isSame], success: [] });
 }
@@ -256,12 +255,12 @@ async function sweep({ backend, objects, store, nodeName }: State): Promise<Resu
     new Set([
       ...view
         .list('PersistentVolumeClaim')
-        .filter(({ metadata }) => metadata?.annotations?.[SELECTED_NODE] === nodeName)
+        .filter(({ metadata }) => metadata.annotations?.[SELECTED_NODE] === nodeName)
         .map(localVolumeName),
       ...view
         .list('PersistentVolume')
         .filter((volume) => nodeOfLocalVolume(volume) === nodeName)
-        .map(({ metadata }) => metadata?.name ?? ''),
+        .map(({ metadata }) => metadata.name),
     ]);
   return backend.removeEmpty(wanted);
 }

@@ -44,7 +44,7 @@ export function stepForClaim(
   node: string,
   provisioner: string,
 ): LocalStep | undefined {
-  const isOurs = claim.metadata?.annotations?.[SELECTED_NODE] === node;
+  const isOurs = claim.metadata.annotations?.[SELECTED_NODE] === node;
   const isOpen = claim.status?.phase !== 'Bound' && (claim.spec?.volumeName ?? '') === '';
   if (!isOurs || !isOpen || isEnding(claim)) return undefined;
   const storageClass = view.get('StorageClass', '', storageClassOf(claim));
@@ -65,13 +65,13 @@ export function stepForVolume(
   node: string,
   provisioner: string,
 ): LocalStep | undefined {
-  if (volume.metadata?.annotations?.[PROVISIONED_BY] !== provisioner) return undefined;
+  if (volume.metadata.annotations?.[PROVISIONED_BY] !== provisioner) return undefined;
   if (nodeOfLocalVolume(volume) !== node || !finalizersOf(volume).includes(LOCAL_FINALIZER)) {
     return undefined;
   }
   const ref = volume.spec?.claimRef;
   const claim = view.get('PersistentVolumeClaim', ref?.namespace ?? '', ref?.name ?? '');
-  const name = volume.metadata?.name ?? '';
+  const name = volume.metadata.name;
   const keepsData = volume.spec?.persistentVolumeReclaimPolicy !== 'Delete';
   // Without the uid of a claim, the volume is free for another claim, or reserved for one that may not exist yet.
   const isReleased = isEnding(volume) || (!keepsData && ref?.uid !== undefined);

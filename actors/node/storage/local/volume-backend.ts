@@ -1,8 +1,7 @@
 // The backends of the node's provisioner, which keep volumes on its own disk, and the backend for directories.
 
 import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
-import { ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import {
   LOCAL_PROVISIONER,

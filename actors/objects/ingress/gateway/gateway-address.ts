@@ -3,9 +3,9 @@
 //   no pool of addresses    all Gateways share the machines' ports with Ingresses
 //   a pool                  each has a Service of type LoadBalancer, whose node ports the machines listen at
 
-import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectView } from '../../objects.ts';
 import type { Gateway } from './gateway-kinds.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The label on the objects that belong to a Gateway, as in other Gateway API implementations. */
 export const GATEWAY_LABEL = 'gateway.networking.k8s.io/gateway-name';
@@ -22,16 +22,16 @@ export function serviceNameOf({ metadata, spec }: Gateway): string | undefined {
 export function serviceOf(
   gateway: Gateway,
   view: Pick<ObjectView, 'get'>,
-): Readonly<Service> | undefined {
+): Stored<'Service'> | undefined {
   const name = serviceNameOf(gateway);
   const found = name && view.get('Service', gateway.metadata?.namespace ?? '', name);
-  const owners = (found && found.metadata?.ownerReferences) || [];
+  const owners = (found && found.metadata.ownerReferences) || [];
   return owners.some(({ uid }) => uid === gateway.metadata?.uid) ? found || undefined : undefined;
 }
 
 /** The port on which machines listen for a Gateway's port; undefined while its Service lacks that port. */
 export const listenPortOf = (
-  service: Readonly<Service> | undefined,
+  service: Stored<'Service'> | undefined,
   port: number,
 ): number | undefined =>
   service === undefined ? port : service.spec?.ports?.find((one) => one.port === port)?.nodePort;

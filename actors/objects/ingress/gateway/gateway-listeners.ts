@@ -3,10 +3,8 @@
 import { SSH_PORT } from '../../routing/machine-ports.ts';
 import type { ObjectView } from '../../objects.ts';
 import { pemOf } from '../certificates.ts';
-import { compareTickets } from '../claims.ts';
-import type { Claim, Claims } from '../claims.ts';
-import { DEFAULT_LISTEN_PORTS } from '../http-routes.ts';
-import type { Certificate, ListenPort } from '../http-routes.ts';
+import { compareTickets, type Claim, type Claims } from '../claims.ts';
+import { DEFAULT_LISTEN_PORTS, type Certificate, type ListenPort } from '../http-routes.ts';
 import { listenPortOf, serviceOf } from './gateway-address.ts';
 import {
   byAge,
@@ -84,7 +82,7 @@ export function listenersOf(
     const evaluated = evaluateListener(gateway, listener, listenPort, taken, view);
     if (port !== undefined || evaluated.refusal !== undefined) return evaluated;
     // Do not fall back to the listener's own port number: on the machines, that port belongs to something else.
-    const message = `Service ${service?.metadata?.name} does not have port ${listener.port} yet`;
+    const message = `Service ${service?.metadata.name} does not have port ${listener.port} yet`;
     return { ...evaluated, refusal: { reason: 'Pending', message } };
   });
 }

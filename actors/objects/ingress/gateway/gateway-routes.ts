@@ -3,15 +3,13 @@
 
 import { addressesOfNode } from '../../routing/machine-ports.ts';
 import type { ObjectView } from '../../objects.ts';
-import { certificateEntries, LISTENER_ENTRIES } from '../budget.ts';
-import type { Expense } from '../budget.ts';
+import { certificateEntries, LISTENER_ENTRIES, type Expense } from '../budget.ts';
 import type { Claims } from '../claims.ts';
 import type { HostPort } from '../http-routes.ts';
 import { isServedAt } from './gateway-address.ts';
 import { listGateway, ROUTE_KINDS, sortByAge } from './gateway-kinds.ts';
 import type { Gateway, GatewayRoute, RouteKind } from './gateway-kinds.ts';
-import { isOurs, listenersOf, sharedPorts } from './gateway-listeners.ts';
-import type { EvaluatedListener } from './gateway-listeners.ts';
+import { isOurs, listenersOf, sharedPorts, type EvaluatedListener } from './gateway-listeners.ts';
 import { isBelow, join, parentKey } from './route-parents.ts';
 import { ruleEntries } from './route-rules.ts';
 

@@ -16,8 +16,7 @@ import type {
 import { pathClaim } from '../route-order.ts';
 import { backendOf } from './backend-references.ts';
 import type { RouteKind } from './gateway-kinds.ts';
-import { isServed, portClaim } from './gateway-listeners.ts';
-import type { EvaluatedListener } from './gateway-listeners.ts';
+import { isServed, portClaim, type EvaluatedListener } from './gateway-listeners.ts';
 import { deepWildcard, isNarrower, hostPortsOf } from './gateway-routes.ts';
 import type { ReadGateway, ReadRoute } from './gateway-routes.ts';
 import { readRules } from './route-rules.ts';
@@ -109,7 +108,8 @@ export function gatewayTable(
   );
   const live = claimed.gateways.flatMap((gateway) =>
     gateway.listeners.flatMap((listener) => {
-      const [{ owner }, hostPort] = [gateway, listenerHostPort(listener)];
+      const { owner } = gateway;
+      const hostPort = listenerHostPort(listener);
       certificateClaim(claims, owner, hostPort);
       if (!isLive({ gateway, listener })) return [];
       const own = { ...hostPort, host: deepWildcard(hostPort.host) };

@@ -92,7 +92,8 @@ const OTHERS: Readonly<Record<string, (filter: RouteFilter, path: PathMatch) => 
     const { allowOrigins = ['*'], allowCredentials: withCredentials = false, maxAge = 5 } = cors;
     const listed = (names: readonly string[] | undefined): string | undefined =>
       names?.join(', ') || undefined;
-    const [methods, headers] = [listed(cors.allowMethods), listed(cors.allowHeaders)];
+    const methods = listed(cors.allowMethods);
+    const headers = listed(cors.allowHeaders);
     const exposed = listed(cors.exposeHeaders);
     return {
       crossOrigin: {

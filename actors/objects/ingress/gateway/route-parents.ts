@@ -3,13 +3,13 @@
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectView } from '../../objects.ts';
 import type { EvaluatedListener, ConditionReason } from './gateway-listeners.ts';
-import { GATEWAY_GROUP } from './gateway-kinds.ts';
-import type {
-  Gateway,
-  GatewayRoute,
-  Listener,
-  ParentReference,
-  RouteKind,
+import {
+  GATEWAY_GROUP,
+  type Gateway,
+  type GatewayRoute,
+  type Listener,
+  type ParentReference,
+  type RouteKind,
 } from './gateway-kinds.ts';
 
 export interface Attachment {
@@ -74,7 +74,7 @@ function takesFrom(
   if (from === 'All') return true;
   if (from === 'Same') return namespace === metadata?.namespace;
   if (from !== 'Selector') return false;
-  const labels = view.get('Namespace', '', namespace)?.metadata?.labels;
+  const labels = view.get('Namespace', '', namespace)?.metadata.labels;
   return matchesLabels(selectorOf(selector), labels);
 }
 

@@ -8,8 +8,7 @@ import { SECTION_ENTRIES, textEntries } from '../budget.ts';
 import { decodeNonAscii, PATH_LIMIT, withoutEndSlashes } from '../http-routes.ts';
 import type { HttpRoute, PathMatch, RequestCondition } from '../http-routes.ts';
 import type { RouteSettings } from '../route-settings.ts';
-import { backendOf } from './backend-references.ts';
-import type { FoundBackend } from './backend-references.ts';
+import { backendOf, type FoundBackend } from './backend-references.ts';
 import type {
   GatewayRoute,
   RouteFilter,

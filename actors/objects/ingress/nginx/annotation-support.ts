@@ -1,7 +1,6 @@
 // What Skein does with each annotation of ingress-nginx. Events and docs/reference/ingress-nginx.md quote this table.
 
-import { noEffect, refused, works } from './support.ts';
-import type { SupportRow } from './support.ts';
+import { noEffect, refused, works, type SupportRow } from './support.ts';
 
 export const ANNOTATION_SUPPORT: readonly SupportRow[] = [
   works(

@@ -13,8 +13,7 @@ import type { CanaryRules } from './traffic-annotations.ts';
 import { NGINX_PREFIX, unsupportedGuards } from './unsupported-restrictions.ts';
 import { bytesOf, createValueReader, definedOnly } from './value-reader.ts';
 import { variablesIn } from './variables.ts';
-import { annotationDefaults } from './zone-config.ts';
-import type { IngressConfig } from './zone-config.ts';
+import { annotationDefaults, type IngressConfig } from './zone-config.ts';
 
 export interface AnnotatedSettings {
   /** The settings for all routes of the Ingress. */
@@ -83,7 +82,7 @@ function parseAnnotations(
   view: View,
   config: IngressConfig,
 ): AnnotatedSettings {
-  const { namespace = '', annotations = {} } = metadata ?? {};
+  const { namespace, annotations = {} } = metadata;
   const own = new Map(
     Object.entries(annotations)
       .filter(([name]) => name.startsWith(NGINX_PREFIX))

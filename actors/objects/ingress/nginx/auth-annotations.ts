@@ -12,11 +12,9 @@ import type {
 import { hostBackend } from '../service-backends.ts';
 import { configMapHeaders, snippetHeaders } from './header-annotations.ts';
 import { parsePasswords, PASSWORD_RULE } from './passwords.ts';
-import { decodeValue, referredObject } from './references.ts';
-import type { AnnotationContext } from './references.ts';
+import { decodeValue, referredObject, type AnnotationContext } from './references.ts';
 import { definedOnly, HEADER_NAME, itemsOf } from './value-reader.ts';
-import { parseTemplate } from './variables.ts';
-import type { Template } from './variables.ts';
+import { parseTemplate, type Template } from './variables.ts';
 
 /** An absolute URL or a path, either of which may begin with a variable. */
 export const LOCATION = /^(https?:\/\/|\/|\$)\S*$/;

@@ -1,7 +1,6 @@
 // What Skein does with each key of ingress-nginx's ConfigMap. `skein ingress` and the docs quote this table.
 
-import { noEffect, refused, works } from './support.ts';
-import type { SupportRow } from './support.ts';
+import { noEffect, refused, works, type SupportRow } from './support.ts';
 
 /** These keys are the defaults of the annotations with the same names. */
 export const DEFAULTED_ANNOTATIONS = works(

@@ -2,8 +2,7 @@
 
 import { PATH_LIMIT } from '../http-routes.ts';
 import type { HeaderChange, RouteSettings } from '../route-settings.ts';
-import { referredObject } from './references.ts';
-import type { AnnotationContext } from './references.ts';
+import { referredObject, type AnnotationContext } from './references.ts';
 import { definedOnly, HEADER_NAME } from './value-reader.ts';
 import { parseTemplate } from './variables.ts';
 

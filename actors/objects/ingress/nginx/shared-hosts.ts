@@ -24,12 +24,12 @@ export function sharedHostsOf(
     .flatMap(([ingress, annotated]) =>
       (ingress.spec?.rules ?? []).map(({ host = '' }) => ({ ingress, annotated, host })),
     );
-  const taken = new Set(rules.map(({ ingress, host }) => `${ingress.metadata?.namespace} ${host}`));
+  const taken = new Set(rules.map(({ ingress, host }) => `${ingress.metadata.namespace} ${host}`));
   const hosts = new Map<string, SharedHost>();
   for (const { ingress, annotated, host } of rules) {
     const { hasPatterns = false, aliases = [], redirectsWww = false } = annotated;
     if (!hasPatterns && aliases.length === 0 && !redirectsWww) continue;
-    const keyOf = (name: string): string => `${ingress.metadata?.namespace} ${name}`;
+    const keyOf = (name: string): string => `${ingress.metadata.namespace} ${name}`;
     const take = (name: string): boolean => !taken.has(keyOf(name)) && !!taken.add(keyOf(name));
     const shared = hosts.get(keyOf(host)) ?? { hasPatterns, aliases: [] };
     hosts.set(keyOf(host), shared);

@@ -9,8 +9,7 @@ import type {
   RouteSettings,
 } from '../route-settings.ts';
 import { LOCATION } from './auth-annotations.ts';
-import { bytesOf, definedOnly, HEADER_NAME, itemsOf } from './value-reader.ts';
-import type { ValueReader } from './value-reader.ts';
+import { bytesOf, definedOnly, HEADER_NAME, itemsOf, type ValueReader } from './value-reader.ts';
 import { parseTemplate } from './variables.ts';
 
 const PROTOCOLS: ReadonlyMap<string, BackendProtocol> = new Map([
@@ -106,7 +105,8 @@ export function balancingSettings(reader: ValueReader): RouteSettings {
     prefersIdlePods: algorithm === 'ewma' || undefined,
   });
   if (matching('affinity', /^cookie$/) === undefined) return balancing;
-  const [maxAge, expires] = [count('session-cookie-max-age'), count('session-cookie-expires')];
+  const maxAge = count('session-cookie-max-age');
+  const expires = count('session-cookie-expires');
   const attributes = definedOnly({
     path: matching('session-cookie-path', /^\/[^\s;]{0,1000}$/),
     domain: matching('session-cookie-domain', /^[\w.-]{1,253}$/),

@@ -2,8 +2,7 @@
 
 import { formatCidr, parseAddress, parseCidr } from '../../../values/cidr.ts';
 import { PATH_LIMIT } from '../http-routes.ts';
-import { parseTemplate, unknownVariables } from './variables.ts';
-import type { Template } from './variables.ts';
+import { parseTemplate, unknownVariables, type Template } from './variables.ts';
 
 export interface ValueReader {
   /** Undefined if the value is absent, empty or invalid. Line breaks count as spaces. */

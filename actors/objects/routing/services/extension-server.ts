@@ -5,8 +5,7 @@ import type { Requester } from '../../../kinds/kind-definition.ts';
 import type { ObjectView } from '../../objects.ts';
 import { frontProxyClient } from './front-proxy.ts';
 import type { ServicePortRef } from './service-backend.ts';
-import { serviceHost } from './service-client.ts';
-import type { ServiceRequest, ServiceTls } from './service-client.ts';
+import { serviceHost, type ServiceRequest, type ServiceTls } from './service-client.ts';
 
 const RESPONSE_LIMIT_BYTES = 4 * 1024 * 1024;
 

@@ -1,9 +1,9 @@
 // The Secret with the front-proxy client certificate that peers present to extension API servers. Like every Secret it
 // is encrypted at rest, and every peer that can decrypt Secrets can read it.
 
-import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectView } from '../../objects.ts';
 import { isClosed } from '../../store/sealing/closed-secret.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 export const FRONT_PROXY = {
   namespace: 'kube-system',
@@ -13,7 +13,7 @@ export const FRONT_PROXY = {
 } as const;
 
 /** The front-proxy Secret; undefined while it does not exist, or this peer cannot decrypt it. */
-export function frontProxySecret(view: Pick<ObjectView, 'get'>): Secret | undefined {
+export function frontProxySecret(view: Pick<ObjectView, 'get'>): Stored<'Secret'> | undefined {
   const secret = view.get('Secret', FRONT_PROXY.namespace, FRONT_PROXY.name);
   return secret === undefined || isClosed(secret) ? undefined : secret;
 }

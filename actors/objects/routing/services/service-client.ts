@@ -2,8 +2,7 @@
 
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { connect as connectTls } from 'node:tls';
-import type { TLSSocket } from 'node:tls';
+import { connect as connectTls, type TLSSocket } from 'node:tls';
 import {
   asSkeinError,
   failed,
@@ -17,10 +16,8 @@ import {
 import type { Clock, HttpResponse, Random, Result } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../objects.ts';
 import type { PodStreams } from '../../containers/pod-streams.ts';
-import { watchCertificate } from './certificate-validity.ts';
-import type { CertificateObserver } from './certificate-validity.ts';
-import { chooseBackend } from './service-backend.ts';
-import type { ServicePortRef } from './service-backend.ts';
+import { watchCertificate, type CertificateObserver } from './certificate-validity.ts';
+import { chooseBackend, type ServicePortRef } from './service-backend.ts';
 
 /** The TLS options that authenticate the server and the client. */
 export interface ServiceTls {

@@ -4,22 +4,20 @@
 //
 // Memory holds the sealed text, and only parsed objects are open.
 
-import type {
-  KeyValue,
-  Operation,
-  RangeResult,
-  Store,
-  StoreView,
-  Transaction,
-  Watcher,
+import {
+  prefixEnd,
+  type KeyValue,
+  type Operation,
+  type RangeResult,
+  type Store,
+  type StoreView,
+  type Transaction,
+  type Watcher,
 } from '../../../../consensus/index.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
-import { failed, ok } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, type Result } from '../../../../runtime/index.ts';
 import { storePrefix } from '../object-keys.ts';
 import { closed } from './closed-secret.ts';
-import { openSecret, sealedWith, sealSecret } from './secret-cipher.ts';
-import type { SecretKey } from './secret-cipher.ts';
+import { openSecret, sealedWith, sealSecret, type SecretKey } from './secret-cipher.ts';
 
 export interface SecretKeys {
   readonly find: (id: string) => SecretKey | undefined;

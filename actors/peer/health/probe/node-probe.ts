@@ -8,8 +8,7 @@ import type { OpenedParts } from '../../peer-parts.ts';
 import type { PeerPorts } from '../../peer-ports.ts';
 import { createProbePods } from './probe-pods.ts';
 import { PROBE_PROTOCOL, STREAM_TIMEOUT_MS, writeResponse } from './probe-protocol.ts';
-import { probeNode } from './probe-run.ts';
-import type { NodeProbe, ProbeContext } from './probe-run.ts';
+import { probeNode, type NodeProbe, type ProbeContext } from './probe-run.ts';
 import { INGRESS_PORTS, startFailure } from './probe-steps.ts';
 
 /** Undefined in the simulator, which has no real machine to probe. */

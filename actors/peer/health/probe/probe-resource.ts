@@ -5,8 +5,7 @@ import type { Member, Mesh } from '../../../../mesh/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 import { nodeOf } from '../../../api/authorization/node-authorizer.ts';
 import type { ExtraResource } from '../../../api/extra-resources.ts';
-import { hasPassed } from '../../../node/health/probe-result.ts';
-import type { ProbeResult, ProbeStep } from '../../../node/health/probe-result.ts';
+import { hasPassed, type ProbeResult, type ProbeStep } from '../../../node/health/probe-result.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { NodeParts } from '../../peer-parts.ts';
 import { apiVersion, refuse, reply } from '../../resources/extra-replies.ts';
@@ -51,7 +50,7 @@ export function probes(deps: ProbeResourceDependencies): ExtraResource {
   const candidates = (): readonly Member[] =>
     objects.view
       .list('Node')
-      .map(({ metadata }) => metadata ?? {})
+      .map(({ metadata }) => metadata)
       .sort((a, b) => (b.creationTimestamp ?? '').localeCompare(a.creationTimestamp ?? ''))
       .flatMap(({ name = '' }) => mesh.memberNamed(name) ?? [])
       .sort((a, b) => Number(canProbe(b)) - Number(canProbe(a)));

@@ -1,8 +1,7 @@
 // Probes this node: starts a pod, checks its network against a partner node, and has the partner try the Ingress ports.
 
 import type { Member, Mesh } from '../../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Clock, Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Clock, type Result } from '../../../../runtime/index.ts';
 import { isNodeReady } from '../../../kinds/core/node-status.ts';
 import type { ContainerDriver } from '../../../node/containers/driver/container-driver.ts';
 import { runCommand } from '../../../node/containers/driver/run-command.ts';

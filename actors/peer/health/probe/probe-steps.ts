@@ -1,7 +1,6 @@
 // Turns what a probe observed into its steps: messages, outcomes and remedies. Pure.
 
-import { STEP_TEXT_LIMIT } from '../../../node/health/probe-result.ts';
-import type { ProbeStep } from '../../../node/health/probe-result.ts';
+import { STEP_TEXT_LIMIT, type ProbeStep } from '../../../node/health/probe-result.ts';
 
 export const INGRESS_PORTS = [80, 443] as const;
 

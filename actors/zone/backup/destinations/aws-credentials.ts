@@ -112,10 +112,8 @@ async function instanceRole(endpoint: string, signal: AbortSignal): Promise<Temp
       throw statusError(server, response, Date.now());
     });
   const token = await ask('PUT', 'api/token', { 'x-aws-ec2-metadata-token-ttl-seconds': '60' });
-  const [roles, session] = [
-    'meta-data/iam/security-credentials/',
-    { 'x-aws-ec2-metadata-token': token },
-  ];
+  const roles = 'meta-data/iam/security-credentials/';
+  const session = { 'x-aws-ec2-metadata-token': token };
   const role = encodeURIComponent(await ask('GET', roles, session));
   const found = JSON.parse(await ask('GET', roles + role, session)) as Environment;
   const fields = ['AccessKeyId', 'SecretAccessKey', 'Token', 'Expiration'];

@@ -6,8 +6,7 @@
 import type { Environment } from '../../../../runtime/index.ts';
 import { volumeFolder } from '../backup-file.ts';
 import type { BackupDestination, BucketAccess } from '../backup-destination.ts';
-import { createS3Request } from './s3-request.ts';
-import type { S3Request } from './s3-request.ts';
+import { createS3Request, type S3Request } from './s3-request.ts';
 import { xmlText, xmlTexts } from './xml-text.ts';
 
 /** The exact size of every part but the last. S3 requires a minimum size, and Cloudflare R2 equal sizes. */

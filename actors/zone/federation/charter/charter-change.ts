@@ -8,14 +8,12 @@
 // decided charters.
 
 import { isDeepStrictEqual } from 'node:util';
-import { ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Charter } from '../../../objects/federation/charter.ts';
 import { handedOverNamespaces } from './home-handover.ts';
 import { compareCharters, stampOf } from './lineage.ts';
 import type { NextCharter } from './next-charter.ts';
-import { electorateAfter, isQuorum } from '../../../objects/federation/quorum.ts';
-import type { Electorate } from '../../../objects/federation/quorum.ts';
+import { electorateAfter, isQuorum, type Electorate } from '../../../objects/federation/quorum.ts';
 import { isNotFenced, NOT_FENCED } from './takeover-rule.ts';
 import { isAfter } from './vote.ts';
 import type { Accepted, Ballot, Proposal, VoteAnswer, VoteRequest } from './vote.ts';

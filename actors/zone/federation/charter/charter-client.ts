@@ -15,12 +15,10 @@ import { beginRound, handleVoteAnswer } from './charter-change.ts';
 import type { CharterRound, RoundStep } from './charter-change.ts';
 import { serveCharterRequests, createCharterRpc } from './charter-protocol.ts';
 import { handoverTransaction } from './home-handover.ts';
-import { withoutZone } from './home-failover.ts';
-import type { MirrorProgressByHome } from './home-failover.ts';
+import { withoutZone, type MirrorProgressByHome } from './home-failover.ts';
 import { validateCharter } from './charter-validation.ts';
 import { compareCharters } from './lineage.ts';
-import { nextCharter } from './next-charter.ts';
-import type { CharterEdit } from './next-charter.ts';
+import { nextCharter, type CharterEdit } from './next-charter.ts';
 import { recoverCharter } from './recovery.ts';
 import { blankVote, unchanged, voteKey, voteOf } from './vote.ts';
 import type { VoteAnswer, VoteRequest } from './vote.ts';
@@ -140,7 +138,8 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
     for (let tries = 0; tries < TRIES_LIMIT; tries++) {
       const ready = await isReady();
       if (!ready.ok) return ready;
-      const [base, self] = [charterOf(view), ownZone(view)];
+      const base = charterOf(view);
+      const self = ownZone(view);
       if (base === undefined || self === undefined) {
         const founded = await found();
         if (!founded.ok) return founded;
@@ -202,7 +201,8 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
       const ready = await isReady();
       if (!ready.ok) return ready;
       // The other zones may already have sent this charter to this zone.
-      const [known, name] = [charterOf(view), ownZone(view)];
+      const known = charterOf(view);
+      const name = ownZone(view);
       if (name === self && isDeepStrictEqual(known, charter)) return ok(undefined);
       const why = refuseAdoption(known, name, charter, self);
       if (why !== undefined) return failed(why);
@@ -227,7 +227,8 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
     inTurn(async () => {
       const ready = await isReady();
       if (!ready.ok) return ready;
-      const [known, self] = [charterOf(view), ownZone(view)];
+      const known = charterOf(view);
+      const self = ownZone(view);
       if (known === undefined || self === undefined || !Object.hasOwn(known.zones, self)) {
         return failed(new SkeinError('conflict', 'this zone is not federated with any other zone'));
       }

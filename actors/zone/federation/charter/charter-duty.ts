@@ -16,10 +16,8 @@ import { confirmedKey } from '../../../objects/federation/home-zone.ts';
 import { inNameOf } from '../../../objects/store/object-store.ts';
 import { fenceCompare, workName, WORK_SUPERVISION } from '../../duties/duty.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
-import { createCharterServer } from './charter-server.ts';
-import type { CharterServer } from './charter-server.ts';
-import { createCharterRpc } from './charter-protocol.ts';
-import type { CharterRpc } from './charter-protocol.ts';
+import { createCharterServer, type CharterServer } from './charter-server.ts';
+import { createCharterRpc, type CharterRpc } from './charter-protocol.ts';
 import { nextRepair, hasLeavingHome, isUnfinished, observationsIn } from './repairs.ts';
 import { stampOf } from './lineage.ts';
 import type { MirrorProgressByHome } from './home-failover.ts';
@@ -93,7 +91,8 @@ const CHECK: CharterMessage = { type: 'look' };
 
 /** The charter that federates this zone; undefined if there are no other zones. */
 function federationCharter({ view }: Pick<Store, 'view'>) {
-  const [charter, self] = [charterOf(view), ownZone(view)];
+  const charter = charterOf(view);
+  const self = ownZone(view);
   if (charter === undefined || self === undefined || !hasLevelFeature(view, 'zones'))
     return undefined;
   const isFederated = Object.hasOwn(charter.zones, self) && Object.keys(charter.zones).length > 1;
@@ -155,7 +154,8 @@ function renewed(
 function dueTransaction(state: CharterState, watch: LeaseWatch, { clock }: CharterContext) {
   const { view } = state.store;
   const put = { type: 'put', key: confirmedKey, value: '' } as const;
-  const [charter, nowMs] = [watch.charter, clock.monotonicMs()];
+  const charter = watch.charter;
+  const nowMs = clock.monotonicMs();
   const valid = [...state.held].filter(([, untilMs]) => untilMs > nowMs).map(([zone]) => zone);
   const isConfirmed = isQuorum(charter, new Set(valid));
   const lease = view.get(state.fence.key)?.lease;

@@ -1,14 +1,13 @@
 // The charter protocol between zones, carried by the `vote` service of their federation links.
 
 import { z } from 'zod';
-import { respondToZone, requestFromZone } from '../../../../mesh/index.ts';
-import type { FederationLinks } from '../../../../mesh/index.ts';
+import { respondToZone, requestFromZone, type FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import {
   writerLeaseRequest,
   writerLeaseResponse,
+  type AskWriterLease,
 } from '../../../objects/federation/writer-leases.ts';
-import type { AskWriterLease } from '../../../objects/federation/writer-leases.ts';
 import type { CharterServer } from './charter-server.ts';
 import type { MirrorProgressByHome } from './home-failover.ts';
 import { charterSchema } from './charter-validation.ts';

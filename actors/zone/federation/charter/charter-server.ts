@@ -1,9 +1,7 @@
 // The charter server, on every peer: votes for this zone, renews other zones' leases, and reports mirroring progress.
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { Store } from '../../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Clock, Result } from '../../../../runtime/index.ts';
+import { prefixEnd, type Store } from '../../../../consensus/index.ts';
+import { failed, ok, SkeinError, type Clock, type Result } from '../../../../runtime/index.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
 import {
   syncedNamespacesPrefix,
@@ -13,11 +11,9 @@ import {
 import type { AskWriterLease } from '../../../objects/federation/writer-leases.ts';
 import type { MirrorProgressByHome, MirrorProgress } from './home-failover.ts';
 import type { CharterStamp } from './lineage.ts';
-import { decideVote } from './vote.ts';
-import type { VoteAnswer, VoteRequest } from './vote.ts';
+import { decideVote, type VoteAnswer, type VoteRequest } from './vote.ts';
 import { respondToWriterLease } from './writer-lease-server.ts';
-import { markReachable, leaseAnswer, ZONE_LEASE_MS } from './zone-lease.ts';
-import type { LeaseAnswer } from './zone-lease.ts';
+import { markReachable, leaseAnswer, ZONE_LEASE_MS, type LeaseAnswer } from './zone-lease.ts';
 
 /** If this zone's store does not respond within this time, the zone has no quorum. */
 const STORE_TIMEOUT_MS = 3_500;

@@ -1,8 +1,7 @@
 // Validates a charter: its schema and limits. Pure.
 
 import { z } from 'zod';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { ErrorCode, Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type ErrorCode, type Result } from '../../../../runtime/index.ts';
 import type { Charter } from '../../../objects/federation/charter.ts';
 import { delegatedDomains } from '../../../objects/global-dns/delegated-domain.ts';
 

@@ -1,14 +1,12 @@
 // The duty that keeps this zone's charter entry current, so that other zones accept its peers and can dial them.
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { Store } from '../../../../consensus/index.ts';
+import { prefixEnd, type Store } from '../../../../consensus/index.ts';
 import type { Mesh, FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { charterKey, charterOf, ownZone } from '../../../objects/federation/charter.ts';
 import type { CharterClient, ZoneEntry } from '../../../objects/federation/charter.ts';
-import type { DutyDefinition } from '../../duties/duty.ts';
-import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import { WORK_SUPERVISION, workName, type DutyDefinition } from '../../duties/duty.ts';
 import { whileFederated } from '../while-federated.ts';
 import { correctedEntry } from './own-entry.ts';
 import { electorateAfter, isQuorum } from '../../../objects/federation/quorum.ts';

@@ -2,10 +2,8 @@
 // only under a newer charter.
 
 import type { StoreView, Transaction } from '../../../../consensus/index.ts';
-import { charterKey } from '../../../objects/federation/charter.ts';
-import type { Charter } from '../../../objects/federation/charter.ts';
-import { handoverOf, handoverKey } from '../../../objects/federation/home-zone.ts';
-import type { Handover } from '../../../objects/federation/home-zone.ts';
+import { charterKey, type Charter } from '../../../objects/federation/charter.ts';
+import { handoverOf, handoverKey, type Handover } from '../../../objects/federation/home-zone.ts';
 import { unchanged } from './vote.ts';
 
 /** The namespaces whose home moves away from `self` in the next charter. */

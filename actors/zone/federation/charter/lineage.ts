@@ -28,7 +28,8 @@ export function compareCharters(
   known: CharterStamp,
   other: CharterStamp,
 ): 'same' | 'newer' | 'older' | 'parted' {
-  const [ours, theirs] = [known.recoveries ?? [], other.recoveries ?? []];
+  const ours = known.recoveries ?? [];
+  const theirs = other.recoveries ?? [];
   const shared = Math.min(ours.length, theirs.length);
   if (!ours.slice(0, shared).every((one, at) => isSame(one, theirs[at]))) return 'parted';
   if (theirs.length > shared) return known.version <= theirs[shared]!.after ? 'newer' : 'parted';

@@ -3,8 +3,7 @@
 // Voters change in two steps (joint consensus): first majorities of both the old and the new voters must agree, then
 // the old voters are dropped.
 
-import type { Result } from '../../../../runtime/index.ts';
-import { ok } from '../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../runtime/index.ts';
 import type { Charter, SharedNamespace, Writers } from '../../../objects/federation/charter.ts';
 import { validateCharter } from './charter-validation.ts';
 import { votingZones } from './voting-zones.ts';

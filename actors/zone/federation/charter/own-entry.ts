@@ -1,7 +1,6 @@
 // Keeps this zone's entry in the charter current: its keys, and the addresses at which other zones can dial it. Pure.
 
-import { withoutWildcards } from '../../../../mesh/index.ts';
-import type { Member } from '../../../../mesh/index.ts';
+import { withoutWildcards, type Member } from '../../../../mesh/index.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ZoneEntry } from '../../../objects/federation/charter.ts';
 

@@ -1,10 +1,8 @@
 // Charter recovery: continues with one zone as the only voter, when an operator declares most voting zones permanently
 // lost. Pure.
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { StoreView, Transaction } from '../../../../consensus/index.ts';
-import { charterKey } from '../../../objects/federation/charter.ts';
-import type { Charter } from '../../../objects/federation/charter.ts';
+import { prefixEnd, type StoreView, type Transaction } from '../../../../consensus/index.ts';
+import { charterKey, type Charter } from '../../../objects/federation/charter.ts';
 import { unreachablePrefix } from '../../../objects/federation/home-zone.ts';
 import { charterSchema } from './charter-validation.ts';
 import { compareCharters } from './lineage.ts';

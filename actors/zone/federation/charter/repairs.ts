@@ -5,18 +5,15 @@
 //   vote     give up a vote that this zone may have lost
 //   given    name this zone as the home zone again after a handover that did not happen
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
-import { ownZone } from '../../../objects/federation/charter.ts';
-import type { Charter } from '../../../objects/federation/charter.ts';
+import { prefixEnd, type StoreView } from '../../../../consensus/index.ts';
+import { ownZone, type Charter } from '../../../objects/federation/charter.ts';
 import {
   handoverOf,
   reachablePrefix,
   unreachablePrefix,
+  type Handover,
 } from '../../../objects/federation/home-zone.ts';
-import type { Handover } from '../../../objects/federation/home-zone.ts';
-import { moveHomesFrom } from './home-failover.ts';
-import type { MirroringZones } from './home-failover.ts';
+import { moveHomesFrom, type MirroringZones } from './home-failover.ts';
 import { mayHaveLostVotes, newestCharters } from './vote.ts';
 import { votingZones } from './voting-zones.ts';
 

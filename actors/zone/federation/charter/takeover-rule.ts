@@ -1,9 +1,7 @@
 // The acceptor's rule for a failover of geo-replicated volumes: the old writers must be provably fenced. Pure.
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { Compare, StoreView } from '../../../../consensus/index.ts';
-import { ownZone, zonesPrefix } from '../../../objects/federation/charter.ts';
-import type { Charter } from '../../../objects/federation/charter.ts';
+import { prefixEnd, type Compare, type StoreView } from '../../../../consensus/index.ts';
+import { ownZone, zonesPrefix, type Charter } from '../../../objects/federation/charter.ts';
 import { writersIn } from '../../../objects/federation/writers.ts';
 
 export const WRITER_RECORDS_PREFIX = `${zonesPrefix}writers/`;
@@ -42,7 +40,8 @@ export function takeoverConditions(
 ): readonly Compare[] | string {
   const compares: Compare[] = [];
   for (const namespace of Object.keys(base.namespaces)) {
-    const [before, after] = [writersIn(base, namespace), writersIn(next, namespace)];
+    const before = writersIn(base, namespace);
+    const after = writersIn(next, namespace);
     if (before === undefined || after === undefined || before.zone === after.zone) continue;
     // In a planned move, the final snapshots prove that the writers have stopped.
     if (after.takeover?.type === 'move' && before.move?.stoppedAt !== undefined) continue;

@@ -19,15 +19,14 @@ import {
   charterOf,
   ownZone,
   zonesPrefix,
+  type Charter,
 } from '../../../objects/federation/charter.ts';
-import type { Charter } from '../../../objects/federation/charter.ts';
 import {
   handoverKey,
   unreachableKey,
   unreachablePrefix,
 } from '../../../objects/federation/home-zone.ts';
-import { compareCharters } from './lineage.ts';
-import type { CharterStamp } from './lineage.ts';
+import { compareCharters, type CharterStamp } from './lineage.ts';
 import { NOT_FENCED, takeoverConditions } from './takeover-rule.ts';
 
 export const voteKey = `${zonesPrefix}vote`;
@@ -100,7 +99,8 @@ export function voteOf(view: Pick<StoreView, 'get'>): Vote | undefined {
 
 /** The decided charter, followed by a newer one that this zone has accepted. Undefined in a zone without a charter. */
 export function newestCharters(view: Pick<StoreView, 'get'>): readonly (Charter | undefined)[] {
-  const [known, accepted] = [charterOf(view), voteOf(view)?.accepted?.charter];
+  const known = charterOf(view);
+  const accepted = voteOf(view)?.accepted?.charter;
   return known && accepted && compareCharters(known, accepted) === 'newer'
     ? [known, accepted]
     : [known];

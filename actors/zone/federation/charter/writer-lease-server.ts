@@ -1,16 +1,13 @@
 // The granting side of writer leases: a lease in this zone's store for each node that writes in another zone or this one.
 
 import type { Store } from '../../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { charterKey } from '../../../objects/federation/charter.ts';
 import {
   EXTENDED_WRITER_LEASE_MS,
   WRITER_LEASE_MS,
-} from '../../../objects/federation/writer-leases.ts';
-import type {
-  WriterLeaseRequest,
-  WriterLeaseResponse,
+  type WriterLeaseRequest,
+  type WriterLeaseResponse,
 } from '../../../objects/federation/writer-leases.ts';
 import { writersIn } from '../../../objects/federation/writers.ts';
 import { hasWriterLease, writerGrantKey, writerLeasesPrefix } from './takeover-rule.ts';

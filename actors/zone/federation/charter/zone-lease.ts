@@ -5,11 +5,9 @@
 //   granting zone   an ordinary lease of 30 s in its store, with the key `heard`; after it expires, the key `silent`
 
 import type { StoreView, Transaction } from '../../../../consensus/index.ts';
-import { charterKey, charterOf } from '../../../objects/federation/charter.ts';
-import type { Charter } from '../../../objects/federation/charter.ts';
+import { charterKey, charterOf, type Charter } from '../../../objects/federation/charter.ts';
 import { reachableKey, unreachableKey } from '../../../objects/federation/home-zone.ts';
-import { compareCharters } from './lineage.ts';
-import type { CharterStamp } from './lineage.ts';
+import { compareCharters, type CharterStamp } from './lineage.ts';
 import { mayHaveLostVotes, haveVotersChanged, newestCharters, unchanged } from './vote.ts';
 
 export const ZONE_LEASE_MS = 30_000;

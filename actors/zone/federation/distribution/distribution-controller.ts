@@ -1,7 +1,6 @@
 // The controller that distributes replicas over zones, for each Deployment whose namespace has its home zone here.
 
-import type { Store, StoreView } from '../../../../consensus/index.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { prefixEnd, type Store, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { isActive } from '../../../kinds/skein/placement-confirmation.ts';
@@ -14,8 +13,8 @@ import {
   charterOf,
   sharingOf,
   zonesPrefix,
+  type Sharing,
 } from '../../../objects/federation/charter.ts';
-import type { Sharing } from '../../../objects/federation/charter.ts';
 import { templateClaims } from '../../../objects/federation/template-claims.ts';
 import { OFFER_REPLICAS_LIMIT } from '../../../objects/federation/capacity-offers.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
@@ -29,13 +28,10 @@ import {
 import type { SharedName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
-import { offerRequestFor } from './offer-cache.ts';
+import { offerRequestFor, type OfferCache } from './offer-cache.ts';
 import type { PriceWatch } from './price-watch.ts';
-import { afterMove, bestMove, mayMove } from './zone-rebalancing.ts';
-import type { ReplicaMove } from './zone-rebalancing.ts';
-import type { OfferCache } from './offer-cache.ts';
-import type { Pin } from './pinning.ts';
-import { confinedTo, decidePinned, firstZone, pinCompares, pinOf } from './pinning.ts';
+import { afterMove, bestMove, mayMove, type ReplicaMove } from './zone-rebalancing.ts';
+import { confinedTo, decidePinned, firstZone, pinCompares, pinOf, type Pin } from './pinning.ts';
 import { decideDistribution, isUnsettled } from './replica-distribution.ts';
 import type { DistributionRequest } from './replica-distribution.ts';
 
@@ -68,7 +64,7 @@ function requestFor(
   { self, among: all, leaving = [] }: Sharing,
   { metadata, spec }: Stored<'Deployment'>,
 ): DistributionRequest {
-  const { namespace = '' } = metadata ?? {};
+  const { namespace } = metadata;
   const among = all.filter((zone) => !leaving.includes(zone));
   const placement = view.get('Placement', namespace, PLACEMENT_NAME)?.spec ?? {};
   const { prefer = 'cheapest', atLeast = AT_LEAST, budgetPerHour } = placement;
@@ -189,7 +185,7 @@ function reconcile(
     market.priced.set(key, prices);
     return { writes: [], requeueAfterMs };
   }
-  const value = distributionFor(metadata?.generation ?? 0);
+  const value = distributionFor(metadata.generation ?? 0);
   return {
     writes: [],
     also: {
@@ -218,13 +214,13 @@ function allKeys(view: ObjectView, records: StoreView): readonly string[] {
 }
 
 const keysIn = (view: ObjectView, namespace: string): readonly string[] =>
-  view.list('Deployment', namespace).map(({ metadata }) => workKey(namespace, metadata?.name));
+  view.list('Deployment', namespace).map(({ metadata }) => workKey(namespace, metadata.name));
 
 const keysWithClaims = (view: ObjectView, namespace: string): readonly string[] =>
   view
     .list('Deployment', namespace)
     .filter((deployment) => templateClaims(deployment).length > 0)
-    .map(({ metadata }) => workKey(namespace, metadata?.name));
+    .map(({ metadata }) => workKey(namespace, metadata.name));
 
 export const distributionController = (
   store: Pick<Store, 'view' | 'watch'>,

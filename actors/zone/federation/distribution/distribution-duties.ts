@@ -2,14 +2,12 @@
 
 import type { DutyDefinition } from '../../duties/duty.ts';
 import { controllerDuty } from '../../duties/controller-actor.ts';
-import { createOfferCache } from './offer-cache.ts';
-import type { OfferDependencies } from './offer-cache.ts';
+import { createOfferCache, type OfferDependencies } from './offer-cache.ts';
 import { createPriceWatch } from './price-watch.ts';
 import { runOnceStatusController } from './run-once-status.ts';
 import { servingController } from './serving-controller.ts';
 import { distributionController } from './distribution-controller.ts';
-import { zoneFailoverDuty } from './zone-failover-actor.ts';
-import type { ZoneFailoverDependencies } from './zone-failover-actor.ts';
+import { zoneFailoverDuty, type ZoneFailoverDependencies } from './zone-failover-actor.ts';
 import { whileFederated } from '../while-federated.ts';
 
 export type DistributionDependencies = ZoneFailoverDependencies &

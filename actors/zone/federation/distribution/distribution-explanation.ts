@@ -6,8 +6,7 @@ import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import { countOf } from '../../../objects/federation/capacity-offers.ts';
 import { sharingOf } from '../../../objects/federation/charter.ts';
 import { countsOf, distributionOf } from '../../../objects/federation/zone-records.ts';
-import { growEvenly } from './even-distribution.ts';
-import type { ReplicaCounts } from './even-distribution.ts';
+import { growEvenly, type ReplicaCounts } from './even-distribution.ts';
 import type { Offers } from './offer-cache.ts';
 import { moveOf } from './zone-loss-forecast.ts';
 
@@ -57,7 +56,7 @@ export function explainDistribution(
   { metadata, spec }: Stored<'Deployment'>,
   offers: Offers = new Map(),
 ): DistributionExplanation | undefined {
-  const { namespace = '', name = '' } = metadata ?? {};
+  const { namespace, name } = metadata;
   const sharing = sharingOf(records, namespace);
   if (sharing === undefined) return undefined;
   const shared = { resource: 'deployments', namespace, name } as const;

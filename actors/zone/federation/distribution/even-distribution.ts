@@ -8,7 +8,8 @@ const NONE: ReplicaCounts = {};
 
 /** The greatest number in [`low`, `high`) for which the predicate holds. It must hold for `low`. */
 function greatest(low: number, high: number, holds: (value: number) => boolean): number {
-  let [from, to] = [low, high];
+  let from = low;
+  let to = high;
   while (to - from > 1) {
     const middle = Math.floor((from + to) / 2);
     if (holds(middle)) from = middle;
@@ -36,7 +37,8 @@ export function growEvenly(
   if (zones.length === 0 || added <= 0) return replicas;
   const heightOf = (zone: string): number => (replicas[zone] ?? 0) + (beside[zone] ?? 0);
   const heights = zones.map(heightOf);
-  const [lowest, highest] = [Math.min(...heights), Math.max(...heights)];
+  const lowest = Math.min(...heights);
+  const highest = Math.max(...heights);
   const addedTo = (zone: string, level: number): number =>
     Math.min(capacityIn(zone), Math.max(0, level - heightOf(zone)));
   const filled = (level: number): number =>

@@ -26,7 +26,7 @@ export function failedOverFrom(view: ObjectView, records: Records, zone: string)
     const self = sharingOf(records, namespace)?.self;
     if (self === undefined) return [];
     return view.list('Deployment', namespace).flatMap((deployment): FailedOverWorkload[] => {
-      const { name = '' } = deployment.metadata ?? {};
+      const { name } = deployment.metadata;
       const shared = { resource: 'deployments', namespace, name } as const;
       const distribution = distributionOf(records, shared);
       if (distribution === undefined) return [];

@@ -18,7 +18,7 @@ export const freeMillis = (view: ObjectView, records: Records): number =>
   view
     .list('Node')
     .map((node) => {
-      const held = allocated(readAllocation(records.get(allocationKey(node.metadata?.name ?? ''))));
+      const held = allocated(readAllocation(records.get(allocationKey(node.metadata.name))));
       return Math.max(0, nodeAllocatable(node).cpuMillis - held.cpuMillis);
     })
     .reduce((sum, free) => sum + free, 0);

@@ -1,14 +1,12 @@
 // Requests capacity offers from zones and caches them, so that the distribution controller can read them.
 
-import { requestFromZone, respondToZone } from '../../../../mesh/index.ts';
-import type { FederationLinks } from '../../../../mesh/index.ts';
+import { requestFromZone, respondToZone, type FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
 import { offer, offerRequest } from '../../../objects/federation/capacity-offers.ts';
-import { zoneQuery } from '../../../objects/federation/zone-queries.ts';
-import type { ZoneQuery } from '../../../objects/federation/zone-queries.ts';
+import { zoneQuery, type ZoneQuery } from '../../../objects/federation/zone-queries.ts';
 import type { Offer, OfferRequest } from '../../../objects/federation/capacity-offers.ts';
 
 /** A zone that does not respond within this time gets no new replicas for now. */
@@ -68,8 +66,8 @@ export const offerRequestFor = (
   { metadata, spec }: Stored<'Deployment'>,
   count: number,
 ): OfferRequest => ({
-  namespace: metadata?.namespace ?? '',
-  name: metadata?.name ?? '',
+  namespace: metadata.namespace,
+  name: metadata.name,
   template: { ...spec?.template },
   count,
 });

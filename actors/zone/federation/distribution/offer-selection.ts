@@ -1,9 +1,7 @@
 // Chooses the zones in which to add or remove a workload's replicas, based on their capacity offers.
 
-import { countOf } from '../../../objects/federation/capacity-offers.ts';
-import type { Offer, Tranche } from '../../../objects/federation/capacity-offers.ts';
-import { growEvenly, shrinkEvenly } from './even-distribution.ts';
-import type { ReplicaCounts } from './even-distribution.ts';
+import { countOf, type Offer, type Tranche } from '../../../objects/federation/capacity-offers.ts';
+import { growEvenly, shrinkEvenly, type ReplicaCounts } from './even-distribution.ts';
 
 /** The fraction of a zone's free capacity that is reserved for replicas of lost zones. */
 export const RESERVED_FRACTION = 0.1;
@@ -53,7 +51,8 @@ function slotsIn(
   assigned: number,
 ): readonly Slot[] {
   const fits = market.offers?.get(zone)?.fits ?? [];
-  let [skip, left] = [assigned, Math.max(0, capacity - assigned)];
+  let skip = assigned;
+  let left = Math.max(0, capacity - assigned);
   const slots = fits.map((tranche, at): Slot => {
     const size = capacity === Infinity && at === fits.length - 1 ? Infinity : tranche.count;
     const count = Math.min(left, Math.max(0, size - skip));

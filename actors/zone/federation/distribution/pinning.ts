@@ -1,7 +1,6 @@
 // Pins a Deployment that mounts claims to the zone that has, or is going to have, their volumes. Pure.
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { Compare, StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd, type Compare, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { storePrefix } from '../../../objects/store/object-keys.ts';
@@ -41,8 +40,8 @@ export interface Pin {
 
 const sharedName = ({ metadata }: Deployment): SharedName => ({
   resource: 'deployments',
-  namespace: metadata?.namespace ?? '',
-  name: metadata?.name ?? '',
+  namespace: metadata.namespace,
+  name: metadata.name,
 });
 
 /** Intersects the lists of zones. A list that would make the result empty is skipped. */
@@ -60,7 +59,7 @@ const runningZones = (records: Records, deployment: Deployment): readonly string
 
 /** The zones to which any Deployment was pinned for this claim. */
 function pinnedZones(view: ObjectView, records: Records, claim: Claim): readonly string[] {
-  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const { namespace, name } = claim.metadata;
   return deploymentsMounting(view, namespace, name).flatMap((deployment) => {
     const distribution = distributionOf(records, sharedName(deployment));
     return distribution?.claims?.[name] === creationOf(claim)
@@ -74,7 +73,7 @@ function pinnedZones(view: ObjectView, records: Records, claim: Claim): readonly
  * reports, as in release 0.2.0.
  */
 function dataZones(view: ObjectView, records: Records, claim: Claim): readonly string[] {
-  const { namespace = '', name = '' } = claim.metadata ?? {};
+  const { namespace, name } = claim.metadata;
   const reports = volumeReports(records, namespace, name);
   const pinned = pinnedZones(view, records, claim);
   const running = deploymentsMounting(view, namespace, name).flatMap((one) =>

@@ -17,11 +17,10 @@ import {
   addressKey,
   allocateAlias,
   serviceAddressCount,
+  type Allocation,
 } from '../../../objects/routing/service-addresses.ts';
-import type { Allocation } from '../../../objects/routing/service-addresses.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
-import type { Note, Plan } from '../../duties/controller.ts';
+import { NO_PLAN, type Note, type Plan } from '../../duties/controller.ts';
 
 /** Every machine opens a listener for each port of an alias. */
 const NAMESPACE_PORTS_LIMIT = 2_000;
@@ -42,7 +41,7 @@ function reportedPods(
   { metadata, spec }: Stored<'Service'>,
   records: StoreView,
 ): { readonly wanted: readonly WantedAlias[]; readonly problems: readonly string[] } {
-  const { namespace = '', name = '' } = metadata ?? {};
+  const { namespace, name } = metadata;
   const sharing = sharingOf(records, namespace);
   const needsReport =
     spec?.clusterIP === 'None' || (spec?.ports ?? []).some(({ protocol }) => protocol === 'UDP');
@@ -113,7 +112,7 @@ function addAliases(
   wanted: readonly WantedAlias[],
   old: readonly PodAlias[],
 ): AliasChanges {
-  const { uid = '', namespace, name } = metadata ?? {};
+  const { uid, namespace, name } = metadata;
   const known = new Map(old.map((one) => [idOf(one), one.addresses]));
   const ranges = networkOf(records).services.filter(
     (range) => spec?.ipFamilies?.includes(familyOf(range)) ?? true,
@@ -121,7 +120,8 @@ function addAliases(
   const isAlive = (other: string): boolean => view.getByUid('Service', other) !== undefined;
   const allocations: Allocation[] = [];
   const taken = new Set<string>();
-  let [added, isFull] = [0, false];
+  let added = 0;
+  let isFull = false;
   const aliases = wanted.flatMap((one): readonly PodAlias[] => {
     const addresses = known.get(idOf(one));
     if (addresses !== undefined) return [{ ...one, addresses }];
@@ -174,7 +174,7 @@ export function planAliases(
   const reported = service ? reportedPods(service, records) : { wanted: [], problems: [] };
   const isEnabled = hasLevelFeature(records, 'zone-endpoints');
   const wanted = isEnabled ? withinBudget(reported.wanted, records, namespace, name) : [];
-  const uid = service?.metadata?.uid ?? '';
+  const uid = service?.metadata.uid ?? '';
   const old = aliasesOf(records, namespace, name) ?? { uid, aliases: [] };
   const ids = new Set(old.uid === uid ? wanted.map(idOf) : []);
   const gone = old.aliases.filter((one) => !ids.has(idOf(one))).slice(0, CHANGES_LIMIT);

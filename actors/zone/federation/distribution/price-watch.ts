@@ -21,7 +21,7 @@ export function createPriceWatch(deps: {
 }): PriceWatch {
   const read = (): string => {
     const nodes = deps.objects.view.list('Node');
-    const here = new Set(nodes.flatMap(({ metadata }) => metadata?.annotations?.[PRICE_KEY] ?? []));
+    const here = new Set(nodes.flatMap(({ metadata }) => metadata.annotations?.[PRICE_KEY] ?? []));
     const others = deps.federation
       .zones()
       .flatMap(({ name, news }) => (news?.price === undefined ? [] : `${name}=${news.price}`));

@@ -5,8 +5,7 @@
 
 import type { ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
 import { countOf } from '../../../objects/federation/capacity-offers.ts';
-import { growEvenly, shrinkEvenly } from './even-distribution.ts';
-import type { ReplicaCounts } from './even-distribution.ts';
+import { growEvenly, shrinkEvenly, type ReplicaCounts } from './even-distribution.ts';
 import { addReplicas, isEven, priceIn, capacityIn, removeReplicas } from './offer-selection.ts';
 import type { CapacityOffers } from './offer-selection.ts';
 

@@ -13,8 +13,8 @@ import {
   isConditionTrue,
   withCondition,
   withoutCondition,
+  type Condition,
 } from '../../../kinds/meta/conditions.ts';
-import type { Condition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { checkAgainstSchema } from '../../../kinds/schema/schema-validation.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
@@ -44,8 +44,7 @@ import {
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
-import type { Controller, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 
 export const RUN_ONCE_DUTY = 'zone-workloads';
 /** The status that a workload had before its zone was lost. Mirroring does not send an unchanged status again. */

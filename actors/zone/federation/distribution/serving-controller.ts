@@ -29,10 +29,8 @@ import {
 import { creationOf, hasVolume, isEphemeral } from '../../../objects/federation/volume-reports.ts';
 import type { VolumeReport } from '../../../objects/federation/volume-reports.ts';
 import { replicatedClaim, writersOf } from '../../../objects/federation/writers.ts';
-import { countsPrefix } from '../../../objects/federation/zone-records.ts';
-import type { ZoneCounts } from '../../../objects/federation/zone-records.ts';
-import type { Controller, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { countsPrefix, type ZoneCounts } from '../../../objects/federation/zone-records.ts';
+import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 import { planAliases } from './pod-alias-plan.ts';
 
 export { SERVING_DUTY };
@@ -57,7 +55,7 @@ function countsOf(
   );
   const ready = [...pods.values()].filter(Boolean).length;
   return {
-    generation: service.metadata?.generation ?? 0,
+    generation: service.metadata.generation ?? 0,
     replicas: pods.size,
     updated: pods.size,
     ready,
@@ -122,9 +120,9 @@ function keysOf(change: ObjectChange, view: ObjectView, records: StoreView): rea
   }
   // A pod's labels are part of the report, and may change without a change of its slices.
   const isShared = sharingOf(records, key.namespace) !== undefined;
-  if (!isShared || sameJson(object?.metadata?.labels ?? null, previous?.metadata?.labels ?? null))
+  if (!isShared || sameJson(object?.metadata.labels ?? null, previous?.metadata.labels ?? null))
     return [];
-  const pod = (object ?? previous)?.metadata?.uid ?? '';
+  const pod = (object ?? previous)?.metadata.uid ?? '';
   return view
     .listLeadingTo('EndpointSlice', { pod })
     .flatMap(serviceOfSlice)
@@ -136,7 +134,7 @@ function allKeys(view: ObjectView, records: StoreView): readonly string[] {
   const prefix = countsPrefix(ownZone(records) ?? '');
   const services = view
     .list('Service')
-    .map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`);
+    .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
   const aliased = records
     .range(aliasesPrefix, prefixEnd(aliasesPrefix))
     .kvs.map(({ key }) => key.slice(aliasesPrefix.length));
@@ -145,7 +143,7 @@ function allKeys(view: ObjectView, records: StoreView): readonly string[] {
     ...[...services, ...aliased].map(keyFor('aliases')),
     ...view
       .list('PersistentVolumeClaim')
-      .map(({ metadata }) => `${metadata?.namespace}/claims/${metadata?.name}`),
+      .map(({ metadata }) => `${metadata.namespace}/claims/${metadata.name}`),
     ...records.range(prefix, prefixEnd(prefix)).kvs.map(({ key }) => key.slice(prefix.length)),
   ];
 }

@@ -26,7 +26,7 @@ export const stayingPods = (
   records: Pick<StoreView, 'get'>,
 ): readonly StayingPod[] =>
   view.list('Pod').flatMap((pod) => {
-    const { namespace = '', name = '' } = pod.metadata ?? {};
+    const { namespace, name } = pod.metadata;
     const why = whyItStays(view, records, pod);
     const { kind = '' } = controllerOf(pod) ?? {};
     const isNamed = RUNS_ONCE.has(kind as KindId) && sharingOf(records, namespace) !== undefined;
@@ -38,7 +38,7 @@ function whyItStays(
   records: Pick<StoreView, 'get'>,
   pod: Stored<'Pod'>,
 ): string | undefined {
-  const { namespace = '' } = pod.metadata ?? {};
+  const { namespace } = pod.metadata;
   const owner = controllerOf(pod);
   const isOfMachine = owner?.kind === 'DaemonSet' || owner?.kind === 'Node';
   if (!isPodActive(pod) || isOfMachine || namespace.startsWith('kube-')) return undefined;

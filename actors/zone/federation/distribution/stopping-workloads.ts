@@ -9,8 +9,7 @@ import { writersOf } from '../../../objects/federation/writers.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { distributionOf } from '../../../objects/federation/zone-records.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { hasFinished, RUN_ONCE_KINDS } from './run-once-status.ts';
-import type { RunOnceKind } from './run-once-status.ts';
+import { hasFinished, RUN_ONCE_KINDS, type RunOnceKind } from './run-once-status.ts';
 import { lossOfAssigned } from '../jobs/job-explanation.ts';
 
 type Records = Pick<StoreView, 'get'>;
@@ -55,7 +54,7 @@ function runOnceIn(view: ObjectView, records: Records, zone: string, namespace: 
 
 function deploymentsIn(view: ObjectView, records: Records, zone: string, namespace: string) {
   return view.list('Deployment', namespace).flatMap(({ metadata }): StoppingWorkload[] => {
-    const { name = '' } = metadata ?? {};
+    const { name } = metadata;
     const { copies = {}, claims } =
       distributionOf(records, { resource: 'deployments', namespace, name }) ?? {};
     if ((copies[zone] ?? 0) === 0) return [];

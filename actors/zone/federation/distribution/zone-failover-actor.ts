@@ -1,7 +1,6 @@
 // The duty that records which zones are unreachable and fails their replicas back in steps. It writes only changes.
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { Operation, Store } from '../../../../consensus/index.ts';
+import { prefixEnd, type Operation, type Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
@@ -13,13 +12,12 @@ import {
   failoverStateKey,
   failoverStateOf,
   failoverStatesOf,
+  type FailoverState,
 } from '../../../objects/federation/zone-records.ts';
-import type { FailoverState } from '../../../objects/federation/zone-records.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../../duties/duty.ts';
 import { failedOverFrom } from './failed-over-workloads.ts';
-import { FAILOVER_AFTER_MS, nextFailoverState } from './zone-failover.ts';
-import type { NextFailoverState } from './zone-failover.ts';
+import { FAILOVER_AFTER_MS, nextFailoverState, type NextFailoverState } from './zone-failover.ts';
 import { nextStage } from './staged-failover.ts';
 import { whileFederated } from '../while-federated.ts';
 
@@ -116,7 +114,8 @@ function checkZones(
 ): ZoneFailoverActorState {
   const { store, objects, federation, fence } = state;
   if (state.isWriting) return state;
-  const [monotonicMs, nowMs] = [ctx.clock.monotonicMs(), ctx.clock.wallMs()];
+  const monotonicMs = ctx.clock.monotonicMs();
+  const nowMs = ctx.clock.wallMs();
   const changes: Operation[] = [];
   let checkInMs = Infinity;
   for (const { name, isHeard, sinceMs, news } of federation.zones()) {

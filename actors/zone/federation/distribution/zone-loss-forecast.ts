@@ -75,7 +75,7 @@ export function lossOf(
   const needed = new Map<string, number>();
   const workloads = Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) =>
     view.list('Deployment', namespace).flatMap((deployment): MovedWorkload[] => {
-      const { name = '' } = deployment.metadata ?? {};
+      const { name } = deployment.metadata;
       const distribution = distributionOf(records, { resource: 'deployments', namespace, name });
       const move = distribution && moveOf(records, distribution, zone);
       if (move === undefined) return [];
@@ -108,7 +108,7 @@ export const pinnedTo = (
 ): readonly PinnedWorkload[] =>
   Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) =>
     view.list('Deployment', namespace).flatMap(({ metadata }) => {
-      const { name = '' } = metadata ?? {};
+      const { name } = metadata;
       const { copies, claims } =
         distributionOf(records, { resource: 'deployments', namespace, name }) ?? {};
       const isPinned = claims !== undefined && copies?.[zone] !== undefined;

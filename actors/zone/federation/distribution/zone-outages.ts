@@ -15,7 +15,8 @@ const NAMED_LIMIT = 20;
 
 /** Whether the other zones have removed this zone: it has learned so, or they refuse its links. */
 export function isRemoved(records: Records, zones: readonly ZoneObservation[]): boolean {
-  const [charter, self] = [charterOf(records), ownZone(records)];
+  const charter = charterOf(records);
+  const self = ownZone(records);
   if (charter === undefined || self === undefined) return false;
   if (!Object.hasOwn(charter.zones, self)) return true;
   return zones.some(({ isRefused }) => isRefused === true) && !zones.some(({ isHeard }) => isHeard);

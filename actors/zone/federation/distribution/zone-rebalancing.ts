@@ -2,8 +2,7 @@
 //
 // A move only changes the replica distribution. The old replica stops once the new one is available.
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import {
@@ -41,7 +40,7 @@ export function mayMove(
   distribution: ReplicaDistribution,
   nowMs: number,
 ): boolean {
-  const { namespace = '', name = '' } = metadata ?? {};
+  const { namespace, name } = metadata;
   const prefix = `${distributionPrefix}${namespace}/`;
   const isMoving = records.range(prefix, prefixEnd(prefix)).kvs.some(({ key, value }) => {
     const other = JSON.parse(value) as ReplicaDistribution;

@@ -5,8 +5,7 @@
 //                      |     assigned by another zone                      |
 //                      '--> assigned to another zone <---------------------'
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { Store, StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd, type Store, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
@@ -72,7 +71,7 @@ function record(records: Records, job: Job, next: Assignment): Plan {
 /** The zones that the Job's claims allow. Until a claim has a volume, only the zone that may provision it knows so. */
 function zonesOfClaims({ view, records }: JobContext, job: Job, zones: readonly string[]) {
   return templateClaims(job).reduce((allowed, name) => {
-    const claim = view.get('PersistentVolumeClaim', job.metadata?.namespace ?? '', name);
+    const claim = view.get('PersistentVolumeClaim', job.metadata.namespace, name);
     if (claim === undefined) return [];
     const chosen = chosenZones(records, claim);
     const others = chosen.length > 0 ? chosen : zonesWithVolume(records, claim);
@@ -87,7 +86,7 @@ function zonesOfClaims({ view, records }: JobContext, job: Job, zones: readonly 
 /** The zones that may get the Job, in order of preference. */
 function candidates(context: JobContext, job: Job): readonly string[] {
   const { view, records } = context;
-  const { namespace = '' } = job.metadata ?? {};
+  const { namespace } = job.metadata;
   const { self, isHome, among, leaving = [] } = sharingOf(records, namespace)!;
   // No other zone has the Job of a former home zone until its creation is replayed.
   if (!isHome && readOrigin(records, jobKey(job)) === undefined) return [];
@@ -109,7 +108,7 @@ function candidates(context: JobContext, job: Job): readonly string[] {
 /** Decides whether a Job that this zone holds, and has not started, stays here. */
 function place(context: JobContext, job: Job, held: Assignment): Plan {
   const { view, records, nowMs } = context;
-  const { namespace = '', name = '', uid = '' } = job.metadata ?? {};
+  const { namespace, name, uid } = job.metadata;
   const isQueued = held.state === 'queued';
   const waitedMs = Math.max(0, nowMs - (held.sinceMs ?? 0));
   const round = isQueued ? 0 : Math.floor(waitedMs / UNSCHEDULED_TIMEOUT_MS);

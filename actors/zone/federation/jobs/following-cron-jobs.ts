@@ -22,8 +22,8 @@ import {
   runsJobsAnywhere,
   unchangedKey,
   watchAssignments,
+  type Assignment,
 } from '../../../objects/federation/job-assignments.ts';
-import type { Assignment } from '../../../objects/federation/job-assignments.ts';
 import { readOrigin, runsElsewhere } from '../../../objects/federation/mirror-origins.ts';
 import { CRON_JOB, cronJobOf, isMirrorable } from '../../../objects/federation/mirrored-kinds.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
@@ -60,7 +60,7 @@ const warning = (about: CronJob, reason: string, message: string): Note => ({
 });
 
 const unfinishedRuns = (view: ObjectView, { metadata }: CronJob): readonly Job[] =>
-  view.listOwnedBy('Job', metadata?.uid ?? '').filter((job) => !hasFinished(job as object));
+  view.listOwnedBy('Job', metadata.uid).filter((job) => !hasFinished(job as object));
 
 /** The record by which the zone that has triggered the CronJob so far gives that up; undefined if it does not. */
 function release({ view, records }: CronContext, cronJob: CronJob): Assignment | undefined {
@@ -75,16 +75,16 @@ function release({ view, records }: CronContext, cronJob: CronJob): Assignment |
 }
 
 function asMirrored(job: Job, { metadata }: CronJob): Job {
-  const annotations = { ...job.metadata?.annotations, [CRON_JOB]: metadata?.name ?? '' };
+  const annotations = { ...job.metadata.annotations, [CRON_JOB]: metadata.name };
   return { ...job, metadata: { ...job.metadata, annotations } };
 }
 
 /** Annotates the Jobs that users create from the CronJob, and leaves the ownership of Jobs to the home zone. */
 function ownershipWrites({ view, records }: CronContext, cronJob: CronJob): readonly ObjectWrite[] {
-  const { namespace = '', name, uid, creationTimestamp = '' } = cronJob.metadata ?? {};
+  const { namespace, name, uid, creationTimestamp = '' } = cronJob.metadata;
   const { isHome } = sharingOf(records, namespace)!;
   const next = (job: Job): Job | undefined => {
-    const { ownerReferences = [], ...metadata } = job.metadata ?? {};
+    const { ownerReferences = [], ...metadata } = job.metadata;
     const owner = controllerOf(job);
     if (isEnding(job) || (owner !== undefined && owner.uid !== uid)) return undefined;
     if (cronJobOf(job) !== name)
@@ -108,7 +108,7 @@ const blockedNotes = ({ view, records }: CronContext, cronJob: CronJob): readonl
   unfinishedRuns(view, cronJob).flatMap((job) => {
     const zone = runningZone(records, 'Job', job);
     if (zone === undefined || !isZoneLost(records, zone)) return [];
-    const { namespace, name } = job.metadata ?? {};
+    const { namespace, name } = job.metadata;
     const message = `Job ${name} may still run in the lost zone ${zone}, and concurrencyPolicy is Forbid. To go on without it: skein delete job ${name} -n ${namespace}`;
     return [warning(cronJob, 'BlockedByLostZone', message)];
   });
@@ -120,7 +120,7 @@ function skip(cronJob: CronJob, dueMs: number, notes: readonly Note[] = []): Pla
 
 /** The plan of the CronJob controller, in which a new Job waits for the votes of the zones. */
 function trigger(context: CronContext, cronJob: CronJob, moment: Moment): Plan {
-  const { namespace = '', name } = cronJob.metadata ?? {};
+  const { namespace, name } = cronJob.metadata;
   const plan = context.cronJobs.reconcile(context.view, workKey(namespace, name), moment);
   const notes = plan.notes ?? [];
   if (notes.some(({ reason }) => reason === 'JobAlreadyActive'))

@@ -4,15 +4,13 @@ import type { Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { controllerDuty } from '../../duties/controller-actor.ts';
-import type { Controller } from '../../duties/controller.ts';
 import type { DutyDefinition, DutyNeed } from '../../duties/duty.ts';
-import { createOfferCache } from '../distribution/offer-cache.ts';
-import type { OfferDependencies } from '../distribution/offer-cache.ts';
+import { createOfferCache, type OfferDependencies } from '../distribution/offer-cache.ts';
 import { whileFederated } from '../while-federated.ts';
 import { assignmentController } from './assignment-controller.ts';
 import { followingCronJobController } from './following-cron-jobs.ts';
 import { createBallots } from './schedule-votes.ts';
-import { hasKeys } from '../../duties/controller.ts';
+import { hasKeys, type Controller } from '../../duties/controller.ts';
 
 export interface JobDependencies extends Pick<OfferDependencies, 'clock' | 'offerHere'> {
   readonly store: Store;

@@ -15,7 +15,7 @@ type Records = Pick<StoreView, 'get'>;
 export function explainRemoteJob(records: Records, job: Stored<'Job'>): string | undefined {
   const zone = runningZone(records, 'Job', job);
   if (zone === undefined || zone === ownZone(records)) return undefined;
-  const { namespace, name } = job.metadata ?? {};
+  const { namespace, name } = job.metadata;
   const end = ['Complete', 'Failed'].find((type) => isConditionTrue(job.status?.conditions, type));
   if (end !== undefined)
     return `Job ${name} has ${end === 'Complete' ? 'completed' : 'failed'} in zone ${zone}.`;

@@ -12,8 +12,7 @@ import {
   zonesPrefix,
 } from '../../../objects/federation/charter.ts';
 import { unchangedKey } from '../../../objects/federation/job-assignments.ts';
-import { queryZones } from '../../../objects/federation/zone-queries.ts';
-import type { ZoneQueryPorts } from '../../../objects/federation/zone-queries.ts';
+import { queryZones, type ZoneQueryPorts } from '../../../objects/federation/zone-queries.ts';
 import { readReport, updateRecord } from '../../../objects/federation/zone-records.ts';
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
 import { isQuorum } from '../../../objects/federation/quorum.ts';

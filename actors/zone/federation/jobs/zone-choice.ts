@@ -1,20 +1,20 @@
 // Chooses the zone for a Job from capacity offers: the cheapest zone in which all its parallel pods fit. Pure.
 
-import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import { countOf, OFFER_REPLICAS_LIMIT } from '../../../objects/federation/capacity-offers.ts';
 import type { Offer } from '../../../objects/federation/capacity-offers.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** How many pods the Job runs at once. */
-export const podsAtOnce = ({ spec }: Job): number =>
+export const podsAtOnce = ({ spec }: Stored<'Job'>): number =>
   Math.max(
     1,
     Math.min(spec?.parallelism ?? 1, spec?.completions ?? Infinity, OFFER_REPLICAS_LIMIT),
   );
 
 /** The pod template to ask offers for. A pod without requests would cost nothing anywhere, so it gets the smallest. */
-export function pricedTemplate({ spec }: Job): PodTemplateSpec {
+export function pricedTemplate({ spec }: Stored<'Job'>): PodTemplateSpec {
   const { template = {} } = spec ?? {};
   const { cpuMillis, memoryBytes } = podRequests(template);
   if (template.spec === undefined || cpuMillis + memoryBytes > 0) return template;

@@ -3,8 +3,7 @@
 // This applies only to objects that the new home zone knew. Objects that were created here later exist in no other
 // zone, so they must not be deleted.
 
-import { epochKey, epochOf } from '../../../../consensus/index.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
+import { epochKey, epochOf, type StoreView } from '../../../../consensus/index.ts';
 import type { KindId } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {

@@ -4,8 +4,7 @@
 // were here before the namespace was shared.
 
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd, type StoreView } from '../../../../consensus/index.ts';
 import type { KindId, KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -27,12 +26,10 @@ import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { writersOfWorkload } from '../../../objects/federation/writers.ts';
 import type { Change } from './change-stream.ts';
-import { takenChange } from './former-home.ts';
-import type { FormerHome } from './former-home.ts';
+import { takenChange, type FormerHome } from './former-home.ts';
 import { expiredUnreplicatedWrites } from './unreplicated-writes.ts';
 import { staleRecords } from './stale-records.ts';
-import type { MirrorWriterDependencies } from './mirror-writer.ts';
-import { createMirrorWriter } from './mirror-writer.ts';
+import { createMirrorWriter, type MirrorWriterDependencies } from './mirror-writer.ts';
 
 export interface MirrorRemoval {
   /** Mirrored objects to delete. */

@@ -1,17 +1,13 @@
 // Writes received changes to this zone's store, in transactions as large as allowed, together with the stream cursor.
 
-import { OPERATIONS_LIMIT } from '../../../../consensus/index.ts';
-import type { Operation, Store } from '../../../../consensus/index.ts';
-import { wait } from '../../../../runtime/index.ts';
-import type { Clock } from '../../../../runtime/index.ts';
+import { OPERATIONS_LIMIT, type Operation, type Store } from '../../../../consensus/index.ts';
+import { wait, type Clock } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
-import { fenceCompare } from '../../duties/duty.ts';
-import type { Fence } from '../../duties/duty.ts';
+import { fenceCompare, type Fence } from '../../duties/duty.ts';
 import { BURST_BYTES, sizeOf } from '../../duties/plan-size.ts';
-import type { MirrorStep } from './mirror-step.ts';
-import { stepOf } from './mirror-step.ts';
+import { stepOf, type MirrorStep } from './mirror-step.ts';
 import type { Change } from './change-stream.ts';
 
 export const MIRRORING_DUTY = 'following';

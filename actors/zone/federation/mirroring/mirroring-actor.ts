@@ -2,12 +2,9 @@
 //
 //   a zone is reachable --open--> mirroring --stream breaks--> growing backoff --> open again
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { Store } from '../../../../consensus/index.ts';
-import { openMessageStream } from '../../../../mesh/index.ts';
-import type { FederationLinks } from '../../../../mesh/index.ts';
-import { ok } from '../../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import { prefixEnd, type Store } from '../../../../consensus/index.ts';
+import { openMessageStream, type FederationLinks } from '../../../../mesh/index.ts';
+import { ok, type Actor, type Context, type Result } from '../../../../runtime/index.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
@@ -16,8 +13,7 @@ import { charterKey, ownZone } from '../../../objects/federation/charter.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { countsPrefix } from '../../../objects/federation/zone-records.ts';
 import { originKey } from '../../../objects/federation/mirror-origins.ts';
-import type { DutyDefinition, Fence } from '../../duties/duty.ts';
-import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import { WORK_SUPERVISION, workName, type DutyDefinition, type Fence } from '../../duties/duty.ts';
 import { whileFederated } from '../while-federated.ts';
 import type { ChangeStreamHeader } from './change-stream.ts';
 import { syncedNamespacesOf, cursorOf } from './stream-cursor.ts';

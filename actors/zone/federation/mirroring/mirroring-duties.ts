@@ -3,13 +3,11 @@
 import type { DutyDefinition } from '../../duties/duty.ts';
 import { controllerDuty } from '../../duties/controller-actor.ts';
 import { whileFederated } from '../while-federated.ts';
-import { mirroringDuty } from './mirroring-actor.ts';
-import type { MirroringDependencies } from './mirroring-actor.ts';
+import { mirroringDuty, type MirroringDependencies } from './mirroring-actor.ts';
 import { missingDependenciesController } from './missing-dependencies.ts';
 import { placementStatusController } from './placement-status.ts';
 import { reportController } from './report-controller.ts';
-import { spreadingDuty } from './spreading-actor.ts';
-import type { SpreadingDependencies } from './spreading-actor.ts';
+import { spreadingDuty, type SpreadingDependencies } from './spreading-actor.ts';
 import { zoneAdministratorsController } from './zone-administrators.ts';
 
 export const mirroringDuties = (

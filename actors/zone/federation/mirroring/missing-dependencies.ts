@@ -8,10 +8,8 @@ import type { KindId, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
-import { GATEWAY_KINDS } from '../../../objects/ingress/gateway/gateway-kinds.ts';
-import type { Gateway } from '../../../objects/ingress/gateway/gateway-kinds.ts';
-import type { Controller, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { GATEWAY_KINDS, type Gateway } from '../../../objects/ingress/gateway/gateway-kinds.ts';
+import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 import { named, needsKey } from './mirror-conflict.ts';
 
 export const MISSING_DEPENDENCIES_DUTY = 'zone-needs';
@@ -93,7 +91,7 @@ export const missingDependenciesController = (store: Pick<Store, 'view' | 'watch
       if (key.namespace === '') return object && previous ? [] : allKeys();
       // A status update adds no dependency.
       const { generation } = object?.metadata ?? {};
-      const isOfStatus = generation !== undefined && generation === previous?.metadata?.generation;
+      const isOfStatus = generation !== undefined && generation === previous?.metadata.generation;
       return isOfStatus ? [] : [key.namespace];
     },
     watchRecords: (_view, concerned) => {

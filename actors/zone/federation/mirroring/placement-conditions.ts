@@ -90,7 +90,7 @@ export function jobsCondition(
   records: StoreView,
   { metadata, spec }: Stored<'Placement'>,
 ): PlacementCondition | undefined {
-  const zones = zonesWithoutAssignments(records, metadata?.namespace ?? '');
+  const zones = zonesWithoutAssignments(records, metadata.namespace);
   if (spec?.jobs !== 'anywhere' || zones.length === 0) return undefined;
   const message = `jobs: anywhere is inactive, and new Jobs run in the home zone, until all zones report that they support it. No report from ${zones.join(', ')}: upgrade the peers there, and run \`skein upgrade finish\``;
   return { status: 'False', reason: 'UpgradeNeeded', message };

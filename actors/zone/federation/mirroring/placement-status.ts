@@ -1,7 +1,6 @@
 // Maintains the status of Placements: which zones mirror the namespace, their conflicts, and which of them are lost.
 
-import type { Store, StoreView } from '../../../../consensus/index.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { prefixEnd, type Store, type StoreView } from '../../../../consensus/index.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -72,7 +71,7 @@ function verdictOn(
   records: StoreView,
   { metadata, spec }: Stored<'Placement'>,
 ): PlacementVerdict | string {
-  const { namespace = '' } = metadata ?? {};
+  const { namespace } = metadata;
   const charter = charterOf(records);
   const strangers = (spec?.zones ?? []).filter((zone) => charter?.zones[zone] === undefined);
   if (strangers.length > 0) {
@@ -114,7 +113,7 @@ function verdictOn(
 
 /** Another zone steps in while the home zone is lost, and takes that back: an unchanged status is not mirrored again. */
 function isWrittenHere(records: StoreView, { metadata, status }: Stored<'Placement'>): boolean {
-  const sharing = sharingOf(records, metadata?.namespace ?? '');
+  const sharing = sharingOf(records, metadata.namespace);
   return (
     sharing?.isHome !== false ||
     isZoneLost(records, sharing.home) ||
@@ -127,7 +126,7 @@ function reconcile(view: ObjectView, records: StoreView, key: string, nowMs: num
   const placement = view.get('Placement', namespace, PLACEMENT_NAME);
   if (placement === undefined || !isWrittenHere(records, placement)) return NO_PLAN;
   const verdict = verdictOn(view, records, placement);
-  const { generation: observedGeneration = 1 } = placement.metadata ?? {};
+  const { generation: observedGeneration = 1 } = placement.metadata;
   const isReady = typeof verdict === 'string';
   const condition = {
     type: 'Ready',
@@ -160,7 +159,7 @@ function reconcile(view: ObjectView, records: StoreView, key: string, nowMs: num
 
 export const placementStatusController = (store: Pick<Store, 'view' | 'watch'>): Controller => {
   const allKeys = (view: ObjectView): readonly string[] =>
-    view.list('Placement').map(({ metadata }) => workKey(metadata?.namespace, metadata?.name));
+    view.list('Placement').map(({ metadata }) => workKey(metadata.namespace, metadata.name));
   return {
     name: 'placement-status',
     writes: { Placement: ['update-status'] },

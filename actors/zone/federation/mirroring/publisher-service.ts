@@ -1,12 +1,9 @@
 // Serves the zones that mirror this zone. Any peer can do so.
 
 import type { Duplex } from 'node:stream';
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { Store } from '../../../../consensus/index.ts';
-import { respondToZone, openMessageStream } from '../../../../mesh/index.ts';
-import type { FederationLinks } from '../../../../mesh/index.ts';
-import { asSkeinError } from '../../../../runtime/index.ts';
-import type { Clock, Logger } from '../../../../runtime/index.ts';
+import { prefixEnd, type Store } from '../../../../consensus/index.ts';
+import { respondToZone, openMessageStream, type FederationLinks } from '../../../../mesh/index.ts';
+import { asSkeinError, type Clock, type Logger } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { followHeader } from './change-stream.ts';
 import { cursorsPrefix } from '../../../objects/federation/home-zone.ts';

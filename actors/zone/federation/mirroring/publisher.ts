@@ -5,11 +5,9 @@
 // Changes to a key are coalesced: only its latest value is sent. So a slow zone blocks no writer, and the only thing
 // that grows is a bounded set of keys.
 
-import type { KeyValue, Store } from '../../../../consensus/index.ts';
-import { epochOf, prefixEnd } from '../../../../consensus/index.ts';
+import { epochOf, prefixEnd, type KeyValue, type Store } from '../../../../consensus/index.ts';
 import type { MessageStream } from '../../../../mesh/index.ts';
-import { SkeinError, wait } from '../../../../runtime/index.ts';
-import type { Clock } from '../../../../runtime/index.ts';
+import { SkeinError, wait, type Clock } from '../../../../runtime/index.ts';
 import { adoptsAt, PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
@@ -18,14 +16,14 @@ import { SECRETS_PREFIX } from '../../../objects/store/sealing/sealing-store.ts'
 import { charterKey, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import { isOptionalKind } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsAgreedBy, kindsReport } from '../../../objects/federation/optional-kinds.ts';
-import type {
-  SubscriberMessage,
-  Change,
-  SyncedNamespaces,
-  StreamCursor,
-  PublisherMessage,
+import {
+  subscriberMessage,
+  type SubscriberMessage,
+  type Change,
+  type SyncedNamespaces,
+  type StreamCursor,
+  type PublisherMessage,
 } from './change-stream.ts';
-import { subscriberMessage } from './change-stream.ts';
 import { knownOf } from './former-home.ts';
 import {
   publishedNamespace,
@@ -55,7 +53,7 @@ export interface PublisherDependencies {
 }
 
 const uidOf = (kv: KeyValue, view: Pick<ObjectView, 'parsed'>): string =>
-  parseStoreKey(kv.key) === undefined ? '' : (view.parsed(kv).metadata?.uid ?? '');
+  parseStoreKey(kv.key) === undefined ? '' : view.parsed(kv).metadata.uid;
 
 /** Resolves when the other zone ends the stream. Errors: unavailable (no quorum, or no key for a Secret). */
 export async function publishToZone(

@@ -28,8 +28,7 @@ import { LOADED_PREFIX } from '../../../objects/images/loaded-images.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
-import type { Controller, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 import { named } from './mirror-conflict.ts';
 
 export const REPORTS_DUTY = 'zone-reports';
@@ -86,7 +85,7 @@ function mayAlterReport({ kind, object, previous }: ObjectChange): boolean {
   if (!isOwned.includes(false)) return false;
   if (isOwned.includes(true)) return true;
   return isWorkload
-    ? object?.metadata?.generation !== previous?.metadata?.generation
+    ? object?.metadata.generation !== previous?.metadata.generation
     : kind === 'Endpoints' || kind === 'EndpointSlice';
 }
 

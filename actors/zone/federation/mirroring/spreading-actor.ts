@@ -1,10 +1,8 @@
 // The duty that registers namespaces with a Placement in the charter, and removes them when the Placement is gone.
 
 import { z } from 'zod';
-import { epochKey, epochOf, prefixEnd } from '../../../../consensus/index.ts';
-import type { Store } from '../../../../consensus/index.ts';
-import { requestFromZone } from '../../../../mesh/index.ts';
-import type { FederationLinks } from '../../../../mesh/index.ts';
+import { epochKey, epochOf, prefixEnd, type Store } from '../../../../consensus/index.ts';
+import { requestFromZone, type FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
@@ -13,12 +11,11 @@ import {
   charterOf,
   ownZone,
   zonesPrefix,
+  type CharterClient,
 } from '../../../objects/federation/charter.ts';
-import type { CharterClient } from '../../../objects/federation/charter.ts';
 import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
-import type { DutyDefinition, Fence } from '../../duties/duty.ts';
-import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import { WORK_SUPERVISION, workName, type DutyDefinition, type Fence } from '../../duties/duty.ts';
 import { whileFederated } from '../while-federated.ts';
 import type { ChangeStreamHeader } from './change-stream.ts';
 import { droppedBy, spreadIn, spreadOf } from './spreading.ts';
@@ -129,7 +126,7 @@ async function spread(
 
 /** The namespaces that have a Placement or used to have one. */
 function concerned({ store, objects }: SpreadingDependencies): readonly string[] {
-  const placed = objects.view.list('Placement').map(({ metadata }) => metadata?.namespace ?? '');
+  const placed = objects.view.list('Placement').map(({ metadata }) => metadata.namespace);
   return [...new Set([...placed, ...Object.keys(charterOf(store.view)?.namespaces ?? {})])];
 }
 

@@ -5,8 +5,7 @@
 //   no Placement --> all other zones leave, and then the namespace is this zone's own again
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd, type StoreView } from '../../../../consensus/index.ts';
 import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
@@ -18,10 +17,8 @@ import type { Charter, SharedNamespace } from '../../../objects/federation/chart
 import { chosenZones } from '../../../objects/federation/claim-zones.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
-import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
-import type { VolumeReport } from '../../../objects/federation/volume-reports.ts';
-import { countsPrefix } from '../../../objects/federation/zone-records.ts';
-import type { ZoneCounts } from '../../../objects/federation/zone-records.ts';
+import { reportsPrefix, type VolumeReport } from '../../../objects/federation/volume-reports.ts';
+import { countsPrefix, type ZoneCounts } from '../../../objects/federation/zone-records.ts';
 
 export type Spread =
   /** The charter is as it should be. */
@@ -97,7 +94,8 @@ const zonesOf = (charter: Charter, shared: SharedNamespace): readonly string[] =
   shared.zones ?? Object.keys(charter.zones);
 
 export function spreadOf(view: ObjectView, records: StoreView, namespace: string): Spread {
-  const [charter, self] = [charterOf(records), ownZone(records)];
+  const charter = charterOf(records);
+  const self = ownZone(records);
   if (charter === undefined || self === undefined) return DONE;
   const shared = Object.hasOwn(charter.namespaces, namespace)
     ? charter.namespaces[namespace]

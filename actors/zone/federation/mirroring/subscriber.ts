@@ -15,27 +15,24 @@ import { kindsAgreedBy } from '../../../objects/federation/optional-kinds.ts';
 import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
 import { ownZone, isSharedWith, sharingOf } from '../../../objects/federation/charter.ts';
 import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
-import { compare } from './comparison.ts';
-import type { Comparison, Listed } from './comparison.ts';
-import type {
-  SubscriberMessage,
-  Change,
-  SyncedNamespaces,
-  StreamCursor,
-  PublisherMessage,
+import { compare, type Comparison, type Listed } from './comparison.ts';
+import {
+  publisherMessage,
+  type SubscriberMessage,
+  type Change,
+  type SyncedNamespaces,
+  type StreamCursor,
+  type PublisherMessage,
 } from './change-stream.ts';
-import { publisherMessage } from './change-stream.ts';
 import { acceptedKey, acceptedPrefix, conflictChange, conflictOf } from './mirror-conflict.ts';
 import type { Found } from './mirror-conflict.ts';
 import { syncedNamespacesOf, syncedNamespacesPut, cursorOf, cursorPut } from './stream-cursor.ts';
 import { formerOriginals, lastKnown } from './former-home.ts';
 import { findUnreplicatedWrites } from './unreplicated-writes.ts';
-import { openReplays, replay, yieldedCreations } from './write-replay.ts';
-import type { ReplayWrite } from './write-replay.ts';
+import { openReplays, replay, yieldedCreations, type ReplayWrite } from './write-replay.ts';
 import { altersObject } from './rollback.ts';
 import { publishedNamespace, rangeOf } from './published-keys.ts';
-import type { MirrorWriterDependencies } from './mirror-writer.ts';
-import { createMirrorWriter } from './mirror-writer.ts';
+import { createMirrorWriter, type MirrorWriterDependencies } from './mirror-writer.ts';
 
 /** Changes that could not be written are requested again after this time. */
 const RETRY_MS = 15_000;

@@ -10,8 +10,7 @@ import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import { originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import type { Change } from './change-stream.ts';
-import { rangesOf } from './former-home.ts';
-import type { Takeover } from './former-home.ts';
+import { rangesOf, type Takeover } from './former-home.ts';
 import { rangeOf } from './published-keys.ts';
 
 /** The key prefix of unreplicated writes, followed by the object's store key. */

@@ -31,7 +31,7 @@ function zonesOf(records: Records, claim: Claim): readonly string[] {
 }
 
 function problemOf(records: Records, claim: Claim): VolumeCondition | undefined {
-  const { name = '', annotations } = claim.metadata ?? {};
+  const { name, annotations } = claim.metadata;
   const problem = (reason: string, text: string): VolumeCondition => ({
     status: 'False',
     reason,
@@ -58,7 +58,7 @@ function problemOf(records: Records, claim: Claim): VolumeCondition | undefined 
 
 /** The condition `Protected` and the doctor describe these claims. */
 const isReplicationClaim = (view: ObjectView, claim: Claim): boolean =>
-  hasGeoClass(view, claim) || claim.metadata?.annotations?.[UNREPLICATED_FROM] !== undefined;
+  hasGeoClass(view, claim) || claim.metadata.annotations?.[UNREPLICATED_FROM] !== undefined;
 
 /** Undefined while no claim of the namespace has a zone. */
 export function volumeCondition(
@@ -76,7 +76,7 @@ export function volumeCondition(
   const locations = named(
     claims.flatMap((claim) => {
       const zones = zonesOf(records, claim);
-      return zones.length === 0 ? [] : `${claim.metadata?.name} in ${zones.join(' and ')}`;
+      return zones.length === 0 ? [] : `${claim.metadata.name} in ${zones.join(' and ')}`;
     }),
   );
   if (locations === undefined) return undefined;

@@ -5,10 +5,15 @@
 //                      '--object changed, or write refused--> retained for users, with the reason
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
-import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import type { KindId, KindNames, KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
+import type {
+  KindId,
+  KindNames,
+  KubernetesObject,
+  ObjectKey,
+  Stored,
+} from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
 import { CLAIM_ZONES } from '../../../objects/federation/claim-zones.ts';
@@ -30,8 +35,8 @@ import {
   storedUnreplicatedWrites,
   unreplicatedPrefix,
   userFieldsOf,
+  type UnreplicatedWrite,
 } from './unreplicated-writes.ts';
-import type { UnreplicatedWrite } from './unreplicated-writes.ts';
 
 export interface ReplayedWrite {
   readonly home: string;
@@ -140,7 +145,7 @@ function planCreation({ view, records, key, edit: { home } }: Replay): PlannedWr
   const portable = mirrorOf(view.kinds(), kind, present, undefined);
   if (typeof portable === 'string') return portable;
   if (kind === 'Job') return { object: replayedJob(portable as Job) };
-  if (kind !== 'PersistentVolumeClaim' || !hasVolume(present as PersistentVolumeClaim))
+  if (kind !== 'PersistentVolumeClaim' || !hasVolume(present as Stored<'PersistentVolumeClaim'>))
     return { object: portable };
   // Otherwise the new home zone would provision an empty volume.
   const annotations = { [CLAIM_ZONES]: ownZone(records) ?? '', ...portable.metadata?.annotations };

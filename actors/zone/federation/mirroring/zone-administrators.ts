@@ -25,15 +25,14 @@ export function bindZones(
   const sharing = sharingOf(records, namespace);
   if (binding === undefined || sharing?.isHome !== true) return NO_PLAN;
   const { metadata, subjects = [] } = binding;
-  const bound =
-    metadata?.annotations?.[BOUND_ZONES]?.split(',').filter((zone) => zone !== '') ?? [];
+  const bound = metadata.annotations?.[BOUND_ZONES]?.split(',').filter((zone) => zone !== '') ?? [];
   const zones = sharing.among.filter((zone) => !bound.includes(zone));
   if (zones.length === 0) return NO_PLAN;
   const added = zones
     .map(administratorsOf)
     .filter((group) => !subjects.some(({ kind, name }) => kind === 'Group' && name === group))
     .map((name) => ({ apiGroup: 'rbac.authorization.k8s.io', kind: 'Group', name }));
-  const annotations = { ...metadata?.annotations, [BOUND_ZONES]: [...bound, ...zones].join(',') };
+  const annotations = { ...metadata.annotations, [BOUND_ZONES]: [...bound, ...zones].join(',') };
   const object = {
     ...binding,
     metadata: { ...metadata, annotations },

@@ -23,8 +23,7 @@ import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { requestVolumeStatuses } from '../../../objects/storage/geo-protocol.ts';
 import { nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import type { Note } from '../../duties/controller.ts';
-import { fenceCompare } from '../../duties/duty.ts';
-import type { Fence } from '../../duties/duty.ts';
+import { fenceCompare, type Fence } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { NOT_FENCED } from '../charter/takeover-rule.ts';
 import { unchanged } from '../charter/vote.ts';
@@ -104,8 +103,8 @@ function reportOf(
     );
   };
   const unreplicated = view.list('PersistentVolumeClaim', namespace).flatMap(({ metadata }) => {
-    const source = metadata?.annotations?.[UNREPLICATED_FROM];
-    return source === undefined || isCopying(source) ? [] : (metadata?.name ?? []);
+    const source = metadata.annotations?.[UNREPLICATED_FROM];
+    return source === undefined || isCopying(source) ? [] : metadata.name;
   });
   const lacksSpace = Object.values(writers?.claims ?? {}).some(
     (claim) => !view.get('PersistentVolume', '', claim.id) && !nodeForStandby(view, claim),
@@ -248,7 +247,8 @@ export function createNamespaceStep(
 
   return async () => {
     const seen = await observeVolumes(deps, clock, namespace);
-    const [charter, self] = [charterOf(records), ownZone(records)];
+    const charter = charterOf(records);
+    const self = ownZone(records);
     if (charter === undefined || self === undefined) return CHECK_INTERVAL_MS;
     const reachable = federation.zones().flatMap(({ name, isHeard }) => (isHeard ? name : []));
     const facts = { view: objects.view, records, namespace, volumes: seen.volumes, reachable };

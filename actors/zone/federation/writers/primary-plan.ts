@@ -1,7 +1,6 @@
 // What the primary zone records in the charter: its volumes, their standby, automatic failover, and an evacuation. Pure.
 
-import { levelWith } from '../../../../consensus/index.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
+import { levelWith, type StoreView } from '../../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { maxDataLossMs, PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
@@ -39,7 +38,7 @@ export const supportsReplication = ({ news }: ZoneObservation): boolean =>
   (news?.level ?? 0) >= levelWith('geo-volumes');
 
 const describe = ({ metadata, spec }: Stored<'PersistentVolume'>): ReplicatedClaim => ({
-  id: metadata?.name ?? '',
+  id: metadata.name,
   storage: spec?.capacity?.['storage'] ?? '0',
   className: spec?.storageClassName ?? '',
   accessModes: spec?.accessModes ?? [],
@@ -55,7 +54,7 @@ function claimsOf({ view, namespace }: PrimaryFacts, listed: Writers['claims']):
     const { annotations } = view.get('PersistentVolumeClaim', namespace, name)?.metadata ?? {};
     if (annotations?.[REPLACES_VOLUME] === claims.get(name)?.id) claims.delete(name);
     const known = claims.get(name);
-    if (known !== undefined && known.id !== volume.metadata?.name) continue;
+    if (known !== undefined && known.id !== volume.metadata.name) continue;
     if (isReleased(volume)) claims.delete(name);
     else if (finalizersOf(volume).includes(REPLICATION_FINALIZER))
       claims.set(name, { ...known, ...describe(volume) });
@@ -134,7 +133,7 @@ export function desiredWriters(facts: PrimaryFacts, charter: Charter): Writers |
   // A listed StatefulSet stays listed, or the home zone would start it beside its pods here.
   const statefulSets = view
     .list('StatefulSet', namespace)
-    .map(({ metadata }) => metadata?.name ?? '')
+    .map(({ metadata }) => metadata.name)
     .filter(
       (name) =>
         known?.statefulSets.includes(name) === true ||

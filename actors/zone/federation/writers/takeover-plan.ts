@@ -11,10 +11,9 @@ import {
   DETECTION_MS,
   protectionKey,
   UNKNOWN_SINCE_MS,
+  type WritersReport,
 } from '../../../objects/federation/writer-status.ts';
-import type { WritersReport } from '../../../objects/federation/writer-status.ts';
-import { takenMsOf, termOf } from '../../../objects/storage/geo-protocol.ts';
-import type { VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
+import { takenMsOf, termOf, type VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
 
 /** The writers are stopped once a pull is this quick, or after so many pulls if they write too fast for that. */
 const QUICK_PULL_MS = 2_000;

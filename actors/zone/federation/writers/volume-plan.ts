@@ -1,5 +1,6 @@
 // The objects that a zone needs for its role: standby volumes, claims for unreplicated data, and no stray writers. Pure.
 
+import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import { isNodeReady } from '../../../kinds/core/node-status.ts';
@@ -71,7 +72,7 @@ export const geoVolumesOf = (
     .filter((one) => isGeoVolume(one) && one.spec?.claimRef?.namespace === namespace);
 
 export const isStandby = ({ metadata }: Volume): boolean =>
-  metadata?.annotations?.[STANDBY_MARK] === 'true';
+  metadata.annotations?.[STANDBY_MARK] === 'true';
 
 export const isReleased = (volume: Volume): boolean =>
   volume.status?.phase === 'Released' || (isEnding(volume) && volume.status?.phase !== 'Bound');
@@ -80,7 +81,7 @@ export const isReleased = (volume: Volume): boolean =>
 export function nodeForStandby(view: ObjectView, { storage }: ReplicatedClaim): string | undefined {
   const promised = promisedStorage(view);
   const offers = view.list('Node').flatMap((node) => {
-    const { name = '' } = node.metadata ?? {};
+    const { name } = node.metadata;
     const leftBytes = freeGeoBytes(node, promised) ?? 0;
     const isOpen = isNodeReady(node) && node.spec?.unschedulable !== true;
     const fits = leftBytes >= reservedBytes(storageBytes({ storage }));
@@ -106,7 +107,7 @@ function creation(
 }
 
 /** A standby's data goes with its PersistentVolume, whatever the primary's reclaim policy is. */
-const inRole = <V extends Partial<Volume>>(
+const inRole = <V extends PersistentVolume>(
   volume: V,
   claim: ReplicatedClaim,
   isPrimary: boolean,
@@ -130,7 +131,7 @@ const inRole = <V extends Partial<Volume>>(
 function removal(view: ObjectView, volume: Volume, { nowMs }: Moment): readonly ObjectWrite[] {
   const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
   const claim = view.get('PersistentVolumeClaim', namespace, name);
-  const isBound = claim !== undefined && claim.spec?.volumeName === volume.metadata?.name;
+  const isBound = claim !== undefined && claim.spec?.volumeName === volume.metadata.name;
   const doomed = [
     ['PersistentVolume', volume],
     ...(isBound ? [['PersistentVolumeClaim', claim] as const] : []),
@@ -153,7 +154,7 @@ function isObsoleteStandby(
   if (isListed && standbysOf(writers!).includes(self)) return false;
   // A zone that has left the federation keeps its data, and so does a volume with unreplicated writes.
   const isFederated = Object.hasOwn(charterOf(records)?.zones ?? {}, self);
-  return isFederated && volumes.get(volume.metadata?.name ?? '')?.terms.length === 0;
+  return isFederated && volumes.get(volume.metadata.name)?.terms.length === 0;
 }
 
 function existingVolume(
@@ -162,7 +163,8 @@ function existingVolume(
   moment: Moment,
 ): readonly ObjectWrite[] {
   const { view, records, namespace } = facts;
-  const [id, self] = [volume.metadata?.name ?? '', ownZone(records) ?? ''];
+  const id = volume.metadata.name;
+  const self = ownZone(records) ?? '';
   const writers = writersOf(records, namespace);
   const listed = replicatedClaim(writers, volume.spec?.claimRef?.name ?? '');
   const claim = listed?.id === id ? listed : undefined;

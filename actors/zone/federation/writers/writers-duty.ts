@@ -1,17 +1,14 @@
 // The duty that plays this zone's part in the replication of geo-replicated volumes, with a loop for each namespace.
 
 import type { Store } from '../../../../consensus/index.ts';
-import { createReconcileLoop } from '../../../../runtime/index.ts';
-import type { Actor, ReconcileLoop } from '../../../../runtime/index.ts';
+import { createReconcileLoop, type Actor, type ReconcileLoop } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { charterKey, charterOf } from '../../../objects/federation/charter.ts';
 import { isGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
-import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
-import type { DutyDefinition, Fence } from '../../duties/duty.ts';
-import { createNamespaceStep, WRITERS_DUTY } from './namespace-step.ts';
-import type { WritersDependencies } from './namespace-step.ts';
+import { WORK_SUPERVISION, workName, type DutyDefinition, type Fence } from '../../duties/duty.ts';
+import { createNamespaceStep, WRITERS_DUTY, type WritersDependencies } from './namespace-step.ts';
 
 type Sources = { readonly store: Store; readonly objects: Objects };
 

@@ -1,7 +1,6 @@
 // An alert receiver, including the settings from its Secret, and the port that sends it notifications.
 
-import type { Result } from '../../../../runtime/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { receiverUrlProblem } from '../../../kinds/skein/alert-receiver.ts';
 import type { ReceiverType } from '../../../kinds/skein/alert-receiver-fields.ts';
@@ -65,6 +64,6 @@ export function receiverOf(
   if (url.protocol === 'http:' && (token !== undefined || password !== undefined)) {
     return refuse('a token or password is only sent over https: change `url`');
   }
-  const { name = '' } = metadata ?? {};
+  const { name } = metadata;
   return ok({ name, type, url, token, username, password, ca: text('ca.crt'), to, from });
 }

@@ -2,8 +2,7 @@
 
 import { unreachable } from '../../../../runtime/index.ts';
 import { labelsOf } from '../silences.ts';
-import { linkTo } from '../notification.ts';
-import type { AlertNotification, NotifiedAlert } from '../notification.ts';
+import { linkTo, type AlertNotification, type NotifiedAlert } from '../notification.ts';
 import type { Receiver } from './receiver.ts';
 
 export interface ReceiverRequest {

@@ -1,7 +1,6 @@
 // The exponential backoff for a receiver that could not be reached. Pure.
 
-import { requestedWaitMs } from '../../../../runtime/index.ts';
-import type { SkeinError } from '../../../../runtime/index.ts';
+import { requestedWaitMs, type SkeinError } from '../../../../runtime/index.ts';
 
 const FIRST_RETRY_MS = 10_000;
 const RETRY_LIMIT_MS = 600_000;

@@ -4,8 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { describeRemedy } from './remedies.ts';
-import { subjectOf } from './symptom.ts';
-import type { Observations, Problem } from './symptom.ts';
+import { subjectOf, type Observations, type Problem } from './symptom.ts';
 
 const DAY_MS = 86_400_000;
 /** A certificate that expires within this time causes a warning. Automatic renewal happens well before that. */
@@ -41,7 +40,7 @@ export function certificateProblems(
   { view, nowMs }: Observations,
 ): readonly Problem[] {
   if (secret.type !== 'kubernetes.io/tls') return [];
-  const { name = '', namespace = '' } = secret.metadata ?? {};
+  const { name, namespace } = secret.metadata;
   const users = view.list('Ingress', namespace).filter((one) => secretsOf(one).includes(name));
   const endsMs = endOf(secret);
   if (users.length === 0 || endsMs === undefined) return [];

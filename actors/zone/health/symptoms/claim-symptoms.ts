@@ -26,7 +26,7 @@ export function claimProblems(
   { view }: Observations,
 ): readonly Problem[] {
   const { phase = 'Pending' } = claim.status ?? {};
-  if (phase === 'Bound' || claim.metadata?.deletionTimestamp !== undefined) return [];
+  if (phase === 'Bound' || claim.metadata.deletionTimestamp !== undefined) return [];
   const subject = subjectOf('PersistentVolumeClaim', claim);
   const unbound = (
     why: string,
@@ -60,7 +60,7 @@ export function claimProblems(
   if (className !== '' && storageClass === undefined) {
     const known = view
       .list('StorageClass')
-      .map(({ metadata }) => metadata?.name)
+      .map(({ metadata }) => metadata.name)
       .join(', ');
     const alias = { provisioner: LOCAL_PROVISIONER, volumeBindingMode: 'WaitForFirstConsumer' };
     const text = `Create the class ${className}, with volumes on the machines' own disks like those of ${LOCAL_CLASS}`;
@@ -77,7 +77,7 @@ export function claimProblems(
   const [last] = eventsAbout(view, claim);
   const waitsForPod =
     storageClass?.volumeBindingMode === 'WaitForFirstConsumer' &&
-    claim.metadata?.annotations?.[SELECTED_NODE] === undefined;
+    claim.metadata.annotations?.[SELECTED_NODE] === undefined;
   if (last === undefined || (waitsForPod && last.type !== 'Warning')) return [];
   const isExternal = last.reason === 'ExternalProvisioning';
   const why = isExternal

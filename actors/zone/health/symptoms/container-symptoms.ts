@@ -41,14 +41,14 @@ export const lastExit = ({
   state?.terminated ?? lastState?.terminated;
 
 export const containerText = ({ pod, status, isInit }: ContainerCase): string =>
-  `${isInit ? 'init container' : 'container'} ${status.name} of pod ${pod.metadata?.name ?? ''}`;
+  `${isInit ? 'init container' : 'container'} ${status.name} of pod ${pod.metadata.name}`;
 
 const onNode = ({ pod }: ContainerCase): string => `on ${pod.spec?.nodeName ?? ''}`;
 
 /** The log of the run that ended last. */
 export const logOf = ({ pod, status }: ContainerCase, hasEnded = true): LogSource => ({
   node: pod.spec?.nodeName ?? '',
-  uid: pod.metadata?.uid ?? '',
+  uid: pod.metadata.uid,
   container: status.name,
   previous: hasEnded && status.state?.running !== undefined,
 });

@@ -4,8 +4,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { PROGRESS_MS } from './container-symptoms.ts';
 import { describeRemedy, editRemedy } from './remedies.ts';
-import { MINUTE_MS, shortened, subjectOf, subjectText } from './symptom.ts';
-import type { Problem } from './symptom.ts';
+import { MINUTE_MS, shortened, subjectOf, subjectText, type Problem } from './symptom.ts';
 
 /** New pods have no metrics for this long. */
 const METRICS_DELAY_MS = 3 * MINUTE_MS;
@@ -44,7 +43,7 @@ export function autoscalerProblems(
 }
 
 export function namespaceProblems(namespace: Stored<'Namespace'>): readonly Problem[] {
-  const sinceMs = parseTimestamp(namespace.metadata?.deletionTimestamp);
+  const sinceMs = parseTimestamp(namespace.metadata.deletionTimestamp);
   if (sinceMs === undefined) return [];
   const subject = subjectOf('Namespace', namespace);
   const reasons = (namespace.status?.conditions ?? []).filter(({ status }) => status === 'True');

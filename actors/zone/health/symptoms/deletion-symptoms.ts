@@ -20,7 +20,7 @@ export function deletionProblems(
   const subject = subjectOf(kind, object);
   const users = (kind === 'PersistentVolumeClaim' ? view.list('Pod', subject.namespace) : [])
     .filter((pod) => !isPodTerminal(pod) && claimNamesOf(pod).includes(subject.name))
-    .map(({ metadata }) => metadata?.name);
+    .map(({ metadata }) => metadata.name);
   const isUsed = users.length > 0;
   return [
     {

@@ -8,8 +8,7 @@ import type { Subject } from '../../../objects/health/finding.ts';
 import { ownerOf } from './owners.ts';
 import { failureOf, podProblems } from './pod-symptoms.ts';
 import { deleteRemedy, editRemedy, runRemedy } from './remedies.ts';
-import { createdMs, subjectOf, subjectText } from './symptom.ts';
-import type { Observations, Problem } from './symptom.ts';
+import { createdMs, subjectOf, subjectText, type Observations, type Problem } from './symptom.ts';
 import { refusalProblem } from './workload-symptoms.ts';
 
 /** A failure that has not been cleaned up after this time is assumed to be known. */
@@ -24,7 +23,7 @@ const hasEnded = ({ status }: Job): boolean =>
 function runningProblems(job: Job, seen: Observations): readonly Problem[] {
   if (hasEnded(job) || job.spec?.suspend === true) return [];
   const owner = ownerOf('Job', job);
-  const pods = seen.view.listOwnedBy('Pod', job.metadata?.uid ?? '').filter(isPodActive);
+  const pods = seen.view.listOwnedBy('Pod', job.metadata.uid).filter(isPodActive);
   const problems =
     pods.length === 0
       ? [refusalProblem(owner, job, seen.view) ?? []].flat()
@@ -46,7 +45,7 @@ function failure(job: Job, owner: Subject, seen: Observations): readonly Problem
   const run = subjectOf('Job', job);
   const { namespace, name } = run;
   const [pod] = seen.view
-    .listOwnedBy('Pod', job.metadata?.uid ?? '')
+    .listOwnedBy('Pod', job.metadata.uid)
     .filter(({ status }) => status?.phase === 'Failed')
     .toSorted((a, b) => createdMs(b) - createdMs(a));
   const isLate = failed.reason === 'DeadlineExceeded';
@@ -92,7 +91,7 @@ export function cronJobProblems(
   seen: Observations,
 ): readonly Problem[] {
   const jobs = seen.view
-    .listOwnedBy('Job', cronJob.metadata?.uid ?? '')
+    .listOwnedBy('Job', cronJob.metadata.uid)
     .toSorted((a, b) => createdMs(a) - createdMs(b));
   const latest = jobs.findLast(hasEnded);
   return [

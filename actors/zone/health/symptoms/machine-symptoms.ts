@@ -5,8 +5,7 @@ import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ZoneOutage } from '../../../objects/federation/failover-records.ts';
 import { describeRemedy, runRemedy } from './remedies.ts';
-import { MINUTE_MS, NEVER, subjectOf } from './symptom.ts';
-import type { Problem } from './symptom.ts';
+import { MINUTE_MS, NEVER, subjectOf, type Problem } from './symptom.ts';
 
 /** A machine counts as lost after this time. A peer restart or a brief outage takes less. */
 const LOST_AFTER_MS = MINUTE_MS;

@@ -41,5 +41,5 @@ export function podsOf(
   if (kind !== 'Deployment' && kind !== 'CronJob') return view.listOwnedBy('Pod', uid);
   return view
     .listOwnedBy(kind === 'CronJob' ? 'Job' : 'ReplicaSet', uid)
-    .flatMap((owner) => view.listOwnedBy('Pod', owner.metadata?.uid ?? ''));
+    .flatMap((owner) => view.listOwnedBy('Pod', owner.metadata.uid));
 }

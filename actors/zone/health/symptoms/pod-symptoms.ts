@@ -15,8 +15,8 @@ import {
   outOfMemory,
   PROGRESS_MS,
   readinessProblem,
+  type ContainerCase,
 } from './container-symptoms.ts';
-import type { ContainerCase } from './container-symptoms.ts';
 import { editRemedy, patchRemedy, runRemedy } from './remedies.ts';
 import { schedulingProblem } from './scheduling-symptoms.ts';
 import { containerStartProblem, setupProblem } from './start-symptoms.ts';
@@ -43,7 +43,7 @@ const statusesOf = ({ status }: Pod): readonly ContainerStatus[] => [
 
 /** Whether the pod may have symptoms. Most pods are healthy, and cost no more than this check. */
 export const mayHaveSymptoms = (pod: Pod): boolean =>
-  pod.metadata?.deletionTimestamp !== undefined ||
+  pod.metadata.deletionTimestamp !== undefined ||
   (pod.status?.phase !== 'Succeeded' &&
     (!isPodReady(pod) || statusesOf(pod).some(({ restartCount }) => restartCount > 0)));
 
@@ -78,7 +78,7 @@ export function failureOf(
     const remedies = [
       editRemedy('Raise its request and limit for that resource, or let it use less', owner),
     ];
-    return { why: `pod ${pod.metadata?.name ?? ''} was evicted: ${shortened(message)}`, remedies };
+    return { why: `pod ${pod.metadata.name} was evicted: ${shortened(message)}`, remedies };
   }
   const failed = containersOf(owner, pod, seen).find(
     ({ status }) => (status.state?.terminated?.exitCode ?? 0) !== 0,
@@ -92,7 +92,7 @@ export function failureOf(
 }
 
 function terminationProblem(owner: Subject, pod: Pod, { view }: Observations): Problem | undefined {
-  const { deletionTimestamp, finalizers = [], name = '' } = pod.metadata ?? {};
+  const { deletionTimestamp, finalizers = [], name } = pod.metadata;
   // The deletion timestamp is the end of the grace period.
   const sinceMs = parseTimestamp(deletionTimestamp);
   if (sinceMs === undefined) return undefined;
@@ -133,7 +133,7 @@ function waitingProblem(
   containers: readonly ContainerCase[],
   { view }: Observations,
 ): Problem {
-  const { name = '' } = pod.metadata ?? {};
+  const { name } = pod.metadata;
   const sinceMs = readinessSinceMs(pod);
   const base = {
     rule: 'too-few-pods',
@@ -236,7 +236,7 @@ export function singlePodProblems(
   pod: Pod,
   seen: Observations,
 ): readonly Problem[] {
-  if (pod.status?.phase !== 'Failed' || pod.metadata?.deletionTimestamp !== undefined)
+  if (pod.status?.phase !== 'Failed' || pod.metadata.deletionTimestamp !== undefined)
     return podProblems(owner, pod, seen);
   const subject = subjectOf('Pod', pod);
   const failure = failureOf(owner, pod, seen);

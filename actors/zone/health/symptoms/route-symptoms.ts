@@ -3,11 +3,11 @@
 import type { IngressServiceBackend } from 'kubernetes-types/networking/v1.d.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import type { Remedy, Subject } from '../../../objects/health/finding.ts';
-import { GATEWAY_KINDS } from '../../../objects/ingress/gateway/gateway-kinds.ts';
-import type {
-  Gateway,
-  GatewayCondition,
-  GatewayRoute,
+import {
+  GATEWAY_KINDS,
+  type Gateway,
+  type GatewayCondition,
+  type GatewayRoute,
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import {
   INGRESS_CLASS,
@@ -115,14 +115,14 @@ function backendRemedy(
     closestTo(
       service.name,
       view.list('Service', subject.namespace),
-      ({ metadata }) => metadata?.name ?? '',
+      ({ metadata }) => metadata.name,
     );
   const ports = meant?.spec?.ports ?? [];
   const isNamed = ({ name, port }: (typeof ports)[number]): boolean =>
     port === service.port?.number || (name !== undefined && name === service.port?.name);
   const number = (ports.find(isNamed) ?? (ports.length === 1 ? ports[0] : undefined))?.port;
   if (number === undefined) return [];
-  const value = { name: meant!.metadata?.name, port: { number } };
+  const value = { name: meant!.metadata.name, port: { number } };
   const patch = [{ op: 'replace', path: `${pointer}/service`, value }];
   return [
     patchRemedy(

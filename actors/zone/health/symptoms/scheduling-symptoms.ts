@@ -23,8 +23,8 @@ type Pod = Stored<'Pod'>;
 type Node = Stored<'Node'>;
 type Cause = Pick<Problem, 'why' | 'remedies' | 'causes' | 'pendingPod'>;
 
-const nameOf = ({ metadata }: Node): string => metadata?.name ?? '';
-const selectable = (node: Node) => ({ name: nameOf(node), labels: node.metadata?.labels ?? {} });
+const nameOf = ({ metadata }: Node): string => metadata.name;
+const selectable = (node: Node) => ({ name: nameOf(node), labels: node.metadata.labels ?? {} });
 
 function claimCause(owner: Subject, pod: Pod, view: ObjectView): Cause | undefined {
   const name = claimNamesOf(pod).find(
@@ -48,7 +48,7 @@ function selectedNodes({ spec }: Pod, nodes: readonly Node[]): readonly Node[] {
   const wanted = Object.entries(spec?.nodeSelector ?? {});
   return nodes.filter(
     (node) =>
-      wanted.every(([key, value]) => node.metadata?.labels?.[key] === value) &&
+      wanted.every(([key, value]) => node.metadata.labels?.[key] === value) &&
       matchesNodeSelector(required, selectable(node)),
   );
 }
@@ -70,7 +70,8 @@ function selectorCause(owner: Subject, { spec }: Pod): Cause {
 
 /** Whether the node could run the pod if it were empty. */
 function isLargeEnough(pod: Pod, node: Node): boolean {
-  const [wanted, has] = [podRequests(pod), nodeAllocatable(node)];
+  const wanted = podRequests(pod);
+  const has = nodeAllocatable(node);
   return wanted.cpuMillis <= has.cpuMillis && wanted.memoryBytes <= has.memoryBytes;
 }
 

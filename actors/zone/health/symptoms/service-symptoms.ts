@@ -225,8 +225,8 @@ function portProblems(
     const isUnknownName =
       typeof targetPort === 'string' && !declared.some(({ name }) => name === targetPort);
     const fault = isUnknownName
-      ? `pod ${pod.metadata?.name} has no port named ${targetPort}`
-      : `pod ${pod.metadata?.name} refuses connections at port ${targetPort}`;
+      ? `pod ${pod.metadata.name} has no port named ${targetPort}`
+      : `pod ${pod.metadata.name} refuses connections at port ${targetPort}`;
     const guess = isUnknownName
       ? ''
       : ': its program uses another port, or listens only on 127.0.0.1';
@@ -299,7 +299,7 @@ export function serviceProblems(service: Service, seen: Observations): readonly 
   if (
     selector === undefined ||
     service.spec?.type === 'ExternalName' ||
-    service.metadata?.deletionTimestamp !== undefined
+    service.metadata.deletionTimestamp !== undefined
   )
     return [];
   const pods = view.listSelected('Pod', subject.namespace, selector).filter(isPodActive);

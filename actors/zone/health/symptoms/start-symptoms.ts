@@ -3,8 +3,7 @@
 import type { Stored } from '../../../kinds/kinds.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Remedy, Subject } from '../../../objects/health/finding.ts';
-import { containerText, lastExit } from './container-symptoms.ts';
-import type { ContainerCase } from './container-symptoms.ts';
+import { containerText, lastExit, type ContainerCase } from './container-symptoms.ts';
 import { describeRemedy, editRemedy, runRemedy } from './remedies.ts';
 import { APPLY_MS, createdMs, MINUTE_MS, shortened, subjectOf, subjectText } from './symptom.ts';
 import type { Observations, Problem } from './symptom.ts';
@@ -65,7 +64,7 @@ function keysUsed({ spec }: Pod, kind: string, name: string): readonly string[] 
 
 /** The remedy for a message that names a missing Secret, ConfigMap or key. */
 function missingObjectRemedy(pod: Pod, message: string): Remedy | undefined {
-  const { namespace = '' } = pod.metadata ?? {};
+  const { namespace } = pod.metadata;
   const [, key, holder, holderName] =
     /couldn't find key (\S+) in (Secret|ConfigMap) \S+\/(\S+)/.exec(message) ?? [];
   if (key !== undefined) {
@@ -198,7 +197,7 @@ export function setupProblem(
           editRemedy('Correct its volumes', owner),
           describeRemedy('See its Events', subjectOf('Pod', pod)),
         ].flat();
-  const why = `pod ${pod.metadata?.name ?? ''}: ${shortened(message)}`;
+  const why = `pod ${pod.metadata.name}: ${shortened(message)}`;
   return cannotStart(
     owner,
     pod,

@@ -102,7 +102,7 @@ export function eventsAbout(
   const { uid = '', namespace = 'default' } = metadata ?? {};
   return view
     .eventsAbout(uid)
-    .filter((event) => event.metadata?.namespace === namespace)
+    .filter((event) => event.metadata.namespace === namespace)
     .sort((a, b) => eventMs(b) - eventMs(a));
 }
 

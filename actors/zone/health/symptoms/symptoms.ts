@@ -15,8 +15,7 @@ import { isWorkload, ownerOf, ownerOfPod, WORKLOADS } from './owners.ts';
 import { mayHaveSymptoms, singlePodProblems } from './pod-symptoms.ts';
 import { gatewayProblems, ingressProblems, routeProblems } from './route-symptoms.ts';
 import { serviceProblems } from './service-symptoms.ts';
-import { subjectOf } from './symptom.ts';
-import type { Observations, Problem, Symptom } from './symptom.ts';
+import { subjectOf, type Observations, type Problem, type Symptom } from './symptom.ts';
 import { workloadProblems } from './workload-symptoms.ts';
 
 type Examiner = (object: never, seen: Observations) => readonly Problem[];

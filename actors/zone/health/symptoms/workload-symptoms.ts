@@ -8,8 +8,7 @@ import { ZONE_UNREACHABLE } from '../../../objects/federation/run-once-zones.ts'
 import type { Impact, Remedy, Subject } from '../../../objects/health/finding.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { PROGRESS_MS } from './container-symptoms.ts';
-import { podsOf } from './owners.ts';
-import type { WorkloadKind } from './owners.ts';
+import { podsOf, type WorkloadKind } from './owners.ts';
 import { failureOf, mayHaveSymptoms, podProblems, readinessSinceMs } from './pod-symptoms.ts';
 import {
   createRemedy,
@@ -60,7 +59,7 @@ const impactOf = ({ wanted, ready }: Count): Impact =>
   ready >= wanted ? 'risk' : ready > 0 ? 'degraded' : 'outage';
 
 const revisionOf = ({ metadata }: Stored<'ReplicaSet'>): number =>
-  Number(metadata?.annotations?.[REVISION] ?? 0);
+  Number(metadata.annotations?.[REVISION] ?? 0);
 
 /** Adds the rollback of a Deployment whose newest revision has the faulty pod: first if the revision before still serves. */
 function withRollback(
@@ -71,10 +70,10 @@ function withRollback(
   view: ObjectView,
 ): readonly Remedy[] {
   const [newest, before] = view
-    .listOwnedBy('ReplicaSet', object.metadata?.uid ?? '')
+    .listOwnedBy('ReplicaSet', object.metadata.uid)
     .toSorted((a, b) => revisionOf(b) - revisionOf(a));
   const template = before?.spec?.template;
-  if (template === undefined || newest?.metadata?.uid !== controllerOf(pod)?.uid) return remedies;
+  if (template === undefined || newest?.metadata.uid !== controllerOf(pod)?.uid) return remedies;
   const { 'pod-template-hash': _hash, ...labels } = template.metadata?.labels ?? {};
   const value = { ...template, metadata: { ...template.metadata, labels } };
   const isServing = (before!.status?.readyReplicas ?? 0) > 0;
@@ -98,7 +97,7 @@ function withReplacement(
   remedies: readonly Remedy[],
 ): readonly Remedy[] {
   const { updateRevision } = object.status ?? {};
-  const revision = pod.metadata?.labels?.['controller-revision-hash'] ?? updateRevision;
+  const revision = pod.metadata.labels?.['controller-revision-hash'] ?? updateRevision;
   if (revision === updateRevision || isPodReady(pod) || !isPodActive(pod)) return remedies;
   const text =
     'The pod still has an earlier template. Delete it, so that it is created from the current one';
@@ -223,7 +222,7 @@ export function workloadProblems(
   object: Workload,
   seen: Observations,
 ): readonly Problem[] {
-  if (object.metadata?.deletionTimestamp !== undefined) return [];
+  if (object.metadata.deletionTimestamp !== undefined) return [];
   const { view, nowMs } = seen;
   const owner = subjectOf(kind, object);
   const pods = podsOf(kind, object, view);

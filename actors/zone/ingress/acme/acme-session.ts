@@ -1,7 +1,6 @@
 // An ACME account's signed requests (RFC 8555, sections 6 and 7.3), with external account binding.
 
-import { createHash, createHmac, createPublicKey, sign } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import { createHash, createHmac, createPublicKey, sign, type KeyObject } from 'node:crypto';
 import {
   callExternal,
   quoteResponse,

@@ -27,8 +27,7 @@ import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import type { AcmeCertificate, AcmeChallenge, AcmeClient, RenewalWindow } from './acme-client.ts';
-import { accessTo, ACME_RETRY, acmeRequests } from './certificate-requests.ts';
-import type { AcmeRequest } from './certificate-requests.ts';
+import { accessTo, ACME_RETRY, acmeRequests, type AcmeRequest } from './certificate-requests.ts';
 import type { CertificateZones } from './certificate-zones.ts';
 import { afterCheck, afterOrder, nextStep, recordFor } from './issuance-schedule.ts';
 import type { IssuanceRecord } from './issuance-schedule.ts';
@@ -164,7 +163,7 @@ function reportOmissions(state: AcmeState, requests: readonly AcmeRequest[], ctx
   // An Ingress has one Event for each reason, so all its hosts share a message.
   const byIngress = new Map<string | undefined, readonly AcmeRequest[]>();
   for (const request of requests) {
-    const { uid } = request.ingress.metadata ?? {};
+    const { uid } = request.ingress.metadata;
     byIngress.set(uid, [...(byIngress.get(uid) ?? []), request]);
   }
   const notes = [...byIngress].flatMap(([uid, its]) => {

@@ -1,11 +1,9 @@
 // Decides which certificates to request from an ACME authority, from the annotations of an IngressClass. Pure.
 
 import { X509Certificate } from 'node:crypto';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { ACME_MARK } from '../../../objects/ingress/acme-challenges.ts';
-import { authorityOf } from '../../../objects/ingress/acme-authority.ts';
-import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
+import { authorityOf, type AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
 import { ownerKey, wildcardOf } from '../../../objects/ingress/http-routes.ts';
 import type { RouteTable } from '../../../objects/ingress/route-table.ts';
 import { servedClassOf } from '../../../objects/ingress/ingress-classes.ts';
@@ -58,7 +56,7 @@ export function acmeRequests(
   for (const ingress of view.list('Ingress')) {
     const ingressClass = servedClassOf(ingress, view);
     const authority = ingressClass && authorityOf(ingressClass);
-    const { namespace = '', name = '' } = ingress.metadata ?? {};
+    const { namespace, name } = ingress.metadata;
     const allowed = certifiableHosts.get(ownerKey({ kind: 'Ingress', namespace, name }));
     if (authority === undefined || allowed === undefined) continue;
     const { tls = [] } = ingress.spec ?? {};
@@ -75,16 +73,16 @@ export function acmeRequests(
         namespace,
         secret,
         names: new Set(),
-        triggers: [authority, serverSecretOf(authority, view)?.metadata?.resourceVersion],
+        triggers: [authority, serverSecretOf(authority, view)?.metadata.resourceVersion],
       };
       for (const host of hosts) request.names.add(host);
-      request.triggers.push(ingress.metadata?.uid, ingress.metadata?.annotations?.[ACME_RETRY]);
+      request.triggers.push(ingress.metadata.uid, ingress.metadata.annotations?.[ACME_RETRY]);
       requests.set(key, request);
     }
   }
   return [...requests.values()].flatMap(({ names, triggers, ...request }) => {
     const secret = view.get('Secret', request.namespace, request.secret);
-    if (secret !== undefined && secret.metadata?.labels?.[ACME_MARK] === undefined) return [];
+    if (secret !== undefined && secret.metadata.labels?.[ACME_MARK] === undefined) return [];
     const certificate = textIn(secret, 'tls.crt');
     const wildcards = [...names].filter((host) => host.includes('*'));
     const ordered = new Set(wildcards.filter((host) => canValidateByDns(request.namespace, host)));

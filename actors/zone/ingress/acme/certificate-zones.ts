@@ -1,7 +1,6 @@
 // ACME in a spread namespace: the home zone orders the certificates, and waits until the other zones have the challenges.
 
-import type { Store } from '../../../../consensus/index.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { prefixEnd, type Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 import { charterKey, sharingOf } from '../../../objects/federation/charter.ts';

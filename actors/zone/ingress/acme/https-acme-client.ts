@@ -107,7 +107,8 @@ async function readRenewalWindow(
   const { suggestedWindow } = JSON.parse(body.toString()) as {
     readonly suggestedWindow: { readonly start: string; readonly end: string };
   };
-  const [startMs, endMs] = [Date.parse(suggestedWindow.start), Date.parse(suggestedWindow.end)];
+  const startMs = Date.parse(suggestedWindow.start);
+  const endMs = Date.parse(suggestedWindow.end);
   if (!(startMs < endMs)) throw new SkeinError('invalid', 'the renewal window is not valid');
   return { startMs, endMs, retryAfterMs: retryAfterMs(headers, connection.clock.wallMs()) };
 }

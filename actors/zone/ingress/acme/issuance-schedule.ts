@@ -1,7 +1,6 @@
 // Decides when a certificate is ordered next, and when its renewal information (ARI, RFC 9773) is read. Pure.
 
-import { requestedWaitMs } from '../../../../runtime/index.ts';
-import type { SkeinError } from '../../../../runtime/index.ts';
+import { requestedWaitMs, type SkeinError } from '../../../../runtime/index.ts';
 import type { RenewalWindow } from './acme-client.ts';
 import type { AcmeRequest } from './certificate-requests.ts';
 

@@ -1,10 +1,9 @@
 // The Gateway controller: bootstraps the GatewayClass `skein`, maintains the status of Gateways, classes and routes,
 // and records claims.
 
-import { levelKey } from '../../../../consensus/index.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
+import { levelKey, type StoreView } from '../../../../consensus/index.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
-import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import {
@@ -13,11 +12,9 @@ import {
   GATEWAY_KINDS,
   listGateway,
   ROUTE_KINDS,
-} from '../../../objects/ingress/gateway/gateway-kinds.ts';
-import type {
-  Gateway,
-  GatewayClass,
-  GatewayRoute,
+  type Gateway,
+  type GatewayClass,
+  type GatewayRoute,
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import { parentKey } from '../../../objects/ingress/gateway/route-parents.ts';
 import { unsupportedIn } from '../../../objects/ingress/gateway/route-rules.ts';
@@ -32,7 +29,6 @@ import type { ClaimStore, RouteWatch, ZoneRoutes } from '../../../objects/ingres
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { PortWatch } from '../../../objects/routing/port-watch.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
-import type { Stored } from '../../../kinds/kinds.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { noteWrites } from '../../duties/event-notes.ts';

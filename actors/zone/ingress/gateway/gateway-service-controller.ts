@@ -18,8 +18,8 @@ import {
   GATEWAY_GROUP,
   GATEWAY_KINDS,
   listGateway,
+  type Gateway,
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
-import type { Gateway } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import { isOurs, isProtocolServed } from '../../../objects/ingress/gateway/gateway-listeners.ts';
 import { servingAddressesOf } from '../../../objects/ingress/ingress-readiness.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
@@ -90,7 +90,7 @@ function written(
   records: StoreView,
   { nowMs, random }: Moment,
 ): Plan {
-  const uid = old?.metadata?.uid ?? randomUuid(random);
+  const uid = old?.metadata.uid ?? randomUuid(random);
   const seed = workKey(wanted.metadata?.namespace, wanted.metadata?.name);
   const isAlive = (other: string): boolean => view.getByUid('Service', other) !== undefined;
   const context = { view: records, isAlive, uid, seed };
@@ -140,7 +140,7 @@ function written(
 
 /** The Service without the labels and annotations that were copied from its Gateway. */
 function withoutGiven({ metadata, ...service }: Stored<'Service'>): Stored<'Service'> {
-  const { labels = {}, annotations = {} } = metadata ?? {};
+  const { labels = {}, annotations = {} } = metadata;
   const [ofLabels = '', ofAnnotations = ''] = (annotations[GIVEN] ?? '').split(' ');
   const without = (all: Readonly<Record<string, string>>, names: string) =>
     Object.fromEntries(Object.entries(all).filter(([key]) => !names.split(',').includes(key)));
@@ -161,7 +161,7 @@ function withoutGiven({ metadata, ...service }: Stored<'Service'>): Stored<'Serv
 function isAsWanted(own: Stored<'Service'>, wanted: Service): boolean {
   const hasAll = (name: 'labels' | 'annotations'): boolean =>
     Object.entries(wanted.metadata?.[name] ?? {}).every(
-      ([key, value]) => own.metadata?.[name]?.[key] === value,
+      ([key, value]) => own.metadata[name]?.[key] === value,
     );
   const givenTo = ({ metadata }: Readonly<Service>) => metadata?.annotations?.[GIVEN];
   return (
@@ -188,14 +188,14 @@ function sliceWrites(
   view: ObjectView,
   { nowMs, random }: Moment,
 ): readonly ObjectWrite[] {
-  const { namespace = '', name = '', uid = '' } = service.metadata ?? {};
+  const { namespace, name, uid } = service.metadata;
   const addresses = view
     .list('Node')
     .filter((node) => servingAddressesOf(node).length > 0)
     .flatMap(({ metadata, status }) =>
       (status?.addresses ?? [])
         .filter(({ type }) => type === 'InternalIP')
-        .map(({ address }) => ({ address, nodeName: metadata?.name ?? '' })),
+        .map(({ address }) => ({ address, nodeName: metadata.name })),
     );
   return (service.spec?.ipFamilies ?? []).flatMap((family): readonly ObjectWrite[] => {
     const wanted = {
@@ -253,7 +253,7 @@ function reconcile(view: ObjectView, records: StoreView, key: string, moment: Mo
     if (own === undefined) return NO_PLAN;
     const freed = releaseAddresses(own.spec, undefined, {
       view: records,
-      uid: own.metadata?.uid ?? '',
+      uid: own.metadata.uid,
     });
     return { writes: [{ type: 'delete', kind: 'Service', object: own }], also: freed };
   }
@@ -286,7 +286,7 @@ export const gatewayServiceController = (store: Pick<Store, 'view' | 'watch'>): 
   keysOf: ({ kind, key, object, previous }, view) => {
     if (kind === GATEWAY_KINDS.Gateway) return [workKey(key.namespace, key.name)];
     if (kind === 'Service') {
-      const owner = (object ?? previous)?.metadata?.labels?.[GATEWAY_LABEL];
+      const owner = (object ?? previous)?.metadata.labels?.[GATEWAY_LABEL];
       return owner === undefined ? [] : [workKey(key.namespace, owner)];
     }
     const [next, old] = [object, previous].map((node) =>

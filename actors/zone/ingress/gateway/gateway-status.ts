@@ -8,25 +8,23 @@ import {
   closedNodes,
   closedPorts,
   describeNodes,
+  type ClosedNode,
 } from '../../../objects/ingress/ingress-readiness.ts';
-import type { ClosedNode } from '../../../objects/ingress/ingress-readiness.ts';
 import {
   GATEWAY_CONTROLLER,
   GATEWAY_GROUP,
+  type Gateway,
+  type GatewayClass,
+  type GatewayCondition,
+  type GatewayRoute,
+  type ParentReference,
+  type RouteKind,
+  type RouteParentStatus,
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
-import type {
-  Gateway,
-  GatewayClass,
-  GatewayCondition,
-  GatewayRoute,
-  ParentReference,
-  RouteKind,
-  RouteParentStatus,
-} from '../../../objects/ingress/gateway/gateway-kinds.ts';
-import { isServed } from '../../../objects/ingress/gateway/gateway-listeners.ts';
-import type {
-  EvaluatedListener,
-  ConditionReason,
+import {
+  isServed,
+  type EvaluatedListener,
+  type ConditionReason,
 } from '../../../objects/ingress/gateway/gateway-listeners.ts';
 import { backendOf } from '../../../objects/ingress/gateway/backend-references.ts';
 import { addressesOfNode } from '../../../objects/routing/machine-ports.ts';

@@ -1,6 +1,5 @@
 // The duty that creates the front-proxy Secret, and renews it before its certificate expires.
 
-import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import {
   createReconcileLoop,
   failed,
@@ -14,6 +13,7 @@ import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { FRONT_PROXY, frontProxySecret } from '../../../objects/routing/services/front-proxy.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 const NAME = 'front-proxy';
 const DAY_MS = 86_400_000;
@@ -24,7 +24,7 @@ const RETRY_MS = 5_000;
 
 /** The data of the Secret; undefined if the data of `old` is still valid. */
 export type MakeFrontProxyKeys = (
-  old: Secret | undefined,
+  old: Stored<'Secret'> | undefined,
   nowMs: number,
 ) => Promise<Record<string, string> | undefined>;
 

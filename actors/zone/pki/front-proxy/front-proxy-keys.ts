@@ -3,10 +3,10 @@
 // The holder of such a certificate can impersonate any user at those servers. So it comes from a separate authority,
 // which this API server does not trust.
 
-import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import { FRONT_PROXY } from '../../../objects/routing/services/front-proxy.ts';
 import { createApiAuthority, issueClient, periodOf, validity } from '../x509-authority.ts';
 import type { KeyedCertificate } from '../x509-authority.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /**
  * The front-proxy CA lasts ten years, because extension servers read it only at startup. The client certificate lasts
@@ -18,10 +18,13 @@ const CLIENT_LIFETIME_MS = 365 * 86_400_000;
 const isAgeing = (certificate: string, lifetimeMs: number, nowMs: number): boolean =>
   periodOf(certificate).notAfterMs - nowMs < lifetimeMs / 3;
 
-const textOf = ({ data }: Secret, field: string): string =>
+const textOf = ({ data }: Stored<'Secret'>, field: string): string =>
   Buffer.from(data?.[field] ?? '', 'base64').toString();
 
-function authorityIn(secret: Secret | undefined, nowMs: number): KeyedCertificate | undefined {
+function authorityIn(
+  secret: Stored<'Secret'> | undefined,
+  nowMs: number,
+): KeyedCertificate | undefined {
   if (secret === undefined) return undefined;
   const authority = { certificate: textOf(secret, 'ca.crt'), key: textOf(secret, 'ca.key') };
   return isAgeing(authority.certificate, AUTHORITY_LIFETIME_MS, nowMs) ? undefined : authority;
@@ -29,7 +32,7 @@ function authorityIn(secret: Secret | undefined, nowMs: number): KeyedCertificat
 
 /** The data of the Secret; undefined if the data of `old` is still valid. */
 export async function frontProxyKeys(
-  old: Secret | undefined,
+  old: Stored<'Secret'> | undefined,
   nowMs: number,
 ): Promise<Record<string, string> | undefined> {
   const existing = authorityIn(old, nowMs);

@@ -2,15 +2,12 @@
 // leader can continue from there.
 
 import type { KeyValue, Operation, Store } from '../../../../consensus/index.ts';
-import { seal } from '../../../../mesh/index.ts';
-import type { PeerId } from '../../../../mesh/index.ts';
+import { seal, type PeerId } from '../../../../mesh/index.ts';
 import type { Clock, Logger, Timer } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
-import { authorityPurpose, encodeAuthority } from '../certificate-authority.ts';
-import type { Authority } from '../certificate-authority.ts';
+import { authorityPurpose, encodeAuthority, type Authority } from '../certificate-authority.ts';
 import { base64 } from '../base64.ts';
-import { isAgeing } from '../new-authority.ts';
-import type { createAuthority, prolongAuthority } from '../new-authority.ts';
+import { isAgeing, type createAuthority, type prolongAuthority } from '../new-authority.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import {
   authorityEnd,
@@ -27,8 +24,7 @@ import {
 } from '../records.ts';
 import type { ClusterRecord, RotationRequest } from '../records.ts';
 import { generationOf } from '../x509-authority.ts';
-import { nextMove, publishedApis, stepTaken } from './rotation.ts';
-import type { RotationMove } from './rotation.ts';
+import { nextMove, publishedApis, stepTaken, type RotationMove } from './rotation.ts';
 
 /** A step that could not be written, or waits for a peer that is dying, is checked again after this time. */
 const RETRY_MS = 1_000;

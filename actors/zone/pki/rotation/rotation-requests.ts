@@ -1,10 +1,8 @@
 // Records an administrator's request to rotate the certificate authority, and reports the rotation's progress.
 
-import { hasLevelFeature } from '../../../../consensus/index.ts';
-import type { KeyValue, Store } from '../../../../consensus/index.ts';
+import { hasLevelFeature, type KeyValue, type Store } from '../../../../consensus/index.ts';
 import type { Mesh, PeerId } from '../../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Behalf } from '../../../objects/store/write-origin.ts';
 import { inNameOf } from '../../../objects/store/object-store.ts';
 import {

@@ -1,9 +1,9 @@
 // Decides whether an approved certificate signing request is signed. Pure.
 
-import type { CertificateSigningRequest } from 'kubernetes-types/certificates/v1.d.ts';
 import { GRANT_PREFIX } from '../../../objects/users/grants.ts';
 import { MASTERS } from '../signing-rights.ts';
 import type { ClientSubject } from '../x509-authority.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 const CLIENT_SIGNER = 'kubernetes.io/kube-apiserver-client';
 /** Signers for kubelets, which this cluster does not have. */
@@ -27,7 +27,7 @@ export type SigningVerdict =
 
 const LEAVE: SigningVerdict = { type: 'leave' };
 
-export function verdictOn({ spec, status }: Readonly<CertificateSigningRequest>): SigningVerdict {
+export function verdictOn({ spec, status }: Stored<'CertificateSigningRequest'>): SigningVerdict {
   const has = (type: string): boolean =>
     (status?.conditions ?? []).some((condition) => condition.type === type);
   if (spec === undefined || has('Denied') || has('Failed') || (status?.certificate ?? '') !== '') {

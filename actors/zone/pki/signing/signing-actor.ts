@@ -2,9 +2,8 @@
 //
 //   approved --signed--> status.certificate          no peer with the authority is available --> retry until one is
 
-import { ok } from '../../../../runtime/index.ts';
+import { ok, type Actor, type Context, type Result } from '../../../../runtime/index.ts';
 import type { CertificateSigningRequest } from 'kubernetes-types/certificates/v1.d.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
@@ -50,7 +49,7 @@ interface SigningState extends SigningArguments {
 
 type SigningContext = Context<SigningMessage>;
 
-const nameOf = ({ metadata }: CertificateSigningRequest): string => metadata?.name ?? '';
+const nameOf = ({ metadata }: Stored<'CertificateSigningRequest'>): string => metadata.name;
 
 type Status = NonNullable<CertificateSigningRequest['status']>;
 

@@ -12,8 +12,7 @@ import type { AccountTokens } from '../../../objects/pki/account-claims.ts';
 import { ACCOUNT_NAME_KEY, isTokenSecret } from '../../../objects/pki/token-secret.ts';
 import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 import { deletionOf, isEnding } from '../../../objects/finalizers.ts';
-import { parseWorkKey, workKey } from '../../duties/controller.ts';
-import type { Moment } from '../../duties/controller.ts';
+import { parseWorkKey, workKey, type Moment } from '../../duties/controller.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import type { DutyDefinition, DutyNeed, Fence } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
@@ -49,7 +48,7 @@ interface TokenSecretState extends TokenSecretOptions {
 }
 
 const keyOf = ({ metadata }: Stored<'Secret'>): string =>
-  workKey(metadata?.namespace, metadata?.name);
+  workKey(metadata.namespace, metadata.name);
 
 /** The type of a Secret is unknown until this peer can decrypt it. */
 const mayBeTokenSecret = (secret: Stored<'Secret'> | undefined): boolean =>
@@ -62,7 +61,7 @@ function changedSecrets(
   if (kind === 'Secret') return [view.get('Secret', key.namespace, key.name) ?? []].flat();
   return view
     .list('Secret', key.namespace)
-    .filter(({ metadata }) => metadata?.annotations?.[ACCOUNT_NAME_KEY] === key.name);
+    .filter(({ metadata }) => metadata.annotations?.[ACCOUNT_NAME_KEY] === key.name);
 }
 
 /** The writes that the Secret needs. Errors: those of signing. */

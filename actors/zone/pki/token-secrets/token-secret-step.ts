@@ -1,6 +1,5 @@
 // Decides what a Secret of type kubernetes.io/service-account-token needs: a token, other fields, or its deletion. Pure.
 
-import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -31,9 +30,9 @@ export function stepFor(
   { read, isAgeing }: Pick<AccountTokens, 'read' | 'isAgeing'>,
   { nowMs, random }: Moment,
 ): TokenSecretStep {
-  const { namespace = '', name = '', uid = '', annotations = {} } = secret.metadata ?? {};
+  const { namespace, name, uid, annotations = {} } = secret.metadata;
   const account = annotations[ACCOUNT_NAME_KEY] ?? '';
-  const accountUid = view.get('ServiceAccount', namespace, account)?.metadata?.uid;
+  const accountUid = view.get('ServiceAccount', namespace, account)?.metadata.uid;
   const token = tokenIn(secret);
   const held = read(token);
   const issued = held?.[PRIVATE_CLAIMS];
@@ -65,16 +64,16 @@ const encoded = (text: string): string => Buffer.from(text).toString('base64');
 export const filledSecret = (
   secret: Stored<'Secret'>,
   { token, accountUid, authority }: Readonly<Record<'token' | 'accountUid' | 'authority', string>>,
-): Secret => ({
+): Stored<'Secret'> => ({
   ...secret,
   metadata: {
     ...secret.metadata,
-    annotations: { ...secret.metadata?.annotations, [ACCOUNT_UID_KEY]: accountUid },
+    annotations: { ...secret.metadata.annotations, [ACCOUNT_UID_KEY]: accountUid },
   },
   data: {
     ...secret.data,
     'ca.crt': encoded(authority),
-    namespace: encoded(secret.metadata?.namespace ?? ''),
+    namespace: encoded(secret.metadata.namespace),
     token: encoded(token),
   },
 });

@@ -8,8 +8,7 @@ import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { FRONT_PROXY, frontProxyAuthority } from '../../../objects/routing/services/front-proxy.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
-import type { Controller, Moment, Plan } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Moment, type Plan } from '../../duties/controller.ts';
 
 const NAMESPACE = 'kube-system';
 const CONFIG_MAP = 'extension-apiserver-authentication';

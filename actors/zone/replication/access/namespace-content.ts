@@ -1,8 +1,7 @@
 // Plans an object that every namespace must have: it is created where missing, unless the namespace is being deleted.
 
 import { randomUuid } from '../../../../runtime/index.ts';
-import type { Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Moment, type Plan } from '../../duties/controller.ts';
 import type { ObjectTypes } from '../../../kinds/kinds.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -17,7 +16,7 @@ export function contentPlan<K extends 'ConfigMap' | 'ServiceAccount' | 'Service'
   moment: Moment,
 ): Plan {
   const namespace = view.get('Namespace', '', namespaceName);
-  if (namespace === undefined || namespace.metadata?.deletionTimestamp !== undefined) {
+  if (namespace === undefined || namespace.metadata.deletionTimestamp !== undefined) {
     return NO_PLAN;
   }
   const made = { nowMs: moment.nowMs, uid: randomUuid(moment.random) };
@@ -25,7 +24,7 @@ export function contentPlan<K extends 'ConfigMap' | 'ServiceAccount' | 'Service'
   if (!prepared.ok)
     throw new Error(`a default object of the namespace is not valid: ${prepared.message}`);
   const key = storeKey({ kind: 'Namespace', namespace: '', name: namespaceName });
-  const to = Number(namespace.metadata?.resourceVersion);
+  const to = Number(namespace.metadata.resourceVersion);
   return {
     writes: [{ type: 'create', kind, object: prepared.object }],
     also: { compare: [{ target: 'mod', key, is: '=', to }], success: [] },

@@ -1,14 +1,13 @@
 // The controller that restores the default roles and bindings and updates aggregated ClusterRoles.
 
-import type { ClusterRole, ClusterRoleBinding } from 'kubernetes-types/rbac/v1.d.ts';
+import type { ClusterRole, PolicyRule } from 'kubernetes-types/rbac/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
-import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Moment, type Plan } from '../../duties/controller.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
-import type { KindId, KubernetesObject, ObjectTypes } from '../../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, ObjectTypes, Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
-import { aggregatedRules } from './aggregation.ts';
+import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import { AUTO_UPDATE, DEFAULT_BINDINGS, DEFAULT_ROLES } from './default-roles.ts';
 
 const ROLES = 'ClusterRole/';
@@ -56,13 +55,31 @@ function healedRole(found: ClusterRole, wanted: ClusterRole | undefined): Cluste
   return { ...found, metadata, aggregationRule: { clusterRoleSelectors } };
 }
 
+const nameOf = ({ metadata }: ClusterRole): string => metadata?.name ?? '';
+
+/** The rules that the role should have, from the roles that it selects, sorted by name and without duplicates. */
+function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]): PolicyRule[] {
+  const selectors = (role.aggregationRule?.clusterRoleSelectors ?? []).map(selectorOf);
+  const rules: PolicyRule[] = [];
+  const chosen = all
+    .filter((other) => nameOf(other) !== nameOf(role))
+    .filter(({ metadata }) =>
+      selectors.some((selector) => matchesLabels(selector, metadata?.labels)),
+    )
+    .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
+  for (const rule of chosen.flatMap((other) => other.rules ?? [])) {
+    if (!rules.some((known) => sameValue(known, rule))) rules.push(rule);
+  }
+  return rules;
+}
+
 function reconcileRole(view: ObjectView, name: string, moment: Moment): Plan {
   const found = view.get('ClusterRole', '', name);
   const wanted = defaultRoles.get(name);
   if (found === undefined) {
     return wanted === undefined ? NO_PLAN : { writes: [creation('ClusterRole', wanted, moment)] };
   }
-  if (found.metadata?.deletionTimestamp !== undefined) return NO_PLAN;
+  if (found.metadata.deletionTimestamp !== undefined) return NO_PLAN;
   const healed = healedRole(found, wanted);
   const object =
     healed.aggregationRule === undefined
@@ -78,12 +95,12 @@ function reconcileBinding(view: ObjectView, name: string, moment: Moment): Plan 
   if (wanted === undefined) return NO_PLAN;
   const found = view.get('ClusterRoleBinding', '', name);
   if (found === undefined) return { writes: [creation('ClusterRoleBinding', wanted, moment)] };
-  if (isLeftAlone(found) || found.metadata?.deletionTimestamp !== undefined) return NO_PLAN;
+  if (isLeftAlone(found) || found.metadata.deletionTimestamp !== undefined) return NO_PLAN;
   if (!sameValue(found.roleRef, wanted.roleRef)) {
     const write = { type: 'delete', kind: 'ClusterRoleBinding', object: found } as const;
     return { writes: [write], requeueAfterMs: 0 };
   }
-  const object: ClusterRoleBinding = {
+  const object: Stored<'ClusterRoleBinding'> = {
     ...found,
     subjects: withMissing(found.subjects, wanted.subjects),
   };
@@ -95,7 +112,7 @@ const aggregating = (view: ObjectView): readonly string[] =>
   view
     .list('ClusterRole')
     .filter(({ aggregationRule }) => aggregationRule !== undefined)
-    .map(({ metadata }) => keyOf('ClusterRole', metadata?.name));
+    .map(({ metadata }) => keyOf('ClusterRole', metadata.name));
 
 export const roleController: Controller = {
   name: 'role',

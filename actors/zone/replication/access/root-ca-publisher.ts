@@ -1,15 +1,14 @@
 // The controller that gives each namespace the ConfigMap with the API's CA certificate.
 
-import type { Controller } from '../../duties/controller.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller } from '../../duties/controller.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { contentPlan } from './namespace-content.ts';
 
 const CONFIG_MAP = 'kube-root-ca.crt';
 
 const namespacesIn = (view: ObjectView): readonly string[] =>
-  view.list('Namespace').map(({ metadata }) => metadata?.name ?? '');
+  view.list('Namespace').map(({ metadata }) => metadata.name);
 
 /** `authority` returns the API's CA certificate in PEM; undefined in a log without one. */
 export const rootCaPublisher = (authority: () => string | undefined): Controller => ({

@@ -1,7 +1,6 @@
 // The controller that gives each namespace its `default` ServiceAccount.
 
-import type { Controller } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller } from '../../duties/controller.ts';
 import { contentPlan } from './namespace-content.ts';
 
 const DEFAULT_ACCOUNT = 'default';
@@ -14,7 +13,7 @@ export const serviceAccountController: Controller = {
     if (kind === 'Namespace') return [key.name];
     return key.name === DEFAULT_ACCOUNT ? [key.namespace] : [];
   },
-  allKeys: (view) => view.list('Namespace').map(({ metadata }) => metadata?.name ?? ''),
+  allKeys: (view) => view.list('Namespace').map(({ metadata }) => metadata.name),
   reconcile: (view, namespace, moment) => {
     if (view.get('ServiceAccount', namespace, DEFAULT_ACCOUNT) !== undefined) return NO_PLAN;
     const given = { metadata: { name: DEFAULT_ACCOUNT, namespace } };

@@ -4,8 +4,7 @@
 //                       ^                                               | conflict: retry a moment later
 
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import { unreachable } from '../../../../runtime/index.ts';
+import { unreachable, type Actor, type Context, type Result } from '../../../../runtime/index.ts';
 import type { UsageCollection } from '../../../objects/metrics/node-usage.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
 import { runsElsewhere } from '../../../objects/federation/mirror-origins.ts';
@@ -63,7 +62,7 @@ function start(args: AutoscalerArguments, ctx: AutoscalerContext): AutoscalerSta
   const changed = new Set(
     view
       .list('HorizontalPodAutoscaler')
-      .map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+      .map(({ metadata }) => workKey(metadata.namespace, metadata.name)),
   );
   const add = (key: string): void => {
     if (changed.size === 0) ctx.self.tell({ type: 'changed' });

@@ -16,13 +16,10 @@ import { formatSelector } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { Note } from '../../duties/controller.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import { readMetric } from './metric-reading.ts';
-import type { NoReading, Reading } from './metric-reading.ts';
+import { readMetric, type NoReading, type Reading } from './metric-reading.ts';
 import type { Measured } from './remote-metrics.ts';
-import { resizeWrite, scaleTargetOf } from './scale-target.ts';
-import type { ScaleTarget } from './scale-target.ts';
-import { paceOf, remember } from './scaling-behavior.ts';
-import type { ScalingHistory } from './scaling-behavior.ts';
+import { resizeWrite, scaleTargetOf, type ScaleTarget } from './scale-target.ts';
+import { paceOf, remember, type ScalingHistory } from './scaling-behavior.ts';
 
 export interface ScalingFacts extends Measured {
   readonly view: ObjectView;
@@ -73,8 +70,8 @@ const GOT_SCALE = condition(
 const warning = (reason: string, message: string) =>
   ({ type: 'Warning', reason, message }) as const;
 
-const qualified = ({ metadata }: HorizontalPodAutoscaler): string =>
-  `${metadata?.namespace}/${metadata?.name}`;
+const qualified = ({ metadata }: Stored<'HorizontalPodAutoscaler'>): string =>
+  `${metadata.namespace}/${metadata.name}`;
 
 /** Why the target's pods cannot be scaled by this autoscaler. */
 function selectorProblem(
@@ -161,11 +158,14 @@ function byMetrics(
   };
 }
 
-const hasScaledToZero = ({ status }: HorizontalPodAutoscaler): boolean =>
+const hasScaledToZero = ({ status }: Stored<'HorizontalPodAutoscaler'>): boolean =>
   findCondition(status?.conditions, 'ScaledToZero')?.status === 'True';
 
 /** How a new size changes the scaled-to-zero condition. */
-function zeroConditions(autoscaler: HorizontalPodAutoscaler, replicas: number): Conditions {
+function zeroConditions(
+  autoscaler: Stored<'HorizontalPodAutoscaler'>,
+  replicas: number,
+): Conditions {
   if (replicas === 0) {
     const message = 'the HPA controller scaled the workload to zero';
     return [condition('ScaledToZero', true, 'ScaledToZero', message)];
@@ -178,7 +178,7 @@ function zeroConditions(autoscaler: HorizontalPodAutoscaler, replicas: number): 
 
 function outcomeFor(
   facts: ScalingFacts,
-  autoscaler: HorizontalPodAutoscaler,
+  autoscaler: Stored<'HorizontalPodAutoscaler'>,
   target: ScaleTarget,
   history: ScalingHistory,
 ): Outcome {
@@ -204,9 +204,9 @@ export function decideScale(
 ): ScalingDecision {
   const { view, nowMs } = facts;
   const { metadata, spec, status } = autoscaler;
-  const target = scaleTargetOf(view, metadata?.namespace ?? '', spec!.scaleTargetRef);
+  const target = scaleTargetOf(view, metadata.namespace, spec!.scaleTargetRef);
   const now = timestamp(nowMs);
-  const { generation } = metadata ?? {};
+  const { generation } = metadata;
   const finish = (
     { conditions, notes = [], metrics = status?.currentMetrics ?? [], size }: Outcome,
     sizes: { readonly currentReplicas?: number; readonly desiredReplicas: number },

@@ -19,12 +19,9 @@ import {
   quantityUnits,
 } from '../../../values/quantity.ts';
 import type { NodeUsage } from '../../../objects/metrics/node-usage.ts';
-import { metricKey } from './metrics-now.ts';
-import type { CurrentMetric, CurrentMetrics } from './metrics-now.ts';
-import { podMetrics } from './pod-metrics.ts';
-import type { Measure, PodMetric } from './pod-metrics.ts';
-import { proposeReplicas, sizeForLoad } from './replica-proposal.ts';
-import type { Target, Tolerance } from './replica-proposal.ts';
+import { metricKey, type CurrentMetric, type CurrentMetrics } from './metrics-now.ts';
+import { podMetrics, type Measure, type PodMetric } from './pod-metrics.ts';
+import { proposeReplicas, sizeForLoad, type Target, type Tolerance } from './replica-proposal.ts';
 import type { ScaleTarget } from './scale-target.ts';
 
 const DEFAULT_TOLERANCE = 0.1;

@@ -4,6 +4,7 @@ import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { podLevelResources, podRequests } from '../../../kinds/pod/pod-requests.ts';
 import { quantityMillis, quantityUnits } from '../../../values/quantity.ts';
 import type { NodeUsage } from '../../../objects/metrics/node-usage.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The resource to measure, and optionally the only container to measure it for. */
 export interface Measure {
@@ -51,12 +52,12 @@ export const lasting = ({ spec }: Pod): readonly Container[] => [
 ];
 
 /** The pod's request for the resource, or an error message that names a container without a request. */
-export function requestOf(pod: Pod, { resource, container }: Measure): number | string {
+export function requestOf(pod: Stored<'Pod'>, { resource, container }: Measure): number | string {
   if (container === undefined && podLevelResources(pod.spec)?.requests !== undefined) {
     const { cpuMillis, memoryBytes } = podRequests(pod);
     return resource === 'cpu' ? cpuMillis : memoryBytes;
   }
-  const { name: podName } = pod.metadata ?? {};
+  const { name: podName } = pod.metadata;
   const counted = lasting(pod).filter(({ name }) => container === undefined || name === container);
   if (counted.length === 0) return `container ${container} not found in Pod ${podName}`;
   const withoutRequest = counted.find(

@@ -21,7 +21,7 @@ export interface Measured {
   readonly usages: ReadonlyMap<string, NodeUsage>;
   readonly exported: CurrentMetrics;
   /** The target's pods in other zones. Those of a zone that did not respond have no metrics. */
-  readonly remotePods?: readonly Pod[];
+  readonly remotePods?: readonly Stored<'Pod'>[];
   /** How many more pods run in zones whose release reports no metrics. */
   readonly remoteReplicas?: number;
 }
@@ -93,12 +93,12 @@ export function reportMetrics(pods: readonly Pod[], { usages, exported }: Measur
 }
 
 /** A reported pod, on a node of its own. The id is ZONE/NAME, which no local pod or node has. */
-function podOf(id: string, pod: MetricsReport['pods'][number]): Pod {
+function podOf(id: string, pod: MetricsReport['pods'][number]): Stored<'Pod'> {
   const { phase, startTime, ready } = pod;
   const containers = pod.containers.map(({ name, ...resources }) => ({ name, resources }));
   const whole = pod.requests && { resources: { requests: pod.requests } };
   return {
-    metadata: { name: id, uid: id },
+    metadata: { name: id, namespace: '', uid: id },
     spec: { nodeName: id, containers, ...whole },
     status: {
       phase,
@@ -129,7 +129,7 @@ export function withRemoteMetrics(
 ): Measured {
   const usages = new Map(own.usages);
   const exported = new Map(own.exported);
-  const remotePods: Pod[] = [];
+  const remotePods: Stored<'Pod'>[] = [];
   for (const [zone, report] of responses) {
     addExported(exported, zone, report);
     for (const pod of report.pods) {
@@ -142,20 +142,23 @@ export function withRemoteMetrics(
     }
   }
   const { metadata, spec } = object as Stored<'Deployment'>;
-  const { namespace = '', name = '' } = metadata ?? {};
+  const { namespace, name } = metadata;
   const countsIn = (zone: string) =>
     kind.id === 'Deployment'
       ? countsOf(records, zone, { resource: 'deployments', namespace, name })
       : undefined;
   const unmeasured = missing.flatMap((zone) =>
-    Array.from({ length: Math.min(PODS_LIMIT, countsIn(zone)?.replicas ?? 0) }, (_, at): Pod => {
-      const id = `${zone}/${at}`;
-      return {
-        metadata: { name: id, uid: id },
-        spec: { ...spec!.template.spec!, nodeName: id },
-        status: { phase: 'Running' },
-      };
-    }),
+    Array.from(
+      { length: Math.min(PODS_LIMIT, countsIn(zone)?.replicas ?? 0) },
+      (_, at): Stored<'Pod'> => {
+        const id = `${zone}/${at}`;
+        return {
+          metadata: { name: id, namespace: '', uid: id },
+          spec: { ...spec!.template.spec!, nodeName: id },
+          status: { phase: 'Running' },
+        };
+      },
+    ),
   );
   for (const [key, metric] of unmeasured.length > 0 ? exported : []) {
     if (typeof metric === 'object') exported.set(key, { ...metric, isPartial: true });

@@ -3,10 +3,9 @@
 // Pods without a measurement, and those that have only just started, count so that they can only soften the change:
 // as idle when there should be more pods, as busy when there should be fewer.
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
-import { requestOf } from './pod-metrics.ts';
-import type { Measure, PodMetric, PodMetrics } from './pod-metrics.ts';
+import { requestOf, type Measure, type PodMetric, type PodMetrics } from './pod-metrics.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** For this long a pod may be busy starting up, which says nothing about its load. */
 const START_MS = 5 * 60_000;
@@ -28,7 +27,7 @@ export interface ProposalInput {
   readonly target: Target;
   readonly tolerance: Tolerance;
   readonly replicas: number;
-  readonly pods: readonly Pod[];
+  readonly pods: readonly Stored<'Pod'>[];
   /** The number of pods in zones that report no metrics. They are assumed to be as busy as the measured pods. */
   readonly remoteReplicas?: number | undefined;
   readonly metrics: PodMetrics;
@@ -43,7 +42,11 @@ export interface ReplicaProposal {
 }
 
 /** Whether this measurement is meaningless, because the pod is starting or was never ready. */
-function isStarting({ status }: Pod, { takenAtMs, windowMs }: PodMetric, nowMs: number): boolean {
+function isStarting(
+  { status }: Stored<'Pod'>,
+  { takenAtMs, windowMs }: PodMetric,
+  nowMs: number,
+): boolean {
   const ready = findCondition(status?.conditions, 'Ready');
   if (ready === undefined || status?.startTime === undefined) return true;
   const startMs = Date.parse(status.startTime);
@@ -67,7 +70,7 @@ function groupsOf({ pods, metrics, measure, nowMs }: ProposalInput): Groups {
   const starting: string[] = [];
   const missing: string[] = [];
   for (const pod of pods) {
-    const uid = pod.metadata?.uid ?? '';
+    const uid = pod.metadata.uid;
     const metric = metrics.get(uid);
     if ((pod.status?.phase ?? 'Pending') === 'Pending') starting.push(uid);
     else if (metric === undefined) missing.push(uid);
@@ -106,7 +109,7 @@ function requestsOf({ pods, measure, target }: ProposalInput): Values | string {
   for (const pod of pods) {
     const request = requestOf(pod, measure);
     if (typeof request === 'string') return request;
-    requests.set(pod.metadata?.uid ?? '', request);
+    requests.set(pod.metadata.uid, request);
   }
   return requests;
 }

@@ -1,9 +1,7 @@
 // An autoscaler's scale target: its current size, its pods, and the write that resizes it.
 
 import type { CrossVersionObjectReference } from 'kubernetes-types/autoscaling/v2.d.ts';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { isCustom } from '../../../kinds/kinds.ts';
-import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
+import { isCustom, type KubernetesObject, type Stored } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodActive } from '../../../kinds/pod/pod-status.ts';
 import { fieldAt, textAt, USUAL_SCALE, withFieldAt } from '../../../kinds/scale-paths.ts';
@@ -12,8 +10,8 @@ import {
   parseLabelSelector,
   selectorOf,
   selectorOfLabels,
+  type Selector,
 } from '../../../kinds/values/label-selectors.ts';
-import type { Selector } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 
 export interface ScaleTarget {
@@ -23,7 +21,7 @@ export interface ScaleTarget {
   readonly replicas: number;
   readonly selector: Selector | undefined;
   /** The target's own pods, without those that have finished, are terminating or were superseded. */
-  readonly pods: readonly Pod[];
+  readonly pods: readonly Stored<'Pod'>[];
 }
 
 /** The autoscaler's scale target, or the reason why it cannot be found. */
@@ -57,7 +55,7 @@ function belongsTo(
   view: ObjectView,
   { id }: ServedKind,
   { metadata }: KubernetesObject,
-  pod: Pod,
+  pod: Stored<'Pod'>,
 ): boolean {
   if (isCustom(id)) return true;
   const owner = controllerOf(pod);

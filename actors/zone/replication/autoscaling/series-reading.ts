@@ -1,16 +1,13 @@
 // Reads the metrics that a HorizontalPodAutoscaler names from the series of all peers.
 
 import type { MetricIdentifier, MetricSpec } from 'kubernetes-types/autoscaling/v2.d.ts';
-import { selectorOf } from '../../../kinds/values/label-selectors.ts';
-import type { LabelRequirement } from '../../../kinds/values/label-selectors.ts';
+import { selectorOf, type LabelRequirement } from '../../../kinds/values/label-selectors.ts';
 import { uidOfNamespace } from '../../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { labelValue, METRIC_NAME, NAMESPACE_UID } from '../../../promql/labels.ts';
-import { LOOKBACK_MS, NO_VALUE } from '../../../promql/leaf.ts';
-import type { LeafQuery, LeafSource } from '../../../promql/leaf.ts';
+import { LOOKBACK_MS, NO_VALUE, type LeafQuery, type LeafSource } from '../../../promql/leaf.ts';
 import type { Matcher } from '../../../promql/matchers.ts';
-import { metricKey, sumMetric } from './metrics-now.ts';
-import type { CurrentMetrics } from './metrics-now.ts';
+import { metricKey, sumMetric, type CurrentMetrics } from './metrics-now.ts';
 
 /** Counters are read as a per-second rate over this window. */
 const RATE_MS = 120_000;

@@ -13,8 +13,7 @@ import type {
   CallService,
   ServiceResponse,
 } from '../../../objects/routing/services/service-client.ts';
-import { metricKey, sumMetric } from './metrics-now.ts';
-import type { CurrentMetric, CurrentMetrics } from './metrics-now.ts';
+import { metricKey, sumMetric, type CurrentMetric, type CurrentMetrics } from './metrics-now.ts';
 
 /** Shorter than the autoscaler's sync interval. These servers query other systems in turn. */
 const RESPONSE_TIMEOUT_MS = 10_000;

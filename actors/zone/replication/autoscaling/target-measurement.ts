@@ -5,8 +5,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
-import { queryZones } from '../../../objects/federation/zone-queries.ts';
-import type { ZoneQueryPorts } from '../../../objects/federation/zone-queries.ts';
+import { queryZones, type ZoneQueryPorts } from '../../../objects/federation/zone-queries.ts';
 import type { UsageCollection } from '../../../objects/metrics/node-usage.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { otherZonesOf } from '../../../objects/replication/spread-budget.ts';
@@ -15,8 +14,7 @@ import type { LeafSource } from '../../../promql/leaf.ts';
 import { metricKey } from './metrics-now.ts';
 import { metricsReport, reportMetrics, withRemoteMetrics } from './remote-metrics.ts';
 import type { Measured, MetricsReport } from './remote-metrics.ts';
-import { scaleTargetOf } from './scale-target.ts';
-import type { ScaleTarget } from './scale-target.ts';
+import { scaleTargetOf, type ScaleTarget } from './scale-target.ts';
 import { readFromSeries } from './series-reading.ts';
 import { readFromServers } from './server-reading.ts';
 
@@ -52,7 +50,7 @@ async function measureHere(
   nowMs: number,
 ): Promise<Measured & { readonly served: readonly string[] }> {
   if (selector === undefined) return { ...NOT_MEASURED, served: [] };
-  const { namespace = '' } = metadata ?? {};
+  const { namespace } = metadata;
   const [usages, read = NOT_MEASURED.exported] = await Promise.all([
     usage.of([...new Set(pods.flatMap((pod) => pod.spec?.nodeName ?? []))]),
     ask && readFromServers({ view, ask, namespace, selector }, fromServers),
@@ -64,7 +62,7 @@ async function measureHere(
 }
 
 const targetOf = ({ objects }: MeasurementPorts, { metadata, spec }: Autoscaler) =>
-  scaleTargetOf(objects.view, metadata?.namespace ?? '', spec!.scaleTargetRef);
+  scaleTargetOf(objects.view, metadata.namespace, spec!.scaleTargetRef);
 
 /** Measures all zones. The pods of a zone that has failed over are left out, because they have been replaced. */
 export async function measureTarget(
@@ -76,7 +74,7 @@ export async function measureTarget(
   const { federation } = sources;
   const target = targetOf(ports, autoscaler);
   if (typeof target === 'string') return NOT_MEASURED;
-  const { namespace = '', name = '' } = autoscaler.metadata ?? {};
+  const { namespace, name } = autoscaler.metadata;
   const { metrics = [] } = autoscaler.spec!;
   const zones = otherZonesOf(records, namespace).filter((zone) => !isZoneLost(records, zone));
   const query = { query: 'metrics', namespace, name } as const;

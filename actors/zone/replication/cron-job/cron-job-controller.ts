@@ -3,12 +3,11 @@
 // A Job and the status that records its scheduled time are written together. So whichever peer does it, and whenever
 // that peer dies, no scheduled time gets two Jobs, and none is missed.
 
-import type { CronJob, CronJobStatus, Job } from 'kubernetes-types/batch/v1.d.ts';
+import type { CronJobStatus, Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
 import { parseCronSchedule } from '../../../kinds/batch/cron-schedule.ts';
-import { createCronTimes } from '../../../kinds/batch/cron-times.ts';
-import type { CronTimes } from '../../../kinds/batch/cron-times.ts';
+import { createCronTimes, type CronTimes } from '../../../kinds/batch/cron-times.ts';
 import { isRescheduled, RECENT_RUN_MS, skippedUntilMs } from '../../../kinds/batch/skipped-runs.ts';
 import { apiVersionOf, kindDefinition } from '../../../kinds/kind-table.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -41,7 +40,12 @@ interface Decision {
   readonly isRefused?: boolean;
 }
 
-const note = (about: CronJob, type: Note['type'], reason: string, message: string): Note => ({
+const note = (
+  about: Stored<'CronJob'>,
+  type: Note['type'],
+  reason: string,
+  message: string,
+): Note => ({
   kind: 'CronJob',
   about,
   type,
@@ -62,12 +66,12 @@ const referenceTo = ({ metadata }: Job): Active[number] => ({
  * have finished or disappeared.
  */
 function stillActive(
-  cronJob: CronJob,
-  runs: readonly Job[],
+  cronJob: Stored<'CronJob'>,
+  runs: readonly Stored<'Job'>[],
 ): { readonly active: Active; readonly notes: readonly Note[] } {
   const notes: Note[] = [];
   const active = (cronJob.status?.active ?? []).filter(({ uid, name }) => {
-    const run = runs.find(({ metadata }) => metadata?.uid === uid);
+    const run = runs.find(({ metadata }) => metadata.uid === uid);
     const end = run && endOf(run);
     if (run === undefined) {
       notes.push(note(cronJob, 'Normal', 'MissingJob', `Active job went missing: ${name}`));
@@ -79,16 +83,19 @@ function stillActive(
   });
   const listed = new Set(active.map(({ uid }) => uid));
   const unlisted = runs.filter(
-    (run) => endOf(run) === undefined && !isEnding(run) && !listed.has(run.metadata?.uid),
+    (run) => endOf(run) === undefined && !isEnding(run) && !listed.has(run.metadata.uid),
   );
   return { active: [...active, ...unlisted.map(referenceTo)], notes };
 }
 
-function remove(cronJob: CronJob, runs: readonly Stored<'Job'>[]): Omit<Decision, 'active'> {
+function remove(
+  cronJob: Stored<'CronJob'>,
+  runs: readonly Stored<'Job'>[],
+): Omit<Decision, 'active'> {
   return {
     writes: runs.map((object) => ({ type: 'delete', kind: 'Job', object })),
     notes: runs.map(({ metadata }) =>
-      note(cronJob, 'Normal', 'SuccessfulDelete', `Deleted job ${metadata?.name}`),
+      note(cronJob, 'Normal', 'SuccessfulDelete', `Deleted job ${metadata.name}`),
     ),
   };
 }
@@ -116,12 +123,12 @@ function run(
   }
   // The name is taken. A second Job for the same scheduled time would be worse than none.
   const name = runName(cronJob, dueMs);
-  if (view.get('Job', cronJob.metadata?.namespace ?? '', name) !== undefined) {
+  if (view.get('Job', cronJob.metadata.namespace, name) !== undefined) {
     return { ...nothing, doneMs: dueMs };
   }
   const uids = new Set(active.map(({ uid }) => uid));
-  const isReplaced = ({ metadata }: Job): boolean =>
-    concurrencyPolicy === 'Replace' && uids.has(metadata?.uid ?? '');
+  const isReplaced = ({ metadata }: Stored<'Job'>): boolean =>
+    concurrencyPolicy === 'Replace' && uids.has(metadata.uid);
   const replaced = remove(cronJob, runs.filter(isReplaced));
   const created = createRun(view, cronJob, dueMs, moment);
   if (typeof created === 'string') {
@@ -138,7 +145,7 @@ function run(
   };
 }
 
-function missedNotes(cronJob: CronJob, times: CronTimes, sinceMs: number, nowMs: number) {
+function missedNotes(cronJob: Stored<'CronJob'>, times: CronTimes, sinceMs: number, nowMs: number) {
   const firstMs = times.next(sinceMs, sinceMs) ?? Infinity;
   const secondMs = times.next(sinceMs, firstMs) ?? Infinity;
   if ((nowMs - firstMs) / (secondMs - firstMs) < MISSED_LIMIT) return [];
@@ -147,7 +154,10 @@ function missedNotes(cronJob: CronJob, times: CronTimes, sinceMs: number, nowMs:
   return [note(cronJob, 'Warning', 'TooManyMissedTimes', message)];
 }
 
-function lastSuccess({ status }: CronJob, runs: readonly Job[]): string | undefined {
+function lastSuccess(
+  { status }: Stored<'CronJob'>,
+  runs: readonly Stored<'Job'>[],
+): string | undefined {
   const times = runs.flatMap((one) => one.status?.completionTime ?? []);
   return [...times, status?.lastSuccessfulTime]
     .filter((time) => time !== undefined)
@@ -167,8 +177,8 @@ export function reconcileCronJob(view: ObjectView, key: string, moment: Moment):
   if (typeof parsed === 'string') return NO_PLAN;
   const times = createCronTimes(parsed, timeZone);
   const { status, metadata } = cronJob;
-  const sinceMs = parseTimestamp(status?.lastScheduleTime ?? metadata?.creationTimestamp) ?? nowMs;
-  const runs = view.listOwnedBy('Job', metadata?.uid ?? '');
+  const sinceMs = parseTimestamp(status?.lastScheduleTime ?? metadata.creationTimestamp) ?? nowMs;
+  const runs = view.listOwnedBy('Job', metadata.uid);
   const { active, notes } = stillActive(cronJob, runs);
   const old = remove(cronJob, surplusRuns(cronJob, runs).slice(0, BURST_LIMIT));
 
@@ -212,7 +222,8 @@ export function reconcileCronJob(view: ObjectView, key: string, moment: Moment):
 
 function keysOf({ kind, key, object, previous }: ObjectChange): readonly string[] {
   if (kind === 'CronJob') {
-    const [now, before] = [object as CronJob | undefined, previous as CronJob | undefined];
+    const now = object as Stored<'CronJob'> | undefined;
+    const before = previous as Stored<'CronJob'> | undefined;
     const isChanged =
       before !== undefined &&
       now !== undefined &&

@@ -1,14 +1,13 @@
 // Builds a CronJob's Job for one scheduled time. Its name is derived from that time, so there is never a second one.
 
 import type { CronJob, Job } from 'kubernetes-types/batch/v1.d.ts';
-import { randomUuid } from '../../../../runtime/index.ts';
+import { randomUuid, SkeinError } from '../../../../runtime/index.ts';
 import type { Moment } from '../../duties/controller.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import { zonedTimestamp } from '../../../kinds/batch/cron-times.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { chargeQuotas } from '../../../objects/pod-admission/quota.ts';
-import { SkeinError } from '../../../../runtime/index.ts';
 
 const MOMENT_ANNOTATION = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 

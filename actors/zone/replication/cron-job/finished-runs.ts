@@ -1,14 +1,17 @@
 // Decides which finished Jobs of a CronJob are deleted: the oldest beyond its history limits. Pure.
 
-import type { CronJob, Job } from 'kubernetes-types/batch/v1.d.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import { endOf } from '../job/job-status.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
-const startOf = ({ status, metadata }: Job): string =>
-  `${status?.startTime ?? '9'} ${metadata?.name}`;
+const startOf = ({ status, metadata }: Stored<'Job'>): string =>
+  `${status?.startTime ?? '9'} ${metadata.name}`;
 
 /** Complete and failed Jobs have separate limits. */
-export function surplusRuns<J extends Job>({ spec }: CronJob, runs: readonly J[]): readonly J[] {
+export function surplusRuns<J extends Stored<'Job'>>(
+  { spec }: Stored<'CronJob'>,
+  runs: readonly J[],
+): readonly J[] {
   const limits = {
     Complete: spec?.successfulJobsHistoryLimit ?? Infinity,
     Failed: spec?.failedJobsHistoryLimit ?? Infinity,

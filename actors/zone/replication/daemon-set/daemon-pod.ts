@@ -1,11 +1,11 @@
 // A pod of a DaemonSet: how it is made for a node, and which node it is for.
 
-import type { DaemonSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Affinity, Pod, PodSpec, Toleration } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Moment } from '../../duties/controller.ts';
 import { generatedName, randomNameSuffix, timestamp } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The label with the hash of the template that a pod was made from. */
 export const HASH_LABEL = 'controller-revision-hash';
@@ -68,8 +68,13 @@ export function targetNode({ spec }: Pod): string | undefined {
 }
 
 /** Makes the pod for this node; `hash` is that of the present template. */
-export function newDaemonPod(set: DaemonSet, node: string, hash: string, moment: Moment): Pod {
-  const { name = '', namespace = 'default', annotations } = set.metadata ?? {};
+export function newDaemonPod(
+  set: Stored<'DaemonSet'>,
+  node: string,
+  hash: string,
+  moment: Moment,
+): Stored<'Pod'> {
+  const { name, namespace, annotations } = set.metadata;
   const template = set.spec?.template;
   const generation = annotations?.[GENERATION_ANNOTATION];
   return {

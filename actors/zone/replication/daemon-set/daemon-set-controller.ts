@@ -1,7 +1,7 @@
 // The DaemonSet controller: keeps one pod on each node that fits, and updates them node by node.
 
-import type { DaemonSet } from 'kubernetes-types/apps/v1.d.ts';
-import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { DaemonSet, DaemonSetStatus } from 'kubernetes-types/apps/v1.d.ts';
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { keysSelecting, NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { burstSize, PLAN_LIMIT, takeBurst } from '../../duties/plan-size.ts';
@@ -20,11 +20,8 @@ import { podAvailability } from '../replica-set/replica-set-status.ts';
 import { templateRevisions } from '../revisions/template-revisions.ts';
 import { shareOf } from '../int-or-percent.ts';
 import { daemonTolerations, HASH_LABEL, newDaemonPod, targetNode } from './daemon-pod.ts';
-import { settleNode } from './daemon-node.ts';
-import type { DaemonNode, DaemonState } from './daemon-node.ts';
-import { daemonStatus } from './daemon-status.ts';
-import { updateStep } from './daemon-update.ts';
-import type { UpdateLimits } from './daemon-update.ts';
+import { settleNode, type DaemonNode, type DaemonState } from './daemon-node.ts';
+import { updateStep, type UpdateLimits } from './daemon-update.ts';
 import { failureBackoffMs, asSuccessorOf } from './failure-backoff.ts';
 import { fitOf } from './node-fit.ts';
 
@@ -46,9 +43,9 @@ function limitsOf({ spec }: DaemonSet, desired: number): UpdateLimits | undefine
 }
 
 /** Sorts bound pods first, then the oldest. If a node has several pods, the first is kept. */
-function byRank(a: Pod, b: Pod): number {
-  const rank = ({ spec, metadata }: Pod): string =>
-    `${(spec?.nodeName ?? '') === '' ? 1 : 0} ${metadata?.creationTimestamp} ${metadata?.name}`;
+function byRank(a: Stored<'Pod'>, b: Stored<'Pod'>): number {
+  const rank = ({ spec, metadata }: Stored<'Pod'>): string =>
+    `${(spec?.nodeName ?? '') === '' ? 1 : 0} ${metadata.creationTimestamp} ${metadata.name}`;
   return rank(a) < rank(b) ? -1 : 1;
 }
 
@@ -73,14 +70,14 @@ interface DaemonNodes {
 
 function daemonNodesOf(
   view: ObjectView,
-  set: DaemonSet,
-  pods: readonly Pod[],
+  set: Stored<'DaemonSet'>,
+  pods: readonly Stored<'Pod'>[],
   hash: string,
   nowMs: number,
 ): DaemonNodes {
   const spec = set.spec?.template.spec;
   const tolerations = daemonTolerations(spec);
-  const podsOf = new Map<string | undefined, Pod[]>();
+  const podsOf = new Map<string | undefined, Stored<'Pod'>[]>();
   for (const pod of pods) {
     // Only a finalizer keeps such a pod, so it is ignored here.
     if (isPodTerminal(pod) && isPodTerminating(pod)) continue;
@@ -90,7 +87,7 @@ function daemonNodesOf(
     else others.push(pod);
   }
   const nodes = view.list('Node').map((node): DaemonNode => {
-    const name = node.metadata?.name ?? '';
+    const name = node.metadata.name;
     const own = podsOf.get(name) ?? [];
     podsOf.delete(name);
     return {
@@ -138,6 +135,32 @@ const endedNote = (set: DaemonSet, { metadata, status }: Pod, node: string): Not
   return { kind: 'DaemonSet', about: set, type, reason, message };
 };
 
+/** Computes a DaemonSet's status from its nodes. */
+function daemonStatus(
+  set: Stored<'DaemonSet'>,
+  nodes: readonly DaemonNode[],
+  collisionCount: number | undefined,
+): DaemonSetStatus {
+  const wanted = nodes.filter(({ fit }) => fit.shouldRun);
+  // Of several pods on a node, such as during a surge, the first stands for the node.
+  const first = wanted.flatMap(({ pods }) => pods.slice(0, 1));
+  const numberAvailable = first.filter(({ isAvailable }) => isAvailable).length;
+  return {
+    desiredNumberScheduled: wanted.length,
+    currentNumberScheduled: first.length,
+    numberMisscheduled: nodes.filter(({ fit, pods }) => !fit.shouldRun && pods.length > 0).length,
+    numberReady: first.filter(({ isReady }) => isReady).length,
+    updatedNumberScheduled: first.filter(({ isUpdated }) => isUpdated).length,
+    numberAvailable,
+    numberUnavailable: wanted.length - numberAvailable,
+    ...(collisionCount === undefined ? {} : { collisionCount }),
+    ...(set.metadata.generation === undefined
+      ? {}
+      : { observedGeneration: set.metadata.generation }),
+    ...(set.status?.conditions === undefined ? {} : { conditions: set.status.conditions }),
+  };
+}
+
 function plan(
   view: ObjectView,
   set: Stored<'DaemonSet'>,
@@ -145,11 +168,11 @@ function plan(
   moment: Moment,
 ): Plan {
   const { nowMs } = moment;
-  const hashes = new Set(pods.map(({ metadata }) => metadata?.labels?.[HASH_LABEL]));
-  const inUse = [...hashes].map((one) => `${set.metadata?.name}-${one}`);
+  const hashes = new Set(pods.map(({ metadata }) => metadata.labels?.[HASH_LABEL]));
+  const inUse = [...hashes].map((one) => `${set.metadata.name}-${one}`);
   const owner = { kind: 'DaemonSet', object: set, hashLabel: HASH_LABEL } as const;
   const revisions = templateRevisions(view, owner, new Set(inUse), moment);
-  const hash = revisions.update.metadata?.labels?.[HASH_LABEL] ?? '';
+  const hash = revisions.update.metadata.labels?.[HASH_LABEL] ?? '';
   const found = daemonNodesOf(view, set, pods, hash, nowMs);
   const step = nextStep(set, found);
   const ended = takeBurst(step.end, BURST_LIMIT, moment);
@@ -210,7 +233,7 @@ function plan(
 export function reconcileDaemonSet(view: ObjectView, key: string, moment: Moment): Plan {
   const { namespace, name } = parseWorkKey(key);
   const set = view.get('DaemonSet', namespace, name);
-  if (set === undefined || set.metadata?.deletionTimestamp !== undefined) return NO_PLAN;
+  if (set === undefined || set.metadata.deletionTimestamp !== undefined) return NO_PLAN;
   const { selector, template } = set.spec ?? {};
   if (!matchesLabels(selectorOf(selector), template?.metadata?.labels)) return NO_PLAN;
   const reference = controllerReference('DaemonSet', set);
@@ -225,21 +248,25 @@ export function reconcileDaemonSet(view: ObjectView, key: string, moment: Moment
 }
 
 /** Most changes of a Node only update its status, which matters to no DaemonSet. */
-function hasFitChanged(node: Node | undefined, previous: Node | undefined): boolean {
+function hasFitChanged(
+  node: Stored<'Node'> | undefined,
+  previous: Stored<'Node'> | undefined,
+): boolean {
   if (node === undefined || previous === undefined) return true;
   return (
-    !sameJson(node.metadata?.labels, previous.metadata?.labels) ||
+    !sameJson(node.metadata.labels, previous.metadata.labels) ||
     !sameJson(node.spec?.taints, previous.spec?.taints)
   );
 }
 
 const allKeys = (view: ObjectView): readonly string[] =>
-  view.list('DaemonSet').map(({ metadata }) => workKey(metadata?.namespace, metadata?.name));
+  view.list('DaemonSet').map(({ metadata }) => workKey(metadata.namespace, metadata.name));
 
 function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   const { kind, key, object, previous } = change;
   if (kind === 'DaemonSet') return [workKey(key.namespace, key.name)];
-  if (kind === 'Node') return hasFitChanged(object as Node, previous as Node) ? allKeys(view) : [];
+  if (kind === 'Node')
+    return hasFitChanged(object as Stored<'Node'>, previous as Stored<'Node'>) ? allKeys(view) : [];
   const keys = [object, previous].flatMap((pod) => {
     const owner = pod === undefined ? undefined : controllerOf(pod);
     if (owner === undefined) return keysSelecting('DaemonSet', key.namespace, [pod], view);

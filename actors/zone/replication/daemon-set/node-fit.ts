@@ -1,9 +1,10 @@
 // Which nodes a DaemonSet targets: by name, labels and taints. Free capacity is ignored, since the scheduler waits for
 // it.
 
-import type { Node, PodSpec, Toleration } from 'kubernetes-types/core/v1.d.ts';
+import type { PodSpec, Toleration } from 'kubernetes-types/core/v1.d.ts';
 import { matchesNodeSelector } from '../../../kinds/pod/node-affinity.ts';
 import { tolerates } from '../../../kinds/pod/tolerations.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 export interface NodeFit {
   /** Whether the node gets a pod. */
@@ -18,9 +19,9 @@ const NOWHERE: NodeFit = { shouldRun: false, mayStay: false };
 export function fitOf(
   spec: PodSpec | undefined,
   tolerations: readonly Toleration[],
-  { metadata, spec: { taints = [] } = {} }: Node,
+  { metadata, spec: { taints = [] } = {} }: Stored<'Node'>,
 ): NodeFit {
-  const { name = '', labels = {} } = metadata ?? {};
+  const { name, labels = {} } = metadata;
   const { nodeName = '', nodeSelector = {}, affinity } = spec ?? {};
   const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   const isSelected =

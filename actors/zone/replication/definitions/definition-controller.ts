@@ -3,20 +3,17 @@
 //
 //   deleted by a user --> its objects are deleted --> all are gone --> the finalizer, and with it the definition
 
-import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { CLEANUP_FINALIZER } from '../../../kinds/apiextensions/custom-resource-definition.ts';
 import { withAcceptedNames } from '../../../kinds/custom/accepted-names.ts';
 import { isCustom } from '../../../kinds/kinds.ts';
 import type { CustomKind, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
-import type { Condition } from '../../../kinds/meta/conditions.ts';
-import { withCondition } from '../../../kinds/meta/conditions.ts';
+import { withCondition, type Condition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { definitionHead, definitionsOfGroup } from '../../../objects/definitions.ts';
 import { finalizersOf, isEnding, withoutFinalizer } from '../../../objects/finalizers.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
-import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Moment, type Plan } from '../../duties/controller.ts';
 import { burstOf } from '../../duties/plan-size.ts';
 
 const KIND = 'CustomResourceDefinition';
@@ -25,7 +22,7 @@ const NAMED_LIMIT = 5;
 
 type Definition = Stored<typeof KIND>;
 
-const updateOf = (object: CustomResourceDefinition): ObjectWrite => ({
+const updateOf = (object: Stored<'CustomResourceDefinition'>): ObjectWrite => ({
   type: 'update',
   kind: KIND,
   object,
@@ -98,7 +95,7 @@ function keysOf(
   const { group } = ((object ?? previous) as Definition).spec;
   // A deleted definition frees its names for the other definitions of its group.
   const near = definitionsOfGroup(view, group);
-  return [...new Set([key.name, ...near.map(({ metadata }) => metadata?.name ?? '')])];
+  return [...new Set([key.name, ...near.map(({ metadata }) => metadata.name)])];
 }
 
 export const definitionController: Controller = {
@@ -107,6 +104,6 @@ export const definitionController: Controller = {
   writes: { custom: ['delete'], CustomResourceDefinition: ['update', 'delete'] },
   kinds: 'all',
   keysOf,
-  allKeys: (view) => view.definitionHeads().map(({ metadata }) => metadata?.name ?? ''),
+  allKeys: (view) => view.definitionHeads().map(({ metadata }) => metadata.name),
   reconcile: reconcileDefinition,
 };

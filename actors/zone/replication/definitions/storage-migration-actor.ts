@@ -3,19 +3,18 @@
 //   open migration --> next objects --> convert (async) --> write each if it has not changed --> next objects
 //                           none left --> the definition forgets older versions --> Succeeded
 
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import { ok } from '../../../../runtime/index.ts';
+import { ok, type Actor, type Context, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Convert } from '../../../objects/conversion/conversion.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
-import type { Batch } from './storage-migration.ts';
 import {
   forgetVersions,
   nextBatch,
   openMigration,
   withMigrationStatus,
+  type Batch,
 } from './storage-migration.ts';
 
 const NAME = 'storage-migration';

@@ -2,10 +2,8 @@
 
 import { isMigrated } from '../../../kinds/storagemigration/storage-version-migration.ts';
 import { apiVersionOf } from '../../../kinds/kind-table.ts';
-import { isCustom } from '../../../kinds/kinds.ts';
-import type { KindId, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
-import { withCondition } from '../../../kinds/meta/conditions.ts';
-import type { Condition } from '../../../kinds/meta/conditions.ts';
+import { isCustom, type KindId, type KubernetesObject, type Stored } from '../../../kinds/kinds.ts';
+import { withCondition, type Condition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { ServedKind } from '../../../kinds/served-kinds.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';

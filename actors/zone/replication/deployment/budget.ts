@@ -1,7 +1,7 @@
 // The limits of a rolling update: how far the number of pods may go above and below the wanted one.
 
-import type { Deployment } from 'kubernetes-types/apps/v1.d.ts';
 import { shareOf } from '../int-or-percent.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** All numbers are numbers of pods. */
 export interface Budget {
@@ -16,7 +16,7 @@ const QUARTER = '25%';
  * Computes the limits of a Deployment. maxSurge is rounded up and maxUnavailable down. If both were zero, the rollout
  * could never proceed, so then one pod may be unavailable. With the strategy Recreate there is no surge.
  */
-export function rolloutBudget(deployment: Deployment): Budget {
+export function rolloutBudget(deployment: Stored<'Deployment'>): Budget {
   const desired = deployment.spec?.replicas ?? 1;
   if (deployment.spec?.strategy?.type === 'Recreate') {
     return { desired, maxSurge: 0, maxUnavailable: desired };

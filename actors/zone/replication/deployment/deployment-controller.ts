@@ -1,6 +1,5 @@
 // The Deployment controller: moves ReplicaSets towards the template and size, one safe step at a time.
 
-import type { Deployment, ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
@@ -19,8 +18,7 @@ import { candidatesOf, claim } from '../ownership.ts';
 import { withReadyElsewhere } from '../remote-readiness.ts';
 import { isPodActive, isPodReady, isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { updateOwnCounts } from '../../../objects/federation/zone-records.ts';
-import type { Budget } from './budget.ts';
-import { partOfBudget, rolloutBudget } from './budget.ts';
+import { partOfBudget, rolloutBudget, type Budget } from './budget.ts';
 import { countsHere, deadlineInMs, deploymentStatus } from './deployment-status.ts';
 import { proportionalScale } from './proportional-scale.ts';
 import {
@@ -32,30 +30,29 @@ import {
   sizeAnnotations,
   sizedFor,
 } from './revisions.ts';
-import type { NextSizes, SetSize } from './rolling-update.ts';
-import { rollingStep } from './rolling-update.ts';
-import { partOf, sharedName, watchDistribution } from './shared-deployment.ts';
-import type { ZonePart } from './shared-deployment.ts';
+import { rollingStep, type NextSizes, type SetSize } from './rolling-update.ts';
+import { partOf, sharedName, watchDistribution, type ZonePart } from './shared-deployment.ts';
 import { templateHash } from './template-hash.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 const DEFAULT_HISTORY_LIMIT = 10;
 
 /** The state of a Deployment and its ReplicaSets. */
 interface Rollout {
-  readonly deployment: Deployment;
+  readonly deployment: Stored<'Deployment'>;
   /** This zone's share of a Deployment that several zones run; undefined if only this zone has the Deployment. */
   readonly part: ZonePart | undefined;
   /** This zone's rollout limits (maxSurge and maxUnavailable). */
   readonly budget: Budget;
-  readonly current: ReplicaSet | undefined;
+  readonly current: Stored<'ReplicaSet'> | undefined;
   /** The old ReplicaSets, oldest first. */
-  readonly old: readonly ReplicaSet[];
+  readonly old: readonly Stored<'ReplicaSet'>[];
   readonly view: ObjectView;
   readonly moment: Moment;
 }
 
-const sizeOf = (set: ReplicaSet): SetSize => ({
-  name: set.metadata?.name ?? '',
+const sizeOf = (set: Stored<'ReplicaSet'>): SetSize => ({
+  name: set.metadata.name,
   wanted: set.spec?.replicas ?? 1,
   existing: set.status?.replicas ?? 0,
   available: set.status?.availableReplicas ?? 0,
@@ -65,7 +62,7 @@ const sizeOf = (set: ReplicaSet): SetSize => ({
 function hasOldPods({ view, old, part }: Rollout): boolean {
   if (part?.hasOldElsewhere === true) return true;
   return old.some((set) =>
-    view.listOwnedBy('Pod', set.metadata?.uid ?? '').some((pod) => !isPodTerminal(pod)),
+    view.listOwnedBy('Pod', set.metadata.uid).some((pod) => !isPodTerminal(pod)),
   );
 }
 
@@ -101,7 +98,7 @@ function nextSizes(rollout: Rollout): NextSizes {
  * Builds the ReplicaSet for the current template; undefined while old pods must terminate first, or while the
  * Deployment is paused.
  */
-function createCurrent(rollout: Rollout): ReplicaSet | 'name-taken' | undefined {
+function createCurrent(rollout: Rollout): Stored<'ReplicaSet'> | 'name-taken' | undefined {
   const { deployment, budget, old, moment, view } = rollout;
   const template = deployment.spec?.template;
   const isRecreate = deployment.spec?.strategy?.type === 'Recreate';
@@ -112,7 +109,7 @@ function createCurrent(rollout: Rollout): ReplicaSet | 'name-taken' | undefined 
   const hash = templateHash(template, deployment.status?.collisionCount ?? 0);
   const annotations = sizeAnnotations(currentAnnotations(deployment, undefined, old), budget);
   const empty = newReplicaSet(deployment, hash, 0, annotations, moment);
-  const { namespace, name } = empty.metadata!;
+  const { namespace, name } = empty.metadata;
   if (view.get('ReplicaSet', namespace!, name!) !== undefined) return 'name-taken';
   const step = rollingStep(budget, sizeOf(empty), old.map(sizeOf));
   const replicas = isRecreate ? budget.desired : (step.get(name!) ?? 0);
@@ -123,23 +120,27 @@ function createCurrent(rollout: Rollout): ReplicaSet | 'name-taken' | undefined 
 function readyInOthers({ deployment, part }: Rollout): number {
   if (part === undefined) return 0;
   const { generation, ready, updated } = part.remoteCounts;
-  return generation < (deployment.metadata?.generation ?? 0) ? 0 : Math.min(ready, updated);
+  return generation < (deployment.metadata.generation ?? 0) ? 0 : Math.min(ready, updated);
 }
 
 /** Ready pods of these sets in this zone. */
-const readyHere = ({ view, part }: Rollout, sets: readonly ReplicaSet[]): number =>
+const readyHere = ({ view, part }: Rollout, sets: readonly Stored<'ReplicaSet'>[]): number =>
   part === undefined
     ? sets.reduce((sum, { status }) => sum + (status?.readyReplicas ?? 0), 0)
     : sets
-        .flatMap(({ metadata }) => view.listOwnedBy('Pod', metadata?.uid ?? ''))
+        .flatMap(({ metadata }) => view.listOwnedBy('Pod', metadata.uid))
         .filter((pod) => isPodActive(pod) && isPodReady(pod)).length;
 
 /** A set with its next size and annotations; the same object when nothing changes. */
-function resized(set: ReplicaSet, size: number | undefined, rollout: Rollout): ReplicaSet {
+function resized(
+  set: Stored<'ReplicaSet'>,
+  size: number | undefined,
+  rollout: Rollout,
+): Stored<'ReplicaSet'> {
   const { deployment, budget, current, old } = rollout;
   const isCurrent = set === current;
   const replicas = size ?? set.spec?.replicas ?? 1;
-  const known = set.metadata?.annotations;
+  const known = set.metadata.annotations;
   const own = isCurrent ? currentAnnotations(deployment, set, old) : known;
   const sized =
     isCurrent || replicas > 0 || size !== undefined ? sizeAnnotations(own, budget) : (known ?? {});
@@ -152,7 +153,7 @@ function resized(set: ReplicaSet, size: number | undefined, rollout: Rollout): R
   };
   if (sameJson(spec, set.spec) && sameJson(annotations, known ?? {})) return set;
   const isNewSpec = !sameJson(spec, set.spec);
-  const generation = (set.metadata?.generation ?? 0) + (isNewSpec ? 1 : 0);
+  const generation = (set.metadata.generation ?? 0) + (isNewSpec ? 1 : 0);
   return {
     ...set,
     spec,
@@ -161,19 +162,19 @@ function resized(set: ReplicaSet, size: number | undefined, rollout: Rollout): R
 }
 
 /** Empty old sets beyond the history limit, oldest first. */
-function expired(rollout: Rollout): readonly ReplicaSet[] {
+function expired(rollout: Rollout): readonly Stored<'ReplicaSet'>[] {
   const { deployment, old } = rollout;
   const limit = deployment.spec?.revisionHistoryLimit ?? DEFAULT_HISTORY_LIMIT;
   const idle = old.filter(
     (set) =>
       set.spec?.replicas === 0 &&
       (set.status?.replicas ?? 0) === 0 &&
-      set.metadata?.deletionTimestamp === undefined,
+      set.metadata.deletionTimestamp === undefined,
   );
   return idle.slice(0, Math.max(0, old.length - limit));
 }
 
-const scalingNote = (about: Deployment, message: string): Note => ({
+const scalingNote = (about: Stored<'Deployment'>, message: string): Note => ({
   kind: 'Deployment',
   about,
   type: 'Normal',
@@ -182,8 +183,8 @@ const scalingNote = (about: Deployment, message: string): Note => ({
 });
 
 function scalingNotes(
-  deployment: Deployment,
-  before: readonly ReplicaSet[],
+  deployment: Stored<'Deployment'>,
+  before: readonly Stored<'ReplicaSet'>[],
   sizes: NextSizes,
 ): readonly Note[] {
   return before.flatMap((set) => {
@@ -211,13 +212,13 @@ function plan(rollout: Rollout, records: Records): Plan {
   const known = current === undefined ? old : [...old, current];
   const gone = new Set(deployment.spec?.paused === true ? [] : expired(rollout));
   const writes: ObjectWrite[] = [];
-  const sets: ReplicaSet[] = [];
+  const sets: Stored<'ReplicaSet'>[] = [];
   for (const set of known) {
     if (gone.has(set)) {
       writes.push({ type: 'delete', kind: 'ReplicaSet', object: set });
       continue;
     }
-    const next = resized(set, sizes.get(set.metadata?.name ?? ''), rollout);
+    const next = resized(set, sizes.get(set.metadata.name), rollout);
     if (next !== set) writes.push({ type: 'update', kind: 'ReplicaSet', object: next });
     sets.push(next);
   }
@@ -228,7 +229,7 @@ function plan(rollout: Rollout, records: Records): Plan {
   const now =
     current === undefined
       ? created
-      : sets.find(({ metadata }) => metadata?.name === current.metadata?.name);
+      : sets.find(({ metadata }) => metadata.name === current.metadata.name);
   const isCreating = created !== undefined;
   const state = { deployment, current: now, sets, ready: readyHere(rollout, sets) };
   const status = deploymentStatus({
@@ -239,14 +240,14 @@ function plan(rollout: Rollout, records: Records): Plan {
     lostZone: part?.lostZone,
     nowMs: moment.nowMs,
   });
-  const revision = now?.metadata?.annotations?.[REVISION];
+  const revision = now?.metadata.annotations?.[REVISION];
   const annotations = {
-    ...deployment.metadata?.annotations,
+    ...deployment.metadata.annotations,
     ...(revision === undefined ? {} : { [REVISION]: revision }),
   };
   if (
     !sameJson(status, deployment.status) ||
-    !sameJson(annotations, deployment.metadata?.annotations ?? {})
+    !sameJson(annotations, deployment.metadata.annotations ?? {})
   ) {
     const metadata = { ...deployment.metadata, annotations };
     writes.push({
@@ -257,10 +258,10 @@ function plan(rollout: Rollout, records: Records): Plan {
   }
   const notes = [...scalingNotes(deployment, known, sizes)];
   if (created !== undefined) {
-    const message = `Scaled up replica set ${created.metadata?.name} from 0 to ${created.spec?.replicas}`;
+    const message = `Scaled up replica set ${created.metadata.name} from 0 to ${created.spec?.replicas}`;
     notes.push(scalingNote(deployment, message));
   }
-  const { namespace = '', name = '' } = deployment.metadata ?? {};
+  const { namespace, name } = deployment.metadata;
   const counts = part && {
     ...countsHere(state),
     wanted: part.wanted,
@@ -289,7 +290,7 @@ function reconcileDeployment(
     const success = updateOwnCounts(records, sharedName(namespace, name), undefined);
     return { writes: [], also: { compare: [], success } };
   }
-  if (deployment.metadata?.deletionTimestamp !== undefined) return NO_PLAN;
+  if (deployment.metadata.deletionTimestamp !== undefined) return NO_PLAN;
   const { owned, changed } = claim(
     deployment,
     controllerReference('Deployment', deployment),

@@ -7,7 +7,6 @@ import type {
   Deployment,
   DeploymentCondition,
   DeploymentStatus,
-  ReplicaSet,
 } from 'kubernetes-types/apps/v1.d.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
@@ -18,19 +17,20 @@ import {
 } from '../../../objects/federation/run-once-zones.ts';
 import type { Budget } from './budget.ts';
 import { plus } from './shared-deployment.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** A Deployment with this value has no deadline. */
 const NO_DEADLINE_SECONDS = 2_147_483_647;
 const DEFAULT_DEADLINE_SECONDS = 600;
 
 export interface StatusInput {
-  readonly deployment: Deployment;
+  readonly deployment: Stored<'Deployment'>;
   /** The rollout limits for all zones together. */
   readonly budget: Budget;
   /** The ReplicaSet with the current template; undefined before it exists. */
-  readonly current: ReplicaSet | undefined;
+  readonly current: Stored<'ReplicaSet'> | undefined;
   /** All ReplicaSets of the Deployment, including the current one. */
-  readonly sets: readonly ReplicaSet[];
+  readonly sets: readonly Stored<'ReplicaSet'>[];
   /** Whether this plan creates the current set. */
   readonly isCreating: boolean;
   /** The counts of other zones; undefined if only this zone has the Deployment. */
@@ -50,8 +50,8 @@ type Numbers = Required<
 >;
 
 const sumOf = (
-  sets: readonly ReplicaSet[],
-  count: (set: ReplicaSet) => number | undefined,
+  sets: readonly Stored<'ReplicaSet'>[],
+  count: (set: Stored<'ReplicaSet'>) => number | undefined,
 ): number => sets.reduce((total, set) => total + (count(set) ?? 0), 0);
 
 /** The Deployment's pod counts in this zone. */
@@ -61,7 +61,7 @@ export const countsHere = ({
   current,
   ready,
 }: Pick<StatusInput, 'deployment' | 'sets' | 'current' | 'ready'>): ZoneCounts => ({
-  generation: deployment.metadata?.generation ?? 0,
+  generation: deployment.metadata.generation ?? 0,
   replicas: sumOf(sets, ({ status }) => status?.replicas),
   updated: current?.status?.replicas ?? 0,
   ready,
@@ -118,7 +118,7 @@ function progressOf(
   known: DeploymentCondition | undefined,
 ): Progress | undefined {
   const { deployment, current } = input;
-  const name = `ReplicaSet "${current?.metadata?.name}"`;
+  const name = `ReplicaSet "${current?.metadata.name}"`;
   if (deployment.spec?.paused === true) {
     const message = 'Deployment is paused';
     return { status: 'Unknown', reason: 'DeploymentPaused', message, moves: false };
@@ -128,7 +128,7 @@ function progressOf(
     return { status: 'Unknown', reason: 'DeploymentResumed', message, moves: true };
   }
   if (input.isCreating) {
-    const message = `Created new replica set "${current?.metadata?.name}"`;
+    const message = `Created new replica set "${current?.metadata.name}"`;
     return { status: 'True', reason: 'NewReplicaSetCreated', message, moves: true };
   }
   if (isComplete(input, counts)) {
@@ -198,7 +198,7 @@ export function deploymentStatus(input: StatusInput): DeploymentStatus {
   const here = countsHere(input);
   const all = remoteCounts === undefined ? here : plus(here, remoteCounts);
   const counts = numbersOf(input, all);
-  const isNumbered = deployment.metadata?.generation !== undefined;
+  const isNumbered = deployment.metadata.generation !== undefined;
   const collisionCount = deployment.status?.collisionCount;
   return {
     ...(isNumbered ? { observedGeneration: all.generation } : {}),
@@ -210,7 +210,7 @@ export function deploymentStatus(input: StatusInput): DeploymentStatus {
 
 /** The time until the progress deadline must be checked; undefined when there is none. */
 export function deadlineInMs(
-  { spec }: Deployment,
+  { spec }: Stored<'Deployment'>,
   status: DeploymentStatus,
   nowMs: number,
 ): number | undefined {

@@ -1,8 +1,6 @@
 // A Deployment that several zones share: how many pods this zone runs, and the counts of the other zones.
 
-import type { Deployment, ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
-import type { Store, StoreView } from '../../../../consensus/index.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { prefixEnd, type Store, type StoreView } from '../../../../consensus/index.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
@@ -32,6 +30,7 @@ import {
 import type { ZoneCounts, SharedName } from '../../../objects/federation/zone-records.ts';
 import { workKey } from '../../duties/controller.ts';
 import { sizedFor } from './revisions.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** This zone's share of a Deployment that several zones run. */
 export interface ZonePart {
@@ -60,7 +59,7 @@ export const sharedName = (namespace: string, name: string): SharedName => ({
 });
 
 /** The desired pod count for which these ReplicaSets were last sized. */
-const decidedUntilNow = (sets: readonly ReplicaSet[]): number =>
+const decidedUntilNow = (sets: readonly Stored<'ReplicaSet'>[]): number =>
   sets
     .filter(({ spec }) => (spec?.replicas ?? 1) > 0)
     .reduce((most, set) => Math.max(most, sizedFor(set) ?? set.spec?.replicas ?? 1), 0);
@@ -69,10 +68,10 @@ const decidedUntilNow = (sets: readonly ReplicaSet[]): number =>
 export function partOf(
   view: ObjectView,
   records: Pick<StoreView, 'get'>,
-  deployment: Deployment,
-  sets: readonly ReplicaSet[],
+  deployment: Stored<'Deployment'>,
+  sets: readonly Stored<'ReplicaSet'>[],
 ): ZonePart | 'alone' | 'undecided' {
-  const { namespace = '', name = '' } = deployment.metadata ?? {};
+  const { namespace, name } = deployment.metadata;
   const sharing = sharingOf(records, namespace);
   const at = storeKey({ kind: 'Deployment', namespace, name });
   // A leftover mirrored Deployment is deleted soon, and must not scale up to the full size before that.
@@ -89,7 +88,7 @@ export function partOf(
       .filter((zone) => zone !== self && !isZoneLost(records, zone))
       .map((zone) => [zone, countsOf(records, zone, shared)]),
   );
-  const { generation = 0 } = deployment.metadata ?? {};
+  const { generation = 0 } = deployment.metadata;
   const own = countsOf(records, self, shared);
   const isHolding = [...absences.values()].some(
     ({ state }) =>
@@ -149,7 +148,7 @@ export function watchDistribution(
   const keysIn = (namespace?: string): readonly string[] =>
     view
       .list('Deployment', namespace)
-      .map(({ metadata }) => workKey(metadata?.namespace, metadata?.name));
+      .map(({ metadata }) => workKey(metadata.namespace, metadata.name));
   const all = (): readonly string[] =>
     Object.keys(charterOf(store.view)?.namespaces ?? {}).flatMap((one) => keysIn(one));
   const keysOf = (key: string): readonly string[] => {

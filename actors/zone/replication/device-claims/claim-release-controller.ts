@@ -1,7 +1,6 @@
 // Releases the ResourceClaims of pods that have ended. An unused claim's devices are deallocated, and a claim that was
 // created for a pod is deleted with it.
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { claimNamesFor } from '../../../kinds/pod/device-claims.ts';
@@ -22,16 +21,16 @@ type Claim = Stored<'ResourceClaim'>;
 /** Whether a claim's consumer still exists. Consumers that are not pods are left to the controller that added them. */
 function isStillThere(view: ObjectView, claim: Claim, consumer: ClaimConsumer): boolean {
   if (consumer.resource !== 'pods' || (consumer.apiGroup ?? '') !== '') return true;
-  const pod = view.get('Pod', claim.metadata?.namespace ?? '', consumer.name);
-  return pod?.metadata?.uid === consumer.uid && !isPodDone(pod);
+  const pod = view.get('Pod', claim.metadata.namespace, consumer.name);
+  return pod?.metadata.uid === consumer.uid && !isPodDone(pod);
 }
 
 /** Whether the claim was created for a pod that no longer needs it. */
 function isLeftOver(view: ObjectView, claim: Claim): boolean {
-  const owner = controllerOf({ metadata: claim.metadata ?? {} });
+  const owner = controllerOf({ metadata: claim.metadata });
   if (owner?.kind !== 'Pod') return false;
-  const pod = view.get('Pod', claim.metadata?.namespace ?? '', owner.name);
-  return pod?.metadata?.uid !== owner.uid || isPodDone(pod);
+  const pod = view.get('Pod', claim.metadata.namespace, owner.name);
+  return pod?.metadata.uid !== owner.uid || isPodDone(pod);
 }
 
 /** Exported for its tests. */
@@ -63,7 +62,7 @@ export function reconcileClaim(view: ObjectView, key: string, { nowMs }: Moment)
 const isHeld = (claim: Claim): boolean =>
   claim.status?.allocation !== undefined || finalizersOf(claim).includes(DEVICE_FINALIZER);
 
-const keyOf = ({ metadata }: Claim): string => workKey(metadata?.namespace, metadata?.name);
+const keyOf = ({ metadata }: Claim): string => workKey(metadata.namespace, metadata.name);
 
 export const claimReleaseController: Controller = {
   name: 'resource-claim-release',
@@ -73,8 +72,10 @@ export const claimReleaseController: Controller = {
   keysOf: ({ kind, key, object, previous }) => {
     if (kind === 'ResourceClaim')
       return object === undefined ? [] : [workKey(key.namespace, key.name)];
-    if (object !== undefined && !isPodDone(object as Pod)) return [];
-    return claimNamesFor((object ?? previous) as Pod).map((name) => workKey(key.namespace, name));
+    if (object !== undefined && !isPodDone(object as Stored<'Pod'>)) return [];
+    return claimNamesFor((object ?? previous) as Stored<'Pod'>).map((name) =>
+      workKey(key.namespace, name),
+    );
   },
   allKeys: (view) => view.list('ResourceClaim').map(keyOf),
   reconcile: reconcileClaim,

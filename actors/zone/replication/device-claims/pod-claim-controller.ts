@@ -1,13 +1,11 @@
 // Creates the ResourceClaims that pods describe by a template, and reserves claims for pods that bypassed the
 // scheduler.
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { controllerOf, generatedName, randomNameSuffix } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
-import { claimNameFor, podClaims } from '../../../kinds/pod/device-claims.ts';
-import type { PodClaim } from '../../../kinds/pod/device-claims.ts';
+import { claimNameFor, podClaims, type PodClaim } from '../../../kinds/pod/device-claims.ts';
 import type { ResourceClaim } from '../../../kinds/resource/device-kinds.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { isMadeFor, isPodDone, POD_CLAIM_NAME } from '../../../objects/scheduling/device-claims.ts';
@@ -40,11 +38,11 @@ function existingClaim(
   entry: PodClaim,
 ): Stored<'ResourceClaim'> | undefined {
   const known = claimNameFor(pod, entry);
-  const claim = known && view.get('ResourceClaim', pod.metadata?.namespace ?? '', known);
+  const claim = known && view.get('ResourceClaim', pod.metadata.namespace, known);
   if (claim !== undefined && claim !== '' && isMadeFor(pod, claim)) return claim;
   return view
-    .listOwnedBy('ResourceClaim', pod.metadata?.uid ?? '')
-    .find(({ metadata }) => metadata?.annotations?.[POD_CLAIM_NAME] === entry.name);
+    .listOwnedBy('ResourceClaim', pod.metadata.uid)
+    .find(({ metadata }) => metadata.annotations?.[POD_CLAIM_NAME] === entry.name);
 }
 
 /** Returns an error message if the claim cannot be created. */
@@ -54,7 +52,7 @@ function newClaim(
   { name: entry, resourceClaimTemplateName = '' }: PodClaim,
   { nowMs, random }: Moment,
 ): ResourceClaim | string {
-  const { namespace = '', name = '' } = pod.metadata ?? {};
+  const { namespace, name } = pod.metadata;
   const template = view.get('ResourceClaimTemplate', namespace, resourceClaimTemplateName);
   if (template === undefined) {
     return `resource claim template "${resourceClaimTemplateName}" not found`;
@@ -79,7 +77,7 @@ function newClaim(
   return quotaRefusal(view, namespace, { kind: 'ResourceClaim', object })?.message ?? object;
 }
 
-const sameNames = (pod: Pod, names: ReadonlyMap<string, string>): boolean =>
+const sameNames = (pod: Stored<'Pod'>, names: ReadonlyMap<string, string>): boolean =>
   [...names].every(([name, resourceClaimName]) =>
     (pod.status?.resourceClaimStatuses ?? []).some(
       (one) => one.name === name && one.resourceClaimName === resourceClaimName,
@@ -120,7 +118,7 @@ export function reconcilePodClaims(view: ObjectView, key: string, moment: Moment
  * The scheduler reserves claims when it binds a pod. This function reserves them for pods that bypassed the scheduler.
  */
 function reservations(view: ObjectView, pod: Stored<'Pod'>): readonly ObjectWrite[] {
-  const { namespace = '', name = '', uid = '' } = pod.metadata ?? {};
+  const { namespace, name, uid } = pod.metadata;
   if ((pod.spec?.nodeName ?? '') === '') return [];
   const claims = podClaims(pod.spec).map((entry) =>
     view.get('ResourceClaim', namespace, claimNameFor(pod, entry) ?? ''),
@@ -140,9 +138,9 @@ function reservations(view: ObjectView, pod: Stored<'Pod'>): readonly ObjectWrit
 const isGiven = (claim: ResourceClaim | undefined): boolean =>
   claim?.status?.allocation !== undefined;
 
-const hasClaims = ({ spec }: Pod): boolean => podClaims(spec).length > 0;
+const hasClaims = ({ spec }: Stored<'Pod'>): boolean => podClaims(spec).length > 0;
 
-const keyOf = ({ metadata }: Pod): string => workKey(metadata?.namespace, metadata?.name);
+const keyOf = ({ metadata }: Stored<'Pod'>): string => workKey(metadata.namespace, metadata.name);
 
 export const podClaimController: Controller = {
   name: 'resource-claim',
@@ -151,7 +149,7 @@ export const podClaimController: Controller = {
   kinds: ['Pod', 'ResourceClaim', 'ResourceClaimTemplate'],
   keysOf: ({ kind, key, object, previous }, view) => {
     if (kind === 'Pod') {
-      const isOurs = object !== undefined && hasClaims(object as Pod);
+      const isOurs = object !== undefined && hasClaims(object as Stored<'Pod'>);
       return isOurs ? [workKey(key.namespace, key.name)] : [];
     }
     if (kind === 'ResourceClaim') {

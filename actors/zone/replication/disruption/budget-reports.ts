@@ -2,7 +2,6 @@
 //
 //   /skein/zones/counts/paris/shop/budgets/web    {"healthy":2,"pods":2,"scales":{"Deployment/web":3}}
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { z } from 'zod';
 import type { Operation, StoreView } from '../../../../consensus/index.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
@@ -19,6 +18,7 @@ import {
   otherZonesOf,
 } from '../../../objects/replication/spread-budget.ts';
 import { parseWorkKey, workKey } from '../../duties/controller.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -62,7 +62,7 @@ export function sumReports(
   records: Records,
   key: string,
   own: BudgetReport,
-  pods: readonly Pod[],
+  pods: readonly Stored<'Pod'>[],
 ): BudgetReport & { readonly lost: readonly string[] } {
   const zones = otherZonesOf(records, parseWorkKey(key).namespace);
   const lost = zones.filter((zone) => isZoneLost(records, zone));

@@ -1,9 +1,6 @@
 // The controller of PodDisruptionBudgets: computes how many pods may be evicted now. Evictions count that down.
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Condition } from 'kubernetes-types/meta/v1.d.ts';
-import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
-import type { Store, StoreView } from '../../../../consensus/index.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 import { keysSelecting, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
@@ -11,7 +8,7 @@ import { controllerOf, timestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { isPodReady, isPodTerminating } from '../../../kinds/pod/pod-status.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { prefixEnd, type Store, type StoreView } from '../../../../consensus/index.ts';
 import { charterKey, ownZone, zonesPrefix } from '../../../objects/federation/charter.ts';
 import { countsPrefix, failoverStatesPrefix } from '../../../objects/federation/zone-records.ts';
 import { podsOfBudget, unknownSumText } from '../../../objects/replication/spread-budget.ts';
@@ -19,8 +16,7 @@ import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { watchDistribution } from '../deployment/shared-deployment.ts';
 import { shareOf } from '../int-or-percent.ts';
-import { budgetsOfRecord, sumReports, updateReport } from './budget-reports.ts';
-import type { BudgetReport } from './budget-reports.ts';
+import { budgetsOfRecord, sumReports, updateReport, type BudgetReport } from './budget-reports.ts';
 import { expectedScales } from './expected-scale.ts';
 
 interface Expectation {
@@ -31,11 +27,14 @@ interface Expectation {
 }
 
 /** Whether the budget refers to the desired replicas of its workloads. */
-const isRelative = ({ spec }: PodDisruptionBudget): boolean =>
+const isRelative = ({ spec }: Stored<'PodDisruptionBudget'>): boolean =>
   spec?.maxUnavailable !== undefined || typeof spec?.minAvailable === 'string';
 
 /** The numbers that a budget requires. */
-function expectationOf(budget: PodDisruptionBudget, { pods, scales }: BudgetReport): Expectation {
+function expectationOf(
+  budget: Stored<'PodDisruptionBudget'>,
+  { pods, scales }: BudgetReport,
+): Expectation {
   const { minAvailable, maxUnavailable } = budget.spec ?? {};
   if (!isRelative(budget)) return { expected: pods, desired: Number(minAvailable ?? 0) };
   const expected = Object.values(scales).reduce((sum, replicas) => sum + replicas, 0);
@@ -53,12 +52,12 @@ const DISRUPTION_MS = 2 * 60_000;
 
 /** The pods in the status's `disruptedPods`, by name, with the time of their eviction. */
 function disruptedPods(
-  { status }: PodDisruptionBudget,
-  pods: readonly Pod[],
+  { status }: Stored<'PodDisruptionBudget'>,
+  pods: readonly Stored<'Pod'>[],
   nowMs: number,
 ): Readonly<Record<string, string>> {
   const known = new Set(
-    pods.filter((pod) => !isPodTerminating(pod)).map(({ metadata }) => metadata?.name),
+    pods.filter((pod) => !isPodTerminating(pod)).map(({ metadata }) => metadata.name),
   );
   return Object.fromEntries(
     Object.entries(status?.disruptedPods ?? {}).filter(
@@ -89,9 +88,9 @@ export function reconcileDisruption(
   if (budget === undefined) return { writes: [], also: reporting() };
   const pods = podsOfBudget(view, budget);
   const disrupted = disruptedPods(budget, pods, nowMs);
-  const isDisrupted = ({ metadata }: Pod): boolean =>
-    Object.hasOwn(disrupted, metadata?.name ?? '');
-  const isHealthy = (pod: Pod): boolean =>
+  const isDisrupted = ({ metadata }: Stored<'Pod'>): boolean =>
+    Object.hasOwn(disrupted, metadata.name);
+  const isHealthy = (pod: Stored<'Pod'>): boolean =>
     isPodReady(pod) && !isPodTerminating(pod) && !isDisrupted(pod);
   const scales = isRelative(budget) ? expectedScales(view, pods) : {};
   const isKnown = typeof scales !== 'string';
@@ -105,7 +104,7 @@ export function reconcileDisruption(
   const { expected, desired } = isKnown ? expectationOf(budget, all) : { expected: 0, desired: 0 };
   const disruptionsAllowed =
     expected === 0 || lost.length > 0 ? 0 : Math.max(0, currentHealthy - desired);
-  const { generation } = budget.metadata ?? {};
+  const { generation } = budget.metadata;
   const condition: Condition = {
     type: 'DisruptionAllowed',
     status: disruptionsAllowed > 0 ? 'True' : 'False',
@@ -137,15 +136,15 @@ export function reconcileDisruption(
 /** The fields of a workload that determine its number of pods. Other changes, such as its status, are frequent. */
 const sizeFacts = (workload: ObjectChange['object']): unknown =>
   workload && [
-    workload.metadata?.uid,
+    workload.metadata.uid,
     controllerOf(workload)?.uid,
     (workload as Stored<'ReplicaSet'>).spec?.replicas,
   ];
 
 /** The pods of a workload and of its ReplicaSets. */
-function podsBelow(view: ObjectView, uid: string): readonly Pod[] {
+function podsBelow(view: ObjectView, uid: string): readonly Stored<'Pod'>[] {
   const sets = view.listOwnedBy('ReplicaSet', uid);
-  return [uid, ...sets.map(({ metadata }) => metadata?.uid ?? '')].flatMap((owner) =>
+  return [uid, ...sets.map(({ metadata }) => metadata.uid)].flatMap((owner) =>
     view.listOwnedBy('Pod', owner),
   );
 }
@@ -157,7 +156,7 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   if (kind === 'Pod')
     return keysSelecting('PodDisruptionBudget', key.namespace, [object, previous], view);
   if (sameJson(sizeFacts(object), sizeFacts(previous))) return [];
-  const pods = podsBelow(view, (object ?? previous)?.metadata?.uid ?? '');
+  const pods = podsBelow(view, (object ?? previous)?.metadata.uid ?? '');
   return keysSelecting('PodDisruptionBudget', key.namespace, pods, view);
 }
 
@@ -167,7 +166,7 @@ function allKeys(view: ObjectView, records: StoreView): readonly string[] {
   return [
     ...view
       .list('PodDisruptionBudget')
-      .map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+      .map(({ metadata }) => workKey(metadata.namespace, metadata.name)),
     ...records.range(prefix, prefixEnd(prefix)).kvs.flatMap(({ key }) => budgetsOfRecord(key)),
   ];
 }
@@ -195,7 +194,7 @@ export const disruptionController = (store: Pick<Store, 'view' | 'watch'>): Cont
       }),
       watchDistribution(store, view, (deployments) => {
         for (const { namespace, name } of deployments.map(parseWorkKey)) {
-          const uid = view.get('Deployment', namespace, name)?.metadata?.uid ?? '';
+          const uid = view.get('Deployment', namespace, name)?.metadata.uid ?? '';
           concerned(keysSelecting('PodDisruptionBudget', namespace, podsBelow(view, uid), view));
         }
       }),

@@ -1,9 +1,8 @@
 // Counts the desired replicas of workloads: a PodDisruptionBudget in percent refers to this number, not to the existing
 // pods.
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.d.ts';
-import type { KubernetesObject } from '../../../kinds/kinds.ts';
+import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { controllerOf, qualifiedName } from '../../../kinds/meta/meta.ts';
 import { fieldAt, USUAL_SCALE } from '../../../kinds/scale-paths.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -32,13 +31,13 @@ function scaleOf(
  */
 export function expectedScales(
   view: ObjectView,
-  pods: readonly Pod[],
+  pods: readonly Stored<'Pod'>[],
 ): Record<string, number> | string {
   const sizes = new Map<string, number>();
   for (const pod of pods) {
     const owner = controllerOf(pod);
     if (owner === undefined) continue;
-    const scale = scaleOf(view, pod.metadata?.namespace ?? '', owner);
+    const scale = scaleOf(view, pod.metadata.namespace, owner);
     if (scale === undefined) {
       return `pod ${qualifiedName(pod)} belongs to ${owner.kind} ${owner.name}, which has no scale: set minAvailable to a number of pods`;
     }

@@ -1,7 +1,7 @@
 // Keeps the Service `kubernetes`, by which containers reach the API, with every live peer as its endpoint. The
 // Service of a published dashboard gets the same endpoints.
 
-import type { Node, Service } from 'kubernetes-types/core/v1.d.ts';
+import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Endpoint } from 'kubernetes-types/discovery/v1.d.ts';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
@@ -17,8 +17,8 @@ import { SERVICE_LABEL } from '../../../objects/routing/service-slices.ts';
 import { DASHBOARD } from '../../../objects/users/published-host.ts';
 import { contentPlan } from '../access/namespace-content.ts';
 import type { Backend } from './endpoint.ts';
-import type { IsNameKnown } from './endpoints-controller.ts';
-import { serviceAsOwner, slicesOf, slicingPlan } from './endpoints-controller.ts';
+import { serviceAsOwner, slicesOf, slicingPlan, type IsNameKnown } from './endpoints-controller.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The maximum number of peers listed as endpoints. More would be useless, since each connection tries only a few. */
 const PEERS_LIMIT = 100;
@@ -49,19 +49,19 @@ export const isApiService = (metadata: ObjectMeta | undefined): boolean =>
  * Whether the node has a container engine. Only containers use the Service `kubernetes`; pods that run as processes
  * call their own peer.
  */
-export const hasEngine = ({ metadata }: Readonly<Node>): boolean =>
-  metadata?.annotations?.['skein.dev/drivers']?.includes('cri') === true;
+export const hasEngine = ({ metadata }: Stored<'Node'>): boolean =>
+  metadata.annotations?.['skein.dev/drivers']?.includes('cri') === true;
 
 /** The API of the peer on this node; empty while the node is not ready or has no IP address. */
-function apiOf({ metadata, status }: Readonly<Node>): readonly Backend[] {
+function apiOf({ metadata, status }: Stored<'Node'>): readonly Backend[] {
   const [, host = '', port] =
-    /^(.*):(\d+)$/.exec(metadata?.annotations?.['skein.dev/api'] ?? '') ?? [];
+    /^(.*):(\d+)$/.exec(metadata.annotations?.['skein.dev/api'] ?? '') ?? [];
   const isReady = findCondition(status?.conditions, 'Ready')?.status === 'True';
   if (!isReady || !isIpv4(host)) return [];
   const endpoint: Endpoint = {
     addresses: [host],
     conditions: { ready: true },
-    ...(metadata?.name === undefined ? {} : { nodeName: metadata.name }),
+    nodeName: metadata.name,
   };
   return [{ endpoint, ports: [{ name: PORT_NAME, port: Number(port), protocol: 'TCP' }] }];
 }
@@ -79,7 +79,7 @@ function reconcileApiEndpoints(
   // The slices of a Service that has a selector, or is being deleted, belong to the EndpointSlice controller.
   const isOurs =
     !!known &&
-    !known.metadata?.deletionTimestamp &&
+    !known.metadata.deletionTimestamp &&
     !known.spec?.selector &&
     !known.spec?.externalName;
   if (key !== KEY && !isOurs) return NO_PLAN;

@@ -1,6 +1,5 @@
 // The Endpoints controller: copies each Service's EndpointSlices into its Endpoints object.
 
-import type { Endpoints, Service } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
@@ -21,27 +20,27 @@ const OVER_CAPACITY = 'endpoints.kubernetes.io/over-capacity';
 
 /** Whether this controller created the Endpoints, and not a user. */
 export const isManagedByController = ({ metadata }: Stored<'Endpoints'>): boolean =>
-  metadata?.labels?.[MANAGED_LABEL] === MANAGER;
+  metadata.labels?.[MANAGED_LABEL] === MANAGER;
 
 const hasEndpoints = ({ metadata, spec }: Stored<'Service'>): boolean =>
-  metadata?.deletionTimestamp === undefined &&
+  metadata.deletionTimestamp === undefined &&
   spec?.type !== 'ExternalName' &&
   (selectorOfLabels(spec?.selector) !== undefined || isApiService(metadata));
 
 /** `old`, updated from the Service and its slices. */
 function endpointsFor(
   view: ObjectView,
-  { metadata, spec }: Service,
+  { metadata, spec }: Stored<'Service'>,
   old: Stored<'Endpoints'> | undefined,
   moment: Moment,
-): Endpoints {
-  const { name = '', namespace = '', labels } = metadata ?? {};
+): Stored<'Endpoints'> {
+  const { name, namespace, labels } = metadata;
   const slices = slicesOf(view, namespace, name);
   const [main] = spec?.ipFamilies ?? [];
   // As in Kubernetes, Endpoints cover one IP family only.
   const ofMain = slices.filter(({ addressType }) => addressType === main);
   const { subsets, isTruncated } = endpointsOf(ofMain.length === 0 ? slices : ofMain);
-  const { [OVER_CAPACITY]: _, ...others } = old?.metadata?.annotations ?? {};
+  const { [OVER_CAPACITY]: _, ...others } = old?.metadata.annotations ?? {};
   const annotations = isTruncated ? { ...others, [OVER_CAPACITY]: 'truncated' } : others;
   const made = { uid: randomUuid(moment.random), creationTimestamp: timestamp(moment.nowMs) };
   return {
@@ -78,7 +77,7 @@ export const coreEndpointsController: Controller = {
   kinds: ['Service', 'EndpointSlice', 'Endpoints'],
   keysOf: ({ kind, key, object, previous }) => {
     if (kind !== 'EndpointSlice') return [workKey(key.namespace, key.name)];
-    const service = (object ?? previous)?.metadata?.labels?.[SERVICE_LABEL];
+    const service = (object ?? previous)?.metadata.labels?.[SERVICE_LABEL];
     return service === undefined ? [] : [workKey(key.namespace, service)];
   },
   allKeys: (view) => workKeys(view, 'Service', 'Endpoints'),

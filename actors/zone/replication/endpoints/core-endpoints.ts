@@ -1,8 +1,9 @@
 // Builds an Endpoints object from a Service's EndpointSlices, for clients that still read the old form.
 
 import type { EndpointAddress, EndpointSubset } from 'kubernetes-types/core/v1.d.ts';
-import type { Endpoint, EndpointPort, EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
+import type { Endpoint, EndpointPort } from 'kubernetes-types/discovery/v1.d.ts';
 import { canonicalJson } from '../../../kinds/values/canonical-json.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The same limit as in Kubernetes; clients that need more read EndpointSlices. */
 export const ADDRESS_LIMIT = 1_000;
@@ -34,7 +35,7 @@ const byText =
     text(a) < text(b) ? -1 : 1;
 
 /** Omits pods that are being deleted and are no longer ready. If there are too many addresses, ready ones come first. */
-export function endpointsOf(slices: readonly EndpointSlice[]): Contents {
+export function endpointsOf(slices: readonly Stored<'EndpointSlice'>[]): Contents {
   const groups = new Map<string, { ports: readonly EndpointPort[]; endpoints: Endpoint[] }>();
   for (const { ports = [], endpoints } of slices) {
     const key = canonicalJson(ports);
@@ -56,7 +57,8 @@ export function endpointsOf(slices: readonly EndpointSlice[]): Contents {
   const ready = steady.map(({ endpoints }) => take(endpoints.filter(isReady)));
   const subsets = steady.flatMap(({ ports, endpoints }, index): EndpointSubset[] => {
     const others = endpoints.filter((one) => !isReady(one) && one.conditions?.terminating !== true);
-    const [addresses, notReadyAddresses] = [ready[index]!, take(others)];
+    const addresses = ready[index]!;
+    const notReadyAddresses = take(others);
     if (addresses.length === 0 && notReadyAddresses.length === 0) return [];
     return [
       {

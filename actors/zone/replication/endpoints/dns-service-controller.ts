@@ -6,8 +6,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import { DNS_SERVICE } from '../../../objects/routing/cluster-addresses.ts';
 import { familyOf } from '../../../objects/routing/range-rules.ts';
 import { dnsAddressOf, networkOf } from '../../../objects/routing/zone-network.ts';
-import type { Controller } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller } from '../../duties/controller.ts';
 import { contentPlan } from '../access/namespace-content.ts';
 import { hasEngine } from './api-endpoints-controller.ts';
 

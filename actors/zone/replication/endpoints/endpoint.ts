@@ -1,10 +1,11 @@
 // Builds the endpoint of one pod behind a Service: its address, its ports and whether it is ready.
 
-import type { Node, Pod, Service, ServicePort } from 'kubernetes-types/core/v1.d.ts';
+import type { ServicePort } from 'kubernetes-types/core/v1.d.ts';
 import type { Endpoint, EndpointPort } from 'kubernetes-types/discovery/v1.d.ts';
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
 import { familyOf } from '../../../objects/routing/range-rules.ts';
 import { isPodReady, isPodTerminal } from '../../../kinds/pod/pod-status.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
@@ -16,7 +17,7 @@ export interface Backend {
 
 /** The container port for a port of the Service; undefined when no container has a port with that name. */
 function targetPort(
-  pod: Pod,
+  pod: Stored<'Pod'>,
   { port, targetPort: target, protocol }: ServicePort,
 ): number | undefined {
   if (target === undefined || typeof target === 'number') return target ?? port;
@@ -29,7 +30,7 @@ function targetPort(
   return undefined;
 }
 
-function portsOf(service: Service, pod: Pod): readonly EndpointPort[] {
+function portsOf(service: Stored<'Service'>, pod: Stored<'Pod'>): readonly EndpointPort[] {
   return (service.spec?.ports ?? []).flatMap((servicePort) => {
     const port = targetPort(pod, servicePort);
     if (port === undefined) return [];
@@ -50,7 +51,7 @@ function portsOf(service: Service, pod: Pod): readonly EndpointPort[] {
  * topology zone.
  */
 function hintsOf(
-  { spec }: Service,
+  { spec }: Stored<'Service'>,
   node: string | undefined,
   zone: string | undefined,
 ): Pick<Endpoint, 'hints'> {
@@ -66,7 +67,10 @@ function hintsOf(
 }
 
 /** The pod's addresses that this Service uses: one of each family, or the only one that the pod has. */
-export function addressesFor({ spec }: Service, { status }: Pod): readonly string[] {
+export function addressesFor(
+  { spec }: Stored<'Service'>,
+  { status }: Stored<'Pod'>,
+): readonly string[] {
   const main = status?.podIP ?? '';
   const all = status?.podIPs?.map(({ ip = '' }) => ip) ?? [main];
   const wanted = (spec?.ipFamilies ?? ['IPv4']).flatMap(
@@ -77,17 +81,17 @@ export function addressesFor({ spec }: Service, { status }: Pod): readonly strin
 
 /** The backend for `pod` at one of its addresses; undefined after it has ended. */
 export function backendOf(
-  service: Service,
-  pod: Pod,
-  node: Node | undefined,
+  service: Stored<'Service'>,
+  pod: Stored<'Pod'>,
+  node: Stored<'Node'> | undefined,
   address: string,
 ): Backend | undefined {
   if (isPodTerminal(pod)) return undefined;
-  const isTerminating = pod.metadata?.deletionTimestamp !== undefined;
+  const isTerminating = pod.metadata.deletionTimestamp !== undefined;
   const isServing = isPodReady(pod);
   const isAlwaysReady = service.spec?.publishNotReadyAddresses === true;
-  const zone = node?.metadata?.labels?.[ZONE_LABEL];
-  const { name, namespace, uid } = pod.metadata ?? {};
+  const zone = node?.metadata.labels?.[ZONE_LABEL];
+  const { name, namespace, uid } = pod.metadata;
   const targetRef = {
     kind: 'Pod',
     ...(namespace === undefined ? {} : { namespace }),
@@ -95,7 +99,7 @@ export function backendOf(
     ...(uid === undefined ? {} : { uid }),
   };
   // The pod has a DNS name only under the headless Service that its subdomain names.
-  const hasName = pod.spec?.hostname !== undefined && pod.spec.subdomain === service.metadata?.name;
+  const hasName = pod.spec?.hostname !== undefined && pod.spec.subdomain === service.metadata.name;
   const endpoint: Endpoint = {
     addresses: [address],
     conditions: {

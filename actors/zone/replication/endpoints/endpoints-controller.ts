@@ -1,7 +1,6 @@
 // The EndpointSlice controller, for every Service with a selector.
 
-import type { Service } from 'kubernetes-types/core/v1.d.ts';
-import type { Endpoint, EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
+import type { Endpoint } from 'kubernetes-types/discovery/v1.d.ts';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
@@ -16,16 +15,13 @@ import { burstOf } from '../../duties/plan-size.ts';
 import { selectorOfLabels } from '../../../kinds/values/label-selectors.ts';
 import { generatedName, randomNameSuffix, timestamp } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
-import { familyOf } from '../../../objects/routing/range-rules.ts';
-import type { IpFamily } from '../../../objects/routing/range-rules.ts';
+import { familyOf, type IpFamily } from '../../../objects/routing/range-rules.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service-slices.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import { addressesFor, backendOf } from './endpoint.ts';
-import type { Backend } from './endpoint.ts';
-import type { Slicing } from './slicing.ts';
-import { sliceEndpoints } from './slicing.ts';
+import { addressesFor, backendOf, type Backend } from './endpoint.ts';
+import { sliceEndpoints, type Slicing } from './slicing.ts';
 
 export const MANAGED_BY_LABEL = 'endpointslice.kubernetes.io/managed-by';
 const HEADLESS_LABEL = 'service.kubernetes.io/headless';
@@ -39,8 +35,8 @@ const FORMER_MANAGER = 'endpoints.skein.dev';
 /** Whether all peers of the zone recognise slices by the new manager name. Older peers would not update such slices. */
 export type IsNameKnown = () => boolean;
 
-const managerOf = ({ metadata }: Readonly<EndpointSlice>): string | undefined =>
-  metadata?.labels?.[MANAGED_BY_LABEL];
+const managerOf = ({ metadata }: Stored<'EndpointSlice'>): string | undefined =>
+  metadata.labels?.[MANAGED_BY_LABEL];
 
 /** The slices that are managed for this Service. */
 export const slicesOf = (view: ObjectView, namespace: string, service: string) =>
@@ -58,11 +54,11 @@ export interface SliceOwner {
 
 /** Makes a Service the owner of its slices. Slices that already have the new manager name keep it. */
 export function serviceAsOwner(
-  service: Service,
-  slices: readonly EndpointSlice[],
+  service: Stored<'Service'>,
+  slices: readonly Stored<'EndpointSlice'>[],
   isNameKnown: IsNameKnown,
 ): SliceOwner {
-  const { name = '', namespace = 'default', labels } = service.metadata ?? {};
+  const { name, namespace, labels } = service.metadata;
   const isPresent = slices.some((slice) => managerOf(slice) === MANAGER) || isNameKnown();
   return {
     reference: controllerReference('Service', service),
@@ -82,7 +78,7 @@ function newSlice(
   { ports, endpoints }: Slicing['create'][number],
   addressType: IpFamily,
   moment: Moment,
-): EndpointSlice {
+): Stored<'EndpointSlice'> {
   const generateName = `${name}-`;
   return {
     apiVersion: 'discovery.k8s.io/v1',
@@ -106,26 +102,26 @@ function newSlice(
 /** Slices whose labels differ from those of their owner. */
 function relabelled(
   { labels }: SliceOwner,
-  slices: readonly EndpointSlice[],
+  slices: readonly Stored<'EndpointSlice'>[],
   slicing: Slicing,
-): readonly EndpointSlice[] {
+): readonly Stored<'EndpointSlice'>[] {
   const names = new Set(
-    [...slicing.update, ...slicing.remove].map(({ metadata }) => metadata?.name),
+    [...slicing.update, ...slicing.remove].map(({ metadata }) => metadata.name),
   );
   const rest = slices.filter((slice) => {
-    return !names.has(slice.metadata?.name) && !sameJson(slice.metadata?.labels, labels);
+    return !names.has(slice.metadata.name) && !sameJson(slice.metadata.labels, labels);
   });
   return [...slicing.update, ...rest].map((slice) => ({
     ...slice,
     metadata: {
       ...slice.metadata,
       labels: { ...labels },
-      generation: (slice.metadata?.generation ?? 0) + 1,
+      generation: (slice.metadata.generation ?? 0) + 1,
     },
   }));
 }
 
-export const removals = (gone: readonly EndpointSlice[]): ObjectWrite[] =>
+export const removals = (gone: readonly Stored<'EndpointSlice'>[]): ObjectWrite[] =>
   gone.map((object) => ({ type: 'delete', kind: 'EndpointSlice', object }));
 
 /** Reconciles one Service. */
@@ -138,7 +134,7 @@ function reconcileEndpoints(
   const { namespace, name } = parseWorkKey(key);
   const service = view.get('Service', namespace, name);
   const slices = slicesOf(view, namespace, name);
-  const isGone = service === undefined || service.metadata?.deletionTimestamp !== undefined;
+  const isGone = service === undefined || service.metadata.deletionTimestamp !== undefined;
   if (isGone || service.spec?.type === 'ExternalName') {
     return burstOf(removals(slices));
   }
@@ -205,8 +201,8 @@ function slicingWrites(
 function endpointFacts(pod: ObjectChange<'Pod'>['object']): unknown {
   return (
     pod && [
-      pod.metadata?.labels,
-      pod.metadata?.deletionTimestamp !== undefined,
+      pod.metadata.labels,
+      pod.metadata.deletionTimestamp !== undefined,
       pod.spec?.nodeName,
       pod.spec?.hostname,
       pod.status?.podIP,
@@ -227,7 +223,7 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   const { namespace, name } = change.key;
   if (change.kind === 'Pod') return keysOfPod(change as ObjectChange<'Pod'>, view);
   if (change.kind === 'Service') return [workKey(namespace, name)];
-  const labels = (change.object ?? change.previous)?.metadata?.labels ?? {};
+  const labels = (change.object ?? change.previous)?.metadata.labels ?? {};
   const service = labels[SERVICE_LABEL];
   return service === undefined ? [] : [workKey(namespace, service)];
 }

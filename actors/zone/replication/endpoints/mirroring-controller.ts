@@ -1,12 +1,12 @@
 // Copies a user's own Endpoints, for a Service without a selector, into EndpointSlices: only these are served.
 
-import type { Endpoints, EndpointSubset } from 'kubernetes-types/core/v1.d.ts';
+import type { EndpointSubset } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 import { parseWorkKey, workKey, workKeys } from '../../duties/controller.ts';
 import { burstOf } from '../../duties/plan-size.ts';
 import { selectorOfLabels } from '../../../kinds/values/label-selectors.ts';
 import { isIpv4, withoutLeadingZeros } from '../../../values/ip-addresses.ts';
-import type { KubernetesObject } from '../../../kinds/kinds.ts';
+import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service-slices.ts';
@@ -25,10 +25,10 @@ const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
 const isOwn = ({ metadata }: KubernetesObject): boolean =>
   metadata?.labels?.[MANAGED_BY_LABEL] === MANAGER;
 
-const isMirrored = ({ metadata }: Endpoints): boolean =>
-  metadata?.deletionTimestamp === undefined &&
-  metadata?.labels?.[SKIP_LABEL] !== 'true' &&
-  metadata?.annotations?.[LEADER_ANNOTATION] === undefined;
+const isMirrored = ({ metadata }: Stored<'Endpoints'>): boolean =>
+  metadata.deletionTimestamp === undefined &&
+  metadata.labels?.[SKIP_LABEL] !== 'true' &&
+  metadata.annotations?.[LEADER_ANNOTATION] === undefined;
 
 /** Only IPv4 addresses are mirrored. */
 function backendsOf({ addresses, notReadyAddresses, ports }: EndpointSubset): readonly Backend[] {
@@ -62,7 +62,7 @@ export function reconcileMirror(view: ObjectView, key: string, moment: Moment): 
     reference: controllerReference('Endpoints', endpoints),
     namespace,
     name,
-    labels: { ...endpoints.metadata?.labels, [SERVICE_LABEL]: name, [MANAGED_BY_LABEL]: MANAGER },
+    labels: { ...endpoints.metadata.labels, [SERVICE_LABEL]: name, [MANAGED_BY_LABEL]: MANAGER },
   };
   return slicingPlan(owner, slices, (endpoints.subsets ?? []).flatMap(backendsOf), moment);
 }

@@ -1,20 +1,21 @@
 // Spreads endpoints over slices so that a change of one pod rewrites one slice and no other.
 
-import type { Endpoint, EndpointPort, EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
+import type { Endpoint, EndpointPort } from 'kubernetes-types/discovery/v1.d.ts';
 import { canonicalJson, sameJson } from '../../../kinds/values/canonical-json.ts';
 import type { Backend } from './endpoint.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The most endpoints in one slice. */
 export const SLICE_LIMIT = 100;
 
 /** The changes to the slices of one Service. */
 export interface Slicing {
-  readonly update: readonly EndpointSlice[];
+  readonly update: readonly Stored<'EndpointSlice'>[];
   readonly create: readonly {
     readonly ports: readonly EndpointPort[];
     readonly endpoints: readonly Endpoint[];
   }[];
-  readonly remove: readonly EndpointSlice[];
+  readonly remove: readonly Stored<'EndpointSlice'>[];
 }
 
 const identity = ({ targetRef, addresses }: Endpoint): string =>
@@ -22,7 +23,7 @@ const identity = ({ targetRef, addresses }: Endpoint): string =>
 
 /** Assigns the endpoints that share one set of ports to slices. Existing endpoints stay in their current slice. */
 function fill(
-  slices: readonly EndpointSlice[],
+  slices: readonly Stored<'EndpointSlice'>[],
   ports: readonly EndpointPort[],
   wanted: Map<string, Endpoint>,
 ): Slicing {
@@ -60,12 +61,16 @@ function fill(
  * separate slices. A Service without backends keeps one empty slice.
  */
 export function sliceEndpoints(
-  slices: readonly EndpointSlice[],
+  slices: readonly Stored<'EndpointSlice'>[],
   backends: readonly Backend[],
 ): Slicing {
   const groups = new Map<
     string,
-    { ports: readonly EndpointPort[]; slices: EndpointSlice[]; wanted: Map<string, Endpoint> }
+    {
+      ports: readonly EndpointPort[];
+      slices: Stored<'EndpointSlice'>[];
+      wanted: Map<string, Endpoint>;
+    }
   >();
   const group = (ports: readonly EndpointPort[]) => {
     const key = canonicalJson(ports);

@@ -6,14 +6,12 @@ import { BUILT_IN_LEVELS } from '../../../kinds/flowcontrol/built-in-levels.ts';
 import { BUILT_IN_SCHEMAS } from '../../../kinds/flowcontrol/built-in-schemas.ts';
 import { DANGLING } from '../../../kinds/flowcontrol/flow-schema.ts';
 import type { KubernetesObject, ObjectTypes } from '../../../kinds/kinds.ts';
-import { withCondition } from '../../../kinds/meta/conditions.ts';
-import type { Condition } from '../../../kinds/meta/conditions.ts';
+import { withCondition, type Condition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
-import type { Controller, Moment, Plan } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Moment, type Plan } from '../../duties/controller.ts';
 
 const SCHEMA = 'FlowSchema';
 const LEVEL = 'PriorityLevelConfiguration';
@@ -95,7 +93,7 @@ function reconcileSchema(view: ObjectView, name: string, moment: Moment): Plan {
 }
 
 const schemaKeys = (view: ObjectView): readonly string[] =>
-  view.list(SCHEMA).map(({ metadata }) => keyOf(SCHEMA, metadata?.name));
+  view.list(SCHEMA).map(({ metadata }) => keyOf(SCHEMA, metadata.name));
 
 export const flowSchemaController: Controller = {
   name: 'flow-schema',

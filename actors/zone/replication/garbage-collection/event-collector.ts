@@ -1,9 +1,7 @@
 // Deletes Events an hour after they were last written, or earlier when they near their limit: oldest first. A step costs
 // the same however many Events exist.
 
-import type { Event } from 'kubernetes-types/core/v1.d.ts';
-import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Moment, type Plan } from '../../duties/controller.ts';
 import { BURST_LIMIT } from '../../duties/plan-size.ts';
 import {
   EVENT_RETENTION_MS,
@@ -12,6 +10,7 @@ import {
 } from '../../../objects/event-recording.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { eventsLimitOf } from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The Events of one minute are deleted together, in few transactions. */
 const BUCKET_MS = 60_000;
@@ -21,12 +20,12 @@ const KEY = 'oldest';
 /** The part of their limit that Events may take, so that the store has space for new ones. */
 const KEPT_PART = 0.8;
 
-const deletionsOf = (events: readonly Event[]): Plan => ({
+const deletionsOf = (events: readonly Stored<'Event'>[]): Plan => ({
   writes: events.map((object) => ({ type: 'delete', kind: 'Event', object })),
   requeueAfterMs: 0,
 });
 
-const dueMsOf = (event: Event): number =>
+const dueMsOf = (event: Stored<'Event'>): number =>
   (Math.floor(lastWrittenMs(event) / BUCKET_MS) + 1) * BUCKET_MS + EVENT_RETENTION_MS;
 
 function reconcileEvents(view: ObjectView, limitBytes: number, { nowMs }: Moment): Plan {

@@ -1,20 +1,20 @@
 // Deletes the oldest finished pods when there are too many.
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { Controller, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 import { isHeldByFinalizer } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { releasePods } from '../../../objects/containers/pod-release.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** How many finished pods are kept in the zone. */
 export const FINISHED_LIMIT = 1_000;
 /** A single key: each pass deletes one pod, which concerns one allocation record, and the next follows at once. */
 const ONLY_KEY = 'finished';
 
-const createdMs = (pod: Pod): number => Date.parse(pod.metadata?.creationTimestamp ?? '') || 0;
+const createdMs = (pod: Stored<'Pod'>): number =>
+  Date.parse(pod.metadata.creationTimestamp ?? '') || 0;
 
 /** Deletes the oldest finished pod beyond `limit`. */
 export function reconcileFinished(view: ObjectView, records: StoreView, limit: number): Plan {
@@ -24,7 +24,7 @@ export function reconcileFinished(view: ObjectView, records: StoreView, limit: n
   if (excess <= 0) return NO_PLAN;
   const [oldest] = finished.sort((a, b) => createdMs(a) - createdMs(b));
   const node = oldest!.spec?.nodeName;
-  const uid = oldest!.metadata?.uid ?? '';
+  const uid = oldest!.metadata.uid;
   return {
     writes: [{ type: 'delete', kind: 'Pod', object: oldest! }],
     ...(node === undefined ? {} : { also: releasePods(records, node, [uid]) }),
@@ -39,8 +39,8 @@ export const finishedPodCollector = (records: StoreView, limit = FINISHED_LIMIT)
   keysOf: ({ object, previous }) => {
     const isRelevant =
       object !== undefined &&
-      isPodTerminal(object as Pod) &&
-      (previous === undefined || !isPodTerminal(previous as Pod));
+      isPodTerminal(object as Stored<'Pod'>) &&
+      (previous === undefined || !isPodTerminal(previous as Stored<'Pod'>));
     return isRelevant ? [ONLY_KEY] : [];
   },
   allKeys: () => [ONLY_KEY],

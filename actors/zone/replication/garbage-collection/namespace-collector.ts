@@ -2,9 +2,7 @@
 //
 //   pods, until all have ended and no finalizer keeps them --> all other objects --> the finalizer `kubernetes` --> the namespace
 
-import type { Namespace, Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Moment, type Plan } from '../../duties/controller.ts';
 import { burstOf, BURST_LIMIT } from '../../duties/plan-size.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { KindId, Stored } from '../../../kinds/kinds.ts';
@@ -35,7 +33,7 @@ const contentOf = (view: ObjectView, kind: KindId, namespace: string): readonly 
 /** Reconciles one namespace, by name. */
 export function reconcileNamespace(view: ObjectView, name: string, moment: Moment): Plan {
   const namespace = view.get('Namespace', '', name);
-  if (namespace?.metadata?.deletionTimestamp === undefined) return NO_PLAN;
+  if (namespace?.metadata.deletionTimestamp === undefined) return NO_PLAN;
   // The volumes and settings of pods must stay until the pods have ended.
   const hasPods = view.texts('Pod', name, 1).length > 0;
   const { writes } = burstOf(
@@ -59,7 +57,7 @@ function nextDeletions(
   for (const kind of kinds) {
     for (const { name } of view.keys(kind, namespace)) {
       const object = view.get(kind, namespace, name)!;
-      const isAwaited = kind === 'Pod' || (object.metadata?.finalizers ?? []).length > 0;
+      const isAwaited = kind === 'Pod' || (object.metadata.finalizers ?? []).length > 0;
       if (isEnding(object) && isAwaited) continue;
       if (writes.push(deletion(kind, object, nowMs)) === BURST_LIMIT) return writes;
     }
@@ -68,7 +66,7 @@ function nextDeletions(
 }
 
 const deletion = (kind: KindId, object: Stored<KindId>, nowMs: number): ObjectWrite =>
-  kind === 'Pod' ? podDeletion(object as Pod, nowMs) : { type: 'delete', kind, object };
+  kind === 'Pod' ? podDeletion(object as Stored<'Pod'>, nowMs) : { type: 'delete', kind, object };
 
 /** Writes to the namespace's status which objects remain and what blocks their deletion. */
 function reportRemaining(
@@ -76,7 +74,7 @@ function reportRemaining(
   content: readonly KindAndObject[],
   nowMs: number,
 ): Plan {
-  const sinceMs = parseTimestamp(namespace.metadata?.deletionTimestamp) ?? 0;
+  const sinceMs = parseTimestamp(namespace.metadata.deletionTimestamp) ?? 0;
   const waitMs = sinceMs + REPORT_AFTER_MS - nowMs;
   if (waitMs > 0) return { writes: [], requeueAfterMs: waitMs };
   const updated = withDeletionConditions(namespace, content, nowMs);
@@ -87,10 +85,10 @@ function reportRemaining(
 /** The namespace is empty. Removes the zone's own finalizer, so that it disappears unless another finalizer keeps it. */
 function removeFinalizer(namespace: Stored<'Namespace'>): Plan {
   const finalizers = (namespace.spec?.finalizers ?? []).filter((one) => one !== FINALIZER);
-  const isHeld = finalizers.length > 0 || (namespace.metadata?.finalizers ?? []).length > 0;
+  const isHeld = finalizers.length > 0 || (namespace.metadata.finalizers ?? []).length > 0;
   if (!isHeld) return { writes: [{ type: 'delete', kind: 'Namespace', object: namespace }] };
   if (finalizers.length === (namespace.spec?.finalizers ?? []).length) return NO_PLAN;
-  const object: Namespace = { ...namespace, spec: { ...namespace.spec, finalizers } };
+  const object: Stored<'Namespace'> = { ...namespace, spec: { ...namespace.spec, finalizers } };
   return { writes: [{ type: 'update', kind: 'Namespace', object }] };
 }
 
@@ -101,8 +99,8 @@ export const namespaceCollector: Controller = {
   keysOf: ({ kind, key }, view) => {
     const name = kind === 'Namespace' ? key.name : key.namespace;
     const namespace = view.get('Namespace', '', name);
-    return namespace?.metadata?.deletionTimestamp === undefined ? [] : [name];
+    return namespace?.metadata.deletionTimestamp === undefined ? [] : [name];
   },
-  allKeys: (view) => view.list('Namespace').map(({ metadata }) => metadata?.name ?? ''),
+  allKeys: (view) => view.list('Namespace').map(({ metadata }) => metadata.name),
   reconcile: reconcileNamespace,
 };

@@ -2,8 +2,7 @@
 
 import type { NamespaceCondition } from 'kubernetes-types/core/v1.d.ts';
 import { kindDefinition } from '../../../kinds/kind-table.ts';
-import { isCustom } from '../../../kinds/kinds.ts';
-import type { Stored } from '../../../kinds/kinds.ts';
+import { isCustom, type Stored } from '../../../kinds/kinds.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { finalizersOf } from '../../../objects/finalizers.ts';

@@ -4,13 +4,11 @@
 //   owner being deleted    foregroundDeletion: dependents first, then the finalizer, then the owner
 //                          orphan: dependents lose their reference, then the finalizer, then the owner
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.d.ts';
-import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Moment, type Plan } from '../../duties/controller.ts';
 import { burstOf } from '../../duties/plan-size.ts';
 import { deletionOf, isEnding, withoutFinalizer } from '../../../objects/finalizers.ts';
-import type { KindId, KubernetesObject, ObjectTypes } from '../../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, ObjectTypes, Stored } from '../../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 
@@ -33,7 +31,7 @@ function ownerOf(
 
 /** The write that deletes an object: at once, or with a deletion timestamp if something must end first. */
 const deletion = (kind: KindId, object: KubernetesObject, nowMs: number): ObjectWrite =>
-  kind === 'Pod' ? podDeletion(object as Pod, nowMs) : deletionOf(kind, object, nowMs);
+  kind === 'Pod' ? podDeletion(object as Stored<'Pod'>, nowMs) : deletionOf(kind, object, nowMs);
 
 /** Whether the owner exists and does not wait for the deletion of its dependents. */
 function isStaying(view: ObjectView, reference: OwnerReference): boolean {
@@ -51,13 +49,13 @@ function foreground(view: ObjectView, kind: KindId, owner: KubernetesObject, now
   const blocking = view
     .listDependents(uid)
     .filter(({ object }) =>
-      object.metadata?.ownerReferences?.some((one) => one.uid === uid && one.blockOwnerDeletion),
+      object.metadata.ownerReferences?.some((one) => one.uid === uid && one.blockOwnerDeletion),
     );
   if (blocking.length === 0) return burstOf([withoutFinalizer(kind, owner, FOREGROUND)]);
   const writes = blocking
     .filter(({ object }) => !isEnding(object))
     .map((dependent): ObjectWrite => {
-      const staying = (dependent.object.metadata?.ownerReferences ?? []).filter((one) =>
+      const staying = (dependent.object.metadata.ownerReferences ?? []).filter((one) =>
         isStaying(view, one),
       );
       if (staying.length > 0) {
@@ -67,7 +65,7 @@ function foreground(view: ObjectView, kind: KindId, owner: KubernetesObject, now
       }
       // A dependent that has dependents of its own is deleted in the foreground too. Pods have none.
       if (dependent.kind === 'Pod') return deletion('Pod', dependent.object, nowMs);
-      const finalizers = [...(dependent.object.metadata?.finalizers ?? []), FOREGROUND];
+      const finalizers = [...(dependent.object.metadata.finalizers ?? []), FOREGROUND];
       const metadata = { ...dependent.object.metadata, finalizers };
       return deletion(dependent.kind, { ...dependent.object, metadata }, nowMs);
     });
@@ -81,7 +79,7 @@ function orphan(view: ObjectView, kind: KindId, owner: KubernetesObject): Plan {
   const dependents = view.listDependents(uid);
   if (dependents.length === 0) return burstOf([withoutFinalizer(kind, owner, ORPHAN)]);
   const freed = dependents.map(({ kind, object }): ObjectWrite => {
-    const ownerReferences = object.metadata?.ownerReferences?.filter((one) => one.uid !== uid);
+    const ownerReferences = object.metadata.ownerReferences?.filter((one) => one.uid !== uid);
     const metadata = { ...object.metadata, ownerReferences: ownerReferences ?? [] };
     return { type: 'update', kind, object: { ...object, metadata } as Anything };
   });
@@ -132,10 +130,10 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
     const isRelevant = previous === undefined || isEnding(object) || kind !== 'Pod';
     return isRelevant && isConcerned(object) ? [own] : [];
   }
-  const uid = previous?.metadata?.uid;
+  const uid = previous?.metadata.uid;
   const dependents = uid === undefined ? [] : view.listDependents(uid);
   // An owner may wait for the deletion of this object.
-  const owners = (previous?.metadata?.ownerReferences ?? []).flatMap((reference) => {
+  const owners = (previous?.metadata.ownerReferences ?? []).flatMap((reference) => {
     const owner = ownerOf(view, reference);
     if (typeof owner === 'string' || !isEnding(owner)) return [];
     return [keyOf(view.kinds().ofReference(reference.apiVersion, reference.kind)!, owner)];

@@ -3,7 +3,6 @@
 //   pods --> progress --> verdict --> pods to delete and to count --> pods to create --> status
 //                                     (all of it in one transaction)
 
-import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 import { keysSelecting, NO_PLAN, workKeys } from '../../duties/controller.ts';
@@ -23,8 +22,7 @@ import { isTracked, TRACKING, withoutCounted } from './job-pods.ts';
 import { changePods } from './job-pod-changes.ts';
 import { progressOf } from './job-progress.ts';
 import { endOf, jobStatus } from './job-status.ts';
-import { nextStep } from './job-step.ts';
-import type { JobStep } from './job-step.ts';
+import { nextStep, type JobStep } from './job-step.ts';
 import { completionOf, deadlineAtMs, verdictOf } from './job-outcome.ts';
 import { newJobPod } from './new-job-pod.ts';
 
@@ -33,27 +31,27 @@ export const BURST_LIMIT = 100;
 
 /** Deletes a finished Job, after its pods, when its ttlSecondsAfterFinished are over. */
 function reconcileFinished(view: ObjectView, job: Stored<'Job'>, nowMs: number): Plan {
-  const tracked = view.listOwnedBy('Pod', job.metadata?.uid ?? '').filter(isTracked);
+  const tracked = view.listOwnedBy('Pod', job.metadata.uid).filter(isTracked);
   if (tracked.length > 0 && isManagedHere(job)) return releasePods(tracked);
   const seconds = job.spec?.ttlSecondsAfterFinished;
   const endedMs = parseTimestamp(endOf(job)?.lastTransitionTime);
   if (seconds === undefined || endedMs === undefined || isEnding(job)) return NO_PLAN;
   const leftMs = endedMs + seconds * 1_000 - nowMs;
   if (leftMs > 0) return { writes: [], requeueAfterMs: leftMs };
-  const finalizers = [...(job.metadata?.finalizers ?? []), 'foregroundDeletion'];
+  const finalizers = [...(job.metadata.finalizers ?? []), 'foregroundDeletion'];
   const object = { ...job, metadata: { ...job.metadata, finalizers } };
   return { writes: [{ type: 'delete', kind: 'Job', object }] };
 }
 
 /** Removes the finalizer of pods that no Job will count. */
-const releasePods = (pods: readonly Pod[]): Plan =>
+const releasePods = (pods: readonly Stored<'Pod'>[]): Plan =>
   burstOf(pods.map((pod) => withoutFinalizer('Pod', pod, TRACKING)));
 
 /**
  * Writes a pod's adoption or release. The Job tracks an adopted pod from then on, and stops tracking a released pod.
  */
-function ownershipWrite(job: Job, pod: Pod): ObjectWrite {
-  const isOwn = controllerOf(pod)?.uid === job.metadata?.uid;
+function ownershipWrite(job: Stored<'Job'>, pod: Stored<'Pod'>): ObjectWrite {
+  const isOwn = controllerOf(pod)?.uid === job.metadata.uid;
   if (isOwn === isTracked(pod)) return { type: 'update', kind: 'Pod', object: pod };
   return (isOwn ? withFinalizer : withoutFinalizer)('Pod', pod, TRACKING);
 }
@@ -68,7 +66,7 @@ function advance(
   const { nowMs } = moment;
   const progress = progressOf(job, pods);
   const verdict = verdictOf(job, pods, progress, nowMs);
-  const namespace = view.get('Namespace', '', job.metadata?.namespace ?? '');
+  const namespace = view.get('Namespace', '', job.metadata.namespace);
   const isOver = verdict !== undefined || isEnding(job) || isEnding(namespace ?? {});
   const limit = burstSize(job, BURST_LIMIT, moment);
   const step: JobStep = isOver
@@ -147,15 +145,20 @@ const keyOf = (kind: 'Job' | 'Pod', { metadata }: KubernetesObject): string =>
   `${kind}/${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`;
 
 function keysOfPod({ key, object, previous }: ObjectChange, view: ObjectView): readonly string[] {
-  const keys = [object as Pod | undefined, previous as Pod | undefined].flatMap((pod) => {
-    if (pod === undefined) return [];
-    const job = jobOf(view, pod);
-    if (job === 'unknown') return [];
-    if (job !== undefined) return [keyOf('Job', job)];
-    const own = isTracked(pod) ? [keyOf('Pod', pod)] : [];
-    if (controllerOf(pod) !== undefined) return own;
-    return [...own, ...keysSelecting('Job', key.namespace, [pod], view).map((one) => `Job/${one}`)];
-  });
+  const keys = [object as Stored<'Pod'> | undefined, previous as Stored<'Pod'> | undefined].flatMap(
+    (pod) => {
+      if (pod === undefined) return [];
+      const job = jobOf(view, pod);
+      if (job === 'unknown') return [];
+      if (job !== undefined) return [keyOf('Job', job)];
+      const own = isTracked(pod) ? [keyOf('Pod', pod)] : [];
+      if (controllerOf(pod) !== undefined) return own;
+      return [
+        ...own,
+        ...keysSelecting('Job', key.namespace, [pod], view).map((one) => `Job/${one}`),
+      ];
+    },
+  );
   return [...new Set(keys)];
 }
 
@@ -171,7 +174,7 @@ export const jobController: Controller = {
   keysOf: (change, view) => {
     if (change.kind === 'Pod') return keysOfPod(change, view);
     if (change.object !== undefined) return [keyOf('Job', change.object)];
-    const left = view.listOwnedBy('Pod', change.previous?.metadata?.uid ?? '');
+    const left = view.listOwnedBy('Pod', change.previous?.metadata.uid ?? '');
     return left.filter(isTracked).map((pod) => keyOf('Pod', pod));
   },
   *allKeys(view) {

@@ -1,13 +1,14 @@
 // Builds the Events of a Job, in Kubernetes' wording.
 
-import type { Job, JobStatus } from 'kubernetes-types/batch/v1.d.ts';
+import type { JobStatus } from 'kubernetes-types/batch/v1.d.ts';
 import type { Note } from '../../duties/controller.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { podsNote } from '../pod-events.ts';
 import type { PodChanges } from './job-pod-changes.ts';
 import { endOf } from './job-status.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
-const note = (about: Job, type: Note['type'], reason: string, message: string): Note => ({
+const note = (about: Stored<'Job'>, type: Note['type'], reason: string, message: string): Note => ({
   kind: 'Job',
   about,
   type,
@@ -15,7 +16,7 @@ const note = (about: Job, type: Note['type'], reason: string, message: string): 
   message,
 });
 
-function endNotes(job: Job, status: JobStatus): readonly Note[] {
+function endNotes(job: Stored<'Job'>, status: JobStatus): readonly Note[] {
   const end = endOf({ status });
   if (end === undefined) return [];
   if (end.type === 'Failed') return [note(job, 'Warning', end.reason ?? '', end.message ?? '')];
@@ -27,7 +28,7 @@ function endNotes(job: Job, status: JobStatus): readonly Note[] {
   ];
 }
 
-function suspensionNotes(job: Job, status: JobStatus): readonly Note[] {
+function suspensionNotes(job: Stored<'Job'>, status: JobStatus): readonly Note[] {
   const before = findCondition(job.status?.conditions, 'Suspended');
   const after = findCondition(status.conditions, 'Suspended');
   if (after === undefined || before?.status === after.status) return [];
@@ -40,7 +41,7 @@ function suspensionNotes(job: Job, status: JobStatus): readonly Note[] {
 
 /** `refusal` says why not all wanted pods were created. */
 export const jobNotes = (
-  job: Job,
+  job: Stored<'Job'>,
   status: JobStatus,
   { deleted, created }: Pick<PodChanges, 'deleted'> & { readonly created: PodChanges['pods'] },
   refusal: string | undefined,

@@ -3,8 +3,6 @@
 //   FailureTarget        its pods are deleted ------> Failed      once all of them have ended
 //   SuccessCriteriaMet   the others are deleted ----> Complete    once all of them have ended
 
-import type { Job } from 'kubernetes-types/batch/v1.d.ts';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition, isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { endedByNodeFailure } from '../../../kinds/pod/disruption.ts';
@@ -13,6 +11,7 @@ import { parseIndexSet, sharedBy, sizeOf } from './index-set.ts';
 import { hasFailed } from './job-pods.ts';
 import type { Progress } from './job-progress.ts';
 import { rulingOn } from './pod-failure-policy.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 export interface JobVerdict {
   readonly type: 'FailureTarget' | 'SuccessCriteriaMet';
@@ -32,7 +31,7 @@ const success = (reason: string, message: string): JobVerdict => ({
   message,
 });
 
-function earlierVerdict({ status }: Readonly<Job>): JobVerdict | undefined {
+function earlierVerdict({ status }: Stored<'Job'>): JobVerdict | undefined {
   for (const type of ['SuccessCriteriaMet', 'FailureTarget'] as const) {
     const condition = findCondition(status?.conditions, type);
     if (condition?.status !== 'True') continue;
@@ -42,7 +41,7 @@ function earlierVerdict({ status }: Readonly<Job>): JobVerdict | undefined {
 }
 
 /** Containers that restart in their pod count as failures too, except for a last restart after a node failure. */
-function restartsTooOften({ spec }: Readonly<Job>, pods: readonly Pod[]): boolean {
+function restartsTooOften({ spec }: Stored<'Job'>, pods: readonly Stored<'Pod'>[]): boolean {
   if (spec?.template.spec?.restartPolicy !== 'OnFailure') return false;
   const restarts = pods
     .filter((pod) => !isPodTerminal(pod))
@@ -56,7 +55,7 @@ function restartsTooOften({ spec }: Readonly<Job>, pods: readonly Pod[]): boolea
 }
 
 /** When the Job's activeDeadlineSeconds expire. They restart each time the Job is resumed. */
-export function deadlineAtMs({ spec, status }: Readonly<Job>, nowMs: number): number {
+export function deadlineAtMs({ spec, status }: Stored<'Job'>, nowMs: number): number {
   const isResuming = isConditionTrue(status?.conditions, 'Suspended');
   const startedMs = isResuming ? nowMs : (parseTimestamp(status?.startTime) ?? nowMs);
   return spec?.suspend === true
@@ -65,8 +64,8 @@ export function deadlineAtMs({ spec, status }: Readonly<Job>, nowMs: number): nu
 }
 
 function failureOf(
-  job: Readonly<Job>,
-  pods: readonly Pod[],
+  job: Stored<'Job'>,
+  pods: readonly Stored<'Pod'>[],
   { failed, failedIndexes = [], succeededIndexes }: Progress,
   nowMs: number,
 ): JobVerdict | undefined {
@@ -94,7 +93,7 @@ function failureOf(
 
 /** Applies the successPolicy: its first rule that is met decides. */
 function successOf(
-  { spec }: Readonly<Job>,
+  { spec }: Stored<'Job'>,
   { succeededIndexes }: Progress,
 ): JobVerdict | undefined {
   const rule = (spec?.successPolicy?.rules ?? []).findIndex((one) => {
@@ -111,8 +110,8 @@ function successOf(
 
 /** The Job's verdict of success or failure; undefined while the Job is still running. */
 export const verdictOf = (
-  job: Readonly<Job>,
-  pods: readonly Pod[],
+  job: Stored<'Job'>,
+  pods: readonly Stored<'Pod'>[],
   progress: Progress,
   nowMs: number,
 ): JobVerdict | undefined =>
@@ -120,7 +119,7 @@ export const verdictOf = (
 
 /** Whether enough pods have succeeded. Without `completions`, one success is enough once the other pods have ended. */
 export const completionOf = (
-  { spec }: Readonly<Job>,
+  { spec }: Stored<'Job'>,
   { succeeded }: Progress,
   active: number,
 ): JobVerdict | undefined =>

@@ -10,8 +10,7 @@ import type { ObjectWrite } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { hasFailed, hasSucceeded, indexOf, isIndexed, isTracked, TRACKING } from './job-pods.ts';
-import type { Progress } from './job-progress.ts';
-import { notedPods } from './job-progress.ts';
+import { notedPods, type Progress } from './job-progress.ts';
 import { awaitingSuccessors } from './job-step.ts';
 import type { JobVerdict } from './job-outcome.ts';
 import { rulingOn } from './pod-failure-policy.ts';
@@ -30,9 +29,14 @@ export interface PodChanges {
   readonly hasMore: boolean;
 }
 
-const uidOf = ({ metadata }: Pod): string => metadata?.uid ?? '';
+const uidOf = ({ metadata }: Stored<'Pod'>): string => metadata.uid;
 
-function writeOf(pod: Pod, isDeleted: boolean, isCounted: boolean, nowMs: number): ObjectWrite {
+function writeOf(
+  pod: Stored<'Pod'>,
+  isDeleted: boolean,
+  isCounted: boolean,
+  nowMs: number,
+): ObjectWrite {
   if (!isDeleted) return withoutFinalizer('Pod', pod, TRACKING);
   const finalizers = finalizersOf(pod).filter((name) => name !== TRACKING);
   const metadata = { ...pod.metadata, finalizers };

@@ -6,6 +6,7 @@ import { finalizersOf, isHeldByFinalizer } from '../../../objects/finalizers.ts'
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { isPodTerminal, isPodTerminating } from '../../../kinds/pod/pod-status.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The finalizer that keeps a pod until its Job has counted it. */
 export const TRACKING = 'batch.kubernetes.io/job-tracking';
@@ -30,7 +31,7 @@ export const hasSucceeded = ({ status }: Readonly<Pod>): boolean => status?.phas
  * Leaves out the pods that have succeeded and are counted, of which a Job may have thousands. If others have failed, the
  * last success stays, because the backoff restarts from it.
  */
-export function withoutCounted<P extends Pod>(pods: readonly P[]): readonly P[] {
+export function withoutCounted<P extends Stored<'Pod'>>(pods: readonly P[]): readonly P[] {
   const isDone = (pod: P): boolean => hasSucceeded(pod) && !isTracked(pod);
   const left = pods.filter((pod) => !isDone(pod));
   if (left.length === pods.length || !left.some(({ status }) => status?.phase === 'Failed')) {

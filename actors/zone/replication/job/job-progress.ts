@@ -1,9 +1,7 @@
 // How far a Job is: its status, and the ended pods that the status does not contain yet. Pure.
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { IndexSet } from './index-set.ts';
-import { indexSet, parseIndexSet, sizeOf, union } from './index-set.ts';
+import { indexSet, parseIndexSet, sizeOf, union, type IndexSet } from './index-set.ts';
 import {
   earlierFailures,
   hasFailed,
@@ -13,6 +11,7 @@ import {
   isTracked,
 } from './job-pods.ts';
 import { rulingOn } from './pod-failure-policy.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 export interface Progress {
   readonly succeeded: number;
@@ -37,23 +36,23 @@ export const notedPods = ({
 });
 
 /** Whether this failed pod exhausts its index's backoff limit. */
-function endsIndex(job: Readonly<Job>, pod: Readonly<Pod>): boolean {
+function endsIndex(job: Stored<'Job'>, pod: Stored<'Pod'>): boolean {
   const { action } = rulingOn(job, pod);
   if (action === 'FailIndex') return true;
   return action !== 'Ignore' && earlierFailures(pod).counted >= job.spec!.backoffLimitPerIndex!;
 }
 
 /** `pods` are all pods of the Job. */
-export function progressOf(job: Readonly<Job>, pods: readonly Pod[]): Progress {
+export function progressOf(job: Stored<'Job'>, pods: readonly Stored<'Pod'>[]): Progress {
   const noted = notedPods(job);
   const known = new Set([...noted.succeeded, ...noted.failed]);
   const { completions = 0, backoffLimitPerIndex } = job.spec ?? {};
   const tracked = pods.filter(
     (pod) => isTracked(pod) && (!isIndexed(job) || indexOf(job, pod) !== undefined),
   );
-  const indexes = (some: readonly Pod[]): IndexSet =>
+  const indexes = (some: readonly Stored<'Pod'>[]): IndexSet =>
     indexSet(some.flatMap((pod) => indexOf(job, pod) ?? []));
-  const isNew = ({ metadata }: Pod): boolean => !known.has(metadata?.uid ?? '');
+  const isNew = ({ metadata }: Stored<'Pod'>): boolean => !known.has(metadata.uid);
   const succeeded = tracked.filter(hasSucceeded);
   const failed = tracked.filter((pod) => hasFailed(job, pod));
   const succeededIndexes = isIndexed(job)

@@ -9,6 +9,7 @@ import { isIndexed, isStillEnding, isTracked } from './job-pods.ts';
 import type { PodChanges } from './job-pod-changes.ts';
 import type { Progress } from './job-progress.ts';
 import type { JobVerdict } from './job-outcome.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The Job's terminal condition (Complete or Failed), if it has one. */
 export const endOf = ({ status }: Readonly<Job>): JobCondition | undefined =>
@@ -38,7 +39,7 @@ const isSettled = ({ pods, hasMore, noted }: PodChanges): boolean =>
   pods.every((pod) => !isTracked(pod) && isPodTerminal(pod));
 
 function conditionsOf(
-  job: Job,
+  job: Stored<'Job'>,
   changes: PodChanges,
   verdict: JobVerdict | undefined,
   now: string,
@@ -64,7 +65,7 @@ const some = (name: 'active' | 'succeeded' | 'failed', count: number) =>
 
 /** The status after `changes`, whose pods include those that are created with them. */
 export function jobStatus(
-  job: Job,
+  job: Stored<'Job'>,
   changes: PodChanges,
   progress: Progress,
   verdict: JobVerdict | undefined,

@@ -16,6 +16,7 @@ import {
 } from './job-pods.ts';
 import type { PodSlot } from './job-step.ts';
 import { rulingOn } from './pod-failure-policy.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 const INDEX_VARIABLE = 'JOB_COMPLETION_INDEX';
 /** The longest start of a generated name; an index at its end is never cut off. */
@@ -28,9 +29,9 @@ function withIndexVariable(container: Container): Container {
   return { ...container, env: [...env, { name: INDEX_VARIABLE, valueFrom: { fieldRef } }] };
 }
 
-const withIndex = (job: Job, spec: PodSpec, index: number): PodSpec => ({
+const withIndex = (job: Stored<'Job'>, spec: PodSpec, index: number): PodSpec => ({
   ...spec,
-  hostname: `${job.metadata?.name}-${index}`,
+  hostname: `${job.metadata.name}-${index}`,
   containers: spec.containers.map(withIndexVariable),
   ...(spec.initContainers && { initContainers: spec.initContainers.map(withIndexVariable) }),
 });
@@ -48,9 +49,13 @@ function failuresBefore(job: Job, replaced: Pod | undefined): Record<string, str
   };
 }
 
-export function newJobPod(job: Job, { index, replaces }: PodSlot, moment: Moment): Pod {
+export function newJobPod(
+  job: Stored<'Job'>,
+  { index, replaces }: PodSlot,
+  moment: Moment,
+): Stored<'Pod'> {
   const { metadata, spec = { containers: [] } } = job.spec!.template;
-  const name = job.metadata?.name ?? '';
+  const name = job.metadata.name;
   const end = index === undefined ? '-' : `-${index}-`;
   const generateName = name.slice(0, PREFIX_LIMIT - end.length) + end;
   const indexText = index === undefined ? {} : { [INDEX]: String(index) };
@@ -67,7 +72,7 @@ export function newJobPod(job: Job, { index, replaces }: PodSlot, moment: Moment
       ...metadata,
       name: generatedName(generateName, randomNameSuffix(moment.random)),
       generateName,
-      namespace: job.metadata?.namespace ?? 'default',
+      namespace: job.metadata.namespace,
       uid: randomUuid(moment.random),
       creationTimestamp: timestamp(moment.nowMs),
       labels: { ...metadata?.labels, ...indexText },

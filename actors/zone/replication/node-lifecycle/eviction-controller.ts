@@ -28,9 +28,9 @@ import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { releasePods } from '../../../objects/containers/pod-release.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { awaitingFence, fenceCertainty, noLease, noLongerAwaiting } from './fence-certainty.ts';
-import { fateOf, isDeclaredOff, isUnattended } from './pod-fate.ts';
-import type { PodFate } from './pod-fate.ts';
+import { fateOf, isDeclaredOff, isUnattended, type PodFate } from './pod-fate.ts';
 import { datedNode } from './tolerance.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /**
  * The most pods that are evicted together; the rest follows at once. A transaction must also have space for changes to
@@ -41,7 +41,7 @@ const BURST_LIMIT = PLAN_LIMIT / 2;
 const LEASE_POLL_INTERVAL_MS = 200;
 
 /** A pod that stays on a lost node for now: marked as not ready, for endpoints and rollouts. */
-function unready(pod: Pod, nowMs: number): Pod {
+function unready(pod: Stored<'Pod'>, nowMs: number): Stored<'Pod'> {
   const ready = pod.status?.conditions?.find(({ type }) => type === 'Ready');
   if (ready?.status !== 'True') return pod;
   const next = { ...ready, status: 'False', reason: NODE_NOT_READY };
@@ -53,7 +53,7 @@ const SUPERSEDED_MESSAGE =
   'The node of this pod is unreachable, so a replacement runs on another node. If the node returns in time, this pod stays.';
 
 /** The pod with or without the condition that lets its controller start a replacement. */
-function withFate({ pod, action }: PodFate, nowMs: number): Pod {
+function withFate({ pod, action }: PodFate, nowMs: number): Stored<'Pod'> {
   if ((action === 'supersede') === isSuperseded(pod)) return pod;
   const condition = {
     type: SUPERSEDED,
@@ -67,8 +67,8 @@ function withFate({ pod, action }: PodFate, nowMs: number): Pod {
   return { ...pod, status: { ...pod.status, conditions: [...conditions] } };
 }
 
-function evictionNote(pod: Pod, node: string): Note {
-  const message = `Marking for deletion Pod ${pod.metadata?.namespace}/${pod.metadata?.name}: it may not stay on node ${node}`;
+function evictionNote(pod: Stored<'Pod'>, node: string): Note {
+  const message = `Marking for deletion Pod ${pod.metadata.namespace}/${pod.metadata.name}: it may not stay on node ${node}`;
   return { kind: 'Pod', about: pod, type: 'Normal', reason: 'TaintManagerEviction', message };
 }
 
@@ -76,7 +76,7 @@ function evictionNote(pod: Pod, node: string): Note {
  * The Event for a pod whose replacement waits for fencing. It is reported once, because only an operator can end this
  * wait.
  */
-function waitingNote(pod: Pod): readonly Note[] {
+function waitingNote(pod: Stored<'Pod'>): readonly Note[] {
   const condition = findCondition(pod.status?.conditions, AWAITING_FENCE);
   if (condition?.reason !== FENCE_UNKNOWN) return [];
   const { reason, message = '' } = condition;
@@ -117,7 +117,7 @@ export function reconcileEviction(
 const isDue = ({ action }: PodFate): boolean => action === 'evict';
 
 /** The node's peer is alive, so it ends the pods and releases their resources. */
-function askToEnd(node: Node, fates: readonly PodFate[], moment: Moment): Plan {
+function askToEnd(node: Stored<'Node'>, fates: readonly PodFate[], moment: Moment): Plan {
   const { nowMs } = moment;
   const due = fates.filter(isDue).map(({ pod }) => pod);
   const staying = fates.filter((fate) => !isDue(fate));
@@ -128,13 +128,14 @@ function askToEnd(node: Node, fates: readonly PodFate[], moment: Moment): Plan {
     changed(fate.pod, noLongerAwaiting(withFate(fate, nowMs))),
   );
   const message = 'Taint manager: deleting due to NoExecute taint';
-  const evicted = (pod: Pod): Pod => disrupted(pod, 'DeletionByTaintManager', message, nowMs);
+  const evicted = (pod: Stored<'Pod'>): Stored<'Pod'> =>
+    disrupted(pod, 'DeletionByTaintManager', message, nowMs);
   const deletions = due.map((pod) => podDeletion(evicted(pod), nowMs));
   const writes = takeBurst([...deletions, ...back], BURST_LIMIT, moment);
   const burst = due.filter((_, at) => writes.includes(deletions[at]!));
   return {
     writes,
-    notes: burst.map((pod) => evictionNote(pod, node.metadata?.name ?? '')),
+    notes: burst.map((pod) => evictionNote(pod, node.metadata.name)),
     requeueAfterMs: writes.length < due.length + back.length ? 0 : undefined,
   };
 }
@@ -145,7 +146,7 @@ function askToEnd(node: Node, fates: readonly PodFate[], moment: Moment): Plan {
  */
 function planUnattended(
   name: string,
-  node: Node | undefined,
+  node: Stored<'Node'> | undefined,
   fates: readonly PodFate[],
   records: StoreView,
   moment: Moment,
@@ -185,7 +186,7 @@ function planUnattended(
       ...burst.map((pod) => evictionNote(pod, name)),
       ...waiting
         .filter((one) => writes.includes(one))
-        .flatMap(({ object }) => waitingNote(object as Pod)),
+        .flatMap(({ object }) => waitingNote(object as Stored<'Pod'>)),
     ],
     also: {
       compare: [
@@ -208,10 +209,10 @@ function unchangedNode(name: string, records: StoreView): Compare {
   return { target: 'mod', key, is: '=', to: records.get(key)?.modRevision ?? 0 };
 }
 
-const changed = (pod: Pod, next: ObjectWrite['object']): readonly ObjectWrite[] =>
+const changed = (pod: Stored<'Pod'>, next: ObjectWrite['object']): readonly ObjectWrite[] =>
   pod === next || sameJson(pod, next) ? [] : [{ type: 'update', kind: 'Pod', object: next as Pod }];
 
-const uidOf = (pod: Pod): string => pod.metadata?.uid ?? '';
+const uidOf = (pod: Stored<'Pod'>): string => pod.metadata.uid;
 
 /** Whether nothing can be due for the pod until its Node changes. Reconciling would read all pods of that node. */
 const isUndisturbed = (pod: Pod, node: Node | undefined): boolean =>
@@ -225,7 +226,8 @@ function keysOf(
   view: ObjectView,
 ): readonly string[] {
   if (kind === 'Node') return [key.name];
-  const [now, before] = [object as Pod | undefined, previous as Pod | undefined];
+  const now = object as Stored<'Pod'> | undefined;
+  const before = previous as Stored<'Pod'> | undefined;
   const node = now?.spec?.nodeName;
   if (node === undefined || now === undefined) return [];
   const isRelevant =

@@ -14,6 +14,7 @@ import {
   isUnfenced,
   leaseKeys,
 } from '../../../kinds/pod/single-writer.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /**
  * `ended`: the pod does not run, or may overlap with its successor. `lease`: it ends with its node's lease, within
@@ -22,7 +23,7 @@ import {
 export type FenceCertainty = 'ended' | 'lease' | 'unknown';
 
 export function fenceCertainty(
-  pod: Readonly<Pod>,
+  pod: Stored<'Pod'>,
   node: string,
   records: Pick<StoreView, 'get'>,
   isDeclaredOff: boolean,
@@ -38,12 +39,12 @@ export const noLease = (node: string): readonly Compare[] =>
 
 /** The pod, with the reason why it is not replaced yet. */
 export function awaitingFence(
-  pod: Pod,
+  pod: Stored<'Pod'>,
   node: string,
   certainty: Exclude<FenceCertainty, 'ended'>,
   nowMs: number,
-): Pod {
-  const name = `${pod.metadata?.name} -n ${pod.metadata?.namespace}`;
+): Stored<'Pod'> {
+  const name = `${pod.metadata.name} -n ${pod.metadata.namespace}`;
   const said =
     certainty === 'lease'
       ? {

@@ -10,13 +10,14 @@ import type { MemberStatus } from '../../../../mesh/index.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import { withoutSilence } from './node-silence.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The taint of a node whose peer cannot be reached. */
 export const UNREACHABLE = 'node.kubernetes.io/unreachable';
 /** The reason in a condition that marks it as written by the leader. */
 const REASON = 'NodeStatusUnknown';
 
-const readyOf = (node: Node): NodeCondition | undefined =>
+const readyOf = (node: Stored<'Node'>): NodeCondition | undefined =>
   node.status?.conditions?.find(({ type }) => type === 'Ready');
 
 /** Whether the log marks this node as lost. */
@@ -25,7 +26,7 @@ export const isLost = (node: Node): boolean =>
 
 /** What to do about a node. A suspected peer changes nothing. */
 export function evaluateNode(
-  node: Node,
+  node: Stored<'Node'>,
   status: MemberStatus | 'unknown',
 ): 'lose' | 'return' | 'leave' {
   if (status === 'alive') return isLost(node) ? 'return' : 'leave';
@@ -36,7 +37,7 @@ export function evaluateNode(
 /** Conditions that only the node itself can know. */
 const OWN_CONDITIONS = ['MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
-function withUnknownPressures(node: Node, nowMs: number): Node {
+function withUnknownPressures(node: Stored<'Node'>, nowMs: number): Stored<'Node'> {
   let conditions: readonly NodeCondition[] = node.status?.conditions ?? [];
   for (const { type } of conditions.filter((one) => OWN_CONDITIONS.includes(one.type))) {
     const next: NodeCondition = { type, status: 'Unknown', reason: REASON, message: LOST };
@@ -45,7 +46,12 @@ function withUnknownPressures(node: Node, nowMs: number): Node {
   return { ...node, status: { ...node.status, conditions: [...conditions] } };
 }
 
-function withReady(node: Node, next: NodeCondition, taints: Taint[], nowMs: number): Node {
+function withReady(
+  node: Stored<'Node'>,
+  next: NodeCondition,
+  taints: Taint[],
+  nowMs: number,
+): Stored<'Node'> {
   const conditions = withCondition(node.status?.conditions, next, timestamp(nowMs));
   return {
     ...node,
@@ -59,7 +65,7 @@ const HELD = `${LOST} Many nodes became unreachable at once, so their pods are r
 /** The message that explains why the pods of a node stay after its peer was stopped. */
 export const AWAITED = 'The peer of this node was stopped for a restart: its pods stay for now.';
 
-const unreachableTaint = (node: Node, effect: string): Taint | undefined =>
+const unreachableTaint = (node: Stored<'Node'>, effect: string): Taint | undefined =>
   node.spec?.taints?.find((taint) => taint.key === UNREACHABLE && taint.effect === effect);
 
 const addedMs = (taint: Taint | undefined): number | undefined => {
@@ -68,18 +74,23 @@ const addedMs = (taint: Taint | undefined): number | undefined => {
 };
 
 /** Since when the log marks this node as lost, in milliseconds since the Unix epoch. */
-export const lostSinceMs = (node: Node): number | undefined =>
+export const lostSinceMs = (node: Stored<'Node'>): number | undefined =>
   addedMs(unreachableTaint(node, 'NoSchedule'));
 
 /** When the eviction of this lost node's pods began. */
-export const evictedSinceMs = (node: Node): number | undefined =>
+export const evictedSinceMs = (node: Stored<'Node'>): number | undefined =>
   addedMs(unreachableTaint(node, 'NoExecute'));
 
 /**
  * The node after its peer was lost: Ready is Unknown, it is tainted NoSchedule, and also NoExecute if `evicts`.
  * Otherwise `why` says what its pods wait for.
  */
-export function lostNode(node: Node, nowMs: number, evicts: boolean, why = HELD): Node {
+export function lostNode(
+  node: Stored<'Node'>,
+  nowMs: number,
+  evicts: boolean,
+  why = HELD,
+): Stored<'Node'> {
   const taint = { key: UNREACHABLE, effect: 'NoSchedule', timeAdded: timestamp(nowMs) };
   const taints: Taint[] = [...(node.spec?.taints ?? []), taint];
   const ready: NodeCondition = {
@@ -93,7 +104,7 @@ export function lostNode(node: Node, nowMs: number, evicts: boolean, why = HELD)
 }
 
 /** The lost node, with the taint that evicts its pods. */
-export function evictedNode(node: Node, nowMs: number): Node {
+export function evictedNode(node: Stored<'Node'>, nowMs: number): Stored<'Node'> {
   const taint = { key: UNREACHABLE, effect: 'NoExecute', timeAdded: timestamp(nowMs) };
   const taints: Taint[] = [...(node.spec?.taints ?? []), taint];
   const ready = { ...readyOf(node)!, message: LOST };
@@ -101,7 +112,7 @@ export function evictedNode(node: Node, nowMs: number): Node {
 }
 
 /** The node after its peer has returned. Conditions that the peer itself has reported stay. */
-export function returnedNode(lost: Node, nowMs: number): Node {
+export function returnedNode(lost: Stored<'Node'>, nowMs: number): Stored<'Node'> {
   const node = withoutSilence(lost);
   const taints = (node.spec?.taints ?? []).filter(({ key }) => key !== UNREACHABLE);
   const known = readyOf(node);

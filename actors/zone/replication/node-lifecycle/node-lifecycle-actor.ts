@@ -1,18 +1,15 @@
 // Writes which nodes are lost and which are back. The zone's leader does it itself, since it cannot wait for a duty.
 
 import type { Store } from '../../../../consensus/index.ts';
-import type { Node } from 'kubernetes-types/core/v1.d.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import { unreachable } from '../../../../runtime/index.ts';
+import { unreachable, type Actor, type Context, type Result } from '../../../../runtime/index.ts';
 import { dutiesHeldBy } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { changesNodeStatus, peerOfNode } from '../../../objects/node-member.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { AWAITED, evictedNode, lostNode, returnedNode } from './node-health.ts';
-import { evaluateNodes } from './node-updates.ts';
-import type { NodeCase, NodeVerdict } from './node-updates.ts';
+import { evaluateNodes, type NodeCase, type NodeVerdict } from './node-updates.ts';
 
 /** A node counts as lost if a new leader has led for this long without any information about the node's peer. */
 export const UNKNOWN_GRACE_MS = 10_000;
@@ -70,7 +67,7 @@ const NOTES: Readonly<Record<NodeVerdict, readonly [string, string, (name: strin
   return: ['Normal', 'NodeReady', (name) => `Node ${name} is back`],
 };
 
-function nodeAfter(node: Stored<'Node'>, verdict: NodeVerdict, nowMs: number): Node {
+function nodeAfter(node: Stored<'Node'>, verdict: NodeVerdict, nowMs: number): Stored<'Node'> {
   switch (verdict) {
     case 'lose':
       return lostNode(node, nowMs, true);
@@ -94,7 +91,7 @@ function write(
 ): void {
   const { objects, store } = state.args;
   const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
-  const name = node.metadata?.name ?? '';
+  const name = node.metadata.name;
   const object = nodeAfter(node, verdict, moment.nowMs);
   const [type, reason, sentence] = NOTES[verdict];
   const note = { type: type as 'Normal' | 'Warning', reason, message: sentence(name) };
@@ -149,7 +146,7 @@ function evaluateAll(
     .list('Node')
     .filter((node) => !sparesForeignNodes || peerOfNode(node) !== undefined);
   const cases = nodes.map((node): NodeCase => {
-    const name = node.metadata?.name ?? '';
+    const name = node.metadata.name;
     const member = mesh.memberNamed(name);
     const status = member?.status ?? (isSettled ? 'unknown' : undefined);
     const { returnsWithinMs } = member?.facts ?? {};
@@ -159,7 +156,7 @@ function evaluateAll(
   if (retryAfterMs !== undefined) ctx.after('turn', retryAfterMs, { type: 'look' });
   const writing = new Map(state.writing);
   for (const { node, verdict } of verdicts.slice(0, WRITING_LIMIT - writing.size)) {
-    const name = node.metadata?.name ?? '';
+    const name = node.metadata.name;
     write(state, node, verdict, mesh.memberNamed(name)?.peer, ctx);
     writing.set(name, verdict);
   }

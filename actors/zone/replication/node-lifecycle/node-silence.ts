@@ -3,13 +3,13 @@
 // The leader measures the duration on its monotonic clock, and only while it has a quorum. So neither a jump of a wall
 // clock nor an outage of the whole zone brings a deletion forward.
 
-import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { isSingleWriter, SINGLE_WRITER } from '../../../kinds/pod/single-writer.ts';
 import type { EvictionPolicy } from '../../../objects/replication/eviction-policy.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { localVolumesOf } from '../../../objects/storage/local-claims.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 const KERNEL_RESPONDS = 'skein.dev/kernel-responds';
 const SILENT_SECONDS = 'skein.dev/silent-seconds';
@@ -21,28 +21,31 @@ export interface Silence {
   readonly seconds: number;
 }
 
-export function silenceOf({ metadata }: Readonly<Node>): Silence {
-  const responds = metadata?.annotations?.[KERNEL_RESPONDS];
+export function silenceOf({ metadata }: Stored<'Node'>): Silence {
+  const responds = metadata.annotations?.[KERNEL_RESPONDS];
   return {
     kernelResponds: responds === undefined ? undefined : responds === 'true',
-    seconds: Number(metadata?.annotations?.[SILENT_SECONDS]) || 0,
+    seconds: Number(metadata.annotations?.[SILENT_SECONDS]) || 0,
   };
 }
 
-export const withSilence = (node: Node, { kernelResponds, seconds }: Silence): Node => ({
+export const withSilence = (
+  node: Stored<'Node'>,
+  { kernelResponds, seconds }: Silence,
+): Stored<'Node'> => ({
   ...node,
   metadata: {
     ...node.metadata,
     annotations: {
-      ...node.metadata?.annotations,
+      ...node.metadata.annotations,
       [KERNEL_RESPONDS]: String(kernelResponds),
       [SILENT_SECONDS]: String(seconds),
     },
   },
 });
 
-export function withoutSilence(node: Node): Node {
-  if (node.metadata?.annotations === undefined) return node;
+export function withoutSilence(node: Stored<'Node'>): Stored<'Node'> {
+  if (node.metadata.annotations === undefined) return node;
   const { [KERNEL_RESPONDS]: _, [SILENT_SECONDS]: __, ...annotations } = node.metadata.annotations;
   return { ...node, metadata: { ...node.metadata, annotations } };
 }
@@ -63,7 +66,7 @@ const REPLICA_OWNERS: ReadonlySet<string> = new Set(['ReplicaSet', 'ReplicationC
 
 export function lossHandling(
   view: Pick<ObjectView, 'get'>,
-  pod: Readonly<Pod>,
+  pod: Stored<'Pod'>,
   policy: EvictionPolicy,
   { kernelResponds = true }: Pick<Silence, 'kernelResponds'>,
 ): LossHandling {
@@ -88,7 +91,7 @@ export function lossHandling(
 }
 
 /** Whether the pod would be a single writer, but its user opted out of fencing for a faster replacement. */
-const hasWaivedFencing = ({ metadata, spec }: Readonly<Pod>, owner: string): boolean =>
-  metadata?.annotations?.[SINGLE_WRITER] === 'false' &&
+const hasWaivedFencing = ({ metadata, spec }: Stored<'Pod'>, owner: string): boolean =>
+  metadata.annotations?.[SINGLE_WRITER] === 'false' &&
   (owner === 'StatefulSet' ||
     (spec?.volumes ?? []).some((one) => (one.persistentVolumeClaim ?? one.iscsi) !== undefined));

@@ -2,8 +2,7 @@
 
 import type { MemberStatus } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { takeTurn } from './eviction-rate-limit.ts';
-import type { NodeHealth } from './eviction-rate-limit.ts';
+import { takeTurn, type NodeHealth } from './eviction-rate-limit.ts';
 import { evictedSinceMs, isLost, evaluateNode, lostSinceMs } from './node-health.ts';
 
 /** The label with a node's failure domain inside the zone. */
@@ -52,7 +51,7 @@ export function evaluateNodes(cases: readonly NodeCase[], nowMs: number): NodeVe
   };
 }
 
-const nameOf = (node: Stored<'Node'>): string => node.metadata?.name ?? '';
+const nameOf = (node: Stored<'Node'>): string => node.metadata.name;
 
 /** A peer that left announced its departure, so its pods can be evicted at once. */
 const isGone = (status: NodeCase['status']): boolean => status === 'dead' || status === 'unknown';
@@ -92,7 +91,7 @@ function healthOf(one: NodeCase, nowMs: number): NodeHealth {
     onItsWay === undefined && isGone(status) && evictedMs === undefined && !isReturning;
   return {
     name: nameOf(node),
-    domain: node.metadata?.labels?.[DOMAIN_LABEL] ?? '',
+    domain: node.metadata.labels?.[DOMAIN_LABEL] ?? '',
     isSilent: status !== 'alive' && status !== 'left' && !isReturning,
     waitsSinceMs: isWaiting ? (lostSinceMs(node) ?? nowMs) : undefined,
     evictedMs,

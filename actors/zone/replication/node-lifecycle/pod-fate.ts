@@ -18,12 +18,13 @@ import { OUT_OF_SERVICE } from '../../../objects/storage/volume-holders.ts';
 import { isLost, lostSinceMs, UNREACHABLE } from './node-health.ts';
 import { lossHandling, silenceOf } from './node-silence.ts';
 import { evictionDueMs } from './tolerance.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** After its node has returned, a superseded pod has this long to become ready. Its replacement serves meanwhile. */
 const RECOVERY_TIMEOUT_MS = 60_000;
 
 export interface PodFate {
-  readonly pod: Pod;
+  readonly pod: Stored<'Pod'>;
   readonly action: 'stay' | 'supersede' | 'evict';
   /** The time until the action changes if nothing else happens; Infinity for never. */
   readonly changesInMs: number;
@@ -32,19 +33,19 @@ export interface PodFate {
 export interface NodeSituation {
   readonly view: Pick<ObjectView, 'get'>;
   /** Undefined when the Node was deleted. */
-  readonly node: Node | undefined;
+  readonly node: Stored<'Node'> | undefined;
   readonly policy: EvictionPolicy;
   readonly nowMs: number;
 }
 
-export const isDeclaredOff = (node: Node | undefined): boolean =>
+export const isDeclaredOff = (node: Stored<'Node'> | undefined): boolean =>
   (node?.spec?.taints ?? []).some(({ key }) => key === OUT_OF_SERVICE);
 
 /** Whether the pod has no reachable peer that would terminate it. */
 export const isUnattended = (pod: Pod, node: Node | undefined): boolean =>
   node === undefined || isLost(node) || runsOnFormerPeer(pod, peerOfNode(node));
 
-export function fateOf(pod: Pod, situation: NodeSituation): PodFate {
+export function fateOf(pod: Stored<'Pod'>, situation: NodeSituation): PodFate {
   const { node, nowMs } = situation;
   const evict: PodFate = { pod, action: 'evict', changesInMs: Infinity };
   if (node === undefined || runsOnFormerPeer(pod, peerOfNode(node))) return evict;
@@ -64,7 +65,7 @@ export function fateOf(pod: Pod, situation: NodeSituation): PodFate {
 const isLossTaint = ({ key, effect }: Taint): boolean =>
   key === UNREACHABLE && effect === 'NoExecute';
 
-const isTolerated = ({ spec }: Pod, taint: Taint): boolean =>
+const isTolerated = ({ spec }: Stored<'Pod'>, taint: Taint): boolean =>
   (spec?.tolerations ?? []).some((toleration) => tolerates(toleration, taint));
 
 /** The time left of `totalMs` since `sinceMs`. A clock that was set back does not extend it. */
@@ -72,8 +73,8 @@ const remainingMs = (totalMs: number, sinceMs: number | undefined, nowMs: number
   totalMs - Math.abs(nowMs - (sinceMs ?? -Infinity));
 
 function fateOnLostNode(
-  pod: Pod,
-  node: Node,
+  pod: Stored<'Pod'>,
+  node: Stored<'Node'>,
   doesPolicyApply: boolean,
   { view, policy, nowMs }: NodeSituation,
 ): PodFate {
@@ -95,7 +96,7 @@ function fateOnLostNode(
   return { ...unchanged, action: replacement === 'delete' ? 'evict' : 'supersede' };
 }
 
-function fateOnLiveNode(pod: Pod, node: Node, nowMs: number): PodFate {
+function fateOnLiveNode(pod: Stored<'Pod'>, node: Stored<'Node'>, nowMs: number): PodFate {
   // The returned node has not reported the pod's status yet. Wait without a timeout, since clocks may differ.
   if (
     isSuperseded(pod) &&

@@ -4,19 +4,16 @@
 //   peer suspected --> kernel probed each second --> node lost: result written on the Node
 //   a pod's wait is over, within the rate limit --> duration written on the Node --> eviction controller deletes
 
-import { hasLevelFeature } from '../../../../consensus/index.ts';
-import type { Store } from '../../../../consensus/index.ts';
+import { hasLevelFeature, type Store } from '../../../../consensus/index.ts';
 import type { Member, Mesh } from '../../../../mesh/index.ts';
-import { unreachable } from '../../../../runtime/index.ts';
-import type { Actor, Context } from '../../../../runtime/index.ts';
+import { unreachable, type Actor, type Context } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { evictionPolicy } from '../../../objects/replication/eviction-policy.ts';
 import { changesNodeStatus } from '../../../objects/node-member.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
 import { isLost } from './node-health.ts';
 import { STALE_LIMIT_MS } from './node-lifecycle-actor.ts';
-import { lossHandling, silenceOf, withSilence } from './node-silence.ts';
-import type { Silence } from './node-silence.ts';
+import { lossHandling, silenceOf, withSilence, type Silence } from './node-silence.ts';
 
 const PROBE_INTERVAL_MS = 1_000;
 /**
@@ -189,7 +186,7 @@ function checkNode(
   if (isLost(node)) unreachable.lostAtMs ??= nowMs - stored.seconds * 1_000;
   const policy = evictionPolicy(store.view);
   const waits = objects.view
-    .podsOnNode(node.metadata?.name ?? '')
+    .podsOnNode(node.metadata.name)
     .map((pod) => lossHandling(objects.view, pod, policy, unreachable).deleteAfterSeconds)
     .filter((seconds) => seconds > stored.seconds && seconds !== Infinity);
   if (waits.length === 0 && stored.kernelResponds === unreachable.kernelResponds) return false;
@@ -229,7 +226,7 @@ function write(
   ctx: SilenceContext,
 ): void {
   unreachable.isWriting = true;
-  ctx.log.info('a lost node is still unreachable', { node: node.metadata?.name, ...silence });
+  ctx.log.info('a lost node is still unreachable', { node: node.metadata.name, ...silence });
   const update = { type: 'update', kind: 'Node', object: withSilence(node, silence) } as const;
   ctx.run(
     () => args.objects.write([update], undefined, { type: 'leader' }),

@@ -5,8 +5,7 @@
 import { lookup } from 'node:dns/promises';
 import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { parseHostPort } from '../../../../mesh/index.ts';
-import type { Member } from '../../../../mesh/index.ts';
+import { parseHostPort, type Member } from '../../../../mesh/index.ts';
 import type { ProbeKernel } from './silence-actor.ts';
 
 /** Shorter than a suspicion lasts, so that the result is known when the node is declared lost. */

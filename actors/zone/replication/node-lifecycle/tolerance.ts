@@ -1,7 +1,8 @@
 // How long a pod tolerates its node's NoExecute taints.
 
-import type { Node, Pod, Taint, Toleration } from 'kubernetes-types/core/v1.d.ts';
+import type { Taint, Toleration } from 'kubernetes-types/core/v1.d.ts';
 import { tolerates } from '../../../kinds/pod/tolerations.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** How long these tolerations tolerate a taint: Infinity for ever, 0 not at all. */
 function toleratedMs(taint: Taint, tolerations: readonly Toleration[]): number {
@@ -17,7 +18,7 @@ function toleratedMs(taint: Taint, tolerations: readonly Toleration[]): number {
  * When the pod must leave because of these taints, in milliseconds since the Unix epoch; Infinity for never. A taint
  * without a time counts from now.
  */
-export function evictionDueMs(pod: Pod, taints: readonly Taint[], nowMs: number): number {
+export function evictionDueMs(pod: Stored<'Pod'>, taints: readonly Taint[], nowMs: number): number {
   const dues = taints
     .filter(({ effect }) => effect === 'NoExecute')
     .map((taint) => {
@@ -32,9 +33,9 @@ export function evictionDueMs(pod: Pod, taints: readonly Taint[], nowMs: number)
  * The Node with `timeAdded` set on its NoExecute taints, which users add without it. Undefined if no taint lacks it, or
  * none of these pods needs it.
  */
-export function datedNode<N extends Node>(
+export function datedNode<N extends Stored<'Node'>>(
   node: N,
-  pods: readonly Pod[],
+  pods: readonly Stored<'Pod'>[],
   now: string,
 ): N | undefined {
   const lacksTime = (taint: Taint): boolean =>

@@ -1,8 +1,7 @@
 // The controller that writes warnings about an admission policy's expressions into its status.
 
 import { expressionWarnings } from '../../../admission/policies/type-checking.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
-import type { Controller } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller } from '../../duties/controller.ts';
 
 const KIND = 'ValidatingAdmissionPolicy';
 
@@ -12,10 +11,10 @@ export const policyController: Controller = {
   awaits: [KIND],
   kinds: [KIND],
   keysOf: ({ key }) => [key.name],
-  allKeys: (view) => view.list(KIND).map(({ metadata }) => metadata?.name ?? ''),
+  allKeys: (view) => view.list(KIND).map(({ metadata }) => metadata.name),
   reconcile: (view, name) => {
     const policy = view.get(KIND, '', name);
-    const generation = policy?.metadata?.generation ?? 1;
+    const generation = policy?.metadata.generation ?? 1;
     if (policy?.spec === undefined || policy.status?.observedGeneration === generation) {
       return NO_PLAN;
     }

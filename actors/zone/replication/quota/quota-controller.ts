@@ -47,7 +47,7 @@ function keysOf(
     sameAmounts(usageOfOne(kind, object), usageOfOne(kind, previous));
   return quotas
     .filter((quota) => !isSame || isScoped(quota, object) !== isScoped(quota, previous))
-    .map(({ metadata }) => workKey(key.namespace, metadata?.name));
+    .map(({ metadata }) => workKey(key.namespace, metadata.name));
 }
 
 type Amounts = ReturnType<typeof usageOfOne>;

@@ -3,8 +3,7 @@
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { add, amountsOf, sumsOf } from '../../../objects/pod-admission/quota.ts';
-import type { Sums } from '../../../objects/pod-admission/quota.ts';
+import { add, amountsOf, sumsOf, type Sums } from '../../../objects/pod-admission/quota.ts';
 
 export interface QuotaCounts {
   /** The same amounts as `usedOf` in quota.ts, possibly in another format. */
@@ -36,7 +35,7 @@ export function createQuotaCounts(view: Pick<ObjectView, 'list' | 'watch'>): Quo
 
   return {
     usedOf: (quota) => {
-      const { namespace = '', name = '' } = quota.metadata ?? {};
+      const { namespace, name } = quota.metadata;
       const near = counts.get(namespace) ?? new Map<string, Count>();
       counts.set(namespace, near);
       const known = near.get(name);

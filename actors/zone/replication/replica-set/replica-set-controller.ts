@@ -51,7 +51,7 @@ function read(view: ObjectView, kind: SetKind, namespace: string, name: string):
   if (object === undefined) return undefined;
   const withStatus = (status: ReplicaSetStatus): Stored<SetKind> => ({ ...object, status });
   if (kind === 'ReplicaSet') return { kind, set: object as ReplicaSet, withStatus };
-  const { spec, status, metadata = {} } = object as Stored<'ReplicationController'>;
+  const { spec, status, metadata } = object as Stored<'ReplicationController'>;
   const matchLabels = spec?.selector ?? {};
   const set: ReplicaSet = {
     metadata,
@@ -62,7 +62,7 @@ function read(view: ObjectView, kind: SetKind, namespace: string, name: string):
 }
 
 /** Makes a pod from the set's template. */
-function newPod({ kind, set }: Read, moment: Moment): Pod {
+function newPod({ kind, set }: Read, moment: Moment): Stored<'Pod'> {
   const template = set.spec?.template;
   const base = set.metadata?.name ?? '';
   return {
@@ -214,7 +214,7 @@ const controllerFor = (name: string, kind: SetKind): Controller => ({
     return view
       .list(kind, namespace)
       .filter(({ status }) => hasCreationFailure(status))
-      .map(({ metadata }) => workKey(namespace, metadata?.name));
+      .map(({ metadata }) => workKey(namespace, metadata.name));
   },
   allKeys: (view) => workKeys(view, kind),
   reconcile: (view, key, moment) => reconcileReplicas(view, kind, key, moment),

@@ -1,6 +1,6 @@
 // The revisions of a template, each kept as a numbered ControllerRevision: of a StatefulSet or a DaemonSet.
 
-import type { ControllerRevision, DaemonSet, StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
+import type { ControllerRevision } from 'kubernetes-types/apps/v1.d.ts';
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Moment } from '../../duties/controller.ts';
@@ -35,20 +35,20 @@ interface RevisionData {
 
 export interface TemplateRevisions {
   /** The revision of the present template. */
-  readonly update: ControllerRevision;
+  readonly update: Stored<'ControllerRevision'>;
   /** All revisions that existed before, oldest first. */
-  readonly known: readonly ControllerRevision[];
+  readonly known: readonly Stored<'ControllerRevision'>[];
   /** Creates or renumbers the present revision, and deletes those beyond the history limit. */
   readonly writes: readonly ObjectWrite[];
   readonly collisionCount: number | undefined;
 }
 
-const nameOf = ({ metadata }: ControllerRevision): string => metadata?.name ?? '';
+const nameOf = ({ metadata }: Stored<'ControllerRevision'>): string => metadata.name;
 
 /**
  * A revision's data, with sorted keys, because kubectl compares the bytes to find the revision of the current template.
  */
-const dataOf = ({ spec }: DaemonSet | StatefulSet): RevisionData =>
+const dataOf = ({ spec }: Stored<'DaemonSet'> | Stored<'StatefulSet'>): RevisionData =>
   sortedJson({
     spec: { template: { ...spec!.template, $patch: 'replace' } },
   });
@@ -63,9 +63,9 @@ function newRevision(
   { kind, object, hashLabel }: RevisionOwner,
   revision: number,
   moment: Moment,
-): { readonly made: ControllerRevision; readonly collisions: number } {
+): { readonly made: Stored<'ControllerRevision'>; readonly collisions: number } {
   const data = dataOf(object);
-  const { name, namespace = 'default', annotations } = object.metadata ?? {};
+  const { name, namespace, annotations } = object.metadata;
   let collisions = object.status?.collisionCount ?? 0;
   const hashed = (): string =>
     encodeSafely(hash32(`${canonicalJson(data)}${collisions === 0 ? '' : collisions}`));
@@ -74,7 +74,7 @@ function newRevision(
   }
   const hash = hashed();
   const copied = Object.entries(annotations ?? {}).filter(([key]) => key !== NOT_COPIED);
-  const made: ControllerRevision = {
+  const made: Stored<'ControllerRevision'> = {
     apiVersion: 'apps/v1',
     kind: 'ControllerRevision',
     metadata: {
@@ -100,17 +100,17 @@ function revisionsOf(
   view: ObjectView,
   { kind, object }: RevisionOwner,
 ): { readonly known: readonly Stored<'ControllerRevision'>[]; readonly isAdopted: boolean } {
-  const oldestFirst = (a: ControllerRevision, b: ControllerRevision): number =>
+  const oldestFirst = (a: Stored<'ControllerRevision'>, b: Stored<'ControllerRevision'>): number =>
     a.revision - b.revision || (nameOf(a) < nameOf(b) ? -1 : 1);
-  const own = view.listOwnedBy('ControllerRevision', object.metadata?.uid ?? '');
+  const own = view.listOwnedBy('ControllerRevision', object.metadata.uid);
   if (own.length > 0) return { known: [...own].sort(oldestFirst), isAdopted: false };
   const selector = selectorOf(object.spec?.selector);
   const adopted = view
-    .list('ControllerRevision', object.metadata?.namespace ?? 'default')
-    .filter(({ metadata }) => matchesLabels(selector, metadata?.labels))
+    .list('ControllerRevision', object.metadata.namespace)
+    .filter(({ metadata }) => matchesLabels(selector, metadata.labels))
     .filter((revision) => controllerOf(revision) === undefined)
     .map((revision) => {
-      const others = revision.metadata?.ownerReferences ?? [];
+      const others = revision.metadata.ownerReferences ?? [];
       const ownerReferences = [...others, controllerReference(kind, object)];
       return { ...revision, metadata: { ...revision.metadata, ownerReferences } };
     });
@@ -130,7 +130,7 @@ export function templateRevisions(
   const wanted = dataOf(object);
   const same = known.findLast(({ data }) => sameJson(data, wanted));
   const writes: ObjectWrite[] = [];
-  let update: ControllerRevision;
+  let update: Stored<'ControllerRevision'>;
   let collisionCount = object.status?.collisionCount;
   if (same === undefined) {
     const { made, collisions } = newRevision(view, owner, newest + 1, moment);

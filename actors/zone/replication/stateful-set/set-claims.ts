@@ -33,8 +33,8 @@ function claimsOf(
 }
 
 /** Whether an old claim for this pod is still being deleted, so that the pod must wait for a new one. */
-export const isClaimEnding = (view: ObjectView, set: StatefulSet, pod: string): boolean =>
-  claimsOf(view, set, pod).some(({ claim }) => claim?.metadata?.deletionTimestamp !== undefined);
+export const isClaimEnding = (view: ObjectView, set: Stored<'StatefulSet'>, pod: string): boolean =>
+  claimsOf(view, set, pod).some(({ claim }) => claim?.metadata.deletionTimestamp !== undefined);
 
 /** The owner that the claims of a pod should have. */
 function ownerOf(set: StatefulSet, pod: Pod, isCondemned: boolean): OwnerReference | undefined {
@@ -64,7 +64,7 @@ export function claimWrites(
         const object = newClaim(set, template, name, owner, moment);
         return [{ type: 'create', kind: 'PersistentVolumeClaim', object }];
       }
-      const references = claim.metadata?.ownerReferences ?? [];
+      const references = claim.metadata.ownerReferences ?? [];
       const others = references.filter((reference) => !isOurs(reference));
       // If another controller owns the claim, the claim is deleted together with that owner.
       const isControlled = others.some(({ controller }) => controller === true);

@@ -8,14 +8,15 @@ import type { Moment } from '../../duties/controller.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import { SINGLE_WRITER } from '../../../kinds/pod/single-writer.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The label with the ControllerRevision that a pod was made from. */
 export const REVISION_LABEL = 'controller-revision-hash';
 const NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 const INDEX_LABEL = 'apps.kubernetes.io/pod-index';
 
-export const memberName = (set: StatefulSet, ordinal: number): string =>
-  `${set.metadata?.name}-${ordinal}`;
+export const memberName = (set: Stored<'StatefulSet'>, ordinal: number): string =>
+  `${set.metadata.name}-${ordinal}`;
 
 /** The ordinal in the name of this set's pod; undefined for other pods. */
 export function ordinalOf(set: StatefulSet, { metadata }: Readonly<Pod>): number | undefined {
@@ -28,7 +29,7 @@ export function ordinalOf(set: StatefulSet, { metadata }: Readonly<Pod>): number
 export const claimName = (template: string, pod: string): string => `${template}-${pod}`;
 
 /** Claims of the set replace volumes of the template that have the same name. */
-function volumesOf(set: StatefulSet, template: PodTemplateSpec, pod: string): Volume[] {
+function volumesOf(set: Stored<'StatefulSet'>, template: PodTemplateSpec, pod: string): Volume[] {
   const names = (set.spec?.volumeClaimTemplates ?? []).map(({ metadata }) => metadata?.name ?? '');
   const others = (template.spec?.volumes ?? []).filter(({ name }) => !listHas(names, name));
   const claimed = names.map((name) => ({
@@ -40,12 +41,12 @@ function volumesOf(set: StatefulSet, template: PodTemplateSpec, pod: string): Vo
 
 /** Makes the pod with this ordinal from `template`; `revision` is the name of the template. */
 export function newMember(
-  set: StatefulSet,
+  set: Stored<'StatefulSet'>,
   ordinal: number,
   template: PodTemplateSpec,
   revision: string,
   moment: Moment,
-): Pod {
+): Stored<'Pod'> {
   const name = memberName(set, ordinal);
   const volumes = volumesOf(set, template, name);
   return {
@@ -54,8 +55,8 @@ export function newMember(
     metadata: {
       ...template.metadata,
       name,
-      namespace: set.metadata?.namespace ?? 'default',
-      generateName: `${set.metadata?.name}-`,
+      namespace: set.metadata.namespace,
+      generateName: `${set.metadata.name}-`,
       uid: randomUuid(moment.random),
       creationTimestamp: timestamp(moment.nowMs),
       labels: {

@@ -29,7 +29,8 @@ export function setStatus(
     (revision: string | undefined) =>
     (pod: Pod): boolean =>
       !isPodTerminating(pod) && pod.metadata?.labels?.[REVISION_LABEL] === revision;
-  const [currentName, updateName] = [current.metadata?.name, update.metadata?.name];
+  const currentName = current.metadata?.name;
+  const updateName = update.metadata.name;
   const updatedReplicas = count(isOf(updateName));
   const readyReplicas = count(isPodReady);
   const isRolledOut =

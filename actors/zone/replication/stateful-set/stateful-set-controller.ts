@@ -21,12 +21,10 @@ import { templateOf, templateRevisions } from '../revisions/template-revisions.t
 import { shareOf } from '../int-or-percent.ts';
 import { claimWrites, isClaimEnding } from './set-claims.ts';
 import { memberName, newMember, ordinalOf, REVISION_LABEL } from './set-member.ts';
-import { setStatus } from './set-status.ts';
-import type { SetRevisions } from './set-status.ts';
-import { nextStep } from './set-step.ts';
-import type { MemberState, SetShape } from './set-step.ts';
+import { setStatus, type SetRevisions } from './set-status.ts';
+import { nextStep, type MemberState, type SetShape } from './set-step.ts';
 
-function shapeOf({ spec }: StatefulSet): SetShape {
+function shapeOf({ spec }: Stored<'StatefulSet'>): SetShape {
   const replicas = spec?.replicas ?? 1;
   const { type, rollingUpdate } = spec?.updateStrategy ?? {};
   return {
@@ -62,7 +60,7 @@ function stateOf(
   nowMs: number,
 ): MemberState {
   const revision = pod.metadata?.labels?.[REVISION_LABEL];
-  const isUpdated = revision === update.metadata?.name;
+  const isUpdated = revision === update.metadata.name;
   return {
     ordinal: ordinalOf(set, pod)!,
     isTerminating: isPodTerminating(pod),
@@ -76,12 +74,12 @@ function stateOf(
 
 /** Makes the new pod with this ordinal; below the partition it gets the old template. */
 function create(
-  set: StatefulSet,
+  set: Stored<'StatefulSet'>,
   ordinal: number,
   { start, partition }: SetShape,
   { current, update }: SetRevisions,
   moment: Moment,
-): Pod {
+): Stored<'Pod'> {
   const isOld = partition !== undefined && ordinal < start + partition;
   const revision = isOld ? current : update;
   return newMember(set, ordinal, templateOf(revision), revision.metadata?.name ?? '', moment);
@@ -111,7 +109,7 @@ function make(
   revisions: SetRevisions,
   moment: Moment,
 ): Made {
-  const { name: own, namespace = 'default' } = set.metadata ?? {};
+  const { name: own, namespace } = set.metadata;
   const notes: Note[] = [];
   const wanted: Pod[] = [];
   const limit = burstSize(set, ordinals.length, moment);
@@ -155,7 +153,7 @@ function revisionsOf(
   const inUse = pods.map(({ metadata }) => metadata?.labels?.[REVISION_LABEL] ?? '');
   const owner = { kind: 'StatefulSet', object: set, hashLabel: HASH_LABEL } as const;
   const revisions = templateRevisions(view, owner, new Set([currentRevision, ...inUse]), moment);
-  const current = revisions.known.find(({ metadata }) => metadata?.name === currentRevision);
+  const current = revisions.known.find(({ metadata }) => metadata.name === currentRevision);
   return { ...revisions, current: current ?? revisions.update };
 }
 
@@ -169,7 +167,7 @@ function plan(
   const { nowMs } = moment;
   const revisions = revisionsOf(view, set, pods, moment);
   const shape = shapeOf(set);
-  const isEnding = set.metadata?.deletionTimestamp !== undefined;
+  const isEnding = set.metadata.deletionTimestamp !== undefined;
   const states = pods.map((pod) => stateOf(set, pod, revisions, nowMs));
   const step = isEnding ? { create: [], end: [] } : nextStep(shape, states);
   const made = make(view, set, step.create, revisions, moment);
@@ -252,8 +250,8 @@ function keysOf(
   // For an orphaned pod or a deleted claim, the object's name shows which StatefulSet may be waiting for it.
   return view
     .list('StatefulSet', key.namespace)
-    .filter(({ metadata }) => key.name.includes(`${metadata?.name}-`))
-    .map(({ metadata }) => workKey(key.namespace, metadata?.name));
+    .filter(({ metadata }) => key.name.includes(`${metadata.name}-`))
+    .map(({ metadata }) => workKey(key.namespace, metadata.name));
 }
 
 export const statefulSetController: Controller = {

@@ -3,8 +3,7 @@
 //   created --> its ranges are in the record, which all machines watch
 //   deleted --> closed, until the last Service with an address in it is gone --> removed from the record, and deleted
 
-import { prefixEnd, hasLevelFeature } from '../../../../consensus/index.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd, hasLevelFeature, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
@@ -17,8 +16,7 @@ import { contains, doOverlap, familyOf } from '../../../objects/routing/range-ru
 import { networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { addressKey } from '../../../objects/routing/service-addresses.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
-import type { Moment, Plan } from '../../duties/controller.ts';
+import { NO_PLAN, type Moment, type Plan } from '../../duties/controller.ts';
 
 /** The same name as in Kubernetes. */
 const FINALIZER = 'networking.k8s.io/service-cidr-finalizer';
@@ -70,7 +68,7 @@ const machineIn = (view: ObjectView, range: string): string | undefined =>
   view
     .list('Node')
     .find(({ status }) => status?.addresses?.some((one) => has([range], one.address)))?.metadata
-    ?.name;
+    .name;
 
 /** The allocated cluster IPs in this range that no other range contains. */
 function heldIn(one: Range, others: readonly string[], records: StoreView): readonly string[] {
@@ -91,7 +89,7 @@ export function reconcileAddedRange(
     return untilUpgraded(view.get('ServiceCIDR', '', name), nowMs);
   const all = view
     .list('ServiceCIDR')
-    .filter((one) => one.metadata?.name !== OWN && problemOf(one, records, view) === undefined);
+    .filter((one) => one.metadata.name !== OWN && problemOf(one, records, view) === undefined);
   const open = all.filter((one) => !isEnding(one));
   const lasting = [...networkOf(records).services, ...open.flatMap(rangesOf)];
   const closing = all
@@ -105,7 +103,7 @@ export function reconcileAddedRange(
   const also = recordWrite(records, wanted);
   const known = view.get('ServiceCIDR', '', name);
   if (known === undefined) return { writes: [], also };
-  const held = closing.find(({ one }) => one.metadata?.name === name)?.held ?? [];
+  const held = closing.find(({ one }) => one.metadata.name === name)?.held ?? [];
   if (isEnding(known) && held.length === 0) {
     const isOurs = finalizersOf(known).includes(FINALIZER);
     return { writes: isOurs ? [withoutFinalizer('ServiceCIDR', known, FINALIZER)] : [], also };

@@ -1,9 +1,7 @@
 // Plans the write that adds a pod range to the zone, avoiding every address that the zone knows to be in use. Pure.
 
-import { hasLevelFeature } from '../../../../consensus/index.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { hasLevelFeature, type StoreView } from '../../../../consensus/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { allServiceRanges } from '../../../objects/routing/added-ranges.ts';

@@ -42,9 +42,8 @@ import {
   sharingProblem,
   wantedAddresses,
 } from '../../../objects/routing/load-balancing.ts';
-import { familyOf } from '../../../objects/routing/range-rules.ts';
+import { familyOf, type IpFamily } from '../../../objects/routing/range-rules.ts';
 import { takenByMachines } from '../../../objects/routing/reserved-addresses.ts';
-import type { IpFamily } from '../../../objects/routing/range-rules.ts';
 import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service-slices.ts';
@@ -64,7 +63,8 @@ const MACHINES_LIMIT = 64;
  * The work keys for port ordering and port conflicts. They cannot collide with the keys of Services, which contain a
  * slash.
  */
-const [ORDER, CONFLICTS] = ['order', 'conflicts'];
+const ORDER = 'order';
+const CONFLICTS = 'conflicts';
 
 /** The addresses at which a machine is reachable; none while it is not ready. */
 function addressesOf(node: Readonly<Node>): readonly string[] {
@@ -81,7 +81,7 @@ function addressesOf(node: Readonly<Node>): readonly string[] {
 
 /** The machines that serve the Service, always in the same order. */
 function machinesFor(view: ObjectView, { metadata, spec }: Stored<'Service'>): readonly string[] {
-  const { namespace = '', name = '' } = metadata ?? {};
+  const { namespace, name } = metadata;
   const withPods = new Set(
     slicesOfService(view, namespace, name).flatMap(({ endpoints }) =>
       endpoints
@@ -93,7 +93,7 @@ function machinesFor(view: ObjectView, { metadata, spec }: Stored<'Service'>): r
   const families = spec?.ipFamilies ?? ['IPv4'];
   const all = view
     .list('Node')
-    .filter((node) => !isLocal || withPods.has(node.metadata?.name))
+    .filter((node) => !isLocal || withPods.has(node.metadata.name))
     .flatMap(addressesOf)
     .filter((address) => families.includes(familyOf(address)));
   // Machines whose pods are processes have loopback addresses, which others cannot use.
@@ -115,7 +115,9 @@ function shareOf(
   view: ObjectView,
   records: StoreView,
 ): Share {
-  const [{ pool }, held, taken] = [networkOf(records), poolHolders(records), takenByMachines(view)];
+  const { pool } = networkOf(records);
+  const held = poolHolders(records);
+  const taken = takenByMachines(view);
   const own = [...held.keys()].filter((address) => held.get(address)!.includes(key));
   const requested = service === undefined ? [] : wantedAddresses(service);
   // The zones of a shared namespace have different pools, so each takes only the requested addresses of its own.
@@ -181,7 +183,7 @@ function shareOf(
   };
 }
 
-const warning = (about: Service, message: string): Note => ({
+const warning = (about: Stored<'Service'>, message: string): Note => ({
   kind: 'Service',
   about,
   type: 'Warning',
@@ -217,7 +219,7 @@ function reconcile(
   const network = networkOf(records);
   const service = view.get('Service', namespace, name);
   const isBalanced =
-    service?.spec?.type === 'LoadBalancer' && service.metadata?.deletionTimestamp === undefined;
+    service?.spec?.type === 'LoadBalancer' && service.metadata.deletionTimestamp === undefined;
   const isOurs = service !== undefined && isBalancedHere(service, records);
   const hasPool = network.pool.length > 0;
   const asking = isOurs && hasPool ? service : undefined;
@@ -249,8 +251,8 @@ const sshNotes = (service: Stored<'Service'>): readonly Note[] =>
       ]
     : [];
 
-const keyOf = ({ metadata }: Readonly<Service>): string =>
-  workKey(metadata?.namespace, metadata?.name);
+const keyOf = ({ metadata }: Stored<'Service'>): string =>
+  workKey(metadata.namespace, metadata.name);
 
 const balanced = (view: ObjectView): readonly Stored<'Service'>[] =>
   view.servicesMarked('load-balancer');
@@ -291,7 +293,7 @@ export const loadBalancerController = (
       return sharers.length === 0 ? [own] : [...sharers, ...waiting(view)];
     }
     if (kind === 'EndpointSlice') {
-      const service = (object ?? previous)?.metadata?.labels?.[SERVICE_LABEL] ?? '';
+      const service = (object ?? previous)?.metadata.labels?.[SERVICE_LABEL] ?? '';
       return isLocal(view, key.namespace, service) ? [workKey(key.namespace, service)] : [];
     }
     const [next, old] = [object, previous].map((one) => addressesOf((one ?? {}) as Node).join());

@@ -43,7 +43,7 @@ export interface Membership {
 
 /** Pods that run as processes have addresses of their machine. */
 const hasEngine = ({ metadata }: Stored<'Node'>): boolean =>
-  metadata?.annotations?.['skein.dev/drivers']?.includes('cri') === true;
+  metadata.annotations?.['skein.dev/drivers']?.includes('cri') === true;
 
 function withRanges(node: Stored<'Node'>, ranges: readonly string[]): ObjectWrite | undefined {
   if (node.spec?.podCIDRs?.join() === ranges.join()) return undefined;
@@ -78,7 +78,7 @@ function reconcile(view: ObjectView, records: StoreView, membership: Membership)
   const own = new Map([...held].map(([range, node]) => [ownKey(node, range), range]));
   for (const node of view.list('Node').filter(hasEngine)) {
     if (writes.length === NODES_LIMIT) break;
-    const name = node.metadata?.name ?? '';
+    const name = node.metadata.name;
     const ranges = families.map((family) => {
       const existing = own.get(`${name}/${family}`);
       if (existing !== undefined) return existing;

@@ -1,7 +1,6 @@
 // Leader election for each allocated pool address: one machine holds the address, and another takes over when it fails.
 
-import type { Store } from '../../../../consensus/index.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { prefixEnd, type Store } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
 import type { Actor, ActorRef, Context } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -11,10 +10,8 @@ import { poolAllocations, poolPrefix } from '../../../objects/routing/address-po
 import type { ObjectView } from '../../../objects/objects.ts';
 import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service-slices.ts';
 import { parseWorkKey } from '../../duties/controller.ts';
-import { dutyActor } from '../../duties/duty-actor.ts';
-import type { DutyMessage } from '../../duties/duty-actor.ts';
-import type { DutyDefinition } from '../../duties/duty.ts';
-import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import { dutyActor, type DutyMessage } from '../../duties/duty-actor.ts';
+import { WORK_SUPERVISION, workName, type DutyDefinition } from '../../duties/duty.ts';
 import { poolAddressActor } from './pool-address-actor.ts';
 
 export interface PoolOptions {
@@ -69,7 +66,7 @@ const isCordoned = ({ spec }: Stored<'Node'>): boolean => spec?.unschedulable ==
  */
 function isWanted({ node, view }: PoolOptions): boolean {
   const nodes = view.list('Node');
-  const own = nodes.find(({ metadata }) => metadata?.name === node);
+  const own = nodes.find(({ metadata }) => metadata.name === node);
   return own !== undefined && (!isCordoned(own) || nodes.every(isCordoned));
 }
 
@@ -89,7 +86,7 @@ function hasPods({ node, view }: PoolOptions, service: string): boolean {
 const onChange = ({ view }: PoolOptions, service: string, changed: () => void): (() => void) =>
   view.watch(['Node', 'Service', 'EndpointSlice'], ({ kind, key, object, previous }) => {
     const { namespace, name } = parseWorkKey(service);
-    const labels = (object ?? previous)?.metadata?.labels;
+    const labels = (object ?? previous)?.metadata.labels;
     const about = kind === 'EndpointSlice' ? labels?.[SERVICE_LABEL] : key.name;
     const isCordon =
       (object as Stored<'Node'> | undefined)?.spec?.unschedulable !==

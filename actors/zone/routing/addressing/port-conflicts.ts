@@ -2,14 +2,12 @@
 // status. Pure.
 
 import type { LoadBalancerIngress } from 'kubernetes-types/core/v1.d.ts';
-import { hasLevelFeature } from '../../../../consensus/index.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
+import { hasLevelFeature, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { LOAD_BALANCER_DUTY } from '../../../objects/routing/address-pool.ts';
 import { isSshOfMachine, SSH_PORT } from '../../../objects/routing/machine-ports.ts';
-import { serviceClaimant } from '../../../objects/routing/port-claims.ts';
-import type { PortClaim } from '../../../objects/routing/port-claims.ts';
+import { serviceClaimant, type PortClaim } from '../../../objects/routing/port-claims.ts';
 import {
   nextPortOrder,
   portKey,
@@ -20,8 +18,7 @@ import {
 import type { PortTable } from '../../../objects/routing/port-table.ts';
 import { reservedAddresses } from '../../../objects/routing/reserved-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
-import type { Moment, Note, Plan } from '../../duties/controller.ts';
+import { NO_PLAN, type Moment, type Note, type Plan } from '../../duties/controller.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 
 /** The most Events in one transaction; the rest follows after the interval. */
@@ -35,7 +32,8 @@ export function planPortOrder(table: PortTable, records: StoreView, nowMs: numbe
   const hasReleased = Object.values(next).some(({ releasedAtMs }) => releasedAtMs !== undefined);
   const plan = { writes: [], requeueAfterMs: hasReleased ? WORKLOAD_GRACE_MS : undefined };
   if (stored !== undefined && sameJson(next, stored)) return plan;
-  const [key, to] = [portOrderKey, records.get(portOrderKey)?.modRevision ?? 0];
+  const key = portOrderKey;
+  const to = records.get(portOrderKey)?.modRevision ?? 0;
   const also = {
     compare: [{ target: 'mod', key, is: '=', to }],
     success: [{ type: 'put', key, value: JSON.stringify(next) }],
@@ -114,7 +112,7 @@ export function reachableEntries(
   table: PortTable,
   peerPorts: readonly number[],
 ): readonly LoadBalancerIngress[] {
-  const claimant = serviceClaimant(metadata?.namespace ?? '', metadata?.name ?? '');
+  const claimant = serviceClaimant(metadata.namespace, metadata.name);
   const ports = (spec?.ports ?? []).map(({ port, protocol = 'TCP' }) => ({ port, protocol }));
   const tickets = ports.map((one) => table.tickets.get(`${claimant} ${portKey(one)}`) ?? Infinity);
   const first = Math.min(...tickets);

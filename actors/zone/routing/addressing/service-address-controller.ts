@@ -8,8 +8,7 @@ import { canonicalAddress } from '../../../values/cidr.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { familyOf } from '../../../objects/routing/range-rules.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Moment, type Plan } from '../../duties/controller.ts';
 
 /** These labels distinguish the controller's objects from those that users created. */
 const MANAGER_KEY = 'ipaddress.kubernetes.io/managed-by';
@@ -21,7 +20,7 @@ const addressesOf = (service: Readonly<Service> | undefined): readonly string[] 
   (service?.spec?.clusterIPs ?? []).flatMap((text) => canonicalAddress(text) ?? []);
 
 const isOurs = ({ metadata }: Stored<'IPAddress'>): boolean =>
-  metadata?.labels?.[MANAGER_KEY] === MANAGER;
+  metadata.labels?.[MANAGER_KEY] === MANAGER;
 
 function reconcile(view: ObjectView, address: string, { nowMs, random }: Moment): Plan {
   const [holder] = view.listLeadingTo('Service', { address });

@@ -2,8 +2,7 @@
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
-import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Controller, type Moment, type Plan } from '../../duties/controller.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
@@ -45,7 +44,7 @@ export const serviceRangeController = (records: StoreView): Controller => ({
   kinds: ['ServiceCIDR'],
   keysOf: ({ key }) => [key.name],
   allKeys: (view) => [
-    ...new Set([NAME, ...view.list('ServiceCIDR').map(({ metadata }) => metadata?.name ?? '')]),
+    ...new Set([NAME, ...view.list('ServiceCIDR').map(({ metadata }) => metadata.name)]),
   ],
   reconcile: (view, key, moment) =>
     key === NAME

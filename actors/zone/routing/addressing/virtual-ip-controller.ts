@@ -46,6 +46,6 @@ export const virtualIpController = (records: StoreView): Controller => ({
     view
       .list('Service')
       .filter(wantsVirtualIp)
-      .map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+      .map(({ metadata }) => workKey(metadata.namespace, metadata.name)),
   reconcile: (view, key) => reconcile(view, records, key),
 });

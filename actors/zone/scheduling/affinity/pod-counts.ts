@@ -90,8 +90,8 @@ function candidatesOf(view: PodCountsView, set: PodSet): readonly Pod[] {
   const { namespaces, namespaceSelector, selector } = set;
   const selected = view
     .list('Namespace')
-    .filter(({ metadata }) => matchesLabels(namespaceSelector, metadata?.labels))
-    .map(({ metadata }) => metadata?.name ?? '');
+    .filter(({ metadata }) => matchesLabels(namespaceSelector, metadata.labels))
+    .map(({ metadata }) => metadata.name);
   return [...new Set([...namespaces, ...selected])].flatMap((namespace) =>
     view.listSelected('Pod', namespace, selector),
   );
@@ -169,7 +169,7 @@ const isAlike = (before: Pod, now: Pod): boolean =>
   isPodHolding(before) === isPodHolding(now) &&
   isSuperseded(before) === isSuperseded(now) &&
   firmnessOf(before) === firmnessOf(now) &&
-  JSON.stringify(before.metadata?.labels) === JSON.stringify(now.metadata?.labels);
+  JSON.stringify(before.metadata.labels) === JSON.stringify(now.metadata.labels);
 
 /** A walk over the pods that may have terms or a preemption rank other than 0. May repeat a pod. */
 export function* trackedPods(view: PodCountsView): Generator<Pod> {
@@ -190,7 +190,7 @@ export function createPodCounts(
   const tracked = new Set<string>();
   const firmness = new Map<number, number>();
   const labelsOf: NamespaceLabels = (name) =>
-    view.get('Namespace', '', name)?.metadata?.labels ?? {};
+    view.get('Namespace', '', name)?.metadata.labels ?? {};
 
   /** Adds the priority and the terms of a pod to the counts, or subtracts them; each at most once. */
   const hold = (pod: Pod, change: 1 | -1): void => {
@@ -220,7 +220,7 @@ export function createPodCounts(
    */
   const record = (pod: Pod, change: 1 | -1): boolean => {
     if (nodeOf(pod) === '') return false;
-    const marks = [...marksIn(pod.metadata?.labels), ownerMark(controllerOf(pod)?.uid ?? '')];
+    const marks = [...marksIn(pod.metadata.labels), ownerMark(controllerOf(pod)?.uid ?? '')];
     const concerned = results
       .withAny(marks)
       .filter(({ question: query }) => query.isAbout(pod, labelsOf));
@@ -239,7 +239,7 @@ export function createPodCounts(
 
   /** Results that depend on namespace labels are recomputed when they are next queried. */
   const namespaceChanged = ({ object, previous }: ObjectChange): boolean => {
-    if (JSON.stringify(object?.metadata?.labels) === JSON.stringify(previous?.metadata?.labels)) {
+    if (JSON.stringify(object?.metadata.labels) === JSON.stringify(previous?.metadata.labels)) {
       return false;
     }
     const outdated = [...results.all()].filter(([, { question: query }]) => query.readsNamespaces);
@@ -264,7 +264,7 @@ export function createPodCounts(
     },
     termsAbout: (pod) =>
       held
-        .withAny(marksIn(pod.metadata?.labels))
+        .withAny(marksIn(pod.metadata.labels))
         .filter(({ term }) => isInPodSet(term.pods, pod, labelsOf)),
     lowestFirmness: () => {
       const untracked = view.count('Pod') - view.countMarked('unplaced') - tracked.size;

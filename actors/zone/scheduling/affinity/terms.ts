@@ -1,8 +1,9 @@
 // Parses a pod's affinity, anti-affinity and topology spread terms.
 
-import type { Pod, PodAffinityTerm, TopologySpreadConstraint } from 'kubernetes-types/core/v1.d.ts';
+import type { PodAffinityTerm, TopologySpreadConstraint } from 'kubernetes-types/core/v1.d.ts';
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import type { LabelRequirement, Labels, Selector } from '../../../kinds/values/label-selectors.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The pods that a term matches. */
 export interface PodSet {
@@ -68,17 +69,21 @@ const REQUIRED_WEIGHT = 1;
 
 export type NamespaceLabels = (namespace: string) => Labels;
 
-export function isInPodSet(pods: PodSet, { metadata }: Pod, labelsOf: NamespaceLabels): boolean {
-  const namespace = metadata?.namespace ?? '';
+export function isInPodSet(
+  pods: PodSet,
+  { metadata }: Stored<'Pod'>,
+  labelsOf: NamespaceLabels,
+): boolean {
+  const namespace = metadata.namespace;
   return (
-    matchesLabels(pods.selector, metadata?.labels) &&
+    matchesLabels(pods.selector, metadata.labels) &&
     (pods.namespaces.includes(namespace) ||
       (pods.namespaceSelector !== undefined &&
         matchesLabels(pods.namespaceSelector, labelsOf(namespace))))
   );
 }
 
-export function affinityTermsOf(pod: Pod): AffinityTerms {
+export function affinityTermsOf(pod: Stored<'Pod'>): AffinityTerms {
   const { affinity, topologySpreadConstraints = [] } = pod.spec ?? {};
   const { podAffinity, podAntiAffinity } = affinity ?? {};
   if (!podAffinity && !podAntiAffinity && topologySpreadConstraints.length === 0)
@@ -108,13 +113,13 @@ function existingPodTerm({ pods, topologyKey }: Term, weight: number | undefined
   return { pods, topologyKey, weight, text: JSON.stringify([weight, topologyKey, pods]) };
 }
 
-function termOf(pod: Pod, term: PodAffinityTerm): Term {
+function termOf(pod: Stored<'Pod'>, term: PodAffinityTerm): Term {
   const { namespaces = [], namespaceSelector, topologyKey } = term;
   const { matchLabelKeys = [], mismatchLabelKeys = [] } = term;
   const isHome = namespaces.length === 0 && namespaceSelector === undefined;
   return {
     pods: {
-      namespaces: isHome ? [pod.metadata?.namespace ?? ''] : namespaces,
+      namespaces: isHome ? [pod.metadata.namespace] : namespaces,
       namespaceSelector: selectorOf(namespaceSelector),
       selector: withOwnLabels(selectorOf(term.labelSelector), pod, {
         in: matchLabelKeys,
@@ -125,11 +130,11 @@ function termOf(pod: Pod, term: PodAffinityTerm): Term {
   };
 }
 
-function spreadOf(pod: Pod, constraint: TopologySpreadConstraint): SpreadConstraint {
+function spreadOf(pod: Stored<'Pod'>, constraint: TopologySpreadConstraint): SpreadConstraint {
   const { topologyKey, maxSkew, minDomains = 1, whenUnsatisfiable } = constraint;
   const { labelSelector, matchLabelKeys = [] } = constraint;
   const selector = withOwnLabels(selectorOf(labelSelector), pod, { in: matchLabelKeys });
-  const namespaces = [pod.metadata?.namespace ?? ''];
+  const namespaces = [pod.metadata.namespace];
   return {
     pods: { namespaces, namespaceSelector: undefined, selector },
     topologyKey,
@@ -144,13 +149,13 @@ function spreadOf(pod: Pod, constraint: TopologySpreadConstraint): SpreadConstra
 /** Adds the pod's own values of these labels to the selector. Labels that it does not have are left out. */
 function withOwnLabels(
   selector: Selector | undefined,
-  { metadata }: Pod,
+  { metadata }: Stored<'Pod'>,
   keys: Readonly<Partial<Record<'in' | 'not-in', readonly string[]>>>,
 ): Selector | undefined {
   if (selector === undefined) return undefined;
   const added = (['in', 'not-in'] as const).flatMap((operator) =>
     (keys[operator] ?? []).flatMap((key): LabelRequirement[] => {
-      const value = metadata?.labels?.[key];
+      const value = metadata.labels?.[key];
       return value === undefined ? [] : [{ key, operator, values: [value] }];
     }),
   );

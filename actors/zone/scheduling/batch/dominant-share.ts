@@ -3,8 +3,7 @@
 
 import { jobOf } from '../../../kinds/batch/batch-options.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import type { PodAllocation } from '../../../kinds/pod/pod-requests.ts';
-import { podRequests } from '../../../kinds/pod/pod-requests.ts';
+import { podRequests, type PodAllocation } from '../../../kinds/pod/pod-requests.ts';
 import { isPodHolding } from '../../../kinds/pod/pod-status.ts';
 import type { ObjectChange } from '../../../objects/objects.ts';
 import type { ClusterView } from '../cluster-view.ts';
@@ -61,7 +60,7 @@ export function createHoldings(pods: readonly Stored<'Pod'>[]): Holdings {
   const follow: Holdings['follow'] = ({ object, previous }) => {
     const pod = object ?? previous;
     if (pod === undefined || jobOf(pod) === undefined) return;
-    const { uid = '', namespace = '' } = pod.metadata ?? {};
+    const { uid, namespace } = pod.metadata;
     const before = held.get(uid) ?? NOTHING;
     const isHolding = object !== undefined && isPodHolding(object);
     const now = isHolding ? amountsOf(podRequests(object)) : NOTHING;

@@ -5,7 +5,6 @@
 //                                                                            | two gangs that lack pods deadlock
 //                        gathering <-- the later gang is ended as a whole ---+
 
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { isInGang, jobOf, podsAtOnce } from '../../../kinds/batch/batch-options.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
@@ -19,7 +18,7 @@ export interface JobView {
   readonly podsOfJob: (uid: string) => readonly Stored<'Pod'>[];
 }
 
-const uidOfJob = (pod: Pod): string => jobOf(pod)?.uid ?? '';
+const uidOfJob = (pod: Stored<'Pod'>): string => jobOf(pod)?.uid ?? '';
 
 interface GangProgress {
   /** Whether some of the gang's pods are bound to a node. */
@@ -54,16 +53,19 @@ export function missingPods(view: JobView, uid: string): number {
 }
 
 /** When the Job was created. That time keeps its position in the queue even if its pods are recreated. */
-export function jobSinceMs(view: Pick<JobView, 'job'>, pod: Pod): number {
+export function jobSinceMs(view: Pick<JobView, 'job'>, pod: Stored<'Pod'>): number {
   const { metadata } = view.job(uidOfJob(pod)) ?? pod;
-  return parseTimestamp(metadata?.creationTimestamp) ?? 0;
+  return parseTimestamp(metadata.creationTimestamp) ?? 0;
 }
 
 /**
  * The running pods that yield to a pending pod of a gang that has begun: those of later gangs that also lack pods.
  * Otherwise the gangs could deadlock.
  */
-export function rivalsOf(view: JobView, pending: Pod): ((pod: Pod) => boolean) | undefined {
+export function rivalsOf(
+  view: JobView,
+  pending: Stored<'Pod'>,
+): ((pod: Stored<'Pod'>) => boolean) | undefined {
   if (!isInGang(pending) || !hasBegun(view, uidOfJob(pending))) return undefined;
   const sinceMs = jobSinceMs(view, pending);
   const uid = uidOfJob(pending);
@@ -81,12 +83,10 @@ export function rivalsOf(view: JobView, pending: Pod): ((pod: Pod) => boolean) |
 export function wholeGangs(view: JobView, pods: readonly Stored<'Pod'>[]): Stored<'Pod'>[] {
   const uids = new Set(pods.filter(isInGang).map(uidOfJob));
   if (uids.size === 0) return [...pods];
-  const known = new Set(pods.map(({ metadata }) => metadata?.uid));
+  const known = new Set(pods.map(({ metadata }) => metadata.uid));
   const mates = [...uids].flatMap((uid) => view.podsOfJob(uid));
   return [
     ...pods,
-    ...mates.filter(
-      (pod) => isPodActive(pod) && isPodHolding(pod) && !known.has(pod.metadata?.uid),
-    ),
+    ...mates.filter((pod) => isPodActive(pod) && isPodHolding(pod) && !known.has(pod.metadata.uid)),
   ];
 }

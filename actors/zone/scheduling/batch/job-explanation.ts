@@ -8,17 +8,14 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import { isPodActive, isPodHolding } from '../../../kinds/pod/pod-status.ts';
 import type { ClusterView } from '../cluster-view.ts';
-import { isPending } from '../demand.ts';
-import type { PendingPod } from '../demand.ts';
-import { explainPod } from '../explanation.ts';
-import type { Explanation, QueuePosition } from '../explanation.ts';
+import { isPending, type PendingPod } from '../demand.ts';
+import { explainPod, type Explanation, type QueuePosition } from '../explanation.ts';
 import { priorityOf, rankOf } from '../priority.ts';
 import { explain, tally } from '../reasons.ts';
 import { schedule } from '../schedule.ts';
 import { hasBegun, jobSinceMs, missingPods } from './gangs.ts';
 import { amountsOf, createHoldings, plus, zoneAmounts } from './dominant-share.ts';
-import { inTurn } from './job-order.ts';
-import type { WaitingJob } from './job-order.ts';
+import { inTurn, type WaitingJob } from './job-order.ts';
 
 type Pod = Stored<'Pod'>;
 
@@ -40,7 +37,7 @@ export function explainJob(request: JobExplanationRequest, job: Stored<'Job'>): 
   const { view } = request;
   const settled = settledSummary(job);
   if (settled !== undefined) return { summary: settled, nodes: [] };
-  const active = view.podsOfJob(job.metadata?.uid ?? '').filter(isPodActive);
+  const active = view.podsOfJob(job.metadata.uid).filter(isPodActive);
   const waiting = active.filter(isPending);
   const first = waiting[0];
   const progress = progressText(job, active);
@@ -75,7 +72,7 @@ function settledSummary({ metadata, spec, status }: Stored<'Job'>): string | und
   if (end !== undefined) {
     return `${endedText(end)}. Pods: ${succeeded} succeeded, ${failed} failed.`;
   }
-  if (metadata?.deletionTimestamp !== undefined) return 'It is being deleted.';
+  if (metadata.deletionTimestamp !== undefined) return 'It is being deleted.';
   if (spec?.suspend === true) return 'It is suspended, until `spec.suspend` is false.';
   const manager = spec?.managedBy ?? 'kubernetes.io/job-controller';
   return manager === 'kubernetes.io/job-controller'
@@ -103,7 +100,7 @@ function gangText(
   job: Stored<'Job'>,
   waiting: readonly Pod[],
 ): string {
-  const uid = job.metadata?.uid ?? '';
+  const uid = job.metadata.uid;
   if (hasBegun(view, uid)) return 'It has lost pods, which are replaced one by one.';
   const missing = missingPods(view, uid);
   if (missing > 0) {
@@ -156,14 +153,14 @@ function queuePositionOf(
     jobs.set(owner.uid, {
       uid: owner.uid,
       name: owner.name,
-      namespace: pod.metadata?.namespace ?? '',
+      namespace: pod.metadata.namespace,
       priority: priorityOf(pod),
       sinceMs: known?.sinceMs ?? jobSinceMs(view, pod),
       asked: known === undefined ? asked : plus(known.asked, asked),
     });
   }
   const turns = inTurn([...jobs.values()], createHoldings(pods).of, zoneAmounts(view));
-  const at = turns.findIndex(({ uid }) => uid === job.metadata?.uid);
+  const at = turns.findIndex(({ uid }) => uid === job.metadata.uid);
   const before = turns.slice(0, at);
   const seen = before.filter(({ namespace }) => maySee(namespace)).slice(0, NAMES_LIMIT);
   return {

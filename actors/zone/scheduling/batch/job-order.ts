@@ -1,7 +1,6 @@
 // The order of the batch queue: by priority, then the namespace whose Jobs hold the smallest share, then age. Pure.
 
-import type { Amounts } from './dominant-share.ts';
-import { plus, shareOf } from './dominant-share.ts';
+import { plus, shareOf, type Amounts } from './dominant-share.ts';
 
 export interface WaitingJob {
   readonly uid: string;
@@ -42,7 +41,8 @@ export function inTurn<J extends WaitingJob>(
   while (turns.length < Math.min(limit, jobs.length)) {
     let first: { readonly jobs: J[]; next: number; held: Amounts; share: number } | undefined;
     for (const line of lines.values()) {
-      const [one, other] = [line.jobs[line.next], first?.jobs[first.next]];
+      const one = line.jobs[line.next];
+      const other = first?.jobs[first.next];
       if (one === undefined) continue;
       const order =
         other === undefined

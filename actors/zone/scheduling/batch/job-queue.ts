@@ -6,8 +6,7 @@
 //                      ^                    | something changed
 //                      +--------------------+   (not before the backoff after the last pass is over)
 
-import type { Amounts } from './dominant-share.ts';
-import { NOTHING, plus } from './dominant-share.ts';
+import { NOTHING, plus, type Amounts } from './dominant-share.ts';
 import type { WaitingJob } from './job-order.ts';
 
 const FIRST_BACKOFF_MS = 50;

@@ -12,11 +12,13 @@ import type {
   DeviceConstraint,
   DeviceRequest,
   DeviceRequestOption,
+  DeviceReach,
 } from '../../../kinds/resource/device-kinds.ts';
 import { domainAndName } from '../../../kinds/resource/seen-device.ts';
 import { candidatesOf, Unfulfillable } from './candidates.ts';
 import type { DeviceView } from './device-view.ts';
-import { reachOfAll } from './reach.ts';
+import type { NodeSelector, NodeSelectorRequirement } from 'kubernetes-types/core/v1.d.ts';
+import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { OfferedDevice, Pool } from './pools.ts';
 
 type Claim = Stored<'ResourceClaim'>;
@@ -82,7 +84,7 @@ export function allocate(
   }
 }
 
-const nameOf = ({ metadata }: Claim): string => `resourceclaim "${metadata?.name}"`;
+const nameOf = ({ metadata }: Claim): string => `resourceclaim "${metadata.name}"`;
 
 function optionsOf(
   claim: Claim,
@@ -191,6 +193,29 @@ function lackOf({ claim, options }: Wanted, { isInUse }: Sources): string | unde
     return `request ${name} needs ${wanted}: ${there}`;
   });
   return lacks.includes(undefined) ? undefined : `${nameOf(claim)}: ${lacks.join('; ')}`;
+}
+
+const onlyNode = (name: string): NodeSelector => ({
+  nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }] }],
+});
+
+const different = (all: readonly NodeSelectorRequirement[]): NodeSelectorRequirement[] =>
+  all.filter((one, i) => all.findIndex((other) => sameValue(one, other)) === i);
+
+/** The node selector for the nodes that can use all of these devices; undefined if every node can. */
+function reachOfAll(reaches: readonly DeviceReach[]): NodeSelector | undefined {
+  const named = reaches.find(({ nodeName }) => nodeName !== undefined)?.nodeName;
+  if (named !== undefined) return onlyNode(named);
+  // A ResourceSlice's node selector may have only one term.
+  const terms = reaches.flatMap(({ nodeSelector }) => nodeSelector?.nodeSelectorTerms[0] ?? []);
+  const matchExpressions = different(terms.flatMap((term) => term.matchExpressions ?? []));
+  const matchFields = different(terms.flatMap((term) => term.matchFields ?? []));
+  if (matchExpressions.length + matchFields.length === 0) return undefined;
+  const term = {
+    ...(matchExpressions.length > 0 && { matchExpressions }),
+    ...(matchFields.length > 0 && { matchFields }),
+  };
+  return { nodeSelectorTerms: [term] };
 }
 
 function resultsOf(

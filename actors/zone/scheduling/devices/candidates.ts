@@ -97,7 +97,7 @@ export function candidatesOf(
     .flatMap(({ devices }) => devices)
     .filter(
       (offered) =>
-        isSelected(deviceClass.spec ?? {}, offered, `class ${deviceClass.metadata?.name}`) &&
+        isSelected(deviceClass.spec ?? {}, offered, `class ${deviceClass.metadata.name}`) &&
         isSelected(option, offered, whose) &&
         isWhole(offered.device) &&
         hasCapacity(offered.device, option) &&

@@ -3,12 +3,10 @@
 //   allocated claim    only nodes that its devices can be used on
 //   other claim        devices that are free; the first pod decides, and all of its claims are fulfilled or none
 
-import type { Compare } from '../../../../consensus/index.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { prefixEnd, type Compare } from '../../../../consensus/index.ts';
 import { assert } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { claimNameFor, podClaims } from '../../../kinds/pod/device-claims.ts';
-import type { PodClaim } from '../../../kinds/pod/device-claims.ts';
+import { claimNameFor, podClaims, type PodClaim } from '../../../kinds/pod/device-claims.ts';
 import { matchesNodeSelector } from '../../../kinds/pod/node-affinity.ts';
 import { deviceKey } from '../../../kinds/resource/claim-status-validation.ts';
 import type { AllocationResult, ClaimConsumer } from '../../../kinds/resource/device-kinds.ts';
@@ -18,8 +16,7 @@ import type { ObjectWrite } from '../../../objects/objects.ts';
 import { storePrefix } from '../../../objects/store/object-keys.ts';
 import type { NodeView } from '../cluster-view.ts';
 import type { PendingPod } from '../demand.ts';
-import { allocate } from './allocation.ts';
-import type { Allocated } from './allocation.ts';
+import { allocate, type Allocated } from './allocation.ts';
 import type { DeviceView } from './device-view.ts';
 
 type Claim = Stored<'ResourceClaim'>;
@@ -66,7 +63,7 @@ export function createDeviceChoices(devices: DeviceView): DeviceChoices {
   const isInUse = (device: string): boolean => taken.has(device) || devices.isInUse(device);
 
   const claimFor = (pod: Stored<'Pod'>, entry: PodClaim): Claim | string => {
-    const { namespace = '', name = '' } = pod.metadata ?? {};
+    const { namespace, name } = pod.metadata;
     const claimName = claimNameFor(pod, entry);
     if (claimName === undefined) {
       return `waiting for dynamic resource controller to create the resourceclaims for pod "${namespace}/${name}"`;
@@ -78,7 +75,7 @@ export function createDeviceChoices(devices: DeviceView): DeviceChoices {
       return `resourceclaim "${claimName}" was not created for the pod`;
     }
     const { reservedFor = [] } = claim.status ?? {};
-    const consumers = chosen.get(claim.metadata?.uid ?? '')?.consumers ?? reservedFor.length;
+    const consumers = chosen.get(claim.metadata.uid)?.consumers ?? reservedFor.length;
     return consumers < CONSUMERS_LIMIT ? claim : 'resourceclaim in use';
   };
 
@@ -88,7 +85,7 @@ export function createDeviceChoices(devices: DeviceView): DeviceChoices {
     for (const entry of podClaims(pod.spec)) {
       const claim = claimFor(pod, entry);
       if (typeof claim === 'string') return claim;
-      const earlier = chosen.get(claim.metadata?.uid ?? '');
+      const earlier = chosen.get(claim.metadata.uid);
       const allocation = earlier?.allocation ?? claim.status?.allocation;
       if (allocation === undefined) open.push(claim);
       else if (
@@ -121,11 +118,11 @@ export function createDeviceChoices(devices: DeviceView): DeviceChoices {
       if (!demand.hasDevices) return NO_CHOICES;
       const open = openClaims(pod, node);
       const found = typeof open === 'string' ? undefined : search(open, node);
-      const { name = '', uid = '', namespace = '' } = pod.metadata ?? {};
+      const { name, uid, namespace } = pod.metadata;
       const names = new Set(podClaims(pod.spec).map((entry) => claimNameFor(pod, entry) ?? ''));
       return [...names].map((claimName): DeviceChoice => {
         const claim = devices.claim(namespace, claimName)!;
-        const key = claim.metadata?.uid ?? '';
+        const key = claim.metadata.uid;
         const earlier = chosen.get(key);
         const fresh = found?.ok === true ? found.results.get(claim) : undefined;
         const allocation = earlier?.allocation ?? claim.status?.allocation ?? fresh;

@@ -5,8 +5,7 @@ import type { Selectable } from '../../../kinds/pod/node-affinity.ts';
 import { deviceKey } from '../../../kinds/resource/claim-status-validation.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 
-import type { Pool } from './pools.ts';
-import { createPools } from './pools.ts';
+import { createPools, type Pool } from './pools.ts';
 
 export interface DeviceView {
   readonly revision: number;

@@ -4,8 +4,7 @@
 // allocated.
 
 import type { Stored } from '../../../kinds/kinds.ts';
-import { matchesNodeSelector } from '../../../kinds/pod/node-affinity.ts';
-import type { Selectable } from '../../../kinds/pod/node-affinity.ts';
+import { matchesNodeSelector, type Selectable } from '../../../kinds/pod/node-affinity.ts';
 import { deviceKey } from '../../../kinds/resource/claim-status-validation.ts';
 import type { Device, DeviceReach, DeviceTaint } from '../../../kinds/resource/device-kinds.ts';
 

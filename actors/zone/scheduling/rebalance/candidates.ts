@@ -7,8 +7,7 @@ import { runtimeHandlerOf } from '../../../objects/containers/runtime-handler.ts
 import { createClusterReader } from '../cluster-reader.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { createPodCounts } from '../affinity/pod-counts.ts';
-import { pendingPod } from '../demand.ts';
-import type { PendingPod } from '../demand.ts';
+import { pendingPod, type PendingPod } from '../demand.ts';
 import { isMovable } from './movable.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 

@@ -32,8 +32,8 @@ export interface Owner {
 function setOf(view: ObjectView, pod: Pod) {
   const reference = controllerOf(pod);
   const kind = SETS.find((one) => one === reference?.kind);
-  const object = kind && view.get(kind, pod.metadata?.namespace ?? '', reference!.name);
-  return kind === undefined || object === undefined || object.metadata?.uid !== reference!.uid
+  const object = kind && view.get(kind, pod.metadata.namespace, reference!.name);
+  return kind === undefined || object === undefined || object.metadata.uid !== reference!.uid
     ? undefined
     : { kind, object };
 }
@@ -44,7 +44,7 @@ export function ownerOf(view: ObjectView, pod: Pod): Owner | undefined {
   const above = set && controllerOf(set.object);
   const deployment =
     above?.kind === 'Deployment'
-      ? view.get('Deployment', pod.metadata?.namespace ?? '', above.name)
+      ? view.get('Deployment', pod.metadata.namespace, above.name)
       : undefined;
   return deployment === undefined ? set : { kind: 'Deployment', object: deployment };
 }

@@ -10,8 +10,7 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import type { PendingPod } from '../demand.ts';
-import type { Appraisal } from './node-scores.ts';
-import { appraise } from './node-scores.ts';
+import { appraise, type Appraisal } from './node-scores.ts';
 import type { NodeState } from '../node-state.ts';
 import { SETTLED_SECONDS } from './movable.ts';
 
@@ -84,7 +83,8 @@ function fullness(home: Appraisal, best: Appraisal): string {
       memory: 1 - nodeState.memoryBytes / allocatable.memoryBytes,
     };
   };
-  const [here, there] = [fractions(home), fractions(best)];
+  const here = fractions(home);
+  const there = fractions(best);
   const name = here.CPU - there.CPU >= here.memory - there.memory ? 'CPU' : 'memory';
   const percent = (part: number): string => `${Math.round(100 * part)} %`;
   return `without this pod, ${percent(here[name])} of its ${name} is requested, against ${percent(there[name])} on the other node`;

@@ -3,8 +3,7 @@
 import type { ClusterView } from '../cluster-view.ts';
 import type { PodCounts, Counts } from '../affinity/pod-counts.ts';
 import type { PendingPod } from '../demand.ts';
-import type { Move } from './move.ts';
-import { findMove } from './move.ts';
+import { findMove, type Move } from './move.ts';
 import { useWith, useWithout } from './use.ts';
 
 export interface PlanLimits {

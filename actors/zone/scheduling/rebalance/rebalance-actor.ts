@@ -10,8 +10,7 @@ import { failed, shuffled, SkeinError } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { disrupted } from '../../../kinds/pod/disruption.ts';
 import type { ZoneQueryPorts } from '../../../objects/federation/zone-queries.ts';
-import { checkBudget } from '../../../objects/replication/disruption-budget.ts';
-import type { BudgetVerdict } from '../../../objects/replication/disruption-budget.ts';
+import { checkBudget, type BudgetVerdict } from '../../../objects/replication/disruption-budget.ts';
 import { needsReservation, reserveEviction } from '../../../objects/replication/spread-budget.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
@@ -20,8 +19,7 @@ import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { movablePods } from './candidates.ts';
-import { isCalm, ownerOf, SETTLED_SECONDS } from './movable.ts';
-import type { Owner } from './movable.ts';
+import { isCalm, ownerOf, SETTLED_SECONDS, type Owner } from './movable.ts';
 import type { Move } from './move.ts';
 import { planMoves } from './plan.ts';
 import {
@@ -31,8 +29,8 @@ import {
   reportKey,
   settingKey,
   withMove,
+  type PastMove,
 } from './setting.ts';
-import type { PastMove } from './setting.ts';
 
 /** How often the duty looks for a move. */
 const CHECK_INTERVAL_MS = 10_000;
@@ -125,7 +123,7 @@ async function evictWithinBudget(
   ctx: RebalanceContext,
 ): Promise<Result<unknown>> {
   const { objects, store, federation, fence } = state;
-  const { namespace = '', name = '' } = move.pod.metadata ?? {};
+  const { namespace, name } = move.pod.metadata;
   if (counted === undefined || !needsReservation(store.view, namespace))
     return evict(state, move, owner, writes, ctx);
   const fenced = { compare: [fenceCompare(fence)], success: [] };
@@ -148,7 +146,7 @@ function evict(
   { clock, random }: RebalanceContext,
 ): Promise<Result<unknown>> {
   const nowMs = clock.wallMs();
-  const { name = '', namespace = '' } = pod.metadata ?? {};
+  const { name, namespace } = pod.metadata;
   const message = `Moved from node ${from} to ${to}: ${why}`;
   const note = { type: 'Normal', reason: 'Rebalanced' } as const;
   const notes: readonly Note[] = [
@@ -189,7 +187,7 @@ function written(
   ctx: RebalanceContext,
 ): RebalanceState {
   const { pod, from, to, why } = move;
-  const fields = { pod: pod.metadata?.name, from, to };
+  const fields = { pod: pod.metadata.name, from, to };
   if (outcome.ok) ctx.log.info('evicted a pod to move it to a better node', { ...fields, why });
   // A conflict is not reported: the next pass decides again.
   else if (outcome.error.code !== 'conflict') {

@@ -68,7 +68,7 @@ function reconcileAttachments(view: ObjectView, name: string, moment: Moment): P
       ? []
       : [{ type: 'update', kind: 'PersistentVolume', object: volume }];
   const known = view.list('VolumeAttachment').filter((one) => volumeNameOf(one) === name);
-  const own = known.filter((one) => !isEnding(one) && isAttachmentName(one.metadata?.name ?? ''));
+  const own = known.filter((one) => !isEnding(one) && isAttachmentName(one.metadata.name));
   if (volume === undefined || !needsAttachment(view, volume)) {
     // No node can mount the volume any more.
     return { writes: [...freed, ...own.map(deletion)] };
@@ -98,7 +98,7 @@ function reconcileAttachments(view: ObjectView, name: string, moment: Moment): P
 }
 
 function attachment(volume: StorageVolume, nodeName: string, moment: Moment): ObjectWrite {
-  const persistentVolumeName = volume.metadata?.name ?? '';
+  const persistentVolumeName = volume.metadata.name;
   const attacher = volume.spec?.csi?.driver ?? '';
   const prepared = prepareCreate(
     'VolumeAttachment',
@@ -137,7 +137,7 @@ function reconcileNode(view: ObjectView, name: string): Plan {
   const isNeeded =
     view.get('Node', '', name) !== undefined ||
     view.list('VolumeAttachment').some(({ spec }) => spec?.nodeName === name);
-  return object?.metadata?.annotations?.[MADE_BY_NODE] === undefined || isNeeded
+  return object?.metadata.annotations?.[MADE_BY_NODE] === undefined || isNeeded
     ? NO_PLAN
     : { writes: [{ type: 'delete', kind: 'CSINode', object }] };
 }
@@ -147,9 +147,9 @@ const allKeys = (view: ObjectView): readonly string[] => [
     ...view
       .list('PersistentVolume')
       .filter(({ spec }) => spec?.csi !== undefined)
-      .map(({ metadata }) => volumeKey(metadata?.name)),
+      .map(({ metadata }) => volumeKey(metadata.name)),
     ...view.list('VolumeAttachment').map((one) => volumeKey(volumeNameOf(one))),
-    ...view.list('CSINode').map(({ metadata }) => nodeKey(metadata?.name)),
+    ...view.list('CSINode').map(({ metadata }) => nodeKey(metadata.name)),
   ]),
 ];
 
@@ -186,7 +186,7 @@ function keysOf(
         ...view
           .list('PersistentVolume')
           .filter((volume) => holdersOf(volume).includes(key.name))
-          .map(({ metadata }) => volumeKey(metadata?.name)),
+          .map(({ metadata }) => volumeKey(metadata.name)),
       ];
     default:
       // A CSIDriver was created, deleted or changed.

@@ -27,7 +27,7 @@ export function initialData(
 ): InitialData | string | undefined {
   const source = claim.spec?.dataSourceRef ?? claim.spec?.dataSource;
   if (source === undefined) return undefined;
-  const namespace = claim.metadata?.namespace ?? '';
+  const namespace = claim.metadata.namespace;
   const what = `${source.kind} "${source.name}"`;
   const volume =
     source.kind === 'VolumeSnapshot'
@@ -47,7 +47,7 @@ function volumeOfClaim(view: View, namespace: string, name: string): string | un
   const claim = view.get('PersistentVolumeClaim', namespace, name);
   const volume = view.get('PersistentVolume', '', claim?.spec?.volumeName ?? '');
   return claim?.status?.phase === 'Bound' && volume !== undefined && isReplicated(volume)
-    ? volume.metadata?.name
+    ? volume.metadata.name
     : undefined;
 }
 

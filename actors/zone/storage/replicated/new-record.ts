@@ -1,9 +1,7 @@
 // Builds the initial store record of a replicated volume. Pure.
 
-import { prefixEnd } from '../../../../consensus/index.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
-import { randomHex } from '../../../../runtime/index.ts';
-import type { Random } from '../../../../runtime/index.ts';
+import { prefixEnd, type StoreView } from '../../../../consensus/index.ts';
+import { randomHex, type Random } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
   allVolumeReplicas,
@@ -11,8 +9,8 @@ import {
   VOLUME_REPLICAS_PREFIX,
   encodeVolumeReplicas,
   REPLICATED_VOLUMES_LIMIT,
+  type VolumeReplicas,
 } from '../../../objects/storage/volume-replicas.ts';
-import type { VolumeReplicas } from '../../../objects/storage/volume-replicas.ts';
 import type { Plan } from '../../duties/controller.ts';
 import type { InitialData } from './data-source.ts';
 

@@ -25,11 +25,9 @@ import {
   VOLUME_PROTECTION,
   volumeStatus,
 } from '../../../objects/storage/volume-claims.ts';
-import type { Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Moment, type Plan } from '../../duties/controller.ts';
 import { replicaCandidates, freeStorage, obstacle } from './replica-placement.ts';
-import { initialData } from './data-source.ts';
-import type { InitialData } from './data-source.ts';
+import { initialData, type InitialData } from './data-source.ts';
 import { newRecord } from './new-record.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -54,7 +52,7 @@ export function provide(
   const refusal = replicatedRefusal(claim);
   if (refusal !== undefined) return refuse(claim, refusal);
   const name = localVolumeName(claim);
-  const node = claim.metadata?.annotations?.[SELECTED_NODE];
+  const node = claim.metadata.annotations?.[SELECTED_NODE];
   if (node === undefined || view.get('PersistentVolume', '', name) !== undefined) return NO_PLAN;
   const data = initialData(view, records, claim);
   if (typeof data === 'string') return refuse(claim, data);

@@ -37,7 +37,7 @@ export function freeStorage(
     if (view.get('PersistentVolume', '', name) !== undefined) continue;
     promised.set(second, (promised.get(second) ?? 0) + replicas.sizeBytes);
   }
-  return (node) => (localCapacityBytes(node) ?? 0) - (promised.get(node.metadata?.name ?? '') ?? 0);
+  return (node) => (localCapacityBytes(node) ?? 0) - (promised.get(node.metadata.name) ?? 0);
 }
 
 /**
@@ -52,13 +52,13 @@ export function replicaCandidates(
 ): ReplicaCandidates {
   const freeOn = freeStorage(view, records);
   const domainOf = (node: Stored<'Node'> | undefined): string | undefined =>
-    node?.metadata?.labels?.[FAILURE_DOMAIN];
+    node?.metadata.labels?.[FAILURE_DOMAIN];
   const first = domainOf(view.get('Node', '', besides));
   const offers: { readonly name: string; readonly isApart: boolean; readonly leftBytes: number }[] =
     [];
   const reasons: string[] = [];
   for (const node of view.list('Node')) {
-    const name = node.metadata?.name ?? '';
+    const name = node.metadata.name;
     if (name === besides) continue;
     const leftBytes = freeOn(node);
     const why = obstacle(node, leftBytes >= sizeBytes);
@@ -78,7 +78,7 @@ export function obstacle(node: Stored<'Node'>, hasSpace: boolean): string | unde
   if (!isNodeSchedulable(node)) return 'it is not ready, or cordoned';
   if (replicationAddress(node) === undefined) {
     return (
-      node.metadata?.annotations?.[REPLICAS_MISSING_KEY] ??
+      node.metadata.annotations?.[REPLICAS_MISSING_KEY] ??
       'it does not report support for volume replicas'
     );
   }

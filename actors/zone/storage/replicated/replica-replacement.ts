@@ -11,10 +11,8 @@ import {
   volumeReplicasKey,
   encodeVolumeReplicas,
   unchangedVolumeReplicas,
-} from '../../../objects/storage/volume-replicas.ts';
-import type {
-  ReadVolumeReplicas,
-  VolumeReplicas,
+  type ReadVolumeReplicas,
+  type VolumeReplicas,
 } from '../../../objects/storage/volume-replicas.ts';
 import type { Moment, Plan } from '../../duties/controller.ts';
 import { replicaCandidates } from './replica-placement.ts';

@@ -1,7 +1,6 @@
 // The controller that provisions volumes for claims of the class `replicated`, and keeps each volume on two machines.
 
-import type { Store } from '../../../../consensus/index.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { prefixEnd, type Store } from '../../../../consensus/index.ts';
 import { isNodeSchedulable } from '../../../kinds/core/node-status.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
@@ -14,10 +13,8 @@ import {
   REPLICATED_PROVISIONER,
 } from '../../../objects/storage/replicated-volumes.ts';
 import { VOLUME_REPLICAS_PREFIX } from '../../../objects/storage/volume-replicas.ts';
-import type { Controller } from '../../duties/controller.ts';
-import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
-import { CONTENT, getContent } from '../snapshots/snapshot-kinds.ts';
-import type { SnapshotContent } from '../snapshots/snapshot-kinds.ts';
+import { NO_PLAN, parseWorkKey, workKey, type Controller } from '../../duties/controller.ts';
+import { CONTENT, getContent, type SnapshotContent } from '../snapshots/snapshot-kinds.ts';
 import { reconcileReplicatedSnapshot } from './snapshots.ts';
 import { maintainVolume } from './volume-maintenance.ts';
 import { isOpenClaim, provide } from './new-volume.ts';
@@ -39,11 +36,11 @@ const allKeys = (view: ObjectView): readonly string[] => [
   ...view
     .list('PersistentVolumeClaim')
     .filter((claim) => isOpenClaim(view, claim))
-    .map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
+    .map(({ metadata }) => workKey(metadata.namespace, metadata.name)),
   ...view
     .list('PersistentVolume')
     .filter(isReplicated)
-    .map(({ metadata }) => workKey('', metadata?.name)),
+    .map(({ metadata }) => workKey('', metadata.name)),
   ...snapshots(view).map(({ metadata }) => snapshotKey(metadata?.name)),
 ];
 

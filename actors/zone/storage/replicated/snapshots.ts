@@ -11,10 +11,8 @@ import {
   SNAPSHOT_PREFIX,
   unchangedVolumeReplicas,
 } from '../../../objects/storage/volume-replicas.ts';
-import type { Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
-import { CONTENT } from '../snapshots/snapshot-kinds.ts';
-import type { SnapshotContent } from '../snapshots/snapshot-kinds.ts';
+import { NO_PLAN, type Moment, type Plan } from '../../duties/controller.ts';
+import { CONTENT, type SnapshotContent } from '../snapshots/snapshot-kinds.ts';
 import { replicaCandidates } from './replica-placement.ts';
 import { dataOf, isBeingCopied } from './data-source.ts';
 import { recording, replaceLost } from './replica-replacement.ts';

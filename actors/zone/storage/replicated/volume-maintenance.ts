@@ -19,14 +19,11 @@ import {
   volumeReplicasKey,
   readVolumeReplicas,
   unchangedVolumeReplicas,
-} from '../../../objects/storage/volume-replicas.ts';
-import type {
-  ReadVolumeReplicas,
-  VolumeReplicas,
+  type ReadVolumeReplicas,
+  type VolumeReplicas,
 } from '../../../objects/storage/volume-replicas.ts';
 import { isBoundTo, VOLUME_PROTECTION } from '../../../objects/storage/volume-claims.ts';
-import type { Moment, Note, Plan } from '../../duties/controller.ts';
-import { NO_PLAN } from '../../duties/controller.ts';
+import { NO_PLAN, type Moment, type Note, type Plan } from '../../duties/controller.ts';
 import { isBeingCopied } from './data-source.ts';
 import { grow } from './expansion.ts';
 import { recording, replaceLost } from './replica-replacement.ts';
@@ -45,7 +42,7 @@ export function maintainVolume(
   volume: StorageVolume,
   moment: Moment,
 ): Plan {
-  const { name = '' } = volume.metadata ?? {};
+  const { name } = volume.metadata;
   const read = readVolumeReplicas(records, name);
   const ref = volume.spec?.claimRef;
   const found = view.get('PersistentVolumeClaim', ref?.namespace ?? '', ref?.name ?? '');
@@ -83,7 +80,7 @@ function releaseVolume(
     (one) => one !== REPLICAS_FINALIZER && one !== VOLUME_PROTECTION,
   );
   const object = { ...volume, metadata: { ...volume.metadata, finalizers } };
-  const name = volume.metadata?.name ?? '';
+  const name = volume.metadata.name;
   return {
     writes: [deletionOf('PersistentVolume', object, nowMs)],
     also:
@@ -109,7 +106,7 @@ function reportLocation(
   nowMs: number,
 ): Plan {
   const nodes = replicas.copies.map(({ node }) => node);
-  const annotations = { ...volume.metadata?.annotations, [REPLICAS_ON_KEY]: nodes.join() };
+  const annotations = { ...volume.metadata.annotations, [REPLICAS_ON_KEY]: nodes.join() };
   const nodeAffinity = affinityTo(replicas.current);
   const next: StorageVolume = {
     ...volume,

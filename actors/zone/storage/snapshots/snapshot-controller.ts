@@ -83,7 +83,7 @@ function begin(view: ObjectView, snapshot: VolumeSnapshot, name: string, moment:
     return refuse(snapshot, why, moment);
   }
   const { csi: disk, volumeMode } = volume.spec ?? {};
-  const ours = { driver: REPLICATED_PROVISIONER, volumeHandle: volume.metadata?.name ?? '' };
+  const ours = { driver: REPLICATED_PROVISIONER, volumeHandle: volume.metadata.name };
   const csi = disk ?? (isReplicated(volume) ? ours : undefined);
   if (csi === undefined) {
     const why = `the volume of persistentvolumeclaim "${claimName}" has no storage driver that could take a snapshot`;
@@ -250,7 +250,7 @@ function refuse(snapshot: VolumeSnapshot, message: string, { nowMs }: Moment): P
 }
 
 const allKeys = (view: ObjectView): readonly string[] =>
-  view.list(SNAPSHOT).map(({ metadata }) => workKey(metadata?.namespace, metadata?.name));
+  view.list(SNAPSHOT).map(({ metadata }) => workKey(metadata.namespace, metadata.name));
 
 function keysOf(
   { kind, key, object, previous }: ObjectChange,

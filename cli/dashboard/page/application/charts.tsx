@@ -18,8 +18,7 @@ import type { RangeAnswer } from '../../usage.ts';
 import type { Workload } from '../../workloads.ts';
 import { ask } from '../ask.ts';
 import { useLoaded, useMay } from './hooks.ts';
-import type { Plotted } from './plot.tsx';
-import { Plot } from './plot.tsx';
+import { Plot, type Plotted } from './plot.tsx';
 
 interface Loaded extends Plotted {
   /** Errors, and the peers and zones whose series are missing. */

@@ -62,7 +62,8 @@ export function ContainerChoice({ pods, chosen, query }: Props): VNode {
       ))}
     </select>
   );
-  const [names, containers] = [pods.map(({ name }) => name), containersOf(chosen.pod)];
+  const names = pods.map(({ name }) => name);
+  const containers = containersOf(chosen.pod);
   return (
     <>
       {select('pod', 'Pod', chosen.pod.name, names)}

@@ -4,15 +4,14 @@ import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
 import { yamlLanguage } from '@codemirror/lang-yaml';
 import { syntaxTree } from '@codemirror/language';
 import { unifiedMergeView } from '@codemirror/merge';
-import type { Extension, Range } from '@codemirror/state';
-import { EditorState } from '@codemirror/state';
-import type { DecorationSet } from '@codemirror/view';
+import { EditorState, type Extension, type Range } from '@codemirror/state';
 import {
   Decoration,
   EditorView,
   highlightSpecialChars,
   keymap,
   lineNumbers,
+  type DecorationSet,
 } from '@codemirror/view';
 import type { VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';

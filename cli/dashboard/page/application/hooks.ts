@@ -3,8 +3,7 @@
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { AnyObject } from '../../objects.ts';
 import { may } from '../cluster.ts';
-import type { Followed } from '../live.ts';
-import { follow } from '../live.ts';
+import { follow, type Followed } from '../live.ts';
 
 export interface LiveList<T> {
   readonly items: readonly T[];

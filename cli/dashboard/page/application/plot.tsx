@@ -3,8 +3,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
-import type { Chart, Steps } from '../../application/charts.ts';
-import { FORMATS, ticksOf, timesOf } from '../../application/charts.ts';
+import { FORMATS, ticksOf, timesOf, type Chart, type Steps } from '../../application/charts.ts';
 import { colourOf, isDark } from './theme.ts';
 
 export interface Plotted {

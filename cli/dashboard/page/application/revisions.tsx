@@ -3,8 +3,7 @@
 import type { VNode } from 'preact';
 import type { Kept } from '../../../rollout/revision.ts';
 import { canRoll, needOf, undoAction } from '../../actions.ts';
-import type { TemplateChange } from '../../application/revisions.ts';
-import { revisionsOf } from '../../application/revisions.ts';
+import { revisionsOf, type TemplateChange } from '../../application/revisions.ts';
 import { targetText } from '../../findings.ts';
 import type { AnyObject } from '../../objects.ts';
 import type { Workload } from '../../workloads.ts';

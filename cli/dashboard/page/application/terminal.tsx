@@ -5,8 +5,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Workload } from '../../workloads.ts';
 import { Command, Words } from '../parts.tsx';
 import { chooseContainer, ContainerChoice } from './container-choice.tsx';
-import type { Shell, ShellTarget } from './shell.ts';
-import { openShell } from './shell.ts';
+import { openShell, type Shell, type ShellTarget } from './shell.ts';
 
 /** The keys that a phone's keyboard lacks. */
 const KEYS = { Esc: '\u001B', Tab: '\t', 'Ctrl-C': '\u0003', '↑': '\u001B[A', '↓': '\u001B[B' };

@@ -3,8 +3,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { findConflict } from '../../application/merge-lines.ts';
-import type { Draft, ObjectApi } from '../../application/save-yaml.ts';
-import { saveYaml } from '../../application/save-yaml.ts';
+import { saveYaml, type Draft, type ObjectApi } from '../../application/save-yaml.ts';
 import { editableText } from '../../yaml-text.ts';
 import { askText, Refused } from '../ask.ts';
 import { Words } from '../parts.tsx';

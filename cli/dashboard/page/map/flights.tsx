@@ -2,10 +2,8 @@
 
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import type { Point } from '../../map/arcs.ts';
-import { arcBetween } from '../../map/arcs.ts';
-import type { MapPod } from '../../map/cluster-map.ts';
-import { placeOf } from '../../map/cluster-map.ts';
+import { arcBetween, type Point } from '../../map/arcs.ts';
+import { placeOf, type MapPod } from '../../map/cluster-map.ts';
 import type { PodMove } from '../../map/pod-moves.ts';
 
 const ARCS_LIMIT = 40;
@@ -55,7 +53,8 @@ export function Flights({ moves, hueOf }: FlightsProps): VNode {
     let delayMs = 0;
     for (const [at, move] of shown.entries()) {
       const arc = svg.current!.children[at]!;
-      const [from, to] = [elementOf(map, move.from), elementOf(map, move.to)];
+      const from = elementOf(map, move.from);
+      const to = elementOf(map, move.to);
       const curve = from && to && arcBetween(anchorOf(from), anchorOf(to));
       arc.setAttribute('d', curve?.path ?? '');
       if (curve && !flown.has(move) && !isCalm) fly(to, arc, curve.points, (delayMs += STAGGER_MS));

@@ -2,8 +2,7 @@
 
 import type { VNode } from 'preact';
 import { findingsAbout, targetText } from '../../findings.ts';
-import type { AnyObject, Subject } from '../../objects.ts';
-import { idOf, lastTimeOf } from '../../objects.ts';
+import { idOf, lastTimeOf, type AnyObject, type Subject } from '../../objects.ts';
 import { apiPath, listOf } from '../../route.ts';
 import type { Cluster } from '../cluster.ts';
 import { EditButton, FindingList } from '../finding.tsx';
@@ -12,8 +11,7 @@ import { HealthMark } from '../marks.tsx';
 import { Ago, Command, Heading, Words } from '../parts.tsx';
 import { LISTS } from './lists.tsx';
 import { MachineDetails } from './machines.tsx';
-import type { Selection } from './table.tsx';
-import { healthIn, Links } from './table.tsx';
+import { healthIn, Links, type Selection } from './table.tsx';
 
 const EVENTS_LIMIT = 10;
 /** The page needs to know only that the object exists, so the data of a Secret is not fetched. */
@@ -92,7 +90,8 @@ function Title({ cluster, subject, path }: AboutProps & { readonly path: string 
 export function AboutPage({ cluster, subject }: AboutProps): VNode {
   const { kind, namespace, name } = subject;
   const findings = findingsAbout(cluster.findings.value, idOf(subject));
-  const [list, path] = [listOf(kind), apiPath(kind, namespace, name)];
+  const list = listOf(kind);
+  const path = apiPath(kind, namespace, name);
   const owners = cluster.workloads.value.filter(
     (one) =>
       kind === 'Pod' && one.namespace === namespace && one.pods.some((pod) => pod.name === name),

@@ -2,9 +2,18 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Alert, Silence, SilenceScope } from '../../alerts.ts';
-import { alertState, endSilenceRequest, scopeOf, scopeText, sortedAlerts } from '../../alerts.ts';
-import { silenceRequest, SILENCES_PATH } from '../../alerts.ts';
+import {
+  alertState,
+  endSilenceRequest,
+  scopeOf,
+  scopeText,
+  sortedAlerts,
+  silenceRequest,
+  SILENCES_PATH,
+  type Alert,
+  type Silence,
+  type SilenceScope,
+} from '../../alerts.ts';
 import { plainText } from '../../plain-text.ts';
 import { permissionFor } from '../../requests.ts';
 import { aboutLink } from '../../route.ts';
@@ -13,8 +22,7 @@ import { usePolledItems } from '../live.ts';
 import type { Mark } from '../marks.tsx';
 import { Ago, Command, Words } from '../parts.tsx';
 import { Dialog, Failure, RequestButton, usePermission, useSender } from '../request-button.tsx';
-import type { ListProps } from './table.tsx';
-import { State, Table } from './table.tsx';
+import { State, Table, type ListProps } from './table.tsx';
 
 const HOUR_S = 3_600;
 const DURATIONS = [

@@ -6,19 +6,24 @@
 import type { VNode } from 'preact';
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
-import type { DrainedPod, Evict } from '../../drain.ts';
-import { cordonRequest, drainRound, evictionRequest, isDrained } from '../../drain.ts';
-import { isDrainOver, lossOf } from '../../drain.ts';
+import {
+  cordonRequest,
+  drainRound,
+  evictionRequest,
+  isDrained,
+  isDrainOver,
+  lossOf,
+  type DrainedPod,
+  type Evict,
+} from '../../drain.ts';
 import { plural } from '../../health.ts';
 import type { Machine } from '../../machines.ts';
 import type { Node, Pod } from '../../objects.ts';
-import type { Volume } from '../../storage.ts';
-import { claimsOnlyOn } from '../../storage.ts';
+import { claimsOnlyOn, type Volume } from '../../storage.ts';
 import { isInZone } from '../../zones.ts';
 import { ask, Refused } from '../ask.ts';
 import type { Cluster } from '../cluster.ts';
-import type { List } from '../live.ts';
-import { pause, refreshPolls, useFollowed } from '../live.ts';
+import { pause, refreshPolls, useFollowed, type List } from '../live.ts';
 import { HealthMark } from '../marks.tsx';
 import { Command, Words } from '../parts.tsx';
 import { Dialog, Failure, RequestButton, sendRequest, usePermission } from '../request-button.tsx';

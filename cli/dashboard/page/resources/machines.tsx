@@ -4,8 +4,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { numberText, percentText, priceText, sizeText } from '../../amounts.ts';
 import type { DiskOf, InstantAnswer } from '../../disks.ts';
 import { DISK_INTERVAL_MS, MACHINE_DISKS_PATH, machineDisks } from '../../disks.ts';
-import type { Machine } from '../../machines.ts';
-import { capacityText } from '../../machines.ts';
+import { capacityText, type Machine } from '../../machines.ts';
 import type { Subject } from '../../objects.ts';
 import { hasEnded, restartsOf } from '../../pod-state.ts';
 import { aboutLink, logsLink, objectLink } from '../../route.ts';
@@ -15,8 +14,7 @@ import { usePolled } from '../live.ts';
 import { Bar, Meter } from '../machines.tsx';
 import { Ago } from '../parts.tsx';
 import { isDraining, Maintenance } from './drain.tsx';
-import type { Column, ListProps, Selection } from './table.tsx';
-import { Name, State, Table } from './table.tsx';
+import { Name, State, Table, type Column, type ListProps, type Selection } from './table.tsx';
 
 const EVERYTHING: Selection = { includes: () => true, isNarrowed: false };
 
@@ -38,7 +36,8 @@ const usage = (part: number | undefined): ComponentChildren =>
 
 export function MachineTable({ cluster, selection }: ListProps): VNode {
   const diskOf = useDisks();
-  const [all, here] = [cluster.machines.value, cluster.here.value];
+  const all = cluster.machines.value;
+  const here = cluster.here.value;
   const price: Column<Machine> = [
     'Price',
     (one) => one.price !== undefined && priceText(one.price),

@@ -7,14 +7,11 @@ import type { Health } from '../../health.ts';
 import { idOf } from '../../objects.ts';
 import { plainText } from '../../plain-text.ts';
 import { aboutLink } from '../../route.ts';
-import type { EndpointSlice, ServiceRow } from '../../services.ts';
-import { serviceRows } from '../../services.ts';
-import type { Gateway, HttpRoute, ServedUrl } from '../../urls.ts';
-import { routedUrls } from '../../urls.ts';
+import { serviceRows, type EndpointSlice, type ServiceRow } from '../../services.ts';
+import { routedUrls, type Gateway, type HttpRoute, type ServedUrl } from '../../urls.ts';
 import { useFollowed } from '../live.ts';
 import { Command } from '../parts.tsx';
-import type { ListProps } from './table.tsx';
-import { healthIn, Name, State, subjectKey, Table, worstFirst } from './table.tsx';
+import { healthIn, Name, State, subjectKey, Table, worstFirst, type ListProps } from './table.tsx';
 
 const endpointsText = ({ endpoints }: ServiceRow): string => {
   if (endpoints === undefined) return '';

@@ -2,10 +2,8 @@
 
 import type { VNode } from 'preact';
 import { amountOf, sizeText } from '../../amounts.ts';
-import type { InstantAnswer } from '../../disks.ts';
-import { CLAIM_USAGE_PATH, claimUsage, DISK_INTERVAL_MS } from '../../disks.ts';
-import type { Subject } from '../../objects.ts';
-import { subjectOf } from '../../objects.ts';
+import { CLAIM_USAGE_PATH, claimUsage, DISK_INTERVAL_MS, type InstantAnswer } from '../../disks.ts';
+import { subjectOf, type Subject } from '../../objects.ts';
 import type { Claim, Move, StorageClass, Volume } from '../../storage.ts';
 import { claimOf, claimRows, machinesWith } from '../../storage.ts';
 import { SKEIN_API } from '../cluster.ts';

@@ -2,16 +2,13 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Health } from '../../health.ts';
-import { byHealth } from '../../health.ts';
+import { byHealth, type Health } from '../../health.ts';
 import { byName } from '../../machines.ts';
-import type { Subject } from '../../objects.ts';
-import { idOf } from '../../objects.ts';
+import { idOf, type Subject } from '../../objects.ts';
 import { aboutLink } from '../../route.ts';
 import type { Cluster } from '../cluster.ts';
 import type { LiveState } from '../live.ts';
-import type { Mark } from '../marks.tsx';
-import { HealthMark } from '../marks.tsx';
+import { HealthMark, type Mark } from '../marks.tsx';
 
 /** Further rows are rendered on request. */
 const ROWS_LIMIT = 50;

@@ -3,19 +3,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
-import { createServer } from 'node:https';
-import type { Server } from 'node:https';
-import { connect } from 'node:net';
-import type { AddressInfo } from 'node:net';
-import { connect as connectTls } from 'node:tls';
-import type { TLSSocket } from 'node:tls';
+import { createServer, type Server } from 'node:https';
+import { connect, type AddressInfo } from 'node:net';
+import { connect as connectTls, type TLSSocket } from 'node:tls';
 import type { JsonObject } from '../../../../actors/api/request/json-object.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../consensus/index.ts';
 import { ok } from '../../../../runtime/index.ts';
-import { createAuthority } from '../certificates.ts';
-import type { TestAuthority } from '../certificates.ts';
-import { createHttpsFixture } from '../http/https-fixture.ts';
-import type { HttpsFixture } from '../http/https-fixture.ts';
+import { createAuthority, type TestAuthority } from '../certificates.ts';
+import { createHttpsFixture, type HttpsFixture } from '../http/https-fixture.ts';
 
 const SERVICES = '/apis/apiregistration.k8s.io/v1/apiservices';
 const BIRDS = '/apis/birds.example.com/v1';

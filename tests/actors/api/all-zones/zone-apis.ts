@@ -16,12 +16,10 @@ import { zones } from '../../../../actors/peer/federation/zone-resource.ts';
 import { NAMESPACE_UID } from '../../../../actors/promql/labels.ts';
 import type { StoredSeries } from '../../../../actors/promql/leaf.ts';
 import { createSystemClock, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import { createTiedZones } from '../../../mesh/federation/memory-federation.ts';
-import type { TiedZones } from '../../../mesh/federation/memory-federation.ts';
+import { createTiedZones, type TiedZones } from '../../../mesh/federation/memory-federation.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { MemorySource, series } from '../../promql/memory-source.ts';
-import { createFixture, createTestClock, deployment, pod } from '../api-fixture.ts';
-import type { Fixture } from '../api-fixture.ts';
+import { createFixture, createTestClock, deployment, pod, type Fixture } from '../api-fixture.ts';
 
 export const ZONES = ['aws', 'office', 'paris'] as const;
 export type ZoneName = (typeof ZONES)[number];

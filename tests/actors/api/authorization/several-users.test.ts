@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { createApiHandler } from '../../../../actors/api/api-server.ts';
 import { bodyOf } from '../../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../../actors/api/request/json-object.ts';
-import type { Fixture } from '../api-fixture.ts';
-import { as, createFixture, request } from '../api-fixture.ts';
+import { as, createFixture, request, type Fixture } from '../api-fixture.ts';
 
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 const AUTHORIZATION = '/apis/authorization.k8s.io/v1';

@@ -9,8 +9,7 @@ import {
   requestSpec,
   SIGNER,
 } from '../../kinds/certificates/pod-signer.ts';
-import type { Fixture } from '../api-fixture.ts';
-import { as, createFixture } from '../api-fixture.ts';
+import { as, createFixture, type Fixture } from '../api-fixture.ts';
 
 const GROUP = 'certificates.k8s.io';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';

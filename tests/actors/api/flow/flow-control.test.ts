@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createFlowControl } from '../../../../actors/api/flow/flow-control.ts';
-import { levelLimits } from '../../../../actors/api/flow/level-limits.ts';
-import type { LevelLimits } from '../../../../actors/api/flow/level-limits.ts';
+import { levelLimits, type LevelLimits } from '../../../../actors/api/flow/level-limits.ts';
 import { BUILT_IN_LEVELS } from '../../../../actors/kinds/flowcontrol/built-in-levels.ts';
 import { StatusError } from '../../../../actors/api/status.ts';
 import { createTestClock } from '../api-fixture.ts';

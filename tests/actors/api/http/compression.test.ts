@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { gunzipSync } from 'node:zlib';
 import { acceptsGzip } from '../../../../actors/api/http/compression.ts';
 import { pod } from '../api-fixture.ts';
-import type { HttpsFixture } from './https-fixture.ts';
-import { createHttpsFixture } from './https-fixture.ts';
+import { createHttpsFixture, type HttpsFixture } from './https-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const GZIP = { 'accept-encoding': 'gzip' } as const;

@@ -10,8 +10,7 @@ import { CHANNEL, frame } from '../../../../actors/api/streams/channel-protocol.
 import type { Status } from '../../../../actors/api/status.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { createSpdyClient } from '../../objects/spdy/spdy-test-client.ts';
-import type { HttpsFixture } from './https-fixture.ts';
-import { createHttpsFixture } from './https-fixture.ts';
+import { createHttpsFixture, type HttpsFixture } from './https-fixture.ts';
 
 const POD = '/api/v1/namespaces/default/pods/p';
 const EXEC = `${POD}/exec?command=sh&command=-c&command=true&stdin=true&stdout=true&stderr=true`;

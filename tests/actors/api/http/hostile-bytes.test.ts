@@ -5,8 +5,7 @@ import { once } from 'node:events';
 import { connect } from 'node:tls';
 import * as fc from 'fast-check';
 import { ADMIN_TOKEN, pod } from '../api-fixture.ts';
-import type { HttpsFixture } from './https-fixture.ts';
-import { createHttpsFixture } from './https-fixture.ts';
+import { createHttpsFixture, type HttpsFixture } from './https-fixture.ts';
 
 /** More, by hand: SKEIN_SEEDS=10000 */
 const RUNS = Number(process.env['SKEIN_SEEDS'] ?? 150);

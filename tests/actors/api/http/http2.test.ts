@@ -6,8 +6,7 @@ import { connect, constants } from 'node:http2';
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
 import { gunzipSync } from 'node:zlib';
 import { pod, settle } from '../api-fixture.ts';
-import type { HttpsFixture } from './https-fixture.ts';
-import { createHttpsFixture, realClock } from './https-fixture.ts';
+import { createHttpsFixture, realClock, type HttpsFixture } from './https-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 

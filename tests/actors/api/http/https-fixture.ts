@@ -5,15 +5,11 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocket } from 'ws';
 import { overBinaryMessages } from './binary-messages.ts';
-import type { ApiServer } from '../../../../actors/api/http/https-server.ts';
-import { startHttpsServer } from '../../../../actors/api/http/https-server.ts';
+import { startHttpsServer, type ApiServer } from '../../../../actors/api/http/https-server.ts';
 import type { Clock } from '../../../../runtime/index.ts';
-import type { Issued, TestAuthority } from '../certificates.ts';
-import { createAuthority } from '../certificates.ts';
-import type { FakeStreams } from '../fake-streams.ts';
-import { createFakeStreams } from '../fake-streams.ts';
-import type { Fixture } from '../api-fixture.ts';
-import { createFixture } from '../api-fixture.ts';
+import { createAuthority, type Issued, type TestAuthority } from '../certificates.ts';
+import { createFakeStreams, type FakeStreams } from '../fake-streams.ts';
+import { createFixture, type Fixture } from '../api-fixture.ts';
 
 export const realClock: Clock = {
   monotonicMs: () => performance.now(),

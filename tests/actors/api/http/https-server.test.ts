@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { connect } from 'node:tls';
 import { startHttpsServer } from '../../../../actors/api/http/https-server.ts';
 import type { KubernetesObject } from '../../../../actors/kinds/kinds.ts';
@@ -11,8 +10,7 @@ import { encodeObject } from '../../../../actors/objects/store/object-codec.ts';
 import { SkeinError } from '../../../../runtime/index.ts';
 import { createAuthority } from '../certificates.ts';
 import { ADMIN_TOKEN, pod } from '../api-fixture.ts';
-import type { HttpsFixture } from './https-fixture.ts';
-import { createHttpsFixture, linesOf } from './https-fixture.ts';
+import { createHttpsFixture, linesOf, type HttpsFixture } from './https-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const BEARER = { authorization: `Bearer ${ADMIN_TOKEN}` };

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:tls';
-import type { HttpsFixture } from './https-fixture.ts';
-import { createHttpsFixture } from './https-fixture.ts';
+import { createHttpsFixture, type HttpsFixture } from './https-fixture.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 /** Together more than the buffers of both ends take. */

@@ -2,13 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { duplexPair } from 'node:stream';
-import type { Duplex } from 'node:stream';
+import { duplexPair, type Duplex } from 'node:stream';
 import { frame } from '../../../../actors/api/streams/channel-protocol.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { createSpdyClient } from '../../objects/spdy/spdy-test-client.ts';
-import type { HttpsFixture } from './https-fixture.ts';
-import { createHttpsFixture } from './https-fixture.ts';
+import { createHttpsFixture, type HttpsFixture } from './https-fixture.ts';
 
 const PATH = '/api/v1/namespaces/default/pods/p/portforward';
 const TUNNEL = 'SPDY/3.1+portforward.k8s.io';

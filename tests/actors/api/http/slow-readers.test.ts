@@ -5,8 +5,7 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { createSendBudget } from '../../../../actors/api/http/send-budget.ts';
-import type { HttpsFixture } from './https-fixture.ts';
-import { createHttpsFixture, realClock } from './https-fixture.ts';
+import { createHttpsFixture, realClock, type HttpsFixture } from './https-fixture.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const MEBIBYTE = 1 << 20;

@@ -5,8 +5,7 @@ import { once } from 'node:events';
 import { PassThrough, Readable } from 'node:stream';
 import type { WebSocket } from 'ws';
 import type { ApiEvent } from '../../../../actors/api/request/api-request.ts';
-import type { HttpsFixture } from './https-fixture.ts';
-import { createHttpsFixture } from './https-fixture.ts';
+import { createHttpsFixture, type HttpsFixture } from './https-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 

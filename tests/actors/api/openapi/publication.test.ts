@@ -7,8 +7,7 @@ import type { ApiResponse } from '../../../../actors/api/request/api-request.ts'
 import type { JsonObject } from '../../../../actors/api/request/json-object.ts';
 import { eachField } from '../../../../actors/api/protobuf/decode.ts';
 import { createDefiningFixture, definition, DEFINITIONS, version } from '../definition-fixture.ts';
-import { createFixture } from '../api-fixture.ts';
-import type { Fixture } from '../api-fixture.ts';
+import { createFixture, type Fixture } from '../api-fixture.ts';
 
 const V2_PROTOBUF = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
 

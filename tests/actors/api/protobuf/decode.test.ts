@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { decodeProtobuf } from '../../../../actors/api/protobuf/decode.ts';
 import { StatusError } from '../../../../actors/api/status.ts';
-import { createFixture } from '../api-fixture.ts';
-import type { Fixture } from '../api-fixture.ts';
+import { createFixture, type Fixture } from '../api-fixture.ts';
 import { body, deploymentBody, message, named, PROTOBUF } from './protobuf-bodies.ts';
 import type { WireField } from './protobuf-bodies.ts';
 

@@ -5,10 +5,8 @@ import { parseCriLine } from '../../../../actors/objects/logs/cri-log.ts';
 import { createLogOutput } from '../../../../actors/node/containers/streams/log-output.ts';
 import { Readable } from 'node:stream';
 import type { JsonObject } from '../../../../actors/api/request/json-object.ts';
-import { createFakeStreams } from '../fake-streams.ts';
-import type { FakeStreams } from '../fake-streams.ts';
-import type { Fixture } from '../api-fixture.ts';
-import { createFixture } from '../api-fixture.ts';
+import { createFakeStreams, type FakeStreams } from '../fake-streams.ts';
+import { createFixture, type Fixture } from '../api-fixture.ts';
 
 const PODS = '/api/v1/namespaces/default/pods';
 const container = (name: string): JsonObject => ({ name, image: 'none', command: ['true'] });

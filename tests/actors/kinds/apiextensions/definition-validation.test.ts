@@ -5,8 +5,7 @@ import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1
 import { definitionErrors } from '../../../../actors/kinds/apiextensions/definition-validation.ts';
 import type { WrittenSchema } from '../../../../actors/kinds/custom/structural-schema.ts';
 import { formatFieldError } from '../../../../actors/kinds/rules/field-errors.ts';
-import { definition, version } from '../../api/definition-fixture.ts';
-import type { VersionParts } from '../../api/definition-fixture.ts';
+import { definition, version, type VersionParts } from '../../api/definition-fixture.ts';
 
 type Definition = CustomResourceDefinition;
 

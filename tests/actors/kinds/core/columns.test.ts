@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { kindDefinition, kindNames } from '../../../../actors/kinds/kind-table.ts';
 import type { KindName, ObjectTypes } from '../../../../actors/kinds/kinds.ts';
-import type { CoreKind } from './core-manifests.ts';
-import { created, manifest, withSpec } from './core-manifests.ts';
+import { created, manifest, withSpec, type CoreKind } from './core-manifests.ts';
 
 const NOW = Date.UTC(2026, 0, 2, 4, 4, 5);
 

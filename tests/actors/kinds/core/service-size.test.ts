@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { validateServiceSize } from '../../../../actors/kinds/core/service-size.ts';
 import { routesOf } from '../../../../actors/node/routing/route-table.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const sized = (ports: number, addresses: number): Service => ({
   spec: {
@@ -15,7 +16,8 @@ const sized = (ports: number, addresses: number): Service => ({
 function sourcesOf(annotation: string): readonly string[] {
   const annotations = { 'service.beta.kubernetes.io/load-balancer-source-ranges': annotation };
   const outlook = { node: 'a', isReachable: () => true, isDoubted: () => false };
-  return routesOf({ metadata: { annotations }, ...sized(1, 0) }, [], outlook)[0]!.outside.sources;
+  return routesOf(asStored({ metadata: { annotations }, ...sized(1, 0) }), [], outlook)[0]!.outside
+    .sources;
 }
 
 describe('the size of a Service', () => {

@@ -8,8 +8,8 @@ import {
   parseLabelSelector,
   selectorOf,
   selectorOfLabels,
+  type LabelRequirement,
 } from '../../../../actors/kinds/values/label-selectors.ts';
-import type { LabelRequirement } from '../../../../actors/kinds/values/label-selectors.ts';
 
 function selects(text: string, labels: Record<string, string>): boolean {
   const parsed = parseLabelSelector(text);

@@ -17,8 +17,7 @@ import type { ContainerDriver } from '../../../../actors/node/containers/driver/
 import type { PodConfig } from '../../../../actors/node/containers/driver/pod-config.ts';
 import { controlGroupsOf } from '../../../containerd/machine-traces.ts';
 import { somePorts } from '../../../some-ports.ts';
-import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
-import type { DriverHarness } from './driver-compliance.ts';
+import { containerConfig, podConfig, valueOf, type DriverHarness } from './driver-compliance.ts';
 
 const CGROUPS = '/sys/fs/cgroup';
 const MIB = 1024 * 1024;

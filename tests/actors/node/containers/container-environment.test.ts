@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import { containerCommand } from '../../../../actors/node/containers/manifest/container-environment.ts';
 import { valueOf } from './driver-compliance.ts';
-import { createStoredObjects } from './stored-objects.ts';
-import type { StoredObjects } from './stored-objects.ts';
+import { createStoredObjects, type StoredObjects } from './stored-objects.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
@@ -23,10 +23,10 @@ describe('containers/container-environment', () => {
 
   const build = (container: Partial<Container>, spec: object = {}) => {
     const main = { name: 'main', ...container };
-    const pod = {
+    const pod = asStored({
       metadata: { name: 'web', namespace: 'default' },
       spec: { containers: [main], ...spec },
-    };
+    });
     return containerCommand(pod, main, {
       nodeName: 'node-a',
       hostIP: '127.70.3.1',

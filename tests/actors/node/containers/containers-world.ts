@@ -13,19 +13,15 @@ import { containersActor } from '../../../../actors/node/containers/containers-a
 import type { Prober } from '../../../../actors/node/containers/pod/prober.ts';
 import type { StaticFile } from '../../../../actors/node/containers/static/static-pod.ts';
 import type { PodVolumes } from '../../../../actors/node/containers/volumes/pod-volumes.ts';
-import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import type { ObjectStore } from '../../../../actors/objects/store/object-store.ts';
+import { createObjects, type ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { judgedStore, judgeOf } from '../../zone/write-guard/guarded-store.ts';
-import { createMemoryStore } from '../../objects/memory-store.ts';
-import type { MemoryStore } from '../../objects/memory-store.ts';
+import { createMemoryStore, type MemoryStore } from '../../objects/memory-store.ts';
 import {
   createSimulatedContainerHost,
   noFaults,
-} from '../../../simulation/simulated-container-driver.ts';
-import type {
-  ContainerFaults,
-  SimulatedContainerHost,
+  type ContainerFaults,
+  type SimulatedContainerHost,
 } from '../../../simulation/simulated-container-driver.ts';
 import { valueOf } from './driver-compliance.ts';
 

@@ -1,7 +1,6 @@
 // The cri driver under the compliance suite, with a real containerd.
 
-import { machinesOrSkip, startMachine } from '../../../containerd/machine.ts';
-import type { Machine } from '../../../containerd/machine.ts';
+import { machinesOrSkip, startMachine, type Machine } from '../../../containerd/machine.ts';
 import { describeContainers } from './container-compliance.ts';
 import { makeCriHarness } from './cri-driver-harness.ts';
 import { describeDriver } from './driver-compliance.ts';

@@ -10,9 +10,8 @@ import { createRingLogger, createSystemClock } from '../../../../runtime/index.t
 import type { ContainerDriver } from '../../../../actors/node/containers/driver/container-driver.ts';
 import type { Machine } from '../../../containerd/machine.ts';
 import { killSandbox } from '../../../containerd/sandbox-loss.ts';
-import { saysReady, valueOf } from './driver-compliance.ts';
+import { saysReady, valueOf, type DriverHarness } from './driver-compliance.ts';
 import { until } from '../../../until.ts';
-import type { DriverHarness } from './driver-compliance.ts';
 // The program that guards pods is bundled, and the bundle must be as new as the driver.
 import '../../../program.ts';
 

@@ -5,8 +5,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { execFileSync } from 'node:child_process';
 import { readFileSync, statfsSync, writeFileSync } from 'node:fs';
-import { createServer, request } from 'node:http';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { sinceBootMs } from '../../../../actors/node/containers/keeper/deadline.ts';
@@ -19,10 +18,8 @@ import type {
   ContainerStatus,
 } from '../../../../actors/node/containers/driver/container-driver.ts';
 import type { RegistryCredentials } from '../../../../actors/objects/images/image-store.ts';
-import { machinesOrSkip, startMachine } from '../../../containerd/machine.ts';
-import type { Machine } from '../../../containerd/machine.ts';
-import { makeCriHarness } from './cri-driver-harness.ts';
-import type { CriHarness } from './cri-driver-harness.ts';
+import { machinesOrSkip, startMachine, type Machine } from '../../../containerd/machine.ts';
+import { makeCriHarness, type CriHarness } from './cri-driver-harness.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 
 const LIMIT_MS = 60_000;

@@ -7,11 +7,9 @@ import { promisify } from 'node:util';
 import type { ImageMount } from '../../../../actors/node/containers/driver/container-config.ts';
 import type { PodConfig } from '../../../../actors/node/containers/driver/pod-config.ts';
 import { mountsBelow } from '../../../containerd/machine-traces.ts';
-import { machinesOrSkip, startMachine } from '../../../containerd/machine.ts';
-import type { Machine } from '../../../containerd/machine.ts';
+import { machinesOrSkip, startMachine, type Machine } from '../../../containerd/machine.ts';
 import type { TestImage } from '../../../containerd/test-images.ts';
-import { makeCriHarness } from './cri-driver-harness.ts';
-import type { CriHarness } from './cri-driver-harness.ts';
+import { makeCriHarness, type CriHarness } from './cri-driver-harness.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 
 describe('image volumes on containerd', function () {

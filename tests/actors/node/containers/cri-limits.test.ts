@@ -6,13 +6,10 @@ import type { ContainerConfig } from '../../../../actors/node/containers/driver/
 import type { ContainerStatus } from '../../../../actors/node/containers/driver/container-driver.ts';
 import { createPodCgroups } from '../../../../actors/node/containers/cri/pod-groups.ts';
 import type { CriClient } from '../../../../actors/node/containers/cri/cri-client.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { ErrorCode } from '../../../../runtime/index.ts';
-import { machinesOrSkip, startMachine } from '../../../containerd/machine.ts';
-import type { Machine } from '../../../containerd/machine.ts';
+import { failed, ok, SkeinError, type ErrorCode } from '../../../../runtime/index.ts';
+import { machinesOrSkip, startMachine, type Machine } from '../../../containerd/machine.ts';
 import { makeCriHarness } from './cri-driver-harness.ts';
-import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
-import type { DriverHarness } from './driver-compliance.ts';
+import { containerConfig, podConfig, valueOf, type DriverHarness } from './driver-compliance.ts';
 
 const MIB = 1024 ** 2;
 

@@ -9,15 +9,12 @@ import type { Container, ContainerStatus, Pod, PodSpec } from 'kubernetes-types/
 import { createLocalPodFiles } from '../../../../actors/node/containers/manifest/local-pod-files.ts';
 import { createNodeProber } from '../../../../actors/node/containers/pod/node-prober.ts';
 import { podStatusText } from '../../../../actors/kinds/pod/pod-columns.ts';
-import { machinesOrSkip, startMachine } from '../../../containerd/machine.ts';
-import type { Machine } from '../../../containerd/machine.ts';
+import { machinesOrSkip, startMachine, type Machine } from '../../../containerd/machine.ts';
 import { killSandbox, removeSandbox } from '../../../containerd/sandbox-loss.ts';
 import { conditionOf, markDeleted } from './containers-world.ts';
-import { makeCriHarness } from './cri-driver-harness.ts';
-import type { CriHarness } from './cri-driver-harness.ts';
+import { makeCriHarness, type CriHarness } from './cri-driver-harness.ts';
 import { valueOf } from './driver-compliance.ts';
-import { createLivePeer } from './live-peer.ts';
-import type { LivePeer } from './live-peer.ts';
+import { createLivePeer, type LivePeer } from './live-peer.ts';
 
 const FOREVER = 'trap "exit 0" TERM; while :; do sleep 1000 & wait $!; done';
 

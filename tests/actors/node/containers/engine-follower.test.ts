@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
-import { encodeCri } from '../../../../actors/node/containers/cri/cri-client.ts';
-import type {
-  CriClient,
-  EngineListening,
+import {
+  encodeCri,
+  type CriClient,
+  type EngineListening,
 } from '../../../../actors/node/containers/cri/cri-client.ts';
 import { followEngine } from '../../../../actors/node/containers/cri/engine-follower.ts';
 import type { EngineTable } from '../../../../actors/node/containers/cri/engine-table.ts';

@@ -22,8 +22,7 @@ import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
 import { createAuthority } from '../../api/certificates.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
-import { NETWORK, READY, startFakeEngine } from './fake-engine.ts';
-import type { FakeEngine } from './fake-engine.ts';
+import { NETWORK, READY, startFakeEngine, type FakeEngine } from './fake-engine.ts';
 
 const WARNED = {
   type: 'ContainerdHasNoDeprecationWarnings',

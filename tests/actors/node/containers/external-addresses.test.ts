@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { nodeObject } from '../../../../actors/node/containers/node-status/node-object.ts';
 import type { NodeSelf } from '../../../../actors/node/containers/node-status/node-object.ts';
 import { publicAddressesOf } from '../../../../actors/objects/routing/machine-ports.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const self = {
   name: 'n',
@@ -23,8 +24,8 @@ describe('the public addresses of a Node', () => {
     ['are dropped when another peer takes the name', 'q', undefined, []],
   ] as const) {
     it(what, () => {
-      const node = nodeObject({ ...self, peerId, publicAddresses }, existing, 0);
-      assert.deepEqual(publicAddressesOf(node), expected);
+      const node = nodeObject({ ...self, peerId, publicAddresses }, asStored(existing), 0);
+      assert.deepEqual(publicAddressesOf(asStored(node)), expected);
     });
   }
 });

@@ -16,11 +16,11 @@ import type {
 import protobuf from 'protobufjs/light.js';
 import { decodeCri, encodeCri } from '../../../../actors/node/containers/cri/cri-client.ts';
 import type { Given } from '../../../../actors/node/containers/cri/cri-client.ts';
-import { CRI_CALLS } from '../../../../actors/node/containers/cri/messages.generated.ts';
-import type {
-  ContainerStatus,
-  CriCalls,
-  PodSandboxStatus,
+import {
+  CRI_CALLS,
+  type ContainerStatus,
+  type CriCalls,
+  type PodSandboxStatus,
 } from '../../../../actors/node/containers/cri/messages.generated.ts';
 
 type CallName = keyof CriCalls;

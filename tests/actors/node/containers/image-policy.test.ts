@@ -1,13 +1,15 @@
 // Image names, and which pods may pull them with which credentials.
 
 import assert from 'node:assert/strict';
-import type { Pod, Secret, ServiceAccount } from 'kubernetes-types/core/v1.d.ts';
+import type { Secret, ServiceAccount } from 'kubernetes-types/core/v1.d.ts';
 import { parseImageReference } from '../../../../actors/kinds/values/image-reference.ts';
 import {
   missingPullSecrets,
   pullCredentials,
 } from '../../../../actors/node/containers/pod/pull-credentials.ts';
 import type { ObjectView } from '../../../../actors/objects/objects.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const DIGEST = `sha256:${'a'.repeat(64)}`;
 
@@ -61,16 +63,20 @@ describe('pull secrets', () => {
   const account: ServiceAccount = { imagePullSecrets: [{ name: 'old' }] };
   const objects = {
     get: (kind: string, _namespace: string, name: string) =>
-      kind === 'Secret' ? secrets[name] : name === 'builder' ? account : undefined,
+      kind === 'Secret'
+        ? secrets[name] && { ...secrets[name], metadata: { uid: name, resourceVersion: '7' } }
+        : name === 'builder'
+          ? account
+          : undefined,
   } as Pick<ObjectView, 'get'>;
-  const pod: Pod = {
+  const pod: Stored<'Pod'> = asStored({
     metadata: { name: 'p', namespace: 'd' },
     spec: {
       containers: [],
       serviceAccountName: 'builder',
       imagePullSecrets: [{ name: 'new' }, { name: 'broken' }, { name: 'missing' }],
     },
-  };
+  });
   const usersFor = (image: string): readonly string[] =>
     pullCredentials(pod, image, objects).map(({ username }) => username);
 
@@ -85,7 +91,7 @@ describe('pull secrets', () => {
 
   it('come from the ServiceAccount too, and in the older form', () => {
     assert.deepEqual(pullCredentials(pod, 'other.example/app', objects), [
-      { username: 'old', password: 'secret:old' },
+      { username: 'old', password: 'secret:old', source: 'old/7' },
     ]);
   });
 

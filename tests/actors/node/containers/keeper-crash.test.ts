@@ -20,8 +20,7 @@ import { createLocalPodStreams } from '../../../../actors/node/containers/stream
 import { HANG_MS } from '../../../timeouts.ts';
 import { needsLinux } from '../../../skip-because.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
-import { makeProcessHarness } from './process-driver-harness.ts';
-import type { ProcessHarness } from './process-driver-harness.ts';
+import { makeProcessHarness, type ProcessHarness } from './process-driver-harness.ts';
 
 const allLog = { container: 'main', follow: false, previous: false, timestamps: false };
 const NEVER_MS = 3_600_000;

@@ -1,8 +1,7 @@
 // Keepers: they outlive their peers, nothing is started twice, nothing of log or exit is lost.
 
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -22,8 +21,7 @@ import {
   markedProcesses,
 } from '../../../../actors/node/containers/keeper/stray-processes.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
-import { makeProcessHarness } from './process-driver-harness.ts';
-import type { ProcessHarness } from './process-driver-harness.ts';
+import { makeProcessHarness, type ProcessHarness } from './process-driver-harness.ts';
 import { untilFirstWords } from '../../../first-words.ts';
 import { HANG_MS } from '../../../timeouts.ts';
 import { needsLinux } from '../../../skip-because.ts';

@@ -16,8 +16,8 @@ import {
   createSystemClock,
   createSystemRandom,
   ok,
+  type ActorSystem,
 } from '../../../../runtime/index.ts';
-import type { ActorSystem } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { valueOf } from './driver-compliance.ts';
 

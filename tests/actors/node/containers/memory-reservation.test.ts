@@ -8,8 +8,8 @@ import { quantityUnits } from '../../../../actors/values/quantity.ts';
 import {
   enforceMemoryBudget,
   podsMemoryLeft,
+  type CgroupHost,
 } from '../../../../actors/node/containers/node-status/memory-cgroups.ts';
-import type { CgroupHost } from '../../../../actors/node/containers/node-status/memory-cgroups.ts';
 import {
   allocatableMemory,
   podsMemoryLimit,

@@ -2,11 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { IncomingHttpHeaders, Server as HttpServer } from 'node:http';
+import { createServer, type IncomingHttpHeaders, type Server as HttpServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { Server, ServerCredentials } from '@grpc/grpc-js';
-import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js';
+import { Server, ServerCredentials, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js';
 import { createNodeProber } from '../../../../actors/node/containers/pod/node-prober.ts';
 import type { ProbeOutcome } from '../../../../actors/node/containers/pod/probe-result.ts';
 import type { ProbeTarget } from '../../../../actors/node/containers/pod/prober.ts';

@@ -21,6 +21,7 @@ import {
   SkeinError,
 } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const image = (id: number): HeldImage => ({
   id: `sha256:${id}`,
@@ -34,7 +35,11 @@ const short = new Set<Pressure>(['DiskPressure']);
 const taint = { key: 'gpu', effect: 'NoSchedule' };
 
 describe('the report of a node', () => {
-  const node: Stored<'Node'> = { metadata: { name: 'a' }, spec: { taints: [taint] }, status: {} };
+  const node: Stored<'Node'> = asStored({
+    metadata: { name: 'a' },
+    spec: { taints: [taint] },
+    status: {},
+  });
   const report = (over: Stored<'Node'>, pressures: ReadonlySet<Pressure>, nowMs: number) =>
     reportedNode(over, { pressures, images: undefined }, nowMs);
 

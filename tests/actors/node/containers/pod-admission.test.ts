@@ -1,27 +1,32 @@
 // Which pods a node admits: those with an allocation from a scheduler, and those that fit its free capacity.
 
 import assert from 'node:assert/strict';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { refusalOf } from '../../../../actors/node/containers/pod-admission.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../stored-objects.ts';
 
-const podOf = (name: string, cpu: string, hostPort = 0, hostIP = ''): Pod => ({
-  metadata: { name, uid: name },
-  spec: {
-    containers: [
-      {
-        name: 'main',
-        resources: { requests: { cpu } },
-        ports: [{ containerPort: 80, hostPort, hostIP }],
-      },
-    ],
-  },
-});
+const podOf = (name: string, cpu: string, hostPort = 0, hostIP = ''): Stored<'Pod'> =>
+  asStored({
+    metadata: { name, uid: name },
+    spec: {
+      containers: [
+        {
+          name: 'main',
+          resources: { requests: { cpu } },
+          ports: [{ containerPort: 80, hostPort, hostIP }],
+        },
+      ],
+    },
+  });
 
-const node = { status: { allocatable: { cpu: '2', memory: '1Gi', pods: '2' } } };
+const node = asStored({ status: { allocatable: { cpu: '2', memory: '1Gi', pods: '2' } } });
 
 describe('a node', () => {
-  const reasonFor = (pod: Pod, others: readonly Pod[], isPromised = false): string | undefined =>
-    refusalOf({ pod, others: () => others, node, isPromised })?.reason;
+  const reasonFor = (
+    pod: Stored<'Pod'>,
+    others: readonly Stored<'Pod'>[],
+    isPromised = false,
+  ): string | undefined => refusalOf({ pod, others: () => others, node, isPromised })?.reason;
 
   it('rejects a pod that names it in nodeName and does not fit', () => {
     const other = podOf('other', '1500m');
@@ -37,7 +42,8 @@ describe('a node', () => {
   });
 
   it('rejects a pod for Windows', () => {
-    const podFor = (name: string): Pod => ({ spec: { containers: [], os: { name } } });
+    const podFor = (name: string): Stored<'Pod'> =>
+      asStored({ spec: { containers: [], os: { name } } });
     assert.equal(reasonFor(podFor('windows'), [], true), 'PodOSNotSupported');
     assert.equal(reasonFor(podFor('linux'), [], true), undefined);
   });

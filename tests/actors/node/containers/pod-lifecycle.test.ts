@@ -2,22 +2,21 @@
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import type {
   ContainerStatus,
   PodSandbox,
 } from '../../../../actors/node/containers/driver/container-driver.ts';
 import type { HeldImage } from '../../../../actors/objects/images/image-store.ts';
 import { initialLifecycle } from '../../../../actors/node/containers/pod/pod-adoption.ts';
-import { afterEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
+import { afterEvent, type PodEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
 import type { ProbeOutcome } from '../../../../actors/node/containers/pod/probe-result.ts';
-import type { PodEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
 import { isAtRest, isInitialized } from '../../../../actors/node/containers/pod/pod-state.ts';
 import type { PodLifecycle } from '../../../../actors/node/containers/pod/pod-state.ts';
-import { decide } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
-import type { PodAction } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
+import { decide, type PodAction } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import { phaseOf } from '../../../../actors/node/containers/pod-status/pod-phase.ts';
 import { derivePodStatus } from '../../../../actors/node/containers/pod-status/pod-status-derivation.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
 
 const sandbox: PodSandbox = {
   config: { uid: 'u', name: 'p', namespace: 'd', hostname: 'p', ports: [], graceMs: 1_000 },
@@ -38,7 +37,7 @@ interface Shape {
   readonly hasImages: boolean;
 }
 
-function podOf({ policy, hasProbes, hasHooks }: Shape): Pod {
+function podOf({ policy, hasProbes, hasHooks }: Shape): Stored<'Pod'> {
   const probe = { tcpSocket: { port: 80 }, periodSeconds: 1, failureThreshold: 2 };
   const hook = { exec: { command: ['x'] } };
   const container = (name: string, more: Partial<Container> = {}): Container => ({
@@ -70,7 +69,7 @@ const isMain = (name: string): boolean => name === 'one' || name === 'two';
 
 /** A world that answers actions in an order and with outcomes that fast-check picks. */
 function live(
-  pod: Pod,
+  pod: Stored<'Pod'>,
   { hasImages }: Shape,
   choices: readonly number[],
 ): { lives: PodLifecycle[]; counts: Map<string, number> } {

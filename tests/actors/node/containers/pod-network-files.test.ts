@@ -1,7 +1,7 @@
 // A pod's name configuration: host name, /etc/hosts and resolv.conf.
 
 import assert from 'node:assert/strict';
-import type { Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { podConfigOf } from '../../../../actors/node/containers/manifest/container-plan.ts';
 import type { PodNode } from '../../../../actors/node/containers/manifest/container-plan.ts';
 import { hostsFile } from '../../../../actors/node/containers/manifest/hosts-file.ts';
@@ -10,6 +10,7 @@ import {
   parseResolvConf,
 } from '../../../../actors/node/containers/manifest/pod-dns.ts';
 import type { ObjectView } from '../../../../actors/objects/objects.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
 
 const node: PodNode = {
   name: 'n',
@@ -19,7 +20,7 @@ const node: PodNode = {
   dns: { servers: ['9.9.9.9'], searches: ['corp'], options: ['timeout:1'] },
 };
 const cluster = { servers: ['10.96.0.10'], domain: 'cluster.local' };
-const podOf = (spec: Partial<PodSpec>): Pod => ({
+const podOf = (spec: Partial<PodSpec>): Stored<'Pod'> => ({
   metadata: { name: 'web-0', namespace: 'shop', uid: 'u' },
   spec: { containers: [], ...spec },
 });

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { podColumns, podStatusText } from '../../../../actors/kinds/pod/pod-columns.ts';
-import { scriptedPod } from './scripted-pod.ts';
-import type { Script, ScriptedPod } from './scripted-pod.ts';
+import { scriptedPod, type Script, type ScriptedPod } from './scripted-pod.ts';
 
 interface Case {
   readonly what: string;
@@ -33,7 +32,9 @@ const never: Partial<PodSpec> = { restartPolicy: 'Never' };
 const hook = { exec: { command: ['x'] } };
 const deleted = (pod: ScriptedPod): void =>
   pod.change((object) => {
-    object.metadata = { ...object.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' };
+    Object.assign(object, {
+      metadata: { ...object.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' },
+    });
   });
 
 const CASES: readonly Case[] = [

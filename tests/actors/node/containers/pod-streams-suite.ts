@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { duplexPair } from 'node:stream';
-import type { Duplex } from 'node:stream';
+import { duplexPair, type Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -18,8 +17,7 @@ import type {
   LogOptions,
   PodStreams,
 } from '../../../../actors/objects/containers/pod-streams.ts';
-import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
-import type { DriverHarness } from './driver-compliance.ts';
+import { containerConfig, podConfig, valueOf, type DriverHarness } from './driver-compliance.ts';
 import { needsLinux, skipBecause } from '../../../skip-because.ts';
 
 type Handler = (from: string, header: unknown, stream: Duplex) => void;

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import type { Context } from 'mocha';
-import { describe, it } from 'mocha';
+import { describe, it, type Context } from 'mocha';
 import type {
   ContainerConfig,
   ContainerSecurity,
@@ -15,8 +14,7 @@ import { createLocalPodStreams } from '../../../../actors/node/containers/stream
 import { rightsOf } from '../../../../actors/node/containers/process/process-rights.ts';
 import { needsLinux, needsRoot, skipBecause } from '../../../skip-because.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
-import { makeProcessHarness } from './process-driver-harness.ts';
-import type { ProcessHarness } from './process-driver-harness.ts';
+import { makeProcessHarness, type ProcessHarness } from './process-driver-harness.ts';
 
 const MIB = 1024 ** 2;
 const TRIAL = '/skein-trial';

@@ -9,9 +9,8 @@ import type { ProcessDriverOptions } from '../../../../actors/node/containers/pr
 import { markedProcesses } from '../../../../actors/node/containers/keeper/stray-processes.ts';
 import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
 import type { ContainerDriver } from '../../../../actors/node/containers/driver/container-driver.ts';
-import { saysReady, valueOf } from './driver-compliance.ts';
+import { saysReady, valueOf, type DriverHarness } from './driver-compliance.ts';
 import { until } from '../../../until.ts';
-import type { DriverHarness } from './driver-compliance.ts';
 // The program that guards pods is bundled, and the bundle must be as new as the driver.
 import '../../../program.ts';
 

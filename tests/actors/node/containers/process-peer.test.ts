@@ -5,10 +5,8 @@ import { randomUUID } from 'node:crypto';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { conditionOf, markDeleted } from './containers-world.ts';
 import { valueOf } from './driver-compliance.ts';
-import { createLivePeer } from './live-peer.ts';
-import type { LivePeer } from './live-peer.ts';
-import { makeProcessHarness } from './process-driver-harness.ts';
-import type { ProcessHarness } from './process-driver-harness.ts';
+import { createLivePeer, type LivePeer } from './live-peer.ts';
+import { makeProcessHarness, type ProcessHarness } from './process-driver-harness.ts';
 
 const server = `const { createServer } = require('node:http');
 createServer((_, response) => response.end('hello from ' + process.env.HOSTNAME))

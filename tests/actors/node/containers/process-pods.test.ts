@@ -20,8 +20,7 @@ import type { ContainerConfig } from '../../../../actors/node/containers/driver/
 import type { PodConfig } from '../../../../actors/node/containers/driver/pod-config.ts';
 import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
-import { makeProcessHarness } from './process-driver-harness.ts';
-import type { ProcessHarness } from './process-driver-harness.ts';
+import { makeProcessHarness, type ProcessHarness } from './process-driver-harness.ts';
 import { HANG_MS } from '../../../timeouts.ts';
 import { needsLinux, needsRoot } from '../../../skip-because.ts';
 

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { validateNodeUpdate } from '../../../../actors/kinds/core/node-validation.ts';
 import { nodeObject } from '../../../../actors/node/containers/node-status/node-object.ts';
 import type { NodeSelf } from '../../../../actors/node/containers/node-status/node-object.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const self = {
   name: 'n',
@@ -36,7 +37,8 @@ describe('the providerID of a Node', () => {
   ] as const) {
     it(what, () => {
       assert.equal(
-        nodeObject({ ...self, providerId: flag }, existing, 0).spec?.providerID,
+        nodeObject({ ...self, providerId: flag }, existing && asStored(existing), 0).spec
+          ?.providerID,
         expected,
       );
     });

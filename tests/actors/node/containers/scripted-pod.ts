@@ -7,17 +7,15 @@ import type {
 } from '../../../../actors/node/containers/driver/container-driver.ts';
 import type { HeldImage } from '../../../../actors/objects/images/image-store.ts';
 import { initialLifecycle } from '../../../../actors/node/containers/pod/pod-adoption.ts';
-import { afterEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
-import type { PodEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
-import { specOf } from '../../../../actors/node/containers/pod/pod-state.ts';
-import type { PodLifecycle } from '../../../../actors/node/containers/pod/pod-state.ts';
-import { decide } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
-import type { PodAction } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
+import { afterEvent, type PodEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
+import { specOf, type PodLifecycle } from '../../../../actors/node/containers/pod/pod-state.ts';
+import { decide, type PodAction } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import {
   messagesOfAction,
   messagesOfEvent,
 } from '../../../../actors/node/containers/pod/event-messages.ts';
 import { derivePodStatus } from '../../../../actors/node/containers/pod-status/pod-status-derivation.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
 
 /** What a container does each time; default: it runs, and its hooks and probes succeed. */
 export interface Script {
@@ -43,7 +41,7 @@ export interface ScriptedPod {
   /** What was asked of the driver, in short words. */
   readonly asked: () => readonly string[];
   readonly tell: (event: PodEvent) => void;
-  readonly change: (change: (pod: Pod) => void) => void;
+  readonly change: (change: (pod: Stored<'Pod'>) => void) => void;
   /** Its sandbox ends by itself; what runs in it goes on. */
   readonly lose: () => void;
   /** A container that runs ends by itself. */
@@ -68,7 +66,7 @@ export function scriptedPod(
   scripts: Readonly<Record<string, Script>> = {},
   hasImages = true,
 ): ScriptedPod {
-  let pod: Pod = {
+  let pod: Stored<'Pod'> = {
     metadata: { name: 'p', namespace: 'd', uid: 'u', generation: 1 },
     spec: { containers: [{ name: 'main', image: 'busybox:1' }], ...spec },
   };

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { createSimulation } from '../../../../runtime/index.ts';
 import { createSimulatedContainerHost } from '../../../simulation/simulated-container-driver.ts';
-import { describeDriver } from './driver-compliance.ts';
-import type { DriverHarness } from './driver-compliance.ts';
+import { describeDriver, type DriverHarness } from './driver-compliance.ts';
 
 const LIMIT_MS = 60_000;
 

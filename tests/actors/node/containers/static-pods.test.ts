@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { readStaticPods } from '../../../../actors/node/containers/static/static-pod.ts';
 import type { StaticFile } from '../../../../actors/node/containers/static/static-pod.ts';
-import { createWorld, isRunning, markDeleted } from './containers-world.ts';
-import type { World } from './containers-world.ts';
+import { createWorld, isRunning, markDeleted, type World } from './containers-world.ts';
 
 const manifest = (command: string): StaticFile => ({
   name: 'proxy.yaml',

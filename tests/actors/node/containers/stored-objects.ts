@@ -1,10 +1,8 @@
 // Objects in a store in memory, for tests of what is decided from them.
 
-import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import type { ObjectStore } from '../../../../actors/objects/store/object-store.ts';
+import { createObjects, type ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import type { KindName, ObjectTypes } from '../../../../actors/kinds/kinds.ts';
-import { createMemoryStore } from '../../objects/memory-store.ts';
-import type { MemoryStore } from '../../objects/memory-store.ts';
+import { createMemoryStore, type MemoryStore } from '../../objects/memory-store.ts';
 import { valueOf } from './driver-compliance.ts';
 
 export interface StoredObjects extends ObjectStore {

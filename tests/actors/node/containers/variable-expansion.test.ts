@@ -5,8 +5,9 @@ import * as fc from 'fast-check';
 import { containerCommand } from '../../../../actors/node/containers/manifest/container-environment.ts';
 import { hostnameOf } from '../../../../actors/node/containers/manifest/pod-hostname.ts';
 import { expandVariables } from '../../../../actors/node/containers/manifest/variable-expansion.ts';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { valueOf } from './driver-compliance.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const known = { VAR_A: 'A', VAR_B: 'B', VAR_EMPTY: '', 'dotted.name': 'D' };
 
@@ -56,7 +57,7 @@ describe('variable expansion', () => {
 });
 
 describe('the environment of a container', () => {
-  const pod: Pod = {
+  const pod: Stored<'Pod'> = {
     metadata: {
       name: 'web-1',
       namespace: 'shop',
@@ -150,7 +151,7 @@ describe('the environment of a container', () => {
   });
 
   it('truncates hostnames to the system limit', () => {
-    const long = { metadata: { name: `${'a'.repeat(62)}-${'b'.repeat(20)}` } };
+    const long = asStored({ metadata: { name: `${'a'.repeat(62)}-${'b'.repeat(20)}` } });
     assert.equal(hostnameOf(long), 'a'.repeat(62));
   });
 });

@@ -17,12 +17,9 @@ import {
   ok,
 } from '../../../../runtime/index.ts';
 import { markDeleted } from './containers-world.ts';
-import { valueOf } from './driver-compliance.ts';
-import type { DriverHarness } from './driver-compliance.ts';
-import { createLivePeer } from './live-peer.ts';
-import type { LivePeer } from './live-peer.ts';
-import { makeDiskHarness } from './volumes/disk-harness.ts';
-import type { DiskHarness } from './volumes/disk-harness.ts';
+import { valueOf, type DriverHarness } from './driver-compliance.ts';
+import { createLivePeer, type LivePeer } from './live-peer.ts';
+import { makeDiskHarness, type DiskHarness } from './volumes/disk-harness.ts';
 
 export interface VolumesWorld {
   readonly peer: LivePeer;

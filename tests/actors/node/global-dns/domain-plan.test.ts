@@ -7,14 +7,14 @@ import type { TargetHealth } from '../../../../actors/node/global-dns/endpoint-s
 import { publicNames } from '../../../../actors/node/global-dns/public-names.ts';
 import { confirmedKey } from '../../../../actors/objects/federation/home-zone.ts';
 import { httpRoutes } from '../../../../actors/objects/ingress/route-table.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { DOMAIN, ENDPOINTS, federatedStore } from '../../objects/global-dns/federated-store.ts';
 import { classes, gatewayOf, httpRouteOf, ingressOf } from '../../objects/ingress/proxy-objects.ts';
 import { viewOf } from '../../objects/view-of.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 const [PASS, FAIL] = [ok(undefined), failed(new SkeinError('unavailable', 'no response'))];
-const ingress = (id: string, ...labels: string[]): KindAndObject =>
+const ingress = (id: string, ...labels: string[]): TestObject =>
   ingressOf(
     id,
     labels.map((label) => `${label}.${DOMAIN.name}/`),

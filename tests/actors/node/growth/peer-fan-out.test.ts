@@ -9,8 +9,7 @@ import { createImageReplicas } from '../../../../actors/node/images/image-replic
 import type { OpenImageServer } from '../../../../actors/node/images/image-server.ts';
 import { openPullServer } from '../../../../actors/node/images/pull-server.ts';
 import { isEventHolder } from '../../../../actors/node/logs/event-holders.ts';
-import { createLogSearch } from '../../../../actors/node/logs/log-search.ts';
-import type { SearchHere } from '../../../../actors/node/logs/log-search.ts';
+import { createLogSearch, type SearchHere } from '../../../../actors/node/logs/log-search.ts';
 import { singleChunk } from '../../../../actors/objects/images/engine-content.ts';
 import type { Member } from '../../../../mesh/index.ts';
 import { failed, mapConcurrently, ok, SkeinError } from '../../../../runtime/index.ts';

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { assertBounded, assertLinear } from './growth.ts';
-import { createPodNetworkZone } from './pod-network-zone.ts';
-import type { PodNetworkZone } from './pod-network-zone.ts';
+import { createPodNetworkZone, type PodNetworkZone } from './pod-network-zone.ts';
 
 async function settledZone(size: number): Promise<PodNetworkZone> {
   const zone = createPodNetworkZone(size);

@@ -8,8 +8,7 @@ import type {
   ZoneExamination,
 } from '../../../../actors/node/health/examination.ts';
 import { peerReportOf, readPeerReport } from '../../../../actors/node/health/peer-report.ts';
-import { DIAL_REASON } from '../../../../mesh/index.ts';
-import type { LinkReport, Member } from '../../../../mesh/index.ts';
+import { DIAL_REASON, type LinkReport, type Member } from '../../../../mesh/index.ts';
 
 const peer = (id: string, given: Partial<ExaminedPeer> = {}): ExaminedPeer => ({
   peer: id,

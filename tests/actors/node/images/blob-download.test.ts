@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { startDownload } from '../../../../actors/node/images/blob-download.ts';
-import type { BlobSource } from '../../../../actors/node/images/blob-download.ts';
+import { startDownload, type BlobSource } from '../../../../actors/node/images/blob-download.ts';
 import type { BlobFile } from '../../../../actors/node/images/blob-files.ts';
 import type { OpenBlob } from '../../../../actors/objects/images/engine-content.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';

@@ -4,8 +4,7 @@ import {
   BLOB_PROTOCOL,
   serveBlob,
 } from '../../../../actors/node/images/blob-protocol.ts';
-import { ok } from '../../../../runtime/index.ts';
-import type { Clock } from '../../../../runtime/index.ts';
+import { ok, type Clock } from '../../../../runtime/index.ts';
 import { createTestClock } from '../../api/api-fixture.ts';
 import { createMemoryMeshes } from './memory-meshes.ts';
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { blobOrder } from '../../../../actors/node/images/blob-sources.ts';
-import type { BlobSourceInputs } from '../../../../actors/node/images/blob-sources.ts';
+import { blobOrder, type BlobSourceInputs } from '../../../../actors/node/images/blob-sources.ts';
 
 const peers = Array.from({ length: 10 }, (_, index) => `peer-${index}`);
 const wish = (change: Partial<BlobSourceInputs>): BlobSourceInputs => ({

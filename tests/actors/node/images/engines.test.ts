@@ -9,8 +9,7 @@ import { createDiskBlobFiles } from '../../../../actors/node/images/disk-blob-fi
 import { createDiskLoadedBlobs } from '../../../../actors/node/images/disk-loaded-blobs.ts';
 import { createHttpsRegistries } from '../../../../actors/node/images/https-registries.ts';
 import { openLoopbackImageServer } from '../../../../actors/node/images/loopback-image-server.ts';
-import { openImages } from '../../../../actors/node/images/open-images.ts';
-import type { SharedImages } from '../../../../actors/node/images/open-images.ts';
+import { openImages, type SharedImages } from '../../../../actors/node/images/open-images.ts';
 import { imageSettingsKey } from '../../../../actors/objects/images/image-settings.ts';
 import type { ImageStore } from '../../../../actors/objects/images/image-store.ts';
 import { levelKey } from '../../../../consensus/index.ts';
@@ -21,8 +20,7 @@ import {
   runProgram,
 } from '../../../../runtime/index.ts';
 import { createRegistry } from '../../../containerd/image-registry.ts';
-import { machinesOrSkip, startMachine } from '../../../containerd/machine.ts';
-import type { Machine } from '../../../containerd/machine.ts';
+import { machinesOrSkip, startMachine, type Machine } from '../../../containerd/machine.ts';
 import type { Service } from '../../../containerd/service-process.ts';
 import { testImages } from '../../../containerd/test-images.ts';
 import { somePorts } from '../../../some-ports.ts';

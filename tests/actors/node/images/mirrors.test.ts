@@ -13,6 +13,7 @@ import { unwrap } from '../../../../runtime/index.ts';
 import { withCleanEnvironment } from '../../../clean-environment.ts';
 import { loopbackServers } from '../../../loopback-servers.ts';
 import { createAuthority } from '../../api/certificates.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const DIGEST = `sha256:${'b'.repeat(64)}`;
 const found: RequestListener = (_request, response) =>
@@ -103,7 +104,7 @@ describe('a mirror', () => {
       `${url}/v2/hub`,
     );
     await assert.rejects(resolve(location), /trust store/);
-    assert.equal(await resolve({ ...location, secret: { data } }), DIGEST);
+    assert.equal(await resolve({ ...location, secret: asStored({ data }) }), DIGEST);
   });
 
   it('issues one token for all blobs, and a new one for each decision on access', async () => {

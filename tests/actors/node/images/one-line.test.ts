@@ -12,8 +12,7 @@ import { createBlobDownloads } from '../../../../actors/node/images/blob-downloa
 import { createDiskBlobFiles } from '../../../../actors/node/images/disk-blob-files.ts';
 import { createHttpsRegistries } from '../../../../actors/node/images/https-registries.ts';
 import { openLoopbackImageServer } from '../../../../actors/node/images/loopback-image-server.ts';
-import { openPullServer } from '../../../../actors/node/images/pull-server.ts';
-import type { PullServer } from '../../../../actors/node/images/pull-server.ts';
+import { openPullServer, type PullServer } from '../../../../actors/node/images/pull-server.ts';
 import {
   createSystemClock,
   createSystemRandom,

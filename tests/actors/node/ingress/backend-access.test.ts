@@ -6,25 +6,25 @@ import { policyProblems } from '../../../../actors/node/ingress/policy-problems.
 import { serversOf } from '../../../../actors/node/ingress/proxy-servers.ts';
 import type { HttpBackend } from '../../../../actors/objects/ingress/http-routes.ts';
 import { serviceBackend } from '../../../../actors/objects/ingress/service-backends.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { FIRST_NETWORK } from '../../../../actors/objects/routing/zone-network.ts';
 import { explainConnection } from '../../../../actors/peer/routing/connection-explanation.ts';
 import { ingressOf } from '../../objects/ingress/proxy-objects.ts';
 import { viewOf } from '../../objects/view-of.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
-const object = (kind: string, id: string, rest: object, labels = {}): KindAndObject => {
+const object = (kind: string, id: string, rest: object, labels = {}): TestObject => {
   const [name, namespace] = id.split('/').toReversed();
   return {
     kind,
     object: { metadata: { name, namespace, uid: `${kind}/${id}`, labels }, ...rest },
-  } as KindAndObject;
+  } as TestObject;
 };
-const node = (i: number): KindAndObject =>
+const node = (i: number): TestObject =>
   object('Node', `n${i}`, {
     spec: { podCIDRs: [`10.244.${i}.0/24`] },
     status: { addresses: [{ type: 'InternalIP', address: `192.0.2.${i}` }] },
   });
-const service = (id: string, endpoint: object): readonly KindAndObject[] => [
+const service = (id: string, endpoint: object): readonly TestObject[] => [
   object('Service', id, { spec: { ports: [{ port: 80 }] } }),
   object(
     'EndpointSlice',
@@ -33,12 +33,12 @@ const service = (id: string, endpoint: object): readonly KindAndObject[] => [
     { 'kubernetes.io/service-name': id.split('/')[1] },
   ),
 ];
-const alias = (externalName: string): KindAndObject =>
+const alias = (externalName: string): TestObject =>
   object('Service', 'front/web', { spec: { type: 'ExternalName', externalName } });
 const inNamespace = (name: string): object => ({
   namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': name } },
 });
-const admitting = (...from: readonly object[]): KindAndObject =>
+const admitting = (...from: readonly object[]): TestObject =>
   object('NetworkPolicy', 'shop/only', { spec: { podSelector: {}, ingress: [{ from }] } });
 
 const CLUSTER = [
@@ -61,7 +61,7 @@ const CLUSTER = [
 
 /** The servers of the Service front/web, if every external name resolves to these addresses. */
 function reached(
-  objects: readonly KindAndObject[],
+  objects: readonly TestObject[],
   resolved: readonly string[] = [],
   change = {},
 ): readonly string[] {
@@ -153,11 +153,11 @@ describe('an ExternalName backend', () => {
 });
 
 describe('the ingress proxy under a NetworkPolicy', () => {
-  const problems = (id: string, ...objects: readonly KindAndObject[]): string => {
+  const problems = (id: string, ...objects: readonly TestObject[]): string => {
     const view = viewOf([...CLUSTER, ...objects, ingressOf(id, ['x.org/'])]);
     return policyProblems(view, view.list('Ingress')[0]!, {}).join();
   };
-  const why = (from: string, policy: KindAndObject): string => {
+  const why = (from: string, policy: TestObject): string => {
     const view = viewOf([...CLUSTER, policy]);
     const answer = explainConnection(
       view,

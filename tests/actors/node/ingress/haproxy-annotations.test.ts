@@ -2,21 +2,19 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { Agent, createServer, request } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { Agent, createServer, request, type IncomingMessage } from 'node:http';
 import { connect as connectHttp2 } from 'node:http2';
 import { createServer as createHttpsServer } from 'node:https';
 import { connect } from 'node:net';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { missingPackages } from '../../../debian-packages.ts';
 import { skipBecause } from '../../../skip-because.ts';
-import { createAuthority } from '../../api/certificates.ts';
-import type { Issued } from '../../api/certificates.ts';
+import { createAuthority, type Issued } from '../../api/certificates.ts';
 import { classes, gatewayOf, httpRouteOf, times } from '../../objects/ingress/proxy-objects.ts';
 import { createIngressScene, echoed, ingress, leading, nginx } from './ingress-scene.ts';
 import type { Echo, IngressScene } from './ingress-scene.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 type Values = Readonly<Record<string, string>>;
 
@@ -37,13 +35,13 @@ describe('HAProxy with the annotations of ingress-nginx', function () {
   afterEach(() => scene?.configure({}));
   after(() => scene?.close());
 
-  const serve = async (...objects: readonly KindAndObject[]): Promise<void> => {
+  const serve = async (...objects: readonly TestObject[]): Promise<void> => {
     const served = await scene.serve(...objects);
     assert.ok(served.ok, served.ok ? '' : served.error.message);
     assert.deepEqual(scene.rejected(), []);
   };
   let count = 0;
-  const at = (url: string, annotations: Values = {}, service = 'a'): KindAndObject =>
+  const at = (url: string, annotations: Values = {}, service = 'a'): TestObject =>
     ingress(`i${count++}`, leading({ [url]: service }), nginx(annotations));
   const seen = async (url: string, headers: Values = {}): Promise<Echo> =>
     echoed(await scene.ask(`http://${url}`, { headers }));

@@ -1,16 +1,14 @@
 // Authentication at a real HAProxy: passwords, authentication servers, and certificates of clients and pods.
 
 import assert from 'node:assert/strict';
-import { createServer } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { missingPackages } from '../../../debian-packages.ts';
 import { skipBecause } from '../../../skip-because.ts';
-import { createAuthority } from '../../api/certificates.ts';
-import type { TestAuthority } from '../../api/certificates.ts';
+import { createAuthority, type TestAuthority } from '../../api/certificates.ts';
 import { createIngressScene, echoed, ingress, leading, nginx } from './ingress-scene.ts';
 import type { IngressScene } from './ingress-scene.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 type Values = Readonly<Record<string, string>>;
 
@@ -25,7 +23,7 @@ const HASHES = {
   sha: '{SHA}NMfTLf4kql4x98PMVl16orqGin0=',
 };
 
-const secret = (name: string, values: Values): KindAndObject => {
+const secret = (name: string, values: Values): TestObject => {
   const data = Object.fromEntries(
     Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString('base64')]),
   );
@@ -72,13 +70,13 @@ describe('HAProxy with authentication', function () {
   afterEach(() => scene?.configure({}));
   after(() => scene?.close());
 
-  const serve = async (...objects: readonly KindAndObject[]): Promise<void> => {
+  const serve = async (...objects: readonly TestObject[]): Promise<void> => {
     const served = await scene.serve(...objects);
     assert.ok(served.ok, served.ok ? '' : served.error.message);
     assert.deepEqual(scene.rejected(), []);
   };
   let count = 0;
-  const at = (url: string, annotations: Values = {}, service = 'a'): KindAndObject =>
+  const at = (url: string, annotations: Values = {}, service = 'a'): TestObject =>
     ingress(`i${count++}`, leading({ [url]: service }), nginx(annotations));
   const status = async (host: string, headers: Values = {}): Promise<number> =>
     (await scene.ask(`http://${host}/`, { headers })).status;

@@ -1,22 +1,20 @@
 // Gateway routes on a real HAProxy: streams routed by host, weighted Services, and ports that belong to one Gateway.
 
 import assert from 'node:assert/strict';
-import { connect, createServer as createTcpServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { connect, createServer as createTcpServer, type Server, type Socket } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls';
 import { GATEWAY_KINDS } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { missingPackages } from '../../../debian-packages.ts';
 import { skipBecause } from '../../../skip-because.ts';
 import { somePorts } from '../../../some-ports.ts';
-import { createAuthority } from '../../api/certificates.ts';
-import type { TestAuthority } from '../../api/certificates.ts';
+import { createAuthority, type TestAuthority } from '../../api/certificates.ts';
 import { createIngressScene, ingress, leading, tlsSecret } from './ingress-scene.ts';
 import type { IngressScene } from './ingress-scene.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 type Kind = keyof typeof GATEWAY_KINDS;
 
-const object = (kind: Kind, name: string, spec: object): KindAndObject => ({
+const object = (kind: Kind, name: string, spec: object): TestObject => ({
   kind: GATEWAY_KINDS[kind],
   object: { metadata: { name, namespace: 'default', uid: name }, spec },
 });
@@ -25,14 +23,14 @@ const ours = {
   kind: GATEWAY_KINDS.GatewayClass,
   object: { metadata: { name: 'skein' }, spec: { controllerName: 'skein.dev/gateway' } },
 } as never;
-const gateway = (name: string, ...listeners: readonly object[]): KindAndObject =>
+const gateway = (name: string, ...listeners: readonly object[]): TestObject =>
   object('Gateway', name, { gatewayClassName: 'skein', listeners });
-const route = (kind: Kind, name: string, front: string, spec: object): KindAndObject =>
+const route = (kind: Kind, name: string, front: string, spec: object): TestObject =>
   object(kind, name, { parentRefs: [{ name: front }], ...spec });
 const to = (name: string, more: object = {}): object => ({ name, port: 80, ...more });
 
 /** The Service by which a Gateway has addresses of its own. */
-const serviceOf = (name: string, port: number, nodePort: number): KindAndObject =>
+const serviceOf = (name: string, port: number, nodePort: number): TestObject =>
   ({
     kind: 'Service',
     object: {
@@ -54,7 +52,7 @@ describe('HAProxy in front of Gateways', function () {
   });
   after(() => scene?.close());
 
-  const serve = async (...objects: readonly KindAndObject[]): Promise<void> => {
+  const serve = async (...objects: readonly TestObject[]): Promise<void> => {
     const served = await scene.serve(ours, ...objects);
     assert.ok(served.ok, served.ok ? '' : served.error.message);
   };

@@ -7,11 +7,9 @@ import { connect } from 'node:tls';
 import { check } from '../../../../actors/node/ingress/haproxy/haproxy-program.ts';
 import { findRejected } from '../../../../actors/node/ingress/proxy-probe.ts';
 import { PATH_LIMIT } from '../../../../actors/objects/ingress/http-routes.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { missingPackages } from '../../../debian-packages.ts';
 import { skipBecause } from '../../../skip-because.ts';
-import { createAuthority } from '../../api/certificates.ts';
-import type { Issued } from '../../api/certificates.ts';
+import { createAuthority, type Issued } from '../../api/certificates.ts';
 import {
   classes,
   gatewayOf,
@@ -21,9 +19,9 @@ import {
   times,
   tlsFor,
 } from '../../objects/ingress/proxy-objects.ts';
-import { createIngressScene } from './ingress-scene.ts';
-import type { IngressScene } from './ingress-scene.ts';
+import { createIngressScene, type IngressScene } from './ingress-scene.ts';
 import { weakCertificate } from './weak-certificate.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 describe('HAProxy with objects at its limits', function () {
   let scene: IngressScene;
@@ -46,14 +44,14 @@ describe('HAProxy with objects at its limits', function () {
   const statusOf = async (url: string, headers = {}): Promise<number> =>
     (await scene.ask(`http://${url}`, { headers })).status;
   /** Each time, a new Ingress of another namespace must be served as well. */
-  const serve = async (...objects: readonly KindAndObject[]): Promise<void> => {
+  const serve = async (...objects: readonly TestObject[]): Promise<void> => {
     const host = `new-${++round}.org`;
     const other = ingressOf('other/new', [`${host}/`], { 'temporal-redirect': `/${round}` });
     const served = await scene.serve(...classes(), gatewayOf('default/front'), other, ...objects);
     assert.ok(served.ok, served.ok ? '' : served.error.message);
     assert.equal(await statusOf(`${host}/`), 302);
   };
-  const route = (name: string, rule: object): KindAndObject =>
+  const route = (name: string, rule: object): TestObject =>
     httpRouteOf(
       `default/${name}`,
       'default/front',

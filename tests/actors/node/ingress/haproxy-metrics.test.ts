@@ -6,8 +6,7 @@ import { missingPackages } from '../../../debian-packages.ts';
 import { skipBecause } from '../../../skip-because.ts';
 import { eventually } from '../../../until.ts';
 import { createAuthority } from '../../api/certificates.ts';
-import { createIngressScene, ingress, leading, nginx } from './ingress-scene.ts';
-import type { IngressScene } from './ingress-scene.ts';
+import { createIngressScene, ingress, leading, nginx, type IngressScene } from './ingress-scene.ts';
 
 const SLOW_MS = 300;
 const SHOP = [

@@ -5,20 +5,18 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2';
-import { connect, createServer as createTcpServer } from 'node:net';
-import type { Server } from 'node:net';
+import { connect, createServer as createTcpServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import { GATEWAY_KINDS } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { missingPackages } from '../../../debian-packages.ts';
 import { somePorts } from '../../../some-ports.ts';
 import { skipBecause } from '../../../skip-because.ts';
-import { createAuthority } from '../../api/certificates.ts';
-import type { TestAuthority } from '../../api/certificates.ts';
+import { createAuthority, type TestAuthority } from '../../api/certificates.ts';
 import { createIngressScene, echoed, ingress, leading, nginx, tlsSecret } from './ingress-scene.ts';
 import type { IngressScene } from './ingress-scene.ts';
 import { weakCertificate } from './weak-certificate.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 describe('HAProxy in front of Ingresses', function () {
   let scene: IngressScene;
@@ -33,7 +31,7 @@ describe('HAProxy in front of Ingresses', function () {
   });
   after(() => scene?.close());
 
-  const serve = async (...objects: readonly KindAndObject[]): Promise<void> => {
+  const serve = async (...objects: readonly TestObject[]): Promise<void> => {
     const served = await scene.serve(...objects);
     assert.ok(served.ok, served.ok ? '' : served.error.message);
   };
@@ -103,7 +101,7 @@ describe('HAProxy in front of Ingresses', function () {
   it('accepts long timeouts, many ranges and conditions, and values that look like options', async () => {
     const ranges = Array.from({ length: 150 }, (_, i) => `192.0.2.${i}`);
     const many = Array.from({ length: 15 }, (_, i) => ({ name: `n${i}`, value: '1' }));
-    const named = (name: string, spec: object): KindAndObject => ({
+    const named = (name: string, spec: object): TestObject => ({
       kind: GATEWAY_KINDS[name as keyof typeof GATEWAY_KINDS],
       object: { metadata: { name: 'skein', namespace: 'default' }, spec },
     });
@@ -155,7 +153,7 @@ describe('HAProxy in front of Ingresses', function () {
     const [port] = await somePorts(1);
     const squatter = createTcpServer().listen(port, '127.0.0.1');
     await once(squatter, 'listening');
-    const gateway = (at: number): readonly KindAndObject[] => [
+    const gateway = (at: number): readonly TestObject[] => [
       {
         kind: GATEWAY_KINDS.GatewayClass,
         object: { metadata: { name: 'skein' }, spec: { controllerName: 'skein.dev/gateway' } },

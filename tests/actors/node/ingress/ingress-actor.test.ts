@@ -10,8 +10,8 @@ import {
   failed,
   ok,
   SkeinError,
+  type Result,
 } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { viewOf } from '../../objects/view-of.ts';
 

@@ -11,18 +11,16 @@ import { join } from 'node:path';
 import type { IngressSpec } from 'kubernetes-types/networking/v1.d.ts';
 import { createHaproxy } from '../../../../actors/node/ingress/haproxy/haproxy-http-proxy.ts';
 import type { HttpProxy } from '../../../../actors/node/ingress/http-proxy.ts';
-import { siteOf } from '../../../../actors/node/ingress/proxy-site.ts';
-import type { ProxyServer } from '../../../../actors/node/ingress/proxy-site.ts';
+import { siteOf, type ProxyServer } from '../../../../actors/node/ingress/proxy-site.ts';
 import { trafficSeries } from '../../../../actors/peer/metrics/ingress-series.ts';
 import type { MetricFamily } from '../../../../actors/node/metrics/telemetry/peer/metric-family.ts';
 import type { IngressConfig } from '../../../../actors/objects/ingress/nginx/zone-config.ts';
 import { httpRoutes } from '../../../../actors/objects/ingress/route-table.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
-import { createSystemClock } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { createSystemClock, type Result } from '../../../../runtime/index.ts';
 import type { Issued } from '../../api/certificates.ts';
 import { viewOf } from '../../objects/view-of.ts';
 import { somePorts } from '../../../some-ports.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 const HOST = '127.0.0.1';
 
@@ -42,7 +40,7 @@ export interface IngressScene {
   /** The pod ends once it has answered. */
   readonly endPod: (pod: Server) => void;
   /** Serves these objects, without what the proxy refuses, as the actor does. */
-  readonly serve: (...objects: readonly KindAndObject[]) => Promise<Result<void>>;
+  readonly serve: (...objects: readonly TestObject[]) => Promise<Result<void>>;
   /** The zone's settings, from the next `serve` on. */
   readonly configure: (config: IngressConfig) => void;
   /** The names of the objects that were last served in part, each with the part that is missing. */
@@ -62,7 +60,7 @@ export const ingress = (
   name: string,
   spec: IngressSpec,
   annotations: Readonly<Record<string, string>> = {},
-): KindAndObject => ({
+): TestObject => ({
   kind: 'Ingress',
   object: { metadata: { name, namespace: 'default', annotations }, spec },
 });
@@ -98,13 +96,13 @@ export const leading = (places: Readonly<Record<string, string>>): IngressSpec =
   }),
 });
 
-export const tlsSecret = (name: string, { certificate, key }: Issued): KindAndObject => {
+export const tlsSecret = (name: string, { certificate, key }: Issued): TestObject => {
   const encoded = (text: string): string => Buffer.from(text).toString('base64');
   const data = { 'tls.crt': encoded(certificate), 'tls.key': encoded(key) };
   return { kind: 'Secret', object: { metadata: { name, namespace: 'default' }, data } };
 };
 
-const ourClass: KindAndObject = {
+const ourClass: TestObject = {
   kind: 'IngressClass',
   object: { metadata: { name: 'skein' }, spec: { controller: 'skein.dev/ingress' } },
 };
@@ -144,7 +142,7 @@ export async function createIngressScene(own: Issued): Promise<IngressScene> {
       pod.close();
     },
     serve: async (...objects) => {
-      const services = [...new Set(pods.values())].map((name): KindAndObject => ({
+      const services = [...new Set(pods.values())].map((name): TestObject => ({
         kind: 'Service',
         object: { metadata: { name, namespace: 'default' }, spec: { ports: [{ port: 80 }] } },
       }));

@@ -4,19 +4,14 @@ import assert from 'node:assert/strict';
 import { serversOf } from '../../../../actors/node/ingress/proxy-servers.ts';
 import { siteOf } from '../../../../actors/node/ingress/proxy-site.ts';
 import type { HttpRoute } from '../../../../actors/objects/ingress/http-routes.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { proxyOptionsOf } from '../../../../actors/objects/ingress/nginx/zone-config.ts';
 import { FIRST_NETWORK } from '../../../../actors/objects/routing/zone-network.ts';
 import { viewOf } from '../../objects/view-of.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 const backend = { namespace: 'default', service: 'web', port: 80, weight: 1 };
 
-const slice = (
-  name: string,
-  addressType: string,
-  address: string,
-  port: number,
-): KindAndObject => ({
+const slice = (name: string, addressType: string, address: string, port: number): TestObject => ({
   kind: 'EndpointSlice',
   object: {
     metadata: { name, namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
@@ -28,7 +23,7 @@ const slice = (
 
 describe('the servers of the proxy', () => {
   it('have addresses and ports that it can read, whatever users write into a slice', () => {
-    const service: KindAndObject = {
+    const service: TestObject = {
       kind: 'Service',
       object: {
         metadata: { name: 'web', namespace: 'default' },

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { proxyOptionsOf } from '../../../../actors/objects/ingress/nginx/zone-config.ts';
 import type { HttpRoute } from '../../../../actors/objects/ingress/http-routes.ts';
-import { siteOf } from '../../../../actors/node/ingress/proxy-site.ts';
-import type { ProxySite } from '../../../../actors/node/ingress/proxy-site.ts';
+import { siteOf, type ProxySite } from '../../../../actors/node/ingress/proxy-site.ts';
 import { updateOf } from '../../../../actors/node/ingress/proxy-update.ts';
 
 /** Each path of x.org routes to a Service, which has one pod. */

@@ -12,11 +12,11 @@ import {
   truncateSync,
   utimesSync,
   writeFileSync,
+  readFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { openLogFile } from '../../../../actors/node/containers/keeper/log-file.ts';
 import { archivePaths } from '../../../../actors/node/logs/archive-paths.ts';

@@ -5,6 +5,7 @@ import { nodeHealthOf } from '../../../../actors/node/routing/endpoint-health.ts
 import { routesOf } from '../../../../actors/node/routing/route-table.ts';
 import type { Member } from '../../../../mesh/index.ts';
 import { viewOf } from '../../objects/view-of.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 describe('the routes of a Service', () => {
   it('have one health check port, whatever the number of its ports', () => {
@@ -28,10 +29,10 @@ describe('the routes of a Service', () => {
   });
 
   it('lead only to ready pods on nodes whose peer is not suspected', () => {
-    const service = {
+    const service = asStored({
       metadata: { name: 'web', namespace: 'default' },
       spec: { clusterIP: '10.96.0.20', ports: [{ port: 80 }] },
-    };
+    });
     const endpoint = (uid: string, nodeName: string, ready: boolean) => ({
       addresses: ['10.244.0.1'],
       nodeName,
@@ -46,11 +47,15 @@ describe('the routes of a Service', () => {
     // Each node is named after the status of its peer.
     const member = (status: string) => ({ peer: status, status, facts: {} }) as Member;
     const sources = { view: viewOf([]), mesh: { member, memberNamed: member } };
-    const [route] = routesOf(service, [{ addressType: 'IPv4', ports: [{ port: 80 }], endpoints }], {
-      node: 'here',
-      isReachable: (node) => nodeHealthOf(sources, node).isReachable,
-      isDoubted: () => false,
-    });
+    const [route] = routesOf(
+      service,
+      [asStored({ addressType: 'IPv4', ports: [{ port: 80 }], endpoints })],
+      {
+        node: 'here',
+        isReachable: (node) => nodeHealthOf(sources, node).isReachable,
+        isDoubted: () => false,
+      },
+    );
     assert.deepEqual(route?.endpoints, [{ node: 'alive', podUid: 'ready', port: 80 }]);
   });
 });

@@ -1,16 +1,15 @@
 import assert from 'node:assert/strict';
-import { createConnection, createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { createConnection, createServer, type AddressInfo, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { createBalancer } from '../../../../actors/node/routing/balancer.ts';
 import { createForwarder } from '../../../../actors/node/routing/forwarder.ts';
 import type { EndpointDialers } from '../../../../actors/node/routing/forwarder.ts';
 import { createTcpProxyListener } from '../../../../actors/node/routing/tcp-proxy-listener.ts';
-import { routesOf } from '../../../../actors/node/routing/route-table.ts';
-import type {
-  Endpoint,
-  EndpointHealth,
-  Route,
+import {
+  routesOf,
+  type Endpoint,
+  type EndpointHealth,
+  type Route,
 } from '../../../../actors/node/routing/route-table.ts';
 import type { PodStreams } from '../../../../actors/objects/containers/pod-streams.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
@@ -24,31 +23,34 @@ import {
   failed,
   ok,
   SkeinError,
+  type Result,
 } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
 import { viewOf } from '../../objects/view-of.ts';
 import { nowhereElse, someRoute } from './some-route.ts';
 import { createOwnTime } from '../../../own-time.ts';
+import { asStored } from '../../../stored-objects.ts';
 
-const service = (over: object = {}): Stored<'Service'> => ({
-  metadata: { name: 'web', namespace: 'default' },
-  spec: {
-    clusterIP: '10.96.0.1',
-    ports: [{ name: 'http', port: 80, targetPort: 'http', protocol: 'TCP' }],
-    ...over,
-  },
-});
-const slice = (nodes: readonly string[], ready = true): Stored<'EndpointSlice'> => ({
-  addressType: 'IPv4',
-  metadata: { name: 's', namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
-  ports: [{ name: 'http', port: 8080, protocol: 'TCP' }],
-  endpoints: nodes.map((nodeName) => ({
-    addresses: ['127.70.0.9'],
-    conditions: { ready },
-    nodeName,
-    targetRef: { kind: 'Pod', uid: `pod-on-${nodeName}` },
-  })),
-});
+const service = (over: object = {}): Stored<'Service'> =>
+  asStored({
+    metadata: { name: 'web', namespace: 'default' },
+    spec: {
+      clusterIP: '10.96.0.1',
+      ports: [{ name: 'http', port: 80, targetPort: 'http', protocol: 'TCP' }],
+      ...over,
+    },
+  });
+const slice = (nodes: readonly string[], ready = true): Stored<'EndpointSlice'> =>
+  asStored({
+    addressType: 'IPv4',
+    metadata: { name: 's', namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
+    ports: [{ name: 'http', port: 8080, protocol: 'TCP' }],
+    endpoints: nodes.map((nodeName) => ({
+      addresses: ['127.70.0.9'],
+      conditions: { ready },
+      nodeName,
+      targetRef: { kind: 'Pod', uid: `pod-on-${nodeName}` },
+    })),
+  });
 
 const outlook = (over: Partial<EndpointHealth> = {}): EndpointHealth => ({
   node: 'a',
@@ -97,11 +99,11 @@ describe('the route table', () => {
   });
 
   it('routes to the API of each peer, and to one on loopback only on its own machine', () => {
-    const api = {
+    const api = asStored({
       metadata: { name: 'kubernetes', namespace: 'default' },
       spec: { clusterIP: '10.96.0.1', ports: [{ name: 'https', port: 443 }] },
-    };
-    const behind: Stored<'EndpointSlice'> = {
+    });
+    const behind: Stored<'EndpointSlice'> = asStored({
       addressType: 'IPv4',
       metadata: {
         name: 's',
@@ -113,7 +115,7 @@ describe('the route table', () => {
         { addresses: ['127.0.0.1'], nodeName: 'a' },
         { addresses: ['192.0.2.2'], nodeName: 'b' },
       ],
-    };
+    });
     const at = (node: string) => nodesOf(routesOf(api, [behind], outlook({ node }))[0]?.endpoints);
     assert.deepEqual(at('a'), ['127.0.0.1', '192.0.2.2']);
     assert.deepEqual(at('b'), ['192.0.2.2']);

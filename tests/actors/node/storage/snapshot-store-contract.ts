@@ -3,8 +3,7 @@
 import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
 import { reservedBytes } from '../../../../actors/objects/storage/geo-volumes.ts';
 import type { SnapshotStore } from '../../../../actors/objects/storage/snapshot-store.ts';
-import { unwrap } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { unwrap, type Result } from '../../../../runtime/index.ts';
 
 export interface StoreMachine {
   readonly store: SnapshotStore;

@@ -3,8 +3,8 @@ import {
   charterKey,
   ownZoneKey,
   sharingOf,
+  type Charter,
 } from '../../../../actors/objects/federation/charter.ts';
-import type { Charter } from '../../../../actors/objects/federation/charter.ts';
 
 const entry = { cluster: 'c', membershipKey: '', apiAuthority: '', addresses: [] };
 const charter: Charter = {

@@ -11,18 +11,18 @@ import {
   CHALLENGES_SECRET,
 } from '../../../../actors/objects/ingress/acme-challenges.ts';
 import { httpRoutes } from '../../../../actors/objects/ingress/route-table.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { acmeRequests } from '../../../../actors/zone/ingress/acme/certificate-requests.ts';
 import { classes, ingressOf, tlsFor } from '../ingress/proxy-objects.ts';
 import { viewOf } from '../view-of.ts';
 import { federatedStore } from './federated-store.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 const annotations = { 'acme.skein.dev/server': 'letsencrypt', 'acme.skein.dev/terms': 'agreed' };
-const ingressClass: KindAndObject = {
+const ingressClass: TestObject = {
   kind: 'IngressClass',
   object: { metadata: { name: 'skein', annotations }, spec: { controller: 'skein.dev/ingress' } },
 };
-const secured = (namespace: string, ...hosts: string[]): KindAndObject =>
+const secured = (namespace: string, ...hosts: string[]): TestObject =>
   ingressOf(
     `${namespace}/web`,
     hosts.map((host) => `${host}/`),
@@ -30,7 +30,7 @@ const secured = (namespace: string, ...hosts: string[]): KindAndObject =>
     { ingressClassName: 'skein', ...tlsFor('tls', ...hosts) },
   );
 
-function responses(namespace: string, ...wildcards: string[]): KindAndObject {
+function responses(namespace: string, ...wildcards: string[]): TestObject {
   const entries = wildcards.map((wildcard, i) => dnsResponse(wildcard, `t${i}`, 'token.key'));
   const data = Object.fromEntries(entries.map(([key, text]) => [key, btoa(text)]));
   return { kind: 'Secret', object: { metadata: { namespace, name: CHALLENGES_SECRET }, data } };

@@ -4,8 +4,7 @@ import { levelKey } from '../../../../consensus/index.ts';
 import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';
 import type { DelegatedDomain } from '../../../../actors/objects/global-dns/delegated-domain.ts';
 import type { ZoneEndpoint } from '../../../../actors/objects/global-dns/domains.ts';
-import { createMemoryStore } from '../memory-store.ts';
-import type { MemoryStore } from '../memory-store.ts';
+import { createMemoryStore, type MemoryStore } from '../memory-store.ts';
 
 export const ENDPOINTS: readonly ZoneEndpoint[] = [
   { zone: 'london', node: 'm1', addresses: ['198.51.100.1'] },

@@ -2,11 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { credentialsIn } from '../../../../actors/objects/images/registry-secrets.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 function covers(host: string, registry: string): boolean {
   const config = JSON.stringify({ auths: { [host]: { username: 'u', password: 'p' } } });
   const data = { '.dockerconfigjson': Buffer.from(config).toString('base64') };
-  return credentialsIn([{ data }], `${registry}/app`).length > 0;
+  return credentialsIn([asStored({ data })], `${registry}/app`).length > 0;
 }
 
 describe('a wildcard in a pull secret', () => {

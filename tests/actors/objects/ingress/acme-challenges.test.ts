@@ -13,7 +13,7 @@ function viewOf(
     const entries = Object.entries(secrets[namespace] ?? {});
     return { data: Object.fromEntries(entries.map(([token, text]) => [token, btoa(text)])) };
   };
-  return { get } as Pick<ObjectView, 'get'>;
+  return { get } as unknown as Pick<ObjectView, 'get'>;
 }
 
 describe("the challenges in a namespace's Secret", () => {

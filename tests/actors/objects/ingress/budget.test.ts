@@ -11,12 +11,12 @@ import {
 import { formatNumbers } from '../../../../actors/objects/ingress/claims.ts';
 import { httpRoutes, routeOf } from '../../../../actors/objects/ingress/route-table.ts';
 import type { RouteTable } from '../../../../actors/objects/ingress/route-table.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { viewOf } from '../view-of.ts';
 import { classes, gatewayOf, httpRouteOf, ingressOf, times } from './proxy-objects.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 const small = ingressOf('z/small@99', ['z.org/']);
-const tableOf = (...objects: readonly KindAndObject[]): RouteTable =>
+const tableOf = (...objects: readonly TestObject[]): RouteTable =>
   httpRoutes(viewOf([...classes(), small, ...objects]));
 const routesIn = ({ hosts }: RouteTable): number => hosts.flatMap(({ routes }) => routes).length;
 
@@ -98,7 +98,7 @@ describe("the budget of the proxy's configuration", () => {
   });
 
   it('gives sections fewer pods when there are too many, and leaves other namespaces theirs', () => {
-    const service = (namespace: string): KindAndObject => ({
+    const service = (namespace: string): TestObject => ({
       kind: 'Service',
       object: { metadata: { namespace, name: 'web' }, spec: { ports: [{ port: 80 }] } },
     });

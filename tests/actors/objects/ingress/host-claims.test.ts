@@ -2,14 +2,11 @@
 // upgrade keeps.
 
 import assert from 'node:assert/strict';
-import { NO_CLAIMS } from '../../../../actors/objects/ingress/claims.ts';
-import type { ClaimRecords } from '../../../../actors/objects/ingress/claims.ts';
+import { NO_CLAIMS, type ClaimRecords } from '../../../../actors/objects/ingress/claims.ts';
 import { readReservations } from '../../../../actors/objects/ingress/reservations.ts';
 import { httpRoutes, routeOf } from '../../../../actors/objects/ingress/route-table.ts';
 import type { RouteTable } from '../../../../actors/objects/ingress/route-table.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
-import { createAuthority } from '../../api/certificates.ts';
-import type { Issued } from '../../api/certificates.ts';
+import { createAuthority, type Issued } from '../../api/certificates.ts';
 import { viewOf } from '../view-of.ts';
 import {
   classes,
@@ -20,8 +17,9 @@ import {
   tlsFor,
   WEB,
 } from './proxy-objects.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
-type State = readonly KindAndObject[];
+type State = readonly TestObject[];
 
 /** The table after these states of a zone, each of which was recorded. Recording must not change it. */
 function replay(start: ClaimRecords, states: readonly State[]): RouteTable {

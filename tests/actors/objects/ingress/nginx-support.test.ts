@@ -4,18 +4,17 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { ANNOTATION_SUPPORT } from '../../../../actors/objects/ingress/nginx/annotation-support.ts';
 import { CONFIG_SUPPORT } from '../../../../actors/objects/ingress/nginx/config-support.ts';
-import { findSupport } from '../../../../actors/objects/ingress/nginx/support.ts';
-import type { SupportRow } from '../../../../actors/objects/ingress/nginx/support.ts';
+import { findSupport, type SupportRow } from '../../../../actors/objects/ingress/nginx/support.ts';
 import {
   REQUEST_VARIABLES,
   ROUTE_VARIABLES,
 } from '../../../../actors/objects/ingress/nginx/variables.ts';
 import { configProblems } from '../../../../actors/objects/ingress/nginx/zone-config.ts';
 import { httpRoutes } from '../../../../actors/objects/ingress/route-table.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { viewOf } from '../view-of.ts';
 import { ANNOTATION_NAMES, CONFIG_NAMES } from './nginx-names.ts';
 import { classes, ingressOf } from './proxy-objects.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 const PAGE = 'docs/reference/ingress-nginx.md';
 
@@ -66,8 +65,8 @@ ${table('key', CONFIG_SUPPORT)}
 const WEB = {
   kind: 'Service',
   object: { metadata: { namespace: 'a', name: 'web' }, spec: { ports: [{ port: 80 }] } },
-} as KindAndObject;
-const tableOf = (...objects: readonly KindAndObject[]) =>
+} as TestObject;
+const tableOf = (...objects: readonly TestObject[]) =>
   httpRoutes(viewOf([...classes(), WEB, ...objects]));
 const events = (annotations: Readonly<Record<string, string>>): string =>
   tableOf(ingressOf('a/i', ['x.org/'], annotations))

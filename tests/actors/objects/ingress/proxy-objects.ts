@@ -3,8 +3,8 @@
 import type { IngressSpec } from 'kubernetes-types/networking/v1.d.ts';
 import { GATEWAY_KINDS } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import { RESERVED_HOSTS } from '../../../../actors/objects/ingress/reservations.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import type { Issued } from '../../api/certificates.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 /** `NAMESPACE/NAME`, or `NAMESPACE/NAME@SECOND` for the time of its creation. */
 function metadataOf(id: string): object {
@@ -13,7 +13,7 @@ function metadataOf(id: string): object {
   return { namespace, name, uid: `${namespace}-${name}`, creationTimestamp };
 }
 
-export const classes = (reserved = ''): readonly KindAndObject[] => [
+export const classes = (reserved = ''): readonly TestObject[] => [
   {
     kind: 'IngressClass',
     object: {
@@ -24,7 +24,7 @@ export const classes = (reserved = ''): readonly KindAndObject[] => [
   {
     kind: GATEWAY_KINDS.GatewayClass,
     object: { metadata: { name: 'skein' }, spec: { controllerName: 'skein.dev/gateway' } },
-  } as KindAndObject,
+  } as TestObject,
 ];
 
 export const WEB = { service: { name: 'web', port: { number: 80 } } };
@@ -35,7 +35,7 @@ export function ingressOf(
   rules: readonly string[],
   settings: Readonly<Record<string, string>> = {},
   more: IngressSpec = {},
-): KindAndObject {
+): TestObject {
   const annotations = Object.fromEntries(
     Object.entries(settings).map(([name, value]) => [`nginx.ingress.kubernetes.io/${name}`, value]),
   );
@@ -54,14 +54,14 @@ export const tlsFor = (secretName: string, ...hosts: string[]): IngressSpec => (
   tls: [{ secretName, ...(hosts.length > 0 && { hosts }) }],
 });
 
-export function secretOf(id: string, { certificate, key }: Issued): KindAndObject {
+export function secretOf(id: string, { certificate, key }: Issued): TestObject {
   const encoded = (text: string): string => Buffer.from(text).toString('base64');
   const data = { 'tls.crt': encoded(certificate), 'tls.key': encoded(key) };
   return { kind: 'Secret', object: { metadata: metadataOf(id), data } };
 }
 
 /** Its listeners are for HTTP at port 80 and for routes of all namespaces, unless they say otherwise. */
-export const gatewayOf = (id: string, listeners: readonly object[] = [{}]): KindAndObject =>
+export const gatewayOf = (id: string, listeners: readonly object[] = [{}]): TestObject =>
   ({
     kind: GATEWAY_KINDS.Gateway,
     object: {
@@ -77,14 +77,14 @@ export const gatewayOf = (id: string, listeners: readonly object[] = [{}]): Kind
         })),
       },
     },
-  }) as KindAndObject;
+  }) as TestObject;
 
 export function httpRouteOf(
   id: string,
   gateway: string,
   hostnames: readonly string[],
   rules: readonly object[] = [{}],
-): KindAndObject {
+): TestObject {
   const [namespace, name] = gateway.split('/');
   const spec = { parentRefs: [{ namespace, name }], hostnames, rules };
   const object = { metadata: metadataOf(id), spec };

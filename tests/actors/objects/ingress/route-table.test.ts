@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import type { IngressSpec } from 'kubernetes-types/networking/v1.d.ts';
 import type { HttpRoutes } from '../../../../actors/objects/ingress/http-routes.ts';
 import { httpRoutes, routeOf } from '../../../../actors/objects/ingress/route-table.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { createAuthority } from '../../api/certificates.ts';
 import { viewOf } from '../view-of.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
-const service = (name: string, spec: object = {}): KindAndObject => ({
+const service = (name: string, spec: object = {}): TestObject => ({
   kind: 'Service',
   object: {
     metadata: { name, namespace: 'default' },
@@ -16,7 +16,7 @@ const service = (name: string, spec: object = {}): KindAndObject => ({
   },
 });
 
-const ingressClass = (name: string, controller: string, isDefault = false): KindAndObject => ({
+const ingressClass = (name: string, controller: string, isDefault = false): TestObject => ({
   kind: 'IngressClass',
   object: {
     metadata: {
@@ -33,7 +33,7 @@ const base = [
 ];
 
 let age = 0;
-const ingress = (name: string, spec: IngressSpec, annotations = {}): KindAndObject => ({
+const ingress = (name: string, spec: IngressSpec, annotations = {}): TestObject => ({
   kind: 'Ingress',
   object: {
     metadata: {
@@ -56,7 +56,7 @@ const rules = (...lines: readonly string[]): IngressSpec => ({
   }),
 });
 
-const routesOf = (...objects: readonly KindAndObject[]): HttpRoutes =>
+const routesOf = (...objects: readonly TestObject[]): HttpRoutes =>
   httpRoutes(viewOf([...base, ...objects]));
 
 /** The Service that answers `HOST/PATH`; `503` for none behind a route, `404` without a route. */
@@ -150,7 +150,7 @@ describe('the routes of Ingresses', () => {
   it('are those of our classes only', () => {
     const spec = rules('x.org / Prefix a');
     const other = ingressClass('nginx', 'k8s.io/ingress-nginx');
-    const served = (given: KindAndObject, ...more: readonly KindAndObject[]): boolean =>
+    const served = (given: TestObject, ...more: readonly TestObject[]): boolean =>
       routesOf(given, other, ...more).hosts.length > 0;
     assert.equal(served(ingress('i', spec)), true);
     assert.equal(served(ingress('i', { ...spec, ingressClassName: 'skein' })), true);
@@ -213,7 +213,7 @@ describe('the routes of Ingresses', () => {
     const [own, other] = await Promise.all(
       ['x.org', 'y.org'].map((host) => authority.issue(`CN=${host}`, 'server', [host])),
     );
-    const secret = (name: string, certificate: string, key: string): KindAndObject => ({
+    const secret = (name: string, certificate: string, key: string): TestObject => ({
       kind: 'Secret',
       object: {
         metadata: { name, namespace: 'default' },

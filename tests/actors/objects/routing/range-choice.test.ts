@@ -5,8 +5,8 @@ import {
   chooseRanges,
   networkInRange,
   podRangeConflict,
+  type RangeRequest,
 } from '../../../../actors/objects/routing/range-choice.ts';
-import type { RangeRequest } from '../../../../actors/objects/routing/range-choice.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 
 const on = (...networks: readonly string[]) => networks.map((network) => ({ network, at: 'eth0' }));

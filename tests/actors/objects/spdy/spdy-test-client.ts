@@ -7,8 +7,8 @@ import {
   encodePing,
   encodeReset,
   encodeSynStream,
+  type SpdyFrame,
 } from '../../../../actors/objects/spdy/spdy-frames.ts';
-import type { SpdyFrame } from '../../../../actors/objects/spdy/spdy-frames.ts';
 import {
   createHeaderReader,
   createHeaderWriter,

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { duplexPair } from 'node:stream';
-import type { Duplex } from 'node:stream';
+import { duplexPair, type Duplex } from 'node:stream';
 import { deflateSync } from 'node:zlib';
 import fc from 'fast-check';
 import { SPDY_DICTIONARY } from '../../../../actors/objects/spdy/spdy-dictionary.ts';
@@ -15,8 +14,8 @@ import {
   encodeReset,
   encodeSynReply,
   encodeSynStream,
+  type SpdyFrame,
 } from '../../../../actors/objects/spdy/spdy-frames.ts';
-import type { SpdyFrame } from '../../../../actors/objects/spdy/spdy-frames.ts';
 import {
   createHeaderReader,
   createHeaderWriter,

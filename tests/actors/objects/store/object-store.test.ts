@@ -1,8 +1,7 @@
 // Writes are conditional on the state that was read, and report what conflicted.
 
 import assert from 'node:assert/strict';
-import { SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { SkeinError, type Result } from '../../../../runtime/index.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { OPERATIONS_LIMIT } from '../../../../consensus/index.ts';
 import type { Objects } from '../../../../actors/objects/objects.ts';

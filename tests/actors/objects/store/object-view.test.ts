@@ -8,8 +8,7 @@ import { parseStoreKey, storeKey } from '../../../../actors/objects/store/object
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import type { ObjectChange, ObjectView } from '../../../../actors/objects/objects.ts';
 import type { ObjectKey, Stored, KindId } from '../../../../actors/kinds/kinds.ts';
-import { createMemoryStore } from '../memory-store.ts';
-import type { MemoryStore } from '../memory-store.ts';
+import { createMemoryStore, type MemoryStore } from '../memory-store.ts';
 
 const podValue = (name: string, node: string, owner: string, uid: string): string =>
   JSON.stringify({

@@ -5,11 +5,11 @@ import * as fc from 'fast-check';
 import type { LabelSelector } from 'kubernetes-types/meta/v1.d.ts';
 import type { Operation } from '../../../../consensus/index.ts';
 import type { KindName, KubernetesObject } from '../../../../actors/kinds/kinds.ts';
-import type { Labels } from '../../../../actors/kinds/values/label-selectors.ts';
 import {
   matchesLabels,
   selectorOf,
   selectorOfLabels,
+  type Labels,
 } from '../../../../actors/kinds/values/label-selectors.ts';
 import { hash32 } from '../../../../actors/kinds/values/stable-hash.ts';
 import { storeKey } from '../../../../actors/objects/store/object-keys.ts';

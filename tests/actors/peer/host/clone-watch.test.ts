@@ -3,15 +3,14 @@
 import { equal, match, ok, rejects } from 'node:assert/strict';
 import { watchForClone } from '../../../../actors/peer/host/clone-watch.ts';
 import { generateIdentity } from '../../../../mesh/index.ts';
-import { createRingLogger } from '../../../../runtime/index.ts';
-import type { SkeinError } from '../../../../runtime/index.ts';
+import { createRingLogger, type SkeinError } from '../../../../runtime/index.ts';
 import {
   clock,
   createTestAuthority,
   eventually,
   startPeer,
+  type TestPeer,
 } from '../../../mesh/libp2p/libp2p-peers.ts';
-import type { TestPeer } from '../../../mesh/libp2p/libp2p-peers.ts';
 
 describe('two machines with one identity', () => {
   const identity = generateIdentity();

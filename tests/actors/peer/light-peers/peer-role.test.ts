@@ -3,8 +3,7 @@
 import { deepEqual } from 'node:assert/strict';
 import { readRole } from '../../../../actors/peer/light-peers/peer-role.ts';
 import type { PeerPorts } from '../../../../actors/peer/peer-ports.ts';
-import { isMarkedLight } from '../../../../consensus/index.ts';
-import type { ZoneLog } from '../../../../consensus/index.ts';
+import { isMarkedLight, type ZoneLog } from '../../../../consensus/index.ts';
 import { createSimulation, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { createSimulatedDisk } from '../../../simulation/simulated-disk.ts';

@@ -1,13 +1,11 @@
 // Compares what a light peer holds with its slice, computed from scratch from the whole state.
 
-import type { KeyValue, StoreView } from '../../../../consensus/index.ts';
-import { endOfKeys } from '../../../../consensus/index.ts';
+import { endOfKeys, type KeyValue, type StoreView } from '../../../../consensus/index.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { divisorOf } from '../../../../actors/peer/light-peers/endpoint-subsets.ts';
 import { sliceEntry } from '../../../../actors/peer/light-peers/slice-content.ts';
 import { nodeNeeds } from '../../../../actors/peer/light-peers/node-needs.ts';
-import { zoneNeeds } from '../../../../actors/peer/light-peers/slice-needs.ts';
-import type { SliceSource } from '../../../../actors/peer/light-peers/slice-needs.ts';
+import { zoneNeeds, type SliceSource } from '../../../../actors/peer/light-peers/slice-needs.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
 /** Takes on the given state. It parses only the objects that differ from those of the last call. */

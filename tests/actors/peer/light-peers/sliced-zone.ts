@@ -1,15 +1,12 @@
 // A store, and the feed and slice of one light peer, without a network.
 
-import { createSlice } from '../../../../consensus/index.ts';
-import type { Slice, SliceRow } from '../../../../consensus/index.ts';
+import { createSlice, type Slice, type SliceRow } from '../../../../consensus/index.ts';
 import type { KindId } from '../../../../actors/kinds/kinds.ts';
 import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { createSliceChanges } from '../../../../actors/peer/light-peers/slice-changes.ts';
-import { createSliceFeed } from '../../../../actors/peer/light-peers/slice-feed.ts';
-import type { SliceFeed } from '../../../../actors/peer/light-peers/slice-feed.ts';
-import { createMemoryStore } from '../../objects/memory-store.ts';
-import type { MemoryStore } from '../../objects/memory-store.ts';
+import { createSliceFeed, type SliceFeed } from '../../../../actors/peer/light-peers/slice-feed.ts';
+import { createMemoryStore, type MemoryStore } from '../../objects/memory-store.ts';
 import { sliceDifferences } from './slice-oracle.ts';
 
 export const NODE = 'here';

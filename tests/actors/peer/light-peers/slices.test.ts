@@ -17,8 +17,8 @@ import {
   podOn,
   policyOf,
   serviceOf,
+  type SlicedZone,
 } from './sliced-zone.ts';
-import type { SlicedZone } from './sliced-zone.ts';
 
 const viewOf = ({ store, slice }: SlicedZone) => createObjects({ ...store, ...slice }).view;
 

@@ -10,8 +10,8 @@ import {
   failed,
   ok,
   SkeinError,
+  type Result,
 } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
 
 const FULL = failed(new SkeinError('overloaded', '16 peers are joining here'));
 const LATE = failed(refusal({ code: 'timeout', message: 'the replica did not answer' }));

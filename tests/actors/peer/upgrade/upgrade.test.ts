@@ -1,8 +1,7 @@
 // When a zone's format level may be raised, and who may raise it.
 
 import assert from 'node:assert/strict';
-import { levelKey, levelOf, NEWEST_LEVEL } from '../../../../consensus/index.ts';
-import type { Transaction } from '../../../../consensus/index.ts';
+import { levelKey, levelOf, NEWEST_LEVEL, type Transaction } from '../../../../consensus/index.ts';
 import type { Behalf } from '../../../../actors/objects/store/write-origin.ts';
 import type {
   ProposedRecord,

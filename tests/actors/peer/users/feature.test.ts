@@ -14,8 +14,7 @@ import {
 import { clusterIdentityOf } from '../../../../actors/peer/health/alerts.ts';
 import { ADMIN_TOKEN as ADMIN } from '../../api/api-fixture.ts';
 import { until } from '../../../until.ts';
-import { SKEIN, startUserZones } from './user-zones.ts';
-import type { UserZone } from './user-zones.ts';
+import { SKEIN, startUserZones, type UserZone } from './user-zones.ts';
 
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 const ANNA = { user: 'anna', role: 'view' };

@@ -8,8 +8,7 @@ import { hashOf, userIn, userKey } from '../../../../actors/objects/users/record
 import type { UserRecord } from '../../../../actors/objects/users/records.ts';
 import { ADMIN_TOKEN } from '../../api/api-fixture.ts';
 import { judgeOf } from '../../zone/write-guard/guarded-store.ts';
-import { SKEIN, startUserZones } from './user-zones.ts';
-import type { UserZone } from './user-zones.ts';
+import { SKEIN, startUserZones, type UserZone } from './user-zones.ts';
 
 describe('the write rules for users', () => {
   let paris: UserZone;

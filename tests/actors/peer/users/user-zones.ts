@@ -3,18 +3,15 @@
 import assert from 'node:assert/strict';
 import { createApiHandler } from '../../../../actors/api/api-server.ts';
 import { withRelayedUsers } from '../../../../actors/api/all-zones/relayed-user.ts';
-import { bodyOf } from '../../../../actors/api/request/api-request.ts';
-import type { ApiRequest } from '../../../../actors/api/request/api-request.ts';
+import { bodyOf, type ApiRequest } from '../../../../actors/api/request/api-request.ts';
 import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';
 import type { RunningPeer } from '../../../../actors/peer/feature.ts';
-import { bearerTokens } from '../../../../actors/peer/pki/token-resource.ts';
-import type { TokenPorts } from '../../../../actors/peer/pki/token-resource.ts';
+import { bearerTokens, type TokenPorts } from '../../../../actors/peer/pki/token-resource.ts';
 import { userAuthentication, usersFeature } from '../../../../actors/peer/users/feature.ts';
 import { issueBearerToken, readBearerToken } from '../../../../actors/zone/pki/bearer-token.ts';
 import { raiseLevel } from '../../../../consensus/index.ts';
 import { ok } from '../../../../runtime/index.ts';
-import { createTiedZones } from '../../../mesh/federation/memory-federation.ts';
-import type { TiedZones } from '../../../mesh/federation/memory-federation.ts';
+import { createTiedZones, type TiedZones } from '../../../mesh/federation/memory-federation.ts';
 import {
   ADMIN_TOKEN,
   createFixture,

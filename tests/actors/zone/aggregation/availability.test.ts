@@ -5,8 +5,7 @@ import type { APIService } from '../../../../actors/kinds/apiregistration/api-se
 import type { ServiceResponse } from '../../../../actors/objects/routing/services/service-client.ts';
 import { discoveryPath } from '../../../../actors/objects/routing/services/extension-server.ts';
 import { withAvailability, verdictOn } from '../../../../actors/zone/aggregation/availability.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 
 const service = (group: string): APIService => ({
   spec: { group, version: 'v1', groupPriorityMinimum: 1, versionPriority: 1 },

@@ -2,8 +2,7 @@
 // It wants a checksum with each upload, as a bucket with Object Lock does, and parts of equal size, as Cloudflare R2 does.
 
 import { createHash, createHmac } from 'node:crypto';
-import { createServer } from 'node:http';
-import type { IncomingMessage } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 export interface BucketServer {

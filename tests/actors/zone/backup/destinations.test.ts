@@ -7,8 +7,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { BackupDestination } from '../../../../actors/zone/backup/backup-destination.ts';
 import { openBackupDestination } from '../../../../actors/zone/backup/destinations/open-destination.ts';
-import { startBucketServer } from './bucket-server.ts';
-import type { BucketServer } from './bucket-server.ts';
+import { startBucketServer, type BucketServer } from './bucket-server.ts';
 
 const { signal } = new AbortController();
 const MEBIBYTE = 1 << 20;

@@ -9,8 +9,7 @@ import { removeOutdated } from '../../../../actors/zone/backup/backup-chains.ts'
 import type { BackupDestination } from '../../../../actors/zone/backup/backup-destination.ts';
 import { backupsOf, fileName } from '../../../../actors/zone/backup/backup-schedule.ts';
 import { openBackupDestination } from '../../../../actors/zone/backup/destinations/open-destination.ts';
-import { saveVolumes } from '../../../../actors/zone/backup/volume-backups.ts';
-import type { VolumeBackup } from '../../../../actors/zone/backup/volume-backups.ts';
+import { saveVolumes, type VolumeBackup } from '../../../../actors/zone/backup/volume-backups.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { startBucketServer } from './bucket-server.ts';
 

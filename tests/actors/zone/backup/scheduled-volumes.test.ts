@@ -8,8 +8,7 @@ import { Readable } from 'node:stream';
 import { lockFor, withPendingRestore } from '../../../../actors/index.ts';
 import type { BackupDestination } from '../../../../actors/zone/backup/backup-destination.ts';
 import { openBackupDestination } from '../../../../actors/zone/backup/destinations/open-destination.ts';
-import { saveVolumes } from '../../../../actors/zone/backup/volume-backups.ts';
-import type { VolumeBackup } from '../../../../actors/zone/backup/volume-backups.ts';
+import { saveVolumes, type VolumeBackup } from '../../../../actors/zone/backup/volume-backups.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { startBucketServer } from './bucket-server.ts';
 

@@ -7,8 +7,7 @@ import { NO_PLAN } from '../../../../actors/zone/duties/controller.ts';
 import { dutiesHeldBy } from '../../../../actors/zone/duties/duty.ts';
 import { DUTY_LEASE_MS } from '../../../../actors/zone/duties/lease-term.ts';
 import { levelKey } from '../../../../consensus/index.ts';
-import { createZone } from './zone.ts';
-import type { ZonePeer } from './zone.ts';
+import { createZone, type ZonePeer } from './zone.ts';
 
 const NAMES = ['a', 'b', 'c', 'd'];
 const DUTIES = Array.from({ length: 30 }, (_, at) => `duty-${at}`);

@@ -3,8 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { schedulingDuties } from '../../../../actors/zone/scheduling/scheduler-actor.ts';
-import { createZone } from './zone.ts';
-import type { Zone } from './zone.ts';
+import { createZone, type Zone } from './zone.ts';
 
 describe('the RuntimeClass process', () => {
   let zone: Zone;

@@ -1,19 +1,16 @@
 // The shell of controllers: fenced writes, retries after lost races, work once per change.
 
 import assert from 'node:assert/strict';
-import type { Controller } from '../../../../actors/zone/duties/controller.ts';
-import { NO_PLAN } from '../../../../actors/zone/duties/controller.ts';
+import { NO_PLAN, type Controller } from '../../../../actors/zone/duties/controller.ts';
 import {
   controllerActor,
   controllerDuty,
 } from '../../../../actors/zone/duties/controller-actor.ts';
-import type { Fence } from '../../../../actors/zone/duties/duty.ts';
-import { dutyKey } from '../../../../actors/zone/duties/duty.ts';
+import { dutyKey, type Fence } from '../../../../actors/zone/duties/duty.ts';
 import { schedulerActor } from '../../../../actors/zone/scheduling/scheduler-actor.ts';
 import { SkeinError } from '../../../../runtime/index.ts';
 import { testNode } from '../replication/cluster.ts';
-import type { Zone } from './zone.ts';
-import { createZone } from './zone.ts';
+import { createZone, type Zone } from './zone.ts';
 
 /** Labels every namespace that is not labelled. */
 function labeller(looked: string[]): Controller {

@@ -1,19 +1,18 @@
 // Who holds a duty: one at a time, on a live peer, fenced, and stopped before the lease can have ended.
 
 import assert from 'node:assert/strict';
-import type { DutyDefinition } from '../../../../actors/zone/duties/duty.ts';
 import {
   dutyKey,
   fenceCompare,
   parseHolder,
   workName,
+  type DutyDefinition,
 } from '../../../../actors/zone/duties/duty.ts';
 import { DUTY_LEASE_MS } from '../../../../actors/zone/duties/lease-term.ts';
 import { rendezvousOrder } from '../../../../actors/zone/duties/placement.ts';
 import { levelWith, raiseLevel } from '../../../../consensus/index.ts';
 import type { Actor } from '../../../../runtime/index.ts';
-import type { Zone, ZonePeer } from './zone.ts';
-import { createZone } from './zone.ts';
+import { createZone, type Zone, type ZonePeer } from './zone.ts';
 
 const NAMES = ['one', 'two', 'three'];
 const ORDER = rendezvousOrder('test', NAMES);

@@ -2,12 +2,10 @@
 
 import type { Member, MemberEvent, MemberStatus, Mesh } from '../../../../mesh/index.ts';
 import type { Lease, ProposalGuard, Store } from '../../../../consensus/index.ts';
-import type { ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import { refusalOf } from '../../../../consensus/store/transaction.ts';
-import { createObjects } from '../../../../actors/objects/store/object-store.ts';
+import { createObjects, type ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import type { DutyDefinition } from '../../../../actors/zone/duties/duty.ts';
-import type { DutyMessage } from '../../../../actors/zone/duties/duty-actor.ts';
-import { dutyActor } from '../../../../actors/zone/duties/duty-actor.ts';
+import { dutyActor, type DutyMessage } from '../../../../actors/zone/duties/duty-actor.ts';
 import type { ActorRef, ActorSystem, Result, SimulatedPeer } from '../../../../runtime/index.ts';
 import {
   createActorSystem,
@@ -16,9 +14,8 @@ import {
   failed,
   SkeinError,
 } from '../../../../runtime/index.ts';
-import type { MemoryStore } from '../../objects/memory-store.ts';
 import { judgedStore, judgeOf } from '../write-guard/guarded-store.ts';
-import { createMemoryStore } from '../../objects/memory-store.ts';
+import { createMemoryStore, type MemoryStore } from '../../objects/memory-store.ts';
 
 /** Milliseconds a proposal takes, and a renewal. */
 const ROUND_TRIP_MS = 2;

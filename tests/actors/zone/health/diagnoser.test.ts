@@ -2,10 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { mergeFindings } from '../../../../actors/objects/health/finding.ts';
-import type { FindingStatus } from '../../../../actors/objects/health/finding.ts';
-import { diagnoseObjects } from '../../../../actors/zone/health/diagnoser.ts';
-import type { DiagnosisQuery } from '../../../../actors/zone/health/diagnoser.ts';
+import { mergeFindings, type FindingStatus } from '../../../../actors/objects/health/finding.ts';
+import { diagnoseObjects, type DiagnosisQuery } from '../../../../actors/zone/health/diagnoser.ts';
 import { withChecks } from '../../../../actors/zone/health/doctor-findings.ts';
 import { deletionProblems } from '../../../../actors/zone/health/symptoms/deletion-symptoms.ts';
 import type { Observations } from '../../../../actors/zone/health/symptoms/symptom.ts';

@@ -1,15 +1,14 @@
 // What the doctor finds becomes an alert when it lasts, and ends when it was missed twice.
 
 import assert from 'node:assert/strict';
-import type { Alert } from '../../../../actors/zone/health/alert.ts';
-import { firingPrefix } from '../../../../actors/zone/health/alert.ts';
+import { firingPrefix, type Alert } from '../../../../actors/zone/health/alert.ts';
 import {
   findingWrites,
   nextExaminationMs,
   seenAfter,
   seenBefore,
+  type Finding,
 } from '../../../../actors/zone/health/finding-alerts.ts';
-import type { Finding } from '../../../../actors/zone/health/finding-alerts.ts';
 
 const MINUTE = 60_000;
 

@@ -2,14 +2,13 @@
 // resolves.
 
 import assert from 'node:assert/strict';
-import type { Alert } from '../../../../actors/zone/health/alert.ts';
-import { idOf } from '../../../../actors/zone/health/alert.ts';
+import { idOf, type Alert } from '../../../../actors/zone/health/alert.ts';
 import {
   pendingNotifications,
   deliveriesAfter,
   topicsOf,
+  type AlertDelivery,
 } from '../../../../actors/zone/health/pending-notifications.ts';
-import type { AlertDelivery } from '../../../../actors/zone/health/pending-notifications.ts';
 
 const SECOND = 1_000;
 const HOUR = 3_600 * SECOND;

@@ -1,8 +1,7 @@
 // Which alerts a silence matches, and that a machine without pods is silenced automatically.
 
 import assert from 'node:assert/strict';
-import { silencedBy } from '../../../../actors/zone/health/silences.ts';
-import type { Silence } from '../../../../actors/zone/health/silences.ts';
+import { silencedBy, type Silence } from '../../../../actors/zone/health/silences.ts';
 
 const lost = {
   rule: 'machine-lost',

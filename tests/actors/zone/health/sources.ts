@@ -6,8 +6,7 @@ import type { ObjectView } from '../../../../actors/objects/objects.ts';
 import type { DiagnoserSources } from '../../../../actors/zone/health/diagnoser.ts';
 import { createPortChecks } from '../../../../actors/zone/health/port-checks.ts';
 import type { Store } from '../../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Clock } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Clock } from '../../../../runtime/index.ts';
 
 export const testSources = (
   store: Pick<Store, 'view' | 'watch'>,

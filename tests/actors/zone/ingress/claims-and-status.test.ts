@@ -8,7 +8,6 @@ import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch
 import { routeOf } from '../../../../actors/objects/ingress/route-table.ts';
 import type { GatewayRoute } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import { createPortWatch } from '../../../../actors/objects/routing/port-watch.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { objectKey, storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import type { Note } from '../../../../actors/zone/duties/controller.ts';
@@ -26,6 +25,7 @@ import {
 } from '../../objects/ingress/proxy-objects.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { viewOf } from '../../objects/view-of.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 const moment = { nowMs: 1e9, random: createSeededRandom(1) };
 
@@ -35,7 +35,7 @@ function startZone(level: number) {
   const { view } = createObjects(store);
   const write = (key: string, value: string): void =>
     void store.apply({ compare: [], success: [{ type: 'put', key, value }] });
-  const put = ({ kind, object }: KindAndObject): void =>
+  const put = ({ kind, object }: TestObject): void =>
     write(storeKey(objectKey(kind, object)), JSON.stringify(object));
   const notes: Note[] = [];
   const start = () => {
@@ -56,7 +56,7 @@ function startZone(level: number) {
   write(levelKey, String(level));
   classes().forEach(put);
   let running = start();
-  const apply = (...objects: readonly KindAndObject[]): void => {
+  const apply = (...objects: readonly TestObject[]): void => {
     objects.forEach(put);
     while (running.some(({ queue }) => queue.size > 0)) {
       for (const { controller, queue } of running) {
@@ -85,7 +85,7 @@ function startZone(level: number) {
       new Set(
         notes.filter(({ about }) => about.metadata?.name === name).map(({ reason }) => reason),
       ),
-    acceptedOf: ({ kind, object: { metadata } }: KindAndObject): string => {
+    acceptedOf: ({ kind, object: { metadata } }: TestObject): string => {
       const { status } = view.get(kind, metadata!.namespace!, metadata!.name!) as GatewayRoute;
       const found = status!.parents![0]!.conditions.find(({ type }) => type === 'Accepted')!;
       return `${found.status} ${found.reason}`;
@@ -93,7 +93,7 @@ function startZone(level: number) {
   };
 }
 
-const nodeWith = (name: string, message: string): KindAndObject => ({
+const nodeWith = (name: string, message: string): TestObject => ({
   kind: 'Node',
   object: {
     metadata: { name },

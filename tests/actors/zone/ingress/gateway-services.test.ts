@@ -6,7 +6,6 @@ import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
 import { GATEWAY_LABEL } from '../../../../actors/objects/ingress/gateway/gateway-address.ts';
 import { GATEWAY_KINDS } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import { networkKey } from '../../../../actors/objects/routing/zone-network.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { nodePortKey } from '../../../../actors/objects/routing/service-addresses.ts';
 import { objectKey, storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
@@ -14,8 +13,9 @@ import type { Plan } from '../../../../actors/zone/duties/controller.ts';
 import { gatewayServiceController } from '../../../../actors/zone/ingress/gateway/gateway-service-controller.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
-const front = (...ports: readonly number[]): KindAndObject =>
+const front = (...ports: readonly number[]): TestObject =>
   ({
     kind: GATEWAY_KINDS.Gateway,
     object: {
@@ -33,7 +33,7 @@ function scene() {
     const text = typeof value === 'string' ? value : JSON.stringify(value);
     store.apply({ compare: [], success: [{ type: 'put', key, value: text }] });
   };
-  const add = ({ kind, object }: KindAndObject): void =>
+  const add = ({ kind, object }: TestObject): void =>
     put(storeKey(objectKey(kind, object)), object);
   put(networkKey, { services: ['10.96.0.0/16', 'fd00:96::/112'], pool: ['198.51.100.0/28'] });
   add({

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
-import type { KindAndObject, ObjectView } from '../../../../actors/objects/objects.ts';
+import type { ObjectView } from '../../../../actors/objects/objects.ts';
 import { acmeRequests } from '../../../../actors/zone/ingress/acme/certificate-requests.ts';
 import { GATEWAY_KINDS } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import type { GatewayCondition } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
@@ -19,6 +19,7 @@ import { createSeededRandom } from '../../../../runtime/index.ts';
 import { createAuthority } from '../../api/certificates.ts';
 import { classes } from '../../objects/ingress/proxy-objects.ts';
 import { viewOf } from '../../objects/view-of.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 const moment = { nowMs: Date.parse('2026-01-01T00:01:00Z'), random: createSeededRandom(1) };
 
@@ -28,12 +29,12 @@ const notesIn = (view: ObjectView) =>
 const dueRequests = (view: ObjectView, nowMs: number) =>
   acmeRequests(view, nowMs, routesIn(view).table()).filter(({ isDue }) => isDue);
 
-const classOf = (annotations: Readonly<Record<string, string>> = {}): KindAndObject => ({
+const classOf = (annotations: Readonly<Record<string, string>> = {}): TestObject => ({
   kind: 'IngressClass',
   object: { metadata: { name: 'skein', annotations }, spec: { controller: 'skein.dev/ingress' } },
 });
 
-const shop: KindAndObject = {
+const shop: TestObject = {
   kind: 'Ingress',
   object: {
     metadata: { name: 'shop', namespace: 'default', creationTimestamp: '2026-01-01T00:00:00Z' },
@@ -57,7 +58,7 @@ const shop: KindAndObject = {
   },
 };
 
-const node = (name: string, address: string, reason: string, message = ''): KindAndObject => ({
+const node = (name: string, address: string, reason: string, message = ''): TestObject => ({
   kind: 'Node',
   object: {
     metadata: { name },
@@ -107,7 +108,7 @@ describe('an Ingress reports', () => {
   });
 
   it('that its class does not exist, unless another controller serves it', () => {
-    const reasons = (status: object, ...more: readonly KindAndObject[]): readonly string[] => {
+    const reasons = (status: object, ...more: readonly TestObject[]): readonly string[] => {
       const object = { ...shop.object, spec: { ingressClassName: 'nginx' }, status };
       return notesIn(viewOf([{ kind: 'Ingress', object }, ...more])).map(({ reason }) => reason);
     };
@@ -132,7 +133,7 @@ describe('an Ingress reports', () => {
 });
 
 describe('a Gateway reports', () => {
-  const gatewayWith = (...nodes: readonly KindAndObject[]): readonly string[] => {
+  const gatewayWith = (...nodes: readonly TestObject[]): readonly string[] => {
     const gateway = {
       metadata: { name: 'front', namespace: 'default' },
       spec: {
@@ -160,7 +161,7 @@ describe('a Gateway reports', () => {
 });
 
 describe('the status of a route', () => {
-  const named = (kind: 'GatewayClass' | 'Gateway', name: string, spec: object): KindAndObject => ({
+  const named = (kind: 'GatewayClass' | 'Gateway', name: string, spec: object): TestObject => ({
     kind: GATEWAY_KINDS[kind],
     object: { metadata: { name, ...(kind === 'Gateway' && { namespace: 'default' }) }, spec },
   });
@@ -169,7 +170,7 @@ describe('the status of a route', () => {
     const authority = await createAuthority();
     const { certificate, key } = await authority.issue('CN=shop.org', 'server', ['shop.org']);
     const inBase64 = (text: string): string => Buffer.from(text).toString('base64');
-    const secret: KindAndObject = {
+    const secret: TestObject = {
       kind: 'Secret',
       object: {
         metadata: { name: 'shop', namespace: 'default' },
@@ -182,7 +183,7 @@ describe('the status of a route', () => {
       named('GatewayClass', 'skein', { controllerName: 'skein.dev/gateway' }),
       named('Gateway', 'front', { gatewayClassName: 'skein', listeners }),
     ];
-    const accepted = (hostnames: readonly string[], ...more: readonly KindAndObject[]) => {
+    const accepted = (hostnames: readonly string[], ...more: readonly TestObject[]) => {
       const route = {
         metadata: { name: 'stream', namespace: 'default' },
         spec: { parentRefs: [{ name: 'front' }], hostnames },
@@ -257,14 +258,14 @@ describe('a certificate is wanted', () => {
   it('where the Secret is missing, or ours and old, and never for a Secret of a user', async () => {
     const authority = await createAuthority();
     const issued = await authority.issue('CN=shop.org', 'server', ['shop.org']);
-    const secret = (labels: Readonly<Record<string, string>>): KindAndObject => ({
+    const secret = (labels: Readonly<Record<string, string>>): TestObject => ({
       kind: 'Secret',
       object: {
         metadata: { name: 'shop', namespace: 'default', labels },
         data: { 'tls.crt': Buffer.from(issued.certificate).toString('base64') },
       },
     });
-    const isDue = (atMs: number, ...more: readonly KindAndObject[]): boolean =>
+    const isDue = (atMs: number, ...more: readonly TestObject[]): boolean =>
       dueRequests(viewOf([classOf(agreed), shop, ...more]), atMs).length > 0;
     const ours = secret({ 'skein.dev/acme': 'true' });
     // It is valid from an hour ago until an hour from now.

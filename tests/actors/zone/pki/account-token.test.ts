@@ -9,8 +9,8 @@ import {
   pointOf,
   signEs256,
   verifyEs256,
+  type KeyedCertificate,
 } from '../../../../actors/zone/pki/x509-authority.ts';
-import type { KeyedCertificate } from '../../../../actors/zone/pki/x509-authority.ts';
 import { generateSigningKey, signEd25519, verifyEd25519 } from '../../../../mesh/index.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 1);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { holdersOf, holdAuthority } from '../../../../actors/zone/pki/authority-holders.ts';
 import { joiningActor } from '../../../../actors/zone/pki/joining-actor.ts';
-import type { Authority } from '../../../../actors/zone/pki/certificate-authority.ts';
 import {
   authorityPurpose,
   encodeAuthority,
+  type Authority,
 } from '../../../../actors/zone/pki/certificate-authority.ts';
 import { peerKey, sealedAuthorityKey } from '../../../../actors/zone/pki/records.ts';
 import { generateIdentity, seal } from '../../../../mesh/index.ts';

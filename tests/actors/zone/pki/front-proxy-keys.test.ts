@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { frontProxyKeys } from '../../../../actors/zone/pki/front-proxy/front-proxy-keys.ts';
 import { isFor, isSignedBy } from '../../../../actors/zone/pki/x509-authority.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -16,12 +17,12 @@ describe('the keys of the front proxy', () => {
     const authority = plain(first, 'ca.crt');
     assert.ok(isSignedBy(plain(first, 'tls.crt'), authority));
     assert.ok(isFor(plain(first, 'tls.crt'), 'front-proxy-client'));
-    assert.equal(await frontProxyKeys({ data: first }, nowMs + 200 * DAY_MS), undefined);
-    const second = (await frontProxyKeys({ data: first }, nowMs + 300 * DAY_MS))!;
+    assert.equal(await frontProxyKeys(asStored({ data: first }), nowMs + 200 * DAY_MS), undefined);
+    const second = (await frontProxyKeys(asStored({ data: first }), nowMs + 300 * DAY_MS))!;
     assert.equal(plain(second, 'ca.crt'), authority);
     assert.notEqual(second['tls.crt'], first['tls.crt']);
     assert.ok(isSignedBy(plain(second, 'tls.crt'), authority));
-    const last = (await frontProxyKeys({ data: second }, nowMs + 3_000 * DAY_MS))!;
+    const last = (await frontProxyKeys(asStored({ data: second }), nowMs + 3_000 * DAY_MS))!;
     assert.notEqual(plain(last, 'ca.crt'), authority);
   });
 });

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { refuseRemoval } from '../../../../actors/zone/pki/peer-removal.ts';
-import { clusterKey, peerKey } from '../../../../actors/zone/pki/records.ts';
-import type { PeerRecord } from '../../../../actors/zone/pki/records.ts';
+import { clusterKey, peerKey, type PeerRecord } from '../../../../actors/zone/pki/records.ts';
 import { createRefusalWatch } from '../../../../actors/zone/pki/refusal-watch.ts';
 import { lookUpMembership } from '../../../../actors/zone/pki/membership-lookup.ts';
 import { listPeers, peerNamed } from '../../../../actors/peer/resources/peer-listing.ts';

@@ -19,13 +19,11 @@ import {
   isFederationProven,
   readCertificate,
   verifyEd25519,
-} from '../../../../mesh/index.ts';
-import type {
-  CountingMesh,
-  MeshTiming,
-  PeerId,
-  MembershipState,
-  Transport,
+  type CountingMesh,
+  type MeshTiming,
+  type PeerId,
+  type MembershipState,
+  type Transport,
 } from '../../../../mesh/index.ts';
 import { verifyMember } from '../../../../mesh/identity/member-verification.ts';
 import { LAN } from '../../../../mesh/timing.ts';
@@ -39,8 +37,7 @@ import type { RingLogger, SimulatedPeer, Simulation } from '../../../../runtime/
 import { createSimulatedNetwork } from '../../../simulation/simulated-network.ts';
 import type { SimulatedNetwork } from '../../../simulation/simulated-network.ts';
 import { createSimulatedSigner } from '../../../simulation/simulated-signer.ts';
-import { createMemoryStore } from '../../objects/memory-store.ts';
-import type { MemoryStore } from '../../objects/memory-store.ts';
+import { createMemoryStore, type MemoryStore } from '../../objects/memory-store.ts';
 
 export const DAY_MS = 86_400_000;
 export const HOUR_MS = 3_600_000;

@@ -5,8 +5,7 @@ import { accountClaims } from '../../../../actors/objects/pki/account-claims.ts'
 import type { Objects } from '../../../../actors/objects/objects.ts';
 import type { Authority } from '../../../../actors/zone/pki/certificate-authority.ts';
 import type { Issuer } from '../../../../actors/zone/pki/certificate-issuer.ts';
-import { peerKey } from '../../../../actors/zone/pki/records.ts';
-import type { MemberRights } from '../../../../actors/zone/pki/records.ts';
+import { peerKey, type MemberRights } from '../../../../actors/zone/pki/records.ts';
 import { createSigner } from '../../../../actors/zone/pki/signer.ts';
 import { createRequest } from '../../../../actors/zone/pki/x509-authority.ts';
 import { ok } from '../../../../runtime/index.ts';

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { lookUpMembership } from '../../../../actors/zone/pki/membership-lookup.ts';
-import { createLongLivedZone, DAY_MS, HOUR_MS } from './long-lived-zone.ts';
-import type { LongLivedZone } from './long-lived-zone.ts';
+import { createLongLivedZone, DAY_MS, HOUR_MS, type LongLivedZone } from './long-lived-zone.ts';
 
 const thirteenMonthsMs = 396 * DAY_MS;
 

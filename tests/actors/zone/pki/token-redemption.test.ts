@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { FIRST_LEVEL } from '../../../../consensus/index.ts';
+import { FIRST_LEVEL, type KeyValue } from '../../../../consensus/index.ts';
 import { decideRedemption } from '../../../../actors/zone/pki/token-redemption.ts';
 import type { RedemptionRecords } from '../../../../actors/zone/pki/token-redemption.ts';
 import type { PeerRecord, TokenRecord } from '../../../../actors/zone/pki/records.ts';
-import type { KeyValue } from '../../../../consensus/index.ts';
 import type { JoinRequest } from '../../../../mesh/index.ts';
 
 const request: JoinRequest = {

@@ -6,7 +6,6 @@ import type {
   HorizontalPodAutoscalerSpec,
   HPAScalingRules,
 } from 'kubernetes-types/autoscaling/v2.d.ts';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { UsageCollection } from '../../../../actors/objects/metrics/node-usage.ts';
 import { uidOfNamespace } from '../../../../actors/objects/namespace-uid.ts';
 import type { CallService } from '../../../../actors/objects/routing/services/service-client.ts';
@@ -19,20 +18,21 @@ import { paceOf } from '../../../../actors/zone/replication/autoscaling/scaling-
 import type { ScalingRequest } from '../../../../actors/zone/replication/autoscaling/scaling-behavior.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
-import { createCluster, testDeployment } from './cluster.ts';
-import type { Cluster } from './cluster.ts';
+import { createCluster, testDeployment, type Cluster } from './cluster.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 1);
 const MINUTE_MS = 60_000;
 const time = (ms: number): string => new Date(ms).toISOString();
 
 /** A pod that requests one processor: `unready` for long, `hot` that has just started, `pending`. */
-function testPod(name: string, state: string): Pod {
+function testPod(name: string, state: string): Stored<'Pod'> {
   const startMs = NOW_MS - (state === 'hot' ? 8_000 : 10 * MINUTE_MS);
   const isReady = ['ready', 'hot'].includes(state);
   const phase = state === 'pending' ? 'Pending' : 'Running';
   const lastTransitionTime = time(startMs + 5_000);
-  return {
+  return asStored({
     metadata: { name, uid: name },
     spec: { containers: [{ name: 'main', resources: { requests: { cpu: '1' } } }] },
     status: {
@@ -40,7 +40,7 @@ function testPod(name: string, state: string): Pod {
       startTime: time(startMs),
       conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False', lastTransitionTime }],
     },
-  };
+  });
 }
 
 describe('replication/autoscaling', () => {
@@ -142,7 +142,7 @@ describe('replication/autoscaling', () => {
           : [{ apiVersion: '', kind, name: owner, uid: owner, controller: true }],
     });
     const spec = { selector: { matchLabels: labels }, template: {} };
-    const pods: readonly Pod[] = [
+    const pods: readonly Stored<'Pod'>[] = [
       { metadata: meta('own', 'ReplicaSet', 'web-1') },
       { metadata: meta('failed', 'ReplicaSet', 'web-1'), status: { phase: 'Failed' } },
       { metadata: meta('succeeded', 'ReplicaSet', 'web-1'), status: { phase: 'Succeeded' } },
@@ -309,7 +309,7 @@ describe('replication/autoscaling', () => {
     interface Server {
       readonly group: string;
       readonly version: string;
-      readonly answer: (pods: readonly Pod[]) => readonly [status: number, body: unknown];
+      readonly answer: (pods: readonly Stored<'Pod'>[]) => readonly [status: number, body: unknown];
     }
     const EXTERNAL = { group: 'external.metrics.k8s.io', version: 'v1beta1' };
     const CUSTOM = { group: 'custom.metrics.k8s.io', version: 'v1beta2' };
@@ -321,7 +321,7 @@ describe('replication/autoscaling', () => {
     /** A zone whose pods share this load, in thousandths of processors. */
     async function busyZone(
       spec: Partial<HorizontalPodAutoscalerSpec> = {},
-      series?: (pods: readonly Pod[]) => readonly LeafSeries[],
+      series?: (pods: readonly Stored<'Pod'>[]) => readonly LeafSeries[],
       server?: Server,
     ) {
       const load = { millis: 100 };
@@ -329,7 +329,7 @@ describe('replication/autoscaling', () => {
       const paths: string[] = [];
       const ask: CallService = async ({ path }) => {
         paths.push(path);
-        const [status, answer] = server!.answer(cluster.readyPods());
+        const [status, answer] = server!.answer(cluster.readyPods().map(asStored));
         return ok({ status, headers: {}, body: Buffer.from(JSON.stringify(answer)) });
       };
       const usage: UsageCollection = {
@@ -346,7 +346,10 @@ describe('replication/autoscaling', () => {
       const source = series && {
         answer: async (questions: readonly LeafQuery[]) => {
           asked.push(...questions);
-          return { series: questions.map(() => series(cluster.readyPods())), missing: [] };
+          return {
+            series: questions.map(() => series(cluster.readyPods().map(asStored))),
+            missing: [],
+          };
         },
       };
       const cluster: Cluster = await createCluster(1, ['one', 'two', 'three'], {
@@ -419,7 +422,7 @@ describe('replication/autoscaling', () => {
       };
       const target = { type: 'AverageValue', averageValue: '2500m' };
       // Ten for each second in all, whoever sends them.
-      const sent = (pods: readonly Pod[]): readonly LeafSeries[] =>
+      const sent = (pods: readonly Stored<'Pod'>[]): readonly LeafSeries[] =>
         pods.map(({ metadata }) => ({
           labels: ['pod', metadata!.name!],
           values: Float64Array.of(10 / pods.length),

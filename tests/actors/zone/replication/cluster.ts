@@ -9,12 +9,10 @@ import { schedulingDuties } from '../../../../actors/zone/scheduling/scheduler-a
 import type { UsageCollection } from '../../../../actors/objects/metrics/node-usage.ts';
 import type { CallService } from '../../../../actors/objects/routing/services/service-client.ts';
 import type { LeafSource } from '../../../../actors/promql/leaf.ts';
-import type { KindId, ObjectTypes } from '../../../../actors/kinds/kinds.ts';
+import type { KindId, ObjectTypes, Stored } from '../../../../actors/kinds/kinds.ts';
 import { isPodActive, isPodReady } from '../../../../actors/kinds/pod/pod-status.ts';
-import type { Zone, ZonePeer } from '../duties/zone.ts';
-import { createZone } from '../duties/zone.ts';
-import type { KubeletOptions } from './fake-kubelet.ts';
-import { startKubelet } from './fake-kubelet.ts';
+import { createZone, type Zone, type ZonePeer } from '../duties/zone.ts';
+import { startKubelet, type KubeletOptions } from './fake-kubelet.ts';
 
 /** Stands for the certificate of the API's authority. */
 export const AUTHORITY = 'authority in PEM';
@@ -35,7 +33,7 @@ export interface Cluster extends Zone {
   readonly kill: (name: string, afterMs?: number) => void;
 }
 
-export function testNode(name: string, change: Partial<Node> = {}): Node {
+export function testNode(name: string, change: Partial<Node> = {}): Stored<'Node'> {
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -54,7 +52,7 @@ export function testDeployment(
   replicas: number,
   change: Partial<NonNullable<Deployment['spec']>> = {},
   image = 'v1',
-): Deployment {
+): Stored<'Deployment'> {
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',

@@ -1,24 +1,26 @@
 // Endpoints from slices: the same addresses in one object, at most a thousand.
 
 import assert from 'node:assert/strict';
-import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
 import {
   ADDRESS_LIMIT,
   endpointsOf,
 } from '../../../../actors/zone/replication/endpoints/core-endpoints.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../stored-objects.ts';
 
-const slice = (port: number, ready: readonly string[], others: readonly string[] = []) => ({
-  addressType: 'IPv4',
-  ports: [{ name: '', protocol: 'TCP', port }],
-  endpoints: [
-    ...ready.map((ip) => ({ addresses: [ip], conditions: { ready: true } })),
-    ...others.map((ip) => ({ addresses: [ip], conditions: { ready: false } })),
-  ],
-});
+const slice = (port: number, ready: readonly string[], others: readonly string[] = []) =>
+  asStored({
+    addressType: 'IPv4',
+    ports: [{ name: '', protocol: 'TCP', port }],
+    endpoints: [
+      ...ready.map((ip) => ({ addresses: [ip], conditions: { ready: true } })),
+      ...others.map((ip) => ({ addresses: [ip], conditions: { ready: false } })),
+    ],
+  });
 
 describe('core Endpoints', () => {
   it('join slices of the same ports, and keep those that are not ready apart', () => {
-    const slices: EndpointSlice[] = [
+    const slices: Stored<'EndpointSlice'>[] = [
       slice(81, ['10.0.0.9']),
       slice(80, ['10.0.0.2'], ['10.0.0.3']),
       slice(80, ['10.0.0.1']),
@@ -44,7 +46,7 @@ describe('core Endpoints', () => {
       ...one,
       conditions: { ready: false, terminating: true },
     }));
-    assert.deepEqual(endpointsOf([{ ...ending, endpoints }]).subsets, []);
+    assert.deepEqual(endpointsOf([asStored({ ...ending, endpoints })]).subsets, []);
     assert.deepEqual(endpointsOf([]).subsets, []);
   });
 

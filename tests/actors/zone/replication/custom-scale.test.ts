@@ -1,9 +1,8 @@
 // Workloads of custom kinds, which give their desired replica count in their own fields.
 
 import assert from 'node:assert/strict';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { withAcceptedNames } from '../../../../actors/kinds/custom/accepted-names.ts';
-import type { KindId, KubernetesObject } from '../../../../actors/kinds/kinds.ts';
+import type { KindId, KubernetesObject, Stored } from '../../../../actors/kinds/kinds.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import {
   resizeWrite,
@@ -33,7 +32,7 @@ const flock = {
   status: { birds: 1, selector: 'flock=south' },
 };
 const owner = { apiVersion: flock.apiVersion, kind: 'Flock', name: 'south', uid: 'flock' };
-const bird: Pod = {
+const bird: Stored<'Pod'> = {
   metadata: {
     name: 'a',
     namespace: 'default',

@@ -8,8 +8,7 @@ import {
 } from '../../../../actors/kinds/custom/accepted-names.ts';
 import type { KubernetesObject, ObjectTypes } from '../../../../actors/kinds/kinds.ts';
 import { definitionOf, GEESE } from '../../kinds/custom/sample-definitions.ts';
-import type { Cluster } from './cluster.ts';
-import { createCluster } from './cluster.ts';
+import { createCluster, type Cluster } from './cluster.ts';
 
 const KIND = 'CustomResourceDefinition';
 const GOOSE = 'geese.birds.example.com';

@@ -5,8 +5,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { deviceKey } from '../../../../actors/kinds/resource/claim-status-validation.ts';
 import { claim, deviceClass, gpu, slice, wish } from '../scheduling/devices/devices.ts';
-import { createCluster } from './cluster.ts';
-import type { Cluster } from './cluster.ts';
+import { createCluster, type Cluster } from './cluster.ts';
 
 const NODES = ['one', 'two', 'three'];
 

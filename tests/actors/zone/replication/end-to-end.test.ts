@@ -11,8 +11,7 @@ import {
   fenceKey,
 } from '../../../../actors/kinds/pod/single-writer.ts';
 import { UNKNOWN_GRACE_MS } from '../../../../actors/zone/replication/node-lifecycle/node-lifecycle-actor.ts';
-import type { Cluster } from './cluster.ts';
-import { createCluster, testDeployment, testNode, testService } from './cluster.ts';
+import { createCluster, testDeployment, testNode, testService, type Cluster } from './cluster.ts';
 
 const NAMES = ['one', 'two', 'three'];
 

@@ -1,8 +1,10 @@
 // The ports of a pod behind a Service.
 
 import assert from 'node:assert/strict';
-import type { Container, Pod, Service } from 'kubernetes-types/core/v1.d.ts';
+import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { backendOf } from '../../../../actors/zone/replication/endpoints/endpoint.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const named = (name: string, containerPort: number, more: Partial<Container> = {}): Container => ({
   name,
@@ -24,8 +26,8 @@ describe('the named port of a Service', () => {
       status: { podIP: '10.1.0.2' },
     };
     const portOf = (targetPort: string): number | undefined => {
-      const service: Service = { spec: { ports: [{ port: 80, targetPort }] } };
-      return backendOf(service, pod, undefined, '10.244.1.2')?.ports[0]?.port;
+      const service: Stored<'Service'> = asStored({ spec: { ports: [{ port: 80, targetPort }] } });
+      return backendOf(service, asStored(pod), undefined, '10.244.1.2')?.ports[0]?.port;
     };
     assert.deepEqual(['proxy', 'web', 'setup'].map(portOf), [8443, 8080, undefined]);
   });

@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { takeTurn } from '../../../../actors/zone/replication/node-lifecycle/eviction-rate-limit.ts';
 import type { NodeHealth } from '../../../../actors/zone/replication/node-lifecycle/eviction-rate-limit.ts';
 import { isLost } from '../../../../actors/zone/replication/node-lifecycle/node-health.ts';
-import type { Cluster } from './cluster.ts';
-import { createCluster, testDeployment } from './cluster.ts';
+import { createCluster, testDeployment, type Cluster } from './cluster.ts';
 
 const NOW_MS = 1_000_000_000;
 

@@ -1,8 +1,7 @@
 // The FlowSchemas and priority levels that each zone has.
 
 import assert from 'node:assert/strict';
-import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import type { ObjectStore } from '../../../../actors/objects/store/object-store.ts';
+import { createObjects, type ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import { flowSchemaController } from '../../../../actors/zone/replication/flow/flow-schema-controller.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';

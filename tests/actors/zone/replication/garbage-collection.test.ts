@@ -19,8 +19,8 @@ import { createSeededRandom } from '../../../../runtime/index.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { viewOf } from '../../objects/view-of.ts';
-import type { Cluster } from './cluster.ts';
-import { createCluster, testDeployment, testNode } from './cluster.ts';
+import { createCluster, testDeployment, testNode, type Cluster } from './cluster.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const NAMES = ['one', 'two'];
 const ENDING = '2026-01-01T00:00:00Z';
@@ -333,7 +333,7 @@ describe('replication/node-lifecycle', () => {
   const unreachable = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' };
   const taint = { ...unreachable, timeAdded: '2026-01-01T00:00:00Z' };
   const due = (...tolerations: Toleration[]): number =>
-    evictionDueMs({ spec: { containers: [], tolerations } }, [taint], nowMs);
+    evictionDueMs(asStored({ spec: { containers: [], tolerations } }), [taint], nowMs);
 
   it('tolerates a taint for the shortest tolerationSeconds, and not at all without a toleration', () => {
     const addedMs = Date.parse(taint.timeAdded);

@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { probeKernelByTcp } from '../../../../actors/zone/replication/node-lifecycle/tcp-kernel-probe.ts';
 
 const probe = (addresses: readonly string[]): Promise<boolean> =>

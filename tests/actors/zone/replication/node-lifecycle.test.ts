@@ -9,7 +9,6 @@ import {
   fenceKey,
   SINGLE_WRITER,
 } from '../../../../actors/kinds/pod/single-writer.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { geoVolume } from '../../../../actors/objects/storage/geo-volumes.ts';
 import type { Plan } from '../../../../actors/zone/duties/controller.ts';
 import { reconcileEviction } from '../../../../actors/zone/replication/node-lifecycle/eviction-controller.ts';
@@ -27,6 +26,7 @@ import { levelKey } from '../../../../consensus/index.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { recordsOf, viewOf } from '../../objects/view-of.ts';
 import { createZone } from '../duties/zone.ts';
+import { asStored, type TestObject } from '../../../stored-objects.ts';
 
 const NOW_MS = 86_400_000;
 const READY: PodCondition = { type: 'Ready', status: 'True' };
@@ -37,7 +37,10 @@ function lostNode(seconds: number, name = 'one'): Node {
     effect,
     timeAdded: timestamp(0),
   }));
-  return withSilence({ metadata: { name }, spec: { taints } }, { kernelResponds: false, seconds });
+  return withSilence(asStored({ metadata: { name }, spec: { taints } }), {
+    kernelResponds: false,
+    seconds,
+  });
 }
 
 function podOf(name: string, conditions: PodCondition[] = [], nodeName = 'one'): Pod {
@@ -52,7 +55,7 @@ function podOf(name: string, conditions: PodCondition[] = [], nodeName = 'one'):
   return { metadata, spec: { nodeName, containers: [] }, status: { phase: 'Running', conditions } };
 }
 
-function planFor(node: Node, pod: Pod, records = {}, ...more: readonly KindAndObject[]): Plan {
+function planFor(node: Node, pod: Pod, records = {}, ...more: readonly TestObject[]): Plan {
   const view = viewOf([{ kind: 'Node', object: node }, { kind: 'Pod', object: pod }, ...more]);
   const moment = { nowMs: NOW_MS, random: createSeededRandom(1) };
   return reconcileEviction(view, recordsOf({ [levelKey]: '3', ...records }), 'one', moment);

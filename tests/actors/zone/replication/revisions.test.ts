@@ -1,16 +1,16 @@
 // How the ReplicaSets of a Deployment are numbered.
 
 import assert from 'node:assert/strict';
-import type { ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
 import {
   currentAnnotations,
   REVISION,
 } from '../../../../actors/zone/replication/deployment/revisions.ts';
 import { testDeployment } from './cluster.ts';
+import { asStored } from '../../../stored-objects.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
 
-const numbered = (revision: string): ReplicaSet => ({
-  metadata: { annotations: { [REVISION]: revision } },
-});
+const numbered = (revision: string): Stored<'ReplicaSet'> =>
+  asStored({ metadata: { annotations: { [REVISION]: revision } } });
 
 describe('the revision of a ReplicaSet', () => {
   const next = (others: readonly string[], mine?: string): string | undefined =>

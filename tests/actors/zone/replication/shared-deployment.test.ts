@@ -8,14 +8,11 @@ import {
   countsOf,
   distributionKey,
   failoverStateKey,
+  type ZoneCounts,
+  type ReplicaDistribution,
+  type FailoverState,
 } from '../../../../actors/objects/federation/zone-records.ts';
-import type {
-  ZoneCounts,
-  ReplicaDistribution,
-  FailoverState,
-} from '../../../../actors/objects/federation/zone-records.ts';
-import type { Cluster } from './cluster.ts';
-import { createCluster, testDeployment } from './cluster.ts';
+import { createCluster, testDeployment, type Cluster } from './cluster.ts';
 
 const web = { resource: 'deployments', namespace: 'default', name: 'web' } as const;
 const entry = { cluster: 'c', membershipKey: '', apiAuthority: '', addresses: [] };

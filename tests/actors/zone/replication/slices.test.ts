@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { Endpoints, Service } from 'kubernetes-types/core/v1.d.ts';
-import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import type { ObjectStore } from '../../../../actors/objects/store/object-store.ts';
+import { createObjects, type ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import type { Controller } from '../../../../actors/zone/duties/controller.ts';
 import { coreEndpointsController } from '../../../../actors/zone/replication/endpoints/core-endpoints-controller.ts';
 import { endpointsController } from '../../../../actors/zone/replication/endpoints/endpoints-controller.ts';

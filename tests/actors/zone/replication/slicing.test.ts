@@ -2,12 +2,13 @@
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
 import type { Backend } from '../../../../actors/zone/replication/endpoints/endpoint.ts';
 import {
   SLICE_LIMIT,
   sliceEndpoints,
 } from '../../../../actors/zone/replication/endpoints/slicing.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const backend = (id: number, port = 80, ready = true): Backend => ({
   endpoint: {
@@ -21,7 +22,10 @@ const backend = (id: number, port = 80, ready = true): Backend => ({
 let created = 0;
 
 /** The slices after the plan, as the controller would write them. */
-function apply(slices: readonly EndpointSlice[], backends: readonly Backend[]): EndpointSlice[] {
+function apply(
+  slices: readonly Stored<'EndpointSlice'>[],
+  backends: readonly Backend[],
+): Stored<'EndpointSlice'>[] {
   const { update, create, remove } = sliceEndpoints(slices, backends);
   const updated = new Map(update.map((slice) => [slice.metadata?.name, slice]));
   const kept = slices
@@ -35,7 +39,7 @@ function apply(slices: readonly EndpointSlice[], backends: readonly Backend[]): 
       ports: [...ports],
       endpoints: [...endpoints],
     })),
-  ];
+  ].map(asStored);
 }
 
 const ids = fc.uniqueArray(fc.nat({ max: 999 }), { maxLength: 400 });
@@ -44,7 +48,7 @@ describe('replication/slicing', () => {
   it('holds exactly the backends, at most a hundred a slice, after any changes', () => {
     fc.assert(
       fc.property(fc.array(ids, { minLength: 1, maxLength: 4 }), (rounds) => {
-        let slices: EndpointSlice[] = [];
+        let slices: Stored<'EndpointSlice'>[] = [];
         for (const round of rounds) {
           const backends = round.map((id) => backend(id, id % 7 === 0 ? 81 : 80));
           slices = apply(slices, backends);

@@ -5,14 +5,13 @@ import { OPERATIONS_LIMIT } from '../../../../consensus/store/transaction.ts';
 import * as fc from 'fast-check';
 import type { StatefulSet, StatefulSetSpec } from 'kubernetes-types/apps/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import type { ObjectStore } from '../../../../actors/objects/store/object-store.ts';
+import { createObjects, type ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import { isSingleWriter, SINGLE_WRITER } from '../../../../actors/kinds/pod/single-writer.ts';
 import { reconcileOwnership } from '../../../../actors/zone/replication/garbage-collection/owner-collector.ts';
-import { nextStep } from '../../../../actors/zone/replication/stateful-set/set-step.ts';
-import type {
-  MemberState,
-  SetShape,
+import {
+  nextStep,
+  type MemberState,
+  type SetShape,
 } from '../../../../actors/zone/replication/stateful-set/set-step.ts';
 import { reconcileStatefulSet } from '../../../../actors/zone/replication/stateful-set/stateful-set-controller.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';

@@ -1,6 +1,6 @@
 // Nodes, pods and views for tests of the scheduler's pure parts.
 
-import type { Node, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { Node, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
 import type { NodeAllocation } from '../../../../actors/objects/scheduling/allocation.ts';
 import type {
@@ -10,7 +10,7 @@ import type {
 } from '../../../../actors/zone/scheduling/cluster-view.ts';
 import { healthyPodsOf } from '../../../../actors/zone/scheduling/healthy-pods.ts';
 import { createPodCounts } from '../../../../actors/zone/scheduling/affinity/pod-counts.ts';
-import type { KindName, KubernetesObject } from '../../../../actors/kinds/kinds.ts';
+import type { KindName, KubernetesObject, Stored } from '../../../../actors/kinds/kinds.ts';
 import type { Labels } from '../../../../actors/kinds/values/label-selectors.ts';
 import { encodeObject } from '../../../../actors/objects/store/object-codec.ts';
 import { objectKey, storeKey } from '../../../../actors/objects/store/object-keys.ts';
@@ -19,8 +19,8 @@ import { createMemoryStore } from '../../objects/memory-store.ts';
 import { nodeTraits, nodeUse } from '../../../../actors/zone/scheduling/cluster-view.ts';
 import { deviceView } from '../../../../actors/zone/scheduling/devices/device-view.ts';
 import { storageView } from '../../../../actors/zone/scheduling/storage-view.ts';
-import type { PendingPod } from '../../../../actors/zone/scheduling/demand.ts';
-import { pendingPod } from '../../../../actors/zone/scheduling/demand.ts';
+import { pendingPod, type PendingPod } from '../../../../actors/zone/scheduling/demand.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 export interface NodeShape {
   readonly labels?: Record<string, string>;
@@ -39,7 +39,7 @@ export interface NodeShape {
 
 export function nodeView(name: string, shape: NodeShape = {}): NodeView {
   const { cpu = '4', memory = '8Gi', disk = '100Gi', pods = '110' } = shape;
-  const node: Node = {
+  const node: Stored<'Node'> = asStored({
     metadata: {
       name,
       labels: { 'kubernetes.io/hostname': name, ...shape.labels },
@@ -51,7 +51,7 @@ export function nodeView(name: string, shape: NodeShape = {}): NodeView {
       ...(shape.images !== undefined && { images: shape.images }),
       conditions: [{ type: 'Ready', status: shape.ready === false ? 'False' : 'True' }],
     },
-  };
+  });
   const record =
     shape.held === undefined
       ? undefined
@@ -69,7 +69,7 @@ export function nodeView(name: string, shape: NodeShape = {}): NodeView {
 /** `running` are pods that have their nodes already. */
 export function clusterView(
   nodes: readonly NodeView[],
-  running: readonly Pod[] = [],
+  running: readonly Stored<'Pod'>[] = [],
   namespaces: Readonly<Record<string, Labels>> = {},
   more: {
     readonly budgets?: readonly PodDisruptionBudget[];
@@ -125,7 +125,7 @@ export const runningPod = (
   nodeName: string,
   labels: Labels = {},
   spec: Partial<PodSpec> = {},
-): Pod => testPod(name, { ...spec, nodeName }, {}, 'set-1', labels);
+): Stored<'Pod'> => testPod(name, { ...spec, nodeName }, {}, 'set-1', labels);
 
 function testPod(
   name: string,
@@ -133,7 +133,7 @@ function testPod(
   requests: Record<string, string>,
   owner: string,
   labels: Labels,
-): Pod {
+): Stored<'Pod'> {
   return {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -5,8 +5,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { levelKey } from '../../../../consensus/store/format-levels.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { isPodActive } from '../../../../actors/kinds/pod/pod-status.ts';
-import { createCluster, testDeployment } from '../replication/cluster.ts';
-import type { Cluster } from '../replication/cluster.ts';
+import { createCluster, testDeployment, type Cluster } from '../replication/cluster.ts';
 
 /** A cluster with 4 CPUs on each node and the priority classes p0 to p3. */
 async function fullCluster(seed: number, names: readonly string[]): Promise<Cluster> {

@@ -2,8 +2,7 @@
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import { schedule } from '../../../../actors/zone/scheduling/schedule.ts';
-import type { Decision } from '../../../../actors/zone/scheduling/schedule.ts';
+import { schedule, type Decision } from '../../../../actors/zone/scheduling/schedule.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { clusterView, nodeView, runningPod, waitingPod } from './cluster.ts';
 

@@ -2,16 +2,18 @@
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import {
   createPodQueue,
   RECHECK_INTERVAL_MS,
 } from '../../../../actors/zone/scheduling/pod-queue.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../stored-objects.ts';
 
-const pod = (priority: number, second: number): Pod => ({
-  metadata: { creationTimestamp: `2026-01-01T00:00:${String(second).padStart(2, '0')}Z` },
-  spec: { containers: [], priority },
-});
+const pod = (priority: number, second: number): Stored<'Pod'> =>
+  asStored({
+    metadata: { creationTimestamp: `2026-01-01T00:00:${String(second).padStart(2, '0')}Z` },
+    spec: { containers: [], priority },
+  });
 
 describe('scheduling/pod-queue', () => {
   it('takes higher priority first, then older, at most as many as asked for', () => {

@@ -5,10 +5,10 @@ import type { Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
 import { podRequests } from '../../../../actors/kinds/pod/pod-requests.ts';
 import type { PendingPod } from '../../../../actors/zone/scheduling/demand.ts';
-import type { Decision } from '../../../../actors/zone/scheduling/schedule.ts';
-import { schedule } from '../../../../actors/zone/scheduling/schedule.ts';
+import { schedule, type Decision } from '../../../../actors/zone/scheduling/schedule.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { clusterView, nodeView, runningPod, waitingPod } from './cluster.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const NOW = '2026-01-01T00:00:00Z';
 
@@ -47,7 +47,7 @@ function decide(
       .map((one) => [one.metadata!.uid!, podRequests(one)] as const);
     return nodeView(name, { held: Object.fromEntries(held) });
   });
-  const view = clusterView(nodes, running, {}, more);
+  const view = clusterView(nodes, running.map(asStored), {}, more);
   return schedule(view, pods, createSeededRandom(5));
 }
 

@@ -4,12 +4,12 @@ import assert from 'node:assert/strict';
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { podRequests } from '../../../../actors/kinds/pod/pod-requests.ts';
 import { pendingPod } from '../../../../actors/zone/scheduling/demand.ts';
-import { planMoves } from '../../../../actors/zone/scheduling/rebalance/plan.ts';
-import type { MovePlan } from '../../../../actors/zone/scheduling/rebalance/plan.ts';
+import { planMoves, type MovePlan } from '../../../../actors/zone/scheduling/rebalance/plan.ts';
 import { schedule } from '../../../../actors/zone/scheduling/schedule.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
-import type { NodeShape } from './cluster.ts';
-import { clusterView, nodeView, waitingPod } from './cluster.ts';
+import { clusterView, nodeView, waitingPod, type NodeShape } from './cluster.ts';
+import type { Stored } from '../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 const LIMITS = { moves: 200, judgements: 1_000_000 };
 
@@ -20,13 +20,13 @@ function pod(
   owner = 'web',
   cpu = '100m',
   spec: Partial<PodSpec> = {},
-): Pod {
+): Stored<'Pod'> {
   const labels = { app: owner };
   return waitingPod(name, { nodeName: node, ...spec }, { cpu }, owner, labels).pod;
 }
 
 /** All nodes have four CPUs. */
-function zoneOf(running: readonly Pod[], shapes: Readonly<Record<string, NodeShape>>) {
+function zoneOf(running: readonly Stored<'Pod'>[], shapes: Readonly<Record<string, NodeShape>>) {
   const nodes = Object.entries(shapes).map(([name, shape]) => {
     const held = running
       .filter(({ spec }) => spec?.nodeName === name)
@@ -36,19 +36,27 @@ function zoneOf(running: readonly Pod[], shapes: Readonly<Record<string, NodeSha
   return clusterView(nodes, running);
 }
 
-const plan = (running: readonly Pod[], shapes: Readonly<Record<string, NodeShape>>): MovePlan =>
+const plan = (
+  running: readonly Stored<'Pod'>[],
+  shapes: Readonly<Record<string, NodeShape>>,
+): MovePlan =>
   planMoves(
     zoneOf(running, shapes),
     running.map((one) => pendingPod(one, undefined)),
     LIMITS,
   );
 
-const moved = (running: readonly Pod[], shapes: Readonly<Record<string, NodeShape>>) =>
+const moved = (running: readonly Stored<'Pod'>[], shapes: Readonly<Record<string, NodeShape>>) =>
   plan(running, shapes).moves.map(({ from, to }) => `${from} ${to}`);
 
 const [a, b, c] = [{}, {}, {}];
 const cordoned = { spec: { unschedulable: true } };
-const many = (count: number, node: string, owner?: string, cpu?: string): readonly Pod[] =>
+const many = (
+  count: number,
+  node: string,
+  owner?: string,
+  cpu?: string,
+): readonly Stored<'Pod'>[] =>
   Array.from({ length: count }, (_, at) =>
     pod(`${owner ?? 'web'}-${node}-${at}`, node, owner, cpu),
   );
@@ -120,11 +128,12 @@ describe('scheduling/rebalance', () => {
       ],
     ];
   for (const [says, running, shapes, expected] of CASES) {
-    it(`decides that ${says}`, () => assert.deepEqual(moved(running, shapes), expected));
+    it(`decides that ${says}`, () =>
+      assert.deepEqual(moved(running.map(asStored), shapes), expected));
   }
 
   it('says why', () => {
-    const whyOf = (running: readonly Pod[]): string | undefined =>
+    const whyOf = (running: readonly Stored<'Pod'>[]): string | undefined =>
       plan(running, { a, b }).moves[0]?.why;
     assert.equal(whyOf(many(4, 'a')), 'a runs more pods of the same owner than b');
     const full = ['u', 'v', 'w', 'x'].map((owner) => pod(owner, 'a', owner, '900m'));

@@ -4,11 +4,9 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { explain } from '../../../../actors/zone/scheduling/reasons.ts';
-import type { Decision } from '../../../../actors/zone/scheduling/schedule.ts';
-import { schedule } from '../../../../actors/zone/scheduling/schedule.ts';
+import { schedule, type Decision } from '../../../../actors/zone/scheduling/schedule.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
-import type { NodeShape } from './cluster.ts';
-import { clusterView, nodeView, runningPod, waitingPod } from './cluster.ts';
+import { clusterView, nodeView, runningPod, waitingPod, type NodeShape } from './cluster.ts';
 
 const random = () => createSeededRandom(7);
 

@@ -13,8 +13,7 @@ import {
   createSimulation,
 } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
-import { createCluster, testDeployment, testNode } from '../replication/cluster.ts';
-import type { Cluster } from '../replication/cluster.ts';
+import { createCluster, testDeployment, testNode, type Cluster } from '../replication/cluster.ts';
 
 const big = (cpu: string, app = 'big') => ({
   template: {

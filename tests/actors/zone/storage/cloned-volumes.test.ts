@@ -7,8 +7,8 @@ import {
   encodeVolumeReplicas,
   soleSnapshotRefusal,
   readVolumeReplicas,
+  type VolumeReplicas,
 } from '../../../../actors/objects/storage/volume-replicas.ts';
-import type { VolumeReplicas } from '../../../../actors/objects/storage/volume-replicas.ts';
 import {
   getContent,
   getSnapshot,

@@ -3,17 +3,17 @@
 import { deepEqual } from 'node:assert/strict';
 import { timestamp } from '../../../../actors/kinds/meta/meta.ts';
 import { nameKey } from '../../../../actors/objects/node-member.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { REPLICAS_ADDRESS_KEY } from '../../../../actors/objects/storage/replicated-volumes.ts';
 import { LOCAL_STORAGE_KEY } from '../../../../actors/objects/storage/volume-claims.ts';
 import type { VolumeReplicas } from '../../../../actors/objects/storage/volume-replicas.ts';
 import { replaceLost } from '../../../../actors/zone/storage/replicated/replica-replacement.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { recordsOf, viewOf } from '../../objects/view-of.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 const NOW_MS = 3_600_000;
 
-const node = (name: string, lostMs?: number): KindAndObject => {
+const node = (name: string, lostMs?: number): TestObject => {
   const status = lostMs === undefined ? 'True' : 'Unknown';
   const ready = { type: 'Ready', status, lastTransitionTime: timestamp(NOW_MS - (lostMs ?? 0)) };
   const annotations = { [REPLICAS_ADDRESS_KEY]: '10.0.0.1', [LOCAL_STORAGE_KEY]: '1Gi' };
@@ -22,7 +22,7 @@ const node = (name: string, lostMs?: number): KindAndObject => {
 };
 
 /** The machines with replicas afterwards. They were on a and b, and c has space. */
-function machines(b: KindAndObject | 'deleted' | 'removed', current = ['a', 'b']): string[] {
+function machines(b: TestObject | 'deleted' | 'removed', current = ['a', 'b']): string[] {
   const view = viewOf([node('a'), node('c'), ...(typeof b === 'string' ? [] : [b])]);
   const records = recordsOf(b === 'removed' ? {} : { [nameKey('b')]: 'peer' });
   const copies = ['a', 'b'].map((name) => ({ node: name, id: name }));

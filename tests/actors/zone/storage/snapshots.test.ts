@@ -8,14 +8,11 @@ import {
   getSnapshot,
   SNAPSHOT,
   SNAPSHOT_CLASS,
-} from '../../../../actors/zone/storage/snapshots/snapshot-kinds.ts';
-import type {
-  SnapshotContent,
-  VolumeSnapshot,
+  type SnapshotContent,
+  type VolumeSnapshot,
 } from '../../../../actors/zone/storage/snapshots/snapshot-kinds.ts';
 import { bound } from '../../../../actors/objects/storage/volume-claims.ts';
-import { createStorageCluster, testClaim } from './storage-cluster.ts';
-import type { StorageCluster } from './storage-cluster.ts';
+import { createStorageCluster, testClaim, type StorageCluster } from './storage-cluster.ts';
 
 const DRIVER = 'disks.example.com';
 const FINALIZER = 'snapshot.storage.kubernetes.io/volumesnapshotcontent-bound-protection';

@@ -17,8 +17,7 @@ import { createRingLogger, ok } from '../../../../runtime/index.ts';
 import { createSimulatedVolumeHost } from '../../../simulation/simulated-volume-disk.ts';
 import type { SimulatedVolumeHost } from '../../../simulation/simulated-volume-disk.ts';
 import type { ZonePeer } from '../duties/zone.ts';
-import { createCluster, testNode } from '../replication/cluster.ts';
-import type { Cluster } from '../replication/cluster.ts';
+import { createCluster, testNode, type Cluster } from '../replication/cluster.ts';
 
 export interface StorageCluster extends Cluster {
   readonly host: (node: string) => SimulatedVolumeHost;

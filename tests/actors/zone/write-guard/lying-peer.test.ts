@@ -3,11 +3,9 @@
 import assert from 'node:assert/strict';
 import { dutiesHeldBy, dutyKey } from '../../../../actors/zone/duties/duty.ts';
 import { allocationKey } from '../../../../actors/objects/scheduling/allocation.ts';
-import { formatBehalf } from '../../../../actors/objects/store/write-origin.ts';
-import type { Behalf } from '../../../../actors/objects/store/write-origin.ts';
+import { formatBehalf, type Behalf } from '../../../../actors/objects/store/write-origin.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { createCluster } from '../../../simulation/cluster.ts';
-import type { Cluster, UpMember } from '../../../simulation/cluster.ts';
+import { createCluster, type Cluster, type UpMember } from '../../../simulation/cluster.ts';
 
 async function settled<T>({ simulation }: Cluster, work: Promise<T>): Promise<T> {
   let isDone = false;

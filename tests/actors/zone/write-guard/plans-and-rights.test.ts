@@ -3,17 +3,16 @@
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { markDeleted } from '../../../../actors/api/writes/deletion.ts';
-import type { PropagationPolicy } from '../../../../actors/api/writes/deletion.ts';
+import { markDeleted, type PropagationPolicy } from '../../../../actors/api/writes/deletion.ts';
 import { kindDefinition, kindNames } from '../../../../actors/kinds/kind-table.ts';
 import type { KindName, KubernetesObject } from '../../../../actors/kinds/kinds.ts';
 import { finalizersOf } from '../../../../actors/objects/finalizers.ts';
-import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { createSeededRandom, pick } from '../../../../runtime/index.ts';
 import { stored, triedKinds } from '../../kinds/manifests.ts';
 import { testDeployment, testService } from '../replication/cluster.ts';
 import { createStorageCluster, testClaim } from '../storage/storage-cluster.ts';
 import type { StorageCluster } from '../storage/storage-cluster.ts';
+import type { TestObject } from '../../../stored-objects.ts';
 
 const KEEPER = 'example.com/backup';
 const POLICIES: readonly (PropagationPolicy | undefined)[] = [
@@ -26,7 +25,7 @@ const POLICIES: readonly (PropagationPolicy | undefined)[] = [
 const namespaced = (kind: KindName): boolean => kindDefinition(kind).names.namespaced;
 
 /** All that users have in the namespace, kind by kind. */
-const contentOf = ({ eye }: StorageCluster): readonly KindAndObject[] =>
+const contentOf = ({ eye }: StorageCluster): readonly TestObject[] =>
   kindNames
     .filter((kind) => namespaced(kind) && kind !== 'Event')
     .flatMap((kind) =>
@@ -66,7 +65,7 @@ async function furnish(cluster: StorageCluster): Promise<void> {
 /** Writes as the API does, and ignores conflicts with a faster controller. */
 async function write(
   { eye, run }: StorageCluster,
-  { kind, object }: KindAndObject,
+  { kind, object }: TestObject,
   next: KubernetesObject | undefined,
 ): Promise<void> {
   const { objects } = eye();

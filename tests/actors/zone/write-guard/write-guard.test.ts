@@ -25,6 +25,7 @@ import { createSimulation } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { NO_USAGE, testNode } from '../replication/cluster.ts';
 import { judgeOf } from './guarded-store.ts';
+import { asStored } from '../../../stored-objects.ts';
 
 interface Proposed {
   readonly peer: string;
@@ -178,7 +179,10 @@ async function lawful({ transactionOf, found, fence, create, memory, objects }: 
   });
   const ownPod = pod('own', 'n1');
   const uid = staticUid('own');
-  const mirrored = mirrorTransaction({ ...ownPod, metadata: { ...ownPod.metadata, uid } }, record);
+  const mirrored = mirrorTransaction(
+    asStored({ ...ownPod, metadata: { ...ownPod.metadata, uid } }),
+    record,
+  );
   const labelled = { ...a, metadata: { ...a.metadata, labels: { a: 'b' } } };
   const marks = { deletionTimestamp: '2026-01-01T00:00:00Z', deletionGracePeriodSeconds: 0 };
   const marked = { ...a, metadata: { ...a.metadata, ...marks } };

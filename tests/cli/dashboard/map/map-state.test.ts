@@ -3,8 +3,7 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { machinesOf } from '../../../../cli/dashboard/machines.ts';
 import { densityOf } from '../../../../cli/dashboard/map/cluster-map.ts';
-import type { MapState } from '../../../../cli/dashboard/map/map-state.ts';
-import { nextMapState } from '../../../../cli/dashboard/map/map-state.ts';
+import { nextMapState, type MapState } from '../../../../cli/dashboard/map/map-state.ts';
 import { moveTexts } from '../../../../cli/dashboard/map/pod-moves.ts';
 import type { Peer, Pod } from '../../../../cli/dashboard/objects.ts';
 import { workloadsOf } from '../../../../cli/dashboard/workloads.ts';

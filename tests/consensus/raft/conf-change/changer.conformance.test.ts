@@ -12,8 +12,7 @@ import {
 import type { ConfOutcome, ConfRefusal } from '../../../../consensus/raft/conf-change/changer.ts';
 import { membersOf } from '../../../../consensus/raft/conf-change/draft.ts';
 import type { ConfState } from '../../../../consensus/raft/types.ts';
-import { casesFolder, readStanzas } from '../datadriven.ts';
-import type { Stanza } from '../datadriven.ts';
+import { casesFolder, readStanzas, type Stanza } from '../datadriven.ts';
 import { skipBecause } from '../../../skip-because.ts';
 
 const stepTypes: Record<string, ConfStep['type']> = {

@@ -4,8 +4,7 @@ import { strict as assert } from 'node:assert';
 import { join } from 'node:path';
 import { committedIndex, voteResult } from '../../../../consensus/raft/quorum/joint.ts';
 import { majorityCommitted, majorityVote } from '../../../../consensus/raft/quorum/majority.ts';
-import { casesFolder, readStanzas } from '../datadriven.ts';
-import type { Stanza } from '../datadriven.ts';
+import { casesFolder, readStanzas, type Stanza } from '../datadriven.ts';
 import { skipBecause } from '../../../skip-because.ts';
 
 const resultNames = { won: 'VoteWon', lost: 'VoteLost', pending: 'VotePending' };

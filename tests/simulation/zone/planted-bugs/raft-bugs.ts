@@ -1,7 +1,6 @@
 // Planted Raft bugs: each violates one rule of the paper.
 
-import { raftRules } from '../../../../consensus/raft/rules.ts';
-import type { Rules } from '../../../../consensus/raft/rules.ts';
+import { raftRules, type Rules } from '../../../../consensus/raft/rules.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 const broken = (name: string, change: Partial<Rules>, firstSeed = 1): PlantedBug => ({

@@ -5,10 +5,8 @@ import type { Clock, Logger, Result } from '../../../../../runtime/index.ts';
 import type { PreparedDevice } from '../claim-records.ts';
 import type { DevicePlugin, DevicePlugins, NamedClaim } from './device-plugins.ts';
 import { DEVICE_DRIVER, SUPPORTED_VERSION } from './plugin-protocol.ts';
-import { openPluginRegistry } from './plugin-registry.ts';
-import type { PluginKind } from './plugin-registry.ts';
-import { openPluginSocket } from './plugin-socket.ts';
-import type { PluginSocket } from './plugin-socket.ts';
+import { openPluginRegistry, type PluginKind } from './plugin-registry.ts';
+import { openPluginSocket, type PluginSocket } from './plugin-socket.ts';
 
 interface OpenPlugin extends DevicePlugin {
   readonly close: () => void;

@@ -1,8 +1,7 @@
 // Calls a DRA driver over its unix socket. Every call has a timeout.
 
 import { Client, credentials } from '@grpc/grpc-js';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
-import type { Result } from '../../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../../runtime/index.ts';
 import { decodeMessage, encodeMessage, PLUGIN_CALLS } from './plugin-protocol.ts';
 import type { PluginCall, PluginRequest, PluginResponse } from './plugin-protocol.ts';
 

@@ -1,8 +1,7 @@
 // Opens a path inside a volume safely while pods may change it: no `..` and no link leads out of the volume.
 
-import { constants } from 'node:fs';
+import { constants, type Stats } from 'node:fs';
 import { chmod, chown, mkdir, open, readlink, realpath, stat } from 'node:fs/promises';
-import type { Stats } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
 import { join, relative, sep } from 'node:path';
 import { SkeinError } from '../../../../../runtime/index.ts';

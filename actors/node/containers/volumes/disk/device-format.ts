@@ -3,8 +3,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
-import type { Result } from '../../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../../runtime/index.ts';
 import { runSystemTool } from './system-tool.ts';
 
 const PROBE_TIMEOUT_MS = 10_000;

@@ -3,13 +3,10 @@
 import type { Stats } from 'node:fs';
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { SkeinError } from '../../../../../runtime/index.ts';
-import { decideHostPath } from '../host-path-type.ts';
-import type { FileType, HostPathType } from '../host-path-type.ts';
+import { decideHostPath, type FileType, type HostPathType } from '../host-path-type.ts';
 import type { PodUser } from '../volume-disk.ts';
-import { giveToGroup, giveToUser } from './ownership.ts';
-import type { Depth } from './ownership.ts';
-import { prepareSubPath } from './sub-path.ts';
-import type { SubPathRequest } from './sub-path.ts';
+import { giveToGroup, giveToUser, type Depth } from './ownership.ts';
+import { prepareSubPath, type SubPathRequest } from './sub-path.ts';
 
 export type FileTask =
   /** Returns the path for the container. */

@@ -6,8 +6,7 @@
 import { join } from 'node:path';
 import { packageProgram, SkeinError } from '../../../../../runtime/index.ts';
 import { foreignMountOf } from './remote-mount.ts';
-import { doFileTask } from './file-task.ts';
-import type { FileTask } from './file-task.ts';
+import { doFileTask, type FileTask } from './file-task.ts';
 import { runSystemTool } from './system-tool.ts';
 
 const PROGRAM = 'dist/program/distant-files.js';
@@ -40,7 +39,8 @@ export function createFileWorker(
     if (mount === undefined) return doFileTask(task);
     // Another process would only block as well.
     if (left.has(mount)) throw timeoutError(mount);
-    let [hasEnded, isLeft] = [false, false];
+    let hasEnded = false;
+    let isLeft = false;
     const args = [packageProgram(PROGRAM), JSON.stringify(task)];
     const onExit = (): void => {
       hasEnded = true;

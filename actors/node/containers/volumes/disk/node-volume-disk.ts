@@ -5,14 +5,23 @@
 //   memory/UID/VOLUME      Secrets and tokens; `memory` is a tmpfs if this peer has one or may mount one
 //   claims/NAME            data that outlives pods
 
-import { chmod, chown, mkdir, readdir, rm, rmdir, statfs } from 'node:fs/promises';
+import {
+  chmod,
+  chown,
+  mkdir,
+  readdir,
+  rm,
+  rmdir,
+  statfs,
+  access,
+  writeFile,
+} from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { asSkeinError, createTurns, failed, ok } from '../../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../../runtime/index.ts';
 import type { EmptyPlan } from '../empty-plan.ts';
 import type { VolumeDisk, VolumeLocation, WrittenFile } from '../volume-disk.ts';
-import { writeTogether } from './atomic-files.ts';
-import type { Ownership } from './atomic-files.ts';
+import { writeTogether, type Ownership } from './atomic-files.ts';
 import { directoryUsage } from './directory-usage.ts';
 import { createFileWorker } from './file-worker.ts';
 import { mayMount, mountMemory, mountsBelow, unmountBelow } from './mount-table.ts';
@@ -25,7 +34,7 @@ import {
   rememberUser,
   userOfPod,
 } from './pod-directories.ts';
-import { isMarked, mark, markerOf } from './prepared-claims.ts';
+import { createHash } from 'node:crypto';
 
 export interface NodeVolumeDiskOptions {
   /** Created with mode 0711. If the engine uses links instead of mounts, the pods' users must be able to reach it. */
@@ -43,6 +52,18 @@ export interface NodeVolumeDiskOptions {
 
 const SUB_PATHS = '.subpaths';
 const IO_TIMEOUT_MS = 30_000;
+
+/** `owner` names the change, such as `group`. Names of volumes never begin with a dot. */
+const markerOf = (podDirectory: string, claimPath: string, owner: string): string =>
+  join(podDirectory, `.${owner}-${createHash('sha256').update(claimPath).digest('hex')}`);
+
+const isMarked = (marker: string): Promise<boolean> =>
+  access(marker).then(
+    () => true,
+    () => false,
+  );
+
+const mark = (marker: string): Promise<void> => writeFile(marker, '', { mode: 0o600 });
 
 export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk {
   const { directory, log, timeoutMs = IO_TIMEOUT_MS } = options;

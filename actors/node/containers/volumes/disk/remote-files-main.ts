@@ -2,8 +2,7 @@
 // block. Started as `distant-files.js TASK`, with the task as JSON.
 
 import { asSkeinError } from '../../../../../runtime/index.ts';
-import { doFileTask } from './file-task.ts';
-import type { FileTask } from './file-task.ts';
+import { doFileTask, type FileTask } from './file-task.ts';
 import type { WorkerFailure } from './file-worker.ts';
 
 /** The interval of the heartbeat that tells the waiting peer that this process is making progress. */

@@ -2,8 +2,7 @@
 
 import { readlinkSync } from 'node:fs';
 import { join, sep } from 'node:path';
-import { readMounts } from './mount-table.ts';
-import type { MountPoint } from './mount-table.ts';
+import { readMounts, type MountPoint } from './mount-table.ts';
 
 /** File system types that are in memory, or synthesised by the kernel. */
 const VIRTUAL_FILE_SYSTEMS = new Set([

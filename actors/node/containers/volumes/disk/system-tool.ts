@@ -1,7 +1,6 @@
 // Runs the system's storage tools, such as mount, mkfs and iscsiadm.
 
-import { runProgram } from '../../../../../runtime/index.ts';
-import type { ProgramOptions, Result } from '../../../../../runtime/index.ts';
+import { runProgram, type ProgramOptions, type Result } from '../../../../../runtime/index.ts';
 
 /** Not every user has the sbin directories in PATH, and not every peer is started with a PATH. */
 const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin:/usr/bin:/bin';

@@ -2,10 +2,8 @@
 // nothing else.
 
 import { spawn } from 'node:child_process';
-import { PassThrough } from 'node:stream';
-import type { Readable } from 'node:stream';
-import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
-import type { Result } from '../../../../../runtime/index.ts';
+import { PassThrough, type Readable } from 'node:stream';
+import { failed, ok, SkeinError, type Result } from '../../../../../runtime/index.ts';
 import { spawnUnprotected } from '../../../../objects/containers/processes/peer-protection.ts';
 
 const STDERR_LIMIT = 4_096;

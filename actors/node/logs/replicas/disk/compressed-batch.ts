@@ -3,8 +3,7 @@
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import { pack, SkeinError, unpack } from '../../../../../runtime/index.ts';
-import { BATCH_BYTES, replicationBatch } from '../replica-batch.ts';
-import type { ReplicationBatch } from '../replica-batch.ts';
+import { BATCH_BYTES, replicationBatch, type ReplicationBatch } from '../replica-batch.ts';
 
 /** The size limit for a decompressed batch, including its pod records. */
 const UNCOMPRESSED_LIMIT_BYTES = 16 * BATCH_BYTES;

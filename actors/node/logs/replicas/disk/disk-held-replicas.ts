@@ -7,8 +7,7 @@ import { statSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SkeinError, writeFileAtomic } from '../../../../../runtime/index.ts';
-import { logReplicaPaths } from '../../archive-paths.ts';
-import type { LogReplicaPaths } from '../../archive-paths.ts';
+import { logReplicaPaths, type LogReplicaPaths } from '../../archive-paths.ts';
 import {
   allLogReplicas,
   isInactive,
@@ -22,8 +21,7 @@ import type { PeerLogQuery } from '../../peer-query.ts';
 import { fileName, readSegmentName } from '../../segment-name.ts';
 import type { ReplicationBatch } from '../replica-batch.ts';
 import type { HeldLogReplicas } from '../held-replicas.ts';
-import { openGrowingFiles } from './growing-files.ts';
-import type { GrowingFiles } from './growing-files.ts';
+import { openGrowingFiles, type GrowingFiles } from './growing-files.ts';
 import { unzipBatch } from './compressed-batch.ts';
 
 /** The most backlog that a peer may send, measured by its size in that peer's archive. */

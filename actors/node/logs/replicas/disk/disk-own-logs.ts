@@ -1,12 +1,10 @@
 // Adapter: reads this machine's pod logs for replication, from its containers' files and from the archive.
 
 import { fstatSync, statSync } from 'node:fs';
-import { open, readdir, stat } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { open, readdir, stat, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { filesOfLog, newestNumber } from '../../../../objects/logs/rotated-files.ts';
-import { archivePaths } from '../../archive-paths.ts';
-import type { LiveLog } from '../../archive-paths.ts';
+import { archivePaths, type LiveLog } from '../../archive-paths.ts';
 import { readBlock, readHeads, uncompressedBytes } from '../../worker/compressed-blocks.ts';
 import { readPodRecord } from '../../worker/segments.ts';
 import { fileName, readSegmentName } from '../../segment-name.ts';

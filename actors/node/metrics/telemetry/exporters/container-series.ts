@@ -24,7 +24,7 @@ export function podNetworkSeries(
   measured: readonly MeasuredPodNetwork[],
   pods: readonly Stored<'Pod'>[],
 ): readonly MetricFamily[] {
-  const byUid = new Map(pods.map(({ metadata }) => [metadata?.uid, metadata]));
+  const byUid = new Map(pods.map(({ metadata }) => [metadata.uid, metadata]));
   const family = (
     direction: string,
     help: string,
@@ -49,11 +49,11 @@ export function containerSeries(
   measured: readonly MeasuredContainer[],
   pods: readonly Stored<'Pod'>[],
 ): readonly MetricFamily[] {
-  const byUid = new Map(pods.map((pod) => [pod.metadata?.uid, pod]));
+  const byUid = new Map(pods.map((pod) => [pod.metadata.uid, pod]));
   const known = measured.flatMap((container): readonly (readonly [Labels, MeasuredContainer])[] => {
     const pod = byUid.get(container.podUid);
     if (pod === undefined) return [];
-    const { namespace = '', name = '' } = pod.metadata ?? {};
+    const { namespace, name } = pod.metadata;
     const { containers = [], initContainers = [] } = pod.spec ?? {};
     const image = [...containers, ...initContainers].find(
       (one) => one.name === container.name,

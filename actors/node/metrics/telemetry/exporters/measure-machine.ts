@@ -3,10 +3,8 @@
 import { readFile, statfs } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import type { Clock } from '../../../../../runtime/index.ts';
-import type { MetricFamily } from '../peer/metric-family.ts';
-import { single } from '../peer/metric-family.ts';
-import { createDirectoryMeter } from './directory-meter.ts';
-import type { DirectorySize } from './directory-meter.ts';
+import { single, type MetricFamily } from '../peer/metric-family.ts';
+import { createDirectoryMeter, type DirectorySize } from './directory-meter.ts';
 import {
   claimSeries,
   diskSeries,

@@ -5,7 +5,7 @@ import type { MetricFamily } from '../peer/metric-family.ts';
 import { amountsAsSamples } from './pod-series.ts';
 
 export function nodeSeries({ metadata, spec, status }: Stored<'Node'>): readonly MetricFamily[] {
-  const labels = { node: metadata?.name ?? '' };
+  const labels = { node: metadata.name };
   const { kernelVersion = '', osImage = '', kubeletVersion = '' } = status?.nodeInfo ?? {};
   const gauge = (name: string, help: string, samples: MetricFamily['samples']): MetricFamily => ({
     name: `kube_node_${name}`,

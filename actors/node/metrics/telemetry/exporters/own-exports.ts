@@ -1,15 +1,12 @@
 // All metrics that a peer produces itself, presented as if the well-known exporters ran here, so that their dashboards
 // work.
 
-import { createPace } from '../../../../../runtime/index.ts';
-import type { Clock } from '../../../../../runtime/index.ts';
+import { createPace, type Clock } from '../../../../../runtime/index.ts';
 import type { MachineState } from '../../../../objects/containers/machine-state.ts';
 import { uidOfNamespace } from '../../../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../../../objects/objects.ts';
-import { labelsOf, NAMESPACE_UID } from '../../../../promql/labels.ts';
-import type { Labels } from '../../../../promql/labels.ts';
-import { printMetrics } from '../peer/metric-family.ts';
-import type { MetricFamily, Sample } from '../peer/metric-family.ts';
+import { labelsOf, NAMESPACE_UID, type Labels } from '../../../../promql/labels.ts';
+import { printMetrics, type MetricFamily, type Sample } from '../peer/metric-family.ts';
 import type { UsageSample } from '../usage-report.ts';
 import { containerSeries, podNetworkSeries } from './container-series.ts';
 import type { MeasuredContainer, MeasuredPodNetwork } from './container-series.ts';

@@ -25,7 +25,7 @@ interface ExportedContainer {
 }
 
 const told = (pod: Stored<'Pod'>): ExportedPod => {
-  const { namespace = '', name = '', uid = '' } = pod.metadata ?? {};
+  const { namespace, name, uid } = pod.metadata;
   return { pod, labels: { namespace, pod: name, uid } };
 };
 

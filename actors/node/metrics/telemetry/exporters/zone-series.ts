@@ -46,7 +46,7 @@ const deployments = told('Deployment', 'deployment', [
   [
     'metadata_generation',
     'Generation of the desired state.',
-    ({ metadata }) => metadata?.generation,
+    ({ metadata }) => metadata.generation,
   ],
   [
     'status_observed_generation',
@@ -122,9 +122,9 @@ async function* seriesOf<K extends KindName>(
     await pace.rest();
     objects.push(view.parsed<K>(text));
   }
-  const labelsOf = ({ metadata }: { readonly metadata?: Stored<'Pod'>['metadata'] }): Labels => ({
-    namespace: metadata?.namespace ?? '',
-    [label]: metadata?.name ?? '',
+  const labelsOf = ({ metadata }: Stored<K>): Labels => ({
+    namespace: metadata.namespace ?? '',
+    [label]: metadata.name,
   });
   for (const [name, help, read] of series) {
     const samples = objects.flatMap((object): readonly Sample[] => {

@@ -3,14 +3,11 @@
 import type { StoreStatus } from '../../../../../consensus/index.ts';
 import type { Member } from '../../../../../mesh/index.ts';
 import type { ObjectView } from '../../../../objects/objects.ts';
-import { createHistogram } from './histogram.ts';
-import type { Histogram } from './histogram.ts';
-import type { MetricFamily } from './metric-family.ts';
-import { EXPOSITION_TYPE, printMetrics } from './metric-family.ts';
+import { createHistogram, type Histogram } from './histogram.ts';
+import { EXPOSITION_TYPE, printMetrics, type MetricFamily } from './metric-family.ts';
 import type { RequestCounters } from './peer-metrics.ts';
 import { counterMetrics, memberMetrics, podMetrics, replicaMetrics } from './peer-metrics.ts';
-import type { RequestMeter } from './request-meter.ts';
-import { createRequestMeter } from './request-meter.ts';
+import { createRequestMeter, type RequestMeter } from './request-meter.ts';
 import type { WebhookMeter } from './webhook-meter.ts';
 
 /** The bucket bounds, in seconds. */

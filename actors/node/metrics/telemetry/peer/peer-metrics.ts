@@ -3,8 +3,7 @@
 import type { StoreStatus } from '../../../../../consensus/index.ts';
 import type { Member } from '../../../../../mesh/index.ts';
 import type { ObjectView } from '../../../../objects/objects.ts';
-import type { MetricFamily } from './metric-family.ts';
-import { single } from './metric-family.ts';
+import { single, type MetricFamily } from './metric-family.ts';
 
 const MEMBER_STATES = ['alive', 'suspect', 'dead', 'left'] as const;
 const PHASES = ['Pending', 'Running', 'Succeeded', 'Failed', 'Unknown'] as const;

@@ -1,8 +1,7 @@
 // The metrics of this process, under the names that Prometheus' own client libraries use.
 
 import { readdirSync, statSync } from 'node:fs';
-import type { MetricFamily } from './metric-family.ts';
-import { single } from './metric-family.ts';
+import { single, type MetricFamily } from './metric-family.ts';
 
 /** An adapter: reads the state of this process. */
 export function measureProcess(): readonly MetricFamily[] {

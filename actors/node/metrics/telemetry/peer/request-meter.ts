@@ -1,7 +1,6 @@
 // The metrics of API requests, under Kubernetes' names, so that its dashboards work.
 
-import type { Histogram } from './histogram.ts';
-import { createHistogram } from './histogram.ts';
+import { createHistogram, type Histogram } from './histogram.ts';
 import type { Labels, MetricFamily, Sample } from './metric-family.ts';
 
 /** In seconds: reads from the replica are below the first bound, and a write without a quorum fails before the last. */

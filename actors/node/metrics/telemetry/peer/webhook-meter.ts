@@ -1,8 +1,7 @@
 // The metrics of validating and mutating admission webhooks, under Kubernetes' names.
 
 import type { CallOutcome, WebhookCall } from '../../../../admission/webhooks/webhook-call.ts';
-import { createHistogram } from './histogram.ts';
-import type { Histogram } from './histogram.ts';
+import { createHistogram, type Histogram } from './histogram.ts';
 import type { Labels, MetricFamily, Sample } from './metric-family.ts';
 
 /** The bucket bounds, in seconds. */

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { FieldSet } from '../../../../../actors/api/patch/apply/field-set.ts';
 import {
   difference,
   draftFieldSet,
@@ -15,6 +14,7 @@ import {
   pathText,
   toFieldsV1,
   union,
+  type FieldSet,
 } from '../../../../../actors/api/patch/apply/field-set.ts';
 
 const element = fc.constantFrom(

@@ -5,10 +5,8 @@ import { UnsecuredJWT } from 'jose';
 import type { JwtAuthenticator } from '../../../../../actors/api/users/oidc/configuration.ts';
 import { httpsOidcProviders } from '../../../../../actors/api/users/oidc/https-provider.ts';
 import type { OidcProvider } from '../../../../../actors/api/users/oidc/provider.ts';
-import { createSystemClock, unwrap } from '../../../../../runtime/index.ts';
-import type { Result } from '../../../../../runtime/index.ts';
-import { CLIENT, startProvider } from './test-provider.ts';
-import type { TestProvider } from './test-provider.ts';
+import { createSystemClock, unwrap, type Result } from '../../../../../runtime/index.ts';
+import { CLIENT, startProvider, type TestProvider } from './test-provider.ts';
 
 const redirectUri = 'https://skein.example.org/ui/';
 const codeOf = (result: Result<unknown>): string => (result.ok ? 'ok' : result.error.code);

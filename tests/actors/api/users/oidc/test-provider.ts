@@ -6,8 +6,7 @@ import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { importJWK, SignJWT } from 'jose';
-import type { JWK } from 'jose';
+import { importJWK, SignJWT, type JWK } from 'jose';
 import OpenIdProvider from 'oidc-provider';
 import type { JwtAuthenticator } from '../../../../../actors/api/users/oidc/configuration.ts';
 import { callExternal } from '../../../../../runtime/index.ts';

@@ -3,19 +3,16 @@
 
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Server, ServerCredentials } from '@grpc/grpc-js';
-import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js';
+import { Server, ServerCredentials, type sendUnaryData, type ServerUnaryCall } from '@grpc/grpc-js';
 import {
   decodeMessage,
   DEVICE_DRIVER,
   encodeMessage,
   PLUGIN_CALLS,
   SUPPORTED_VERSION,
-} from '../../../../../actors/node/containers/devices/plugins/plugin-protocol.ts';
-import type {
-  ClaimsRequest,
-  PluginCall,
-  PrepareResponse,
+  type ClaimsRequest,
+  type PluginCall,
+  type PrepareResponse,
 } from '../../../../../actors/node/containers/devices/plugins/plugin-protocol.ts';
 import type {
   ResourceClaim,

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { ResourceClaim } from '../../../../../actors/kinds/resource/device-kinds.ts';
 import { createMachineRecordsFile } from '../../../../../actors/node/containers/machine-records-file.ts';
 import { createNodeDevices } from '../../../../../actors/node/containers/devices/node-devices.ts';
@@ -14,9 +13,9 @@ import type { Objects } from '../../../../../actors/objects/objects.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
-import { startFakeDriver } from './fake-driver.ts';
-import type { FakeDriver } from './fake-driver.ts';
+import { startFakeDriver, type FakeDriver } from './fake-driver.ts';
 import { until } from '../../../../until.ts';
+import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 
 const NAME = 'gpu.example.com';
 
@@ -31,7 +30,7 @@ const claimOf = (name: string, device: string, podUid: string): ResourceClaim =>
   },
 });
 
-const podOf = (name: string, claim: string): Pod => {
+const podOf = (name: string, claim: string): Stored<'Pod'> => {
   // The published declarations are older.
   const entry = { name: 'gpu', resourceClaimName: claim };
   return {
@@ -80,7 +79,7 @@ describe('the devices of a node', () => {
     });
   };
   /** As the pod's actor does: again, until the driver is there. */
-  const prepared = async (pod: Pod): Promise<void> => {
+  const prepared = async (pod: Stored<'Pod'>): Promise<void> => {
     await until('the devices are prepared', async () => (await devices.prepare(pod)).ok);
   };
   const create = async (claim: ResourceClaim): Promise<void> => {

@@ -12,11 +12,9 @@ import {
   SINGLE_WRITER,
 } from '../../../../../actors/kinds/pod/single-writer.ts';
 import type { Store } from '../../../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
-import type { Result } from '../../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../../runtime/index.ts';
 import { createSimulatedContainerHost } from '../../../../simulation/simulated-container-driver.ts';
-import { createZone } from '../../../zone/duties/zone.ts';
-import type { Zone, ZonePeer } from '../../../zone/duties/zone.ts';
+import { createZone, type Zone, type ZonePeer } from '../../../zone/duties/zone.ts';
 import { containerConfig, podConfig, valueOf } from '../driver-compliance.ts';
 
 const node = 'one';

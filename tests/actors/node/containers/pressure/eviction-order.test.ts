@@ -8,12 +8,13 @@ import {
   evictionOrder,
   isCritical,
   usedBy,
+  type UsingPod,
 } from '../../../../../actors/node/containers/pressure/eviction-order.ts';
-import type { UsingPod } from '../../../../../actors/node/containers/pressure/eviction-order.ts';
 import { storageExcess } from '../../../../../actors/node/containers/pressure/storage-limits.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 import { podRequests } from '../../../../../actors/kinds/pod/pod-requests.ts';
 import { qosClassOf } from '../../../../../actors/kinds/pod/pod-status.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 const MIB = 1024 ** 2;
 
@@ -32,10 +33,10 @@ function using({ name, usedMib, requestMib, limitMib, priority = 0 }: Traits): U
     ...(requestMib !== undefined && { requests: asked(requestMib)! }),
     ...(limitMib !== undefined && { limits: asked(limitMib)! }),
   };
-  const pod: Stored<'Pod'> = {
+  const pod: Stored<'Pod'> = asStored({
     metadata: { name, uid: name },
     spec: { priority, containers: [{ name: 'main', resources }] },
-  };
+  });
   const usage = { podUid: name, name: 'main', cpuMs: 0, memoryBytes: usedMib * MIB };
   return { pod, containers: [usage], sharedBytes: 0 };
 }
@@ -135,15 +136,16 @@ describe('the message of an evicted pod', () => {
 });
 
 describe('local storage limits', () => {
-  const pod = (limits: readonly (string | undefined)[]): Stored<'Pod'> => ({
-    metadata: { name: 'web', uid: 'u' },
-    spec: {
-      containers: limits.map((limit, i) => ({
-        name: `c${i}`,
-        ...(limit !== undefined && { resources: { limits: { 'ephemeral-storage': limit } } }),
-      })),
-    },
-  });
+  const pod = (limits: readonly (string | undefined)[]): Stored<'Pod'> =>
+    asStored({
+      metadata: { name: 'web', uid: 'u' },
+      spec: {
+        containers: limits.map((limit, i) => ({
+          name: `c${i}`,
+          ...(limit !== undefined && { resources: { limits: { 'ephemeral-storage': limit } } }),
+        })),
+      },
+    });
   const written = (name: string, mib: number) => ({
     podUid: 'u',
     name,

@@ -15,17 +15,19 @@ import {
   createSimulation,
   ok,
 } from '../../../../../runtime/index.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 const GIB = 1024 ** 3;
 
-const pod = (uid: string, phase = 'Running', sizeLimit?: string): Stored<'Pod'> => ({
-  metadata: { name: uid, uid },
-  spec: {
-    containers: [{ name: 'main', image: uid }],
-    volumes: [{ name: 'cache', emptyDir: sizeLimit === undefined ? {} : { sizeLimit } }],
-  },
-  status: { phase },
-});
+const pod = (uid: string, phase = 'Running', sizeLimit?: string): Stored<'Pod'> =>
+  asStored({
+    metadata: { name: uid, uid },
+    spec: {
+      containers: [{ name: 'main', image: uid }],
+      volumes: [{ name: 'cache', emptyDir: sizeLimit === undefined ? {} : { sizeLimit } }],
+    },
+    status: { phase },
+  });
 
 const image = (id: string): HeldImage => ({
   id,

@@ -13,8 +13,8 @@ import {
   assess,
   DEFAULT_THRESHOLDS,
   NO_PRESSURE,
+  type Threshold,
 } from '../../../../../actors/node/containers/pressure/thresholds.ts';
-import type { Threshold } from '../../../../../actors/node/containers/pressure/thresholds.ts';
 
 const MINUTE_MS = 60_000;
 const memory = (available: number): Readings =>

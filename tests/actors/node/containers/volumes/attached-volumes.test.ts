@@ -1,17 +1,16 @@
 // Volumes that a machine attaches for its pods: once for all of them, and detached again whatever happened meanwhile.
 
 import assert from 'node:assert/strict';
-import { createAttachedVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
-import type {
-  AttachmentRecord,
-  AttachedVolumes,
+import {
+  createAttachedVolumes,
+  type AttachmentRecord,
+  type AttachedVolumes,
 } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
 import type {
   RequestedVolume,
   VolumeAttacher,
 } from '../../../../../actors/objects/storage/volume-attacher.ts';
-import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
-import type { Result } from '../../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../../../runtime/index.ts';
 import { valueOf } from '../driver-compliance.ts';
 
 const ask = (podUid: string, handle: string, life = 'first'): RequestedVolume => ({

@@ -21,10 +21,8 @@ import {
   SIGNER,
 } from '../../../kinds/certificates/pod-signer.ts';
 import { valueOf } from '../driver-compliance.ts';
-import { createStoredObjects } from '../stored-objects.ts';
-import type { StoredObjects } from '../stored-objects.ts';
-import { makeDiskHarness } from './disk-harness.ts';
-import type { DiskHarness } from './disk-harness.ts';
+import { createStoredObjects, type StoredObjects } from '../stored-objects.ts';
+import { makeDiskHarness, type DiskHarness } from './disk-harness.ts';
 
 type Request = Stored<'PodCertificateRequest'>;
 

@@ -9,10 +9,9 @@ import { createNodeVolumes } from '../../../../../actors/node/containers/volumes
 import type { NodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
 import { createRingLogger, createSimulation } from '../../../../../runtime/index.ts';
 import { valueOf } from '../driver-compliance.ts';
-import { createStoredObjects } from '../stored-objects.ts';
-import type { StoredObjects } from '../stored-objects.ts';
-import { makeDiskHarness, needsMounts } from './disk-harness.ts';
-import type { DiskHarness } from './disk-harness.ts';
+import { createStoredObjects, type StoredObjects } from '../stored-objects.ts';
+import { makeDiskHarness, needsMounts, type DiskHarness } from './disk-harness.ts';
+import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 
 describe('a claim with fsGroup', () => {
   const FS_GROUP = 4_321;
@@ -33,11 +32,11 @@ describe('a claim with fsGroup', () => {
       random,
       log: createRingLogger(clock),
     });
-  const start = async (pod: Readonly<Pod>): Promise<void> => {
+  const start = async (pod: Stored<'Pod'>): Promise<void> => {
     valueOf(await volumes.prepare(pod));
     valueOf(await volumes.mountsOf(pod, pod.spec!.containers[0]!, { user } as PodSandbox));
   };
-  const podWithClaim = (uid: string, status: Pod['status'] = {}): Pod => ({
+  const podWithClaim = (uid: string, status: Pod['status'] = {}): Stored<'Pod'> => ({
     metadata: { name: 'db', namespace: 'default', uid },
     spec: {
       securityContext: { fsGroup: FS_GROUP },

@@ -11,6 +11,7 @@ import type {
 import { ok } from '../../../../../runtime/index.ts';
 import { createSimulatedVolumeHost } from '../../../../simulation/simulated-volume-disk.ts';
 import { valueOf } from '../driver-compliance.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 const OWN = { uid: 400_000, gid: 400_000 };
 
@@ -25,7 +26,7 @@ async function ownerOf(
     ...(runAsUser !== undefined && { securityContext: { runAsUser } }),
   }));
   const bystander = { name: 'bystander', securityContext: { runAsUser: 7 } };
-  const pod = { spec: { securityContext, containers: [...containers, bystander] } };
+  const pod = asStored({ spec: { securityContext, containers: [...containers, bystander] } });
   let owner: PodUser | undefined;
   const openClaim: VolumeDisk['openClaim'] = (_podUid, _claim, { user }) => {
     owner = user;
@@ -55,7 +56,7 @@ describe('container mounts', () => {
     const mount = (user: PodUser | undefined) => {
       const volumes = new Map([['data', { ...claim, claim }]]);
       const sources = { disk, volumes, user } as unknown as MountSources;
-      return containerMounts({ spec: { containers: [container] } }, container, sources);
+      return containerMounts(asStored({ spec: { containers: [container] } }), container, sources);
     };
     assert.equal(valueOf(await mount(undefined))[0]?.hostPath, path);
     await disk.removeClaim('pvc-1');

@@ -21,8 +21,7 @@ import { mountsBelow } from '../../../../../actors/node/containers/volumes/disk/
 import type { WrittenFile } from '../../../../../actors/node/containers/volumes/volume-disk.ts';
 import type { Result } from '../../../../../runtime/index.ts';
 import { valueOf } from '../driver-compliance.ts';
-import { isRoot, makeDiskHarness, needsMounts } from './disk-harness.ts';
-import type { DiskHarness } from './disk-harness.ts';
+import { isRoot, makeDiskHarness, needsMounts, type DiskHarness } from './disk-harness.ts';
 import { needsLinux, skipBecause } from '../../../../skip-because.ts';
 
 const file = (path: string, text: string, mode = 0o644): WrittenFile => ({

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import { createAttachedVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
-import type {
-  AttachmentRecord,
-  AttachedVolumes,
+import type { Container, PodSpec } from 'kubernetes-types/core/v1.d.ts';
+import {
+  createAttachedVolumes,
+  type AttachmentRecord,
+  type AttachedVolumes,
 } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
 import { createNodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { NodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
@@ -25,10 +25,9 @@ import {
 } from '../../../../../runtime/index.ts';
 import type { Result, SimulatedPeer, Simulation } from '../../../../../runtime/index.ts';
 import { valueOf } from '../driver-compliance.ts';
-import { createStoredObjects } from '../stored-objects.ts';
-import type { StoredObjects } from '../stored-objects.ts';
-import { makeDiskHarness } from './disk-harness.ts';
-import type { DiskHarness } from './disk-harness.ts';
+import { createStoredObjects, type StoredObjects } from '../stored-objects.ts';
+import { makeDiskHarness, type DiskHarness } from './disk-harness.ts';
+import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 
 const sandbox: PodSandbox = {
   config: {
@@ -142,7 +141,7 @@ describe('the volumes of a node', () => {
     });
     return objects.view.get('Pod', 'default', 'web')!;
   };
-  const mountsOf = async (pod: Readonly<Pod>): Promise<readonly Mount[]> => {
+  const mountsOf = async (pod: Stored<'Pod'>): Promise<readonly Mount[]> => {
     valueOf(await volumes.prepare(pod));
     return valueOf(await volumes.mountsOf(pod, pod.spec!.containers[0]!, sandbox));
   };

@@ -5,8 +5,7 @@ import type { PodSpec, Volume } from 'kubernetes-types/core/v1.d.ts';
 import { decideHostPath } from '../../../../../actors/node/containers/volumes/host-path-type.ts';
 import { planVolume } from '../../../../../actors/node/containers/volumes/volume-plan.ts';
 import { valueOf } from '../driver-compliance.ts';
-import { createStoredObjects } from '../stored-objects.ts';
-import type { StoredObjects } from '../stored-objects.ts';
+import { createStoredObjects, type StoredObjects } from '../stored-objects.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 

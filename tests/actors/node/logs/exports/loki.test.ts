@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { IncomingHttpHeaders, Server } from 'node:http';
+import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,8 +22,8 @@ import {
   createRingLogger,
   createSystemClock,
   requestedWaitMs,
+  type SkeinError,
 } from '../../../../../runtime/index.ts';
-import type { SkeinError } from '../../../../../runtime/index.ts';
 
 describe('logs that are exported to Loki', () => {
   let directory: string;

@@ -16,6 +16,7 @@ import {
   createRingLogger,
   createSimulation,
 } from '../../../../../runtime/index.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 describe('measurements', () => {
   it('are printed as Prometheus reads them', () => {
@@ -51,7 +52,7 @@ describe('measurements', () => {
       staleMs: 1_500,
     } as const;
     const members = ['alive', 'alive', 'suspect'].map((one) => ({ status: one }) as Member);
-    const pods = ['Running', 'Running', 'Failed'].map((phase) => ({ status: { phase } }));
+    const pods = ['Running', 'Running', 'Failed'].map((phase) => asStored({ status: { phase } }));
     const view = { podsOnNode: (node: string) => (node === 'one' ? pods : []) };
     const text = printMetrics([
       ...replicaMetrics('a', status),

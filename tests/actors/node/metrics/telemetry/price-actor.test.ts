@@ -8,8 +8,8 @@ import {
   failed,
   ok,
   SkeinError,
+  type Result,
 } from '../../../../../runtime/index.ts';
-import type { Result } from '../../../../../runtime/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 
 describe('the price of a machine', () => {

@@ -3,11 +3,9 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { endpointHealthActor } from '../../../../../actors/node/metrics/telemetry/endpoint-health-actor.ts';
 import type { EndpointHealthMessage } from '../../../../../actors/node/metrics/telemetry/endpoint-health-actor.ts';
-import { loadActor } from '../../../../../actors/node/metrics/telemetry/load-actor.ts';
-import type { Load } from '../../../../../actors/node/metrics/telemetry/load-actor.ts';
+import { loadActor, type Load } from '../../../../../actors/node/metrics/telemetry/load-actor.ts';
 import { nodeFactsActor } from '../../../../../actors/node/metrics/telemetry/node-facts-actor.ts';
-import { createMemoryStore } from '../../../objects/memory-store.ts';
-import type { MemoryStore } from '../../../objects/memory-store.ts';
+import { createMemoryStore, type MemoryStore } from '../../../objects/memory-store.ts';
 import { nodeFacts } from '../../../../../actors/node/metrics/telemetry/node-facts.ts';
 import { publishIntervalMs } from '../../../../../actors/node/metrics/telemetry/publish-interval.ts';
 import type { ObjectChange } from '../../../../../actors/objects/objects.ts';
@@ -20,17 +18,19 @@ import {
   createRingLogger,
   createSimulation,
 } from '../../../../../runtime/index.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
-const node = (over: Partial<Stored<'Node'>> = {}): Stored<'Node'> => ({
-  metadata: {
-    name: 'a',
-    labels: { rack: 'r1' },
-    annotations: { 'skein.dev/drivers': 'process,cri', 'skein.dev/price': '0.5' },
-  },
-  spec: {},
-  status: { capacity: { cpu: '2', memory: '4Gi', pods: '110' } },
-  ...over,
-});
+const node = (over: Partial<Stored<'Node'>> = {}): Stored<'Node'> =>
+  asStored({
+    metadata: {
+      name: 'a',
+      labels: { rack: 'r1' },
+      annotations: { 'skein.dev/drivers': 'process,cri', 'skein.dev/price': '0.5' },
+    },
+    spec: {},
+    status: { capacity: { cpu: '2', memory: '4Gi', pods: '110' } },
+    ...over,
+  });
 
 /** An actor's world: virtual time, a view whose objects the test sets, and what was told to the mesh. */
 function world() {
@@ -134,7 +134,7 @@ describe('facts of a Node', () => {
   it('are bounded, however many labels it has', () => {
     const many = Array.from({ length: 1_000 }, (_, i) => [`l${i}`, 'v']);
     const labels = Object.fromEntries(many) as Record<string, string>;
-    equal(Object.keys(nodeFacts(node({ metadata: { labels } })).labels!).length, 128);
+    equal(Object.keys(nodeFacts(node(asStored({ metadata: { labels } }))).labels!).length, 128);
   });
 
   it('are published when that Node changes, and for no other', async () => {

@@ -2,11 +2,13 @@
 
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 import { viewOf } from '../../../objects/view-of.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
-const service = (name: string, spec: Stored<'Service'>['spec']): Stored<'Service'> => ({
-  metadata: { name, namespace: 'default' },
-  spec: spec!,
-});
+const service = (name: string, spec: Stored<'Service'>['spec']): Stored<'Service'> =>
+  asStored({
+    metadata: { name, namespace: 'default' },
+    spec: spec!,
+  });
 
 const services: readonly Stored<'Service'>[] = [
   service('web', { clusterIP: '10.96.7.7', ports: [{ name: 'http', port: 80 }, { port: 81 }] }),
@@ -20,7 +22,7 @@ const services: readonly Stored<'Service'>[] = [
 ];
 
 const slices: readonly Stored<'EndpointSlice'>[] = [
-  {
+  asStored({
     addressType: 'IPv4',
     metadata: {
       name: 'db-1',
@@ -33,7 +35,7 @@ const slices: readonly Stored<'EndpointSlice'>[] = [
       { addresses: ['10.244.2.2'], hostname: 'db-1', conditions: { ready: false } },
       { addresses: ['10.244.3.2'], conditions: { ready: true } },
     ],
-  },
+  }),
 ];
 
 const secondFamily: Stored<'EndpointSlice'> = {

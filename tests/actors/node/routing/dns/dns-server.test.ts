@@ -1,8 +1,7 @@
 // The DNS server's responses, query by query, including those to malformed queries.
 
 import assert from 'node:assert/strict';
-import { decode, encode } from 'dns-packet';
-import type { Answer, Packet, Question } from 'dns-packet';
+import { decode, encode, type Answer, type Packet, type Question } from 'dns-packet';
 import fc from 'fast-check';
 import type { ObjectView } from '../../../../../actors/objects/objects.ts';
 import { createDnsServer } from '../../../../../actors/node/routing/dns/dns-server.ts';

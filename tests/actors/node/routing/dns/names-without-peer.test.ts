@@ -1,8 +1,7 @@
 // DNS while the local peer is down: the kernel forwards a pod's query to another machine.
 
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -21,8 +20,7 @@ import {
   createRingLogger,
   createSystemRandom,
 } from '../../../../../runtime/index.ts';
-import { apartNetworks } from '../../../../containerd/machine-network.ts';
-import type { MachineNetwork } from '../../../../containerd/machine-network.ts';
+import { apartNetworks, type MachineNetwork } from '../../../../containerd/machine-network.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
 import { createOwnTime } from '../../../../own-time.ts';
 

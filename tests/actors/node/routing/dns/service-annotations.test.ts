@@ -6,6 +6,7 @@ import { serviceWarnings } from '../../../../../actors/kinds/warnings/service-wa
 import { recordsAt } from '../../../../../actors/node/routing/dns/cluster-records.ts';
 import { routedVirtualIps } from '../../../../../actors/node/routing/services/virtual-ip-routes.ts';
 import { viewOf } from '../../../objects/view-of.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 type Service = Stored<'Service'>;
 
@@ -24,11 +25,12 @@ const virtual = (address: string) => ({
   'skein.dev/virtual-ip': 'true',
   'skein.dev/virtual-ip-addresses': address,
 });
-const slice = (name: string, address: string, ready = true): Stored<'EndpointSlice'> => ({
-  addressType: 'IPv4',
-  metadata: { name, namespace: 'shop', labels: { 'kubernetes.io/service-name': name } },
-  endpoints: [{ addresses: [address], hostname: 'pod', conditions: { ready } }],
-});
+const slice = (name: string, address: string, ready = true): Stored<'EndpointSlice'> =>
+  asStored({
+    addressType: 'IPv4',
+    metadata: { name, namespace: 'shop', labels: { 'kubernetes.io/service-name': name } },
+    endpoints: [{ addresses: [address], hostname: 'pod', conditions: { ready } }],
+  });
 
 const holders: Readonly<Record<string, string>> = {
   '10.96.0.5': 'db',

@@ -16,8 +16,8 @@ import { describePod } from '../../../../../actors/objects/federation/endpoint-r
 import { FIRST_NETWORK } from '../../../../../actors/objects/routing/zone-network.ts';
 import { explainZoneConnection } from '../../../../../actors/peer/routing/zone-connection-explanation.ts';
 import { parseCidr } from '../../../../../actors/values/cidr.ts';
-import { createShopZones } from './shop-zones.ts';
-import type { ShopZone, ShopZones } from './shop-zones.ts';
+import { createShopZones, type ShopZone, type ShopZones } from './shop-zones.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 const pods = (matchLabels: object) => ({ podSelector: { matchLabels } });
 const namespaces = (name: string) => ({
@@ -44,8 +44,8 @@ describe('network policies across zones', () => {
     office.pod('tool', { tier: 'front' }, 'tools');
     await zones.settle();
     clients = {
-      front: office.get('Pod', 'front')!,
-      other: office.get('Pod', 'other')!,
+      front: asStored(office.get('Pod', 'front')!),
+      other: asStored(office.get('Pod', 'other')!),
       tool: office.view.get('Pod', 'tools', 'tool')!,
       proxy: 'proxy',
       host: 'host',
@@ -145,7 +145,7 @@ describe('network policies across zones', () => {
       except: [],
     });
     assert.ok(isDenied({ type: 'pods', choice: { namespace: 'x', namespaces: [], pods: [] } }));
-    const padded = describePod({ metadata: { labels: { padding: 'x'.repeat(20_000) } } });
+    const padded = describePod(asStored({ metadata: { labels: { padding: 'x'.repeat(20_000) } } }));
     const anyPod: RulePeer = { type: 'pods', choice: { namespaces: [], pods: [] } };
     assert.ok(isDenied(anyPod, remotePodEnd(view, FIRST_NETWORK, 'shop', padded)));
     assert.ok(isDenied(range('10.0.0.0/8'), remoteEnd(FIRST_NETWORK)));

@@ -16,8 +16,8 @@ import { addressKey } from '../../../../../actors/objects/routing/service-addres
 import { networkKey } from '../../../../../actors/objects/routing/zone-network.ts';
 import { connectedPair } from '../../../../mesh/federation/connected-pair.ts';
 import { createZone } from '../../../zone/duties/zone.ts';
-import { createShopZones, podEndpoint } from './shop-zones.ts';
-import type { ShopZone, ShopZones } from './shop-zones.ts';
+import { createShopZones, podEndpoint, type ShopZone, type ShopZones } from './shop-zones.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 describe('a Service of a shared namespace', () => {
   let zones: ShopZones;
@@ -166,8 +166,8 @@ describe('a Service of a shared namespace', () => {
       { policyTypes: ['Egress'], egress: [{ ports }] },
     ]) {
       await zones.policy(policy);
-      assert.equal(await office.ask(routeTo(first, 8080), client), 'refused');
-      assert.equal(await office.ask(routeTo(first, 9000), client), 'db-0:9000/TCP');
+      assert.equal(await office.ask(routeTo(first, 8080), asStored(client)), 'refused');
+      assert.equal(await office.ask(routeTo(first, 9000), asStored(client)), 'db-0:9000/TCP');
     }
     office.slice('db', []);
     await zones.settle();

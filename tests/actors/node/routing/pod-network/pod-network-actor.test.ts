@@ -17,8 +17,7 @@ import {
 } from '../../../../../runtime/index.ts';
 import { networkKey } from '../../../../../actors/objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../../../actors/objects/routing/zone-network.ts';
-import { createMemoryStore } from '../../../objects/memory-store.ts';
-import type { MemoryStore } from '../../../objects/memory-store.ts';
+import { createMemoryStore, type MemoryStore } from '../../../objects/memory-store.ts';
 import { viewOf } from '../../../objects/view-of.ts';
 
 describe('pods on a machine', () => {

@@ -1,7 +1,6 @@
 // A test pod: tells each client the address from which it sees the connection, and echoes everything.
 
-import { connect, createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 
 export interface PodOrder {
   readonly host: string;

@@ -9,10 +9,8 @@ import { FIRST_NETWORK } from '../../../../../actors/objects/routing/zone-networ
 import {
   linkAddress,
   podRoutes,
-} from '../../../../../actors/node/routing/pod-network/route-plan.ts';
-import type {
-  OtherMachine,
-  PodLink,
+  type OtherMachine,
+  type PodLink,
 } from '../../../../../actors/node/routing/pod-network/route-plan.ts';
 import { createPodPathTable } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
 

@@ -4,8 +4,7 @@
 //
 // So two programs play all pods, and even what a pod sends to itself crosses the machine, as it does through a Service.
 
-import { execFile, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';

@@ -22,8 +22,7 @@ import {
   ok,
 } from '../../../../../runtime/index.ts';
 import type { ActorRef, Result } from '../../../../../runtime/index.ts';
-import { cases, people } from './policy-cases.ts';
-import type { Person } from './policy-cases.ts';
+import { cases, people, type Person } from './policy-cases.ts';
 import { createPolicyCluster, kindOf, podOf } from './policy-cluster.ts';
 
 /** Sets with their elements, and chains. What is not there cannot be used. */

@@ -7,10 +7,8 @@ import { clusterPolicyDefinition } from '../../../../../actors/zone/routing/poli
 import type { Objects } from '../../../../../actors/objects/objects.ts';
 import { storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
-import { createMemoryStore } from '../../../objects/memory-store.ts';
-import type { MemoryStore } from '../../../objects/memory-store.ts';
-import { people } from './policy-cases.ts';
-import type { AnyPolicy, Person } from './policy-cases.ts';
+import { createMemoryStore, type MemoryStore } from '../../../objects/memory-store.ts';
+import { people, type AnyPolicy, type Person } from './policy-cases.ts';
 
 /** As the store names it. */
 export const kindOf = ({ metadata }: KubernetesObject): KindId =>

@@ -3,10 +3,8 @@
 import assert from 'node:assert/strict';
 import { createPolicyEvaluator } from '../../../../../actors/node/routing/policies/policy-evaluator.ts';
 import { createRunningPods } from '../../../../../actors/node/routing/policies/running-pods.ts';
-import { cases, doors, isLet, outsider, people } from './policy-cases.ts';
-import type { Moment } from './policy-cases.ts';
-import { createPolicyCluster, kindOf, label, podOf } from './policy-cluster.ts';
-import type { PolicyCluster } from './policy-cluster.ts';
+import { cases, doors, isLet, outsider, people, type Moment } from './policy-cases.ts';
+import { createPolicyCluster, kindOf, label, podOf, type PolicyCluster } from './policy-cluster.ts';
 import { suiteCases } from './suite-cases.ts';
 
 describe('the policy evaluator', () => {

@@ -7,10 +7,8 @@ import { createRunningPods } from '../../../../../actors/node/routing/policies/r
 import { createTableState } from '../../../../../actors/node/routing/nftables/table-state.ts';
 import { machineTrouble } from '../../../../containerd/machine.ts';
 import { skipBecause } from '../../../../skip-because.ts';
-import { createPodNetworks } from './pod-networks.ts';
-import type { PodNetworks } from './pod-networks.ts';
-import { cases, doors, isLet, outsider, people } from './policy-cases.ts';
-import type { Moment } from './policy-cases.ts';
+import { createPodNetworks, type PodNetworks } from './pod-networks.ts';
+import { cases, doors, isLet, outsider, people, type Moment } from './policy-cases.ts';
 import { createPolicyCluster, kindOf, label } from './policy-cluster.ts';
 import { suiteCases } from './suite-cases.ts';
 

@@ -7,8 +7,7 @@ import type {
   NetworkPolicyPort,
   NetworkPolicySpec,
 } from 'kubernetes-types/networking/v1.d.ts';
-import { pod, policy, space } from './policy-cases.ts';
-import type { Case } from './policy-cases.ts';
+import { pod, policy, space, type Case } from './policy-cases.ts';
 
 type Selector = NetworkPolicySpec['podSelector'];
 

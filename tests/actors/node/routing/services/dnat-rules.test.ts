@@ -6,8 +6,8 @@ import { createFrontendTable } from '../../../../../actors/node/routing/services
 import {
   frontendKey,
   frontendRules,
+  type FrontendRules,
 } from '../../../../../actors/node/routing/services/dnat-rules.ts';
-import type { FrontendRules } from '../../../../../actors/node/routing/services/dnat-rules.ts';
 import { frontendsOf } from '../../../../../actors/node/routing/services/frontends.ts';
 import { someRoute } from '../some-route.ts';
 

@@ -8,18 +8,20 @@ import {
   proxiedService,
 } from '../../../../../actors/node/routing/services/proxied-services.ts';
 import { viewOf } from '../../../objects/view-of.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 type Labels = Readonly<Record<string, string>>;
 
-const service = (labels: Labels = {}) => ({
-  metadata: { name: 'web', namespace: 'default', labels },
-  spec: {
-    clusterIP: '10.96.0.9',
-    externalTrafficPolicy: 'Local',
-    healthCheckNodePort: 30_000,
-    ports: [{ name: 'http', port: 80 }],
-  },
-});
+const service = (labels: Labels = {}) =>
+  asStored({
+    metadata: { name: 'web', namespace: 'default', labels },
+    spec: {
+      clusterIP: '10.96.0.9',
+      externalTrafficPolicy: 'Local',
+      healthCheckNodePort: 30_000,
+      ports: [{ name: 'http', port: 80 }],
+    },
+  });
 const slice = (name: string, labels: Labels = {}, conditions: object = { ready: true }) => ({
   addressType: 'IPv4',
   metadata: {
@@ -65,7 +67,7 @@ describe('a load balancer', () => {
   it('sends no clients to a machine whose pods are all terminating, though they still serve', () => {
     const ending = { ready: false, serving: true, terminating: true };
     const answer = (conditions: object): string => {
-      const [route] = routesOf(service(), [slice('s', {}, conditions)], outlook);
+      const [route] = routesOf(service(), [asStored(slice('s', {}, conditions))], outlook);
       assert.equal(route?.outside.endpoints.length, 1);
       return healthResponse(route);
     };

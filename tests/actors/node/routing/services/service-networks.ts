@@ -4,8 +4,7 @@
 //
 // The cluster addresses are local to the machine, as on real ones, where a program listens at all addresses, port 8080.
 
-import { execFile, spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
 

@@ -19,8 +19,7 @@ import { createRingLogger, createSystemClock } from '../../../../../runtime/inde
 import type { RingLogger } from '../../../../../runtime/index.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
 import { sendInit } from './sctp-packets.ts';
-import { createServiceNetworks } from './service-networks.ts';
-import type { Question, ServiceNetworks } from './service-networks.ts';
+import { createServiceNetworks, type Question, type ServiceNetworks } from './service-networks.ts';
 
 const SERVICES = { ip: '10.96.0.1', ip6: 'fd00:96::1' };
 

@@ -5,6 +5,7 @@ import { routesOf } from '../../../../../actors/node/routing/route-table.ts';
 import { hostPortFrontends } from '../../../../../actors/node/routing/services/local-pods.ts';
 import { directAddress } from '../../../../../actors/node/routing/services/frontends.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 const outlook = {
   node: 'n',
@@ -15,7 +16,7 @@ const outlook = {
 
 const routeOf = (service: object, slice: object = { endpoints: [] }) => {
   const spec = { clusterIP: '10.96.0.9', ports: [{ name: 'http', port: 80 }] };
-  const stored = { metadata: { name: 'web', namespace: 'default' }, spec, ...service };
+  const stored = asStored({ metadata: { name: 'web', namespace: 'default' }, spec, ...service });
   const ports = [{ name: 'http', port: 8080 }];
   const [route] = routesOf(
     stored,

@@ -3,25 +3,24 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { PersistentVolumeClaim, Pod, Volume } from 'kubernetes-types/core/v1.d.ts';
+import type { PersistentVolumeClaim, Volume } from 'kubernetes-types/core/v1.d.ts';
 import type { CSIDriverSpec } from 'kubernetes-types/storage/v1.d.ts';
 import { openCsiDirectory } from '../../../../../actors/node/storage/csi/csi-directory.ts';
 import { createCsiNode } from '../../../../../actors/node/storage/csi/csi-node.ts';
 import { createCsiVolumes } from '../../../../../actors/node/storage/csi/csi-volumes.ts';
 import { createMachineRecordsFile } from '../../../../../actors/node/containers/machine-records-file.ts';
-import { createAttachedVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
-import type {
-  AttachmentRecord,
-  AttachedVolumes,
+import {
+  createAttachedVolumes,
+  type AttachmentRecord,
+  type AttachedVolumes,
 } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
 import { mountsBelow } from '../../../../../actors/node/containers/volumes/disk/mount-table.ts';
 import { createVolumeHolding } from '../../../../../actors/node/containers/volumes/volume-holding.ts';
 import { planVolume } from '../../../../../actors/node/containers/volumes/volume-plan.ts';
-import type { KindName, ObjectTypes } from '../../../../../actors/kinds/kinds.ts';
+import type { KindName, ObjectTypes, Stored } from '../../../../../actors/kinds/kinds.ts';
 import type { Objects } from '../../../../../actors/objects/objects.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import { attachmentName } from '../../../../../actors/objects/storage/volume-attachments.ts';
@@ -31,14 +30,11 @@ import {
   createSystemClock,
   createSystemRandom,
   ok,
+  type Result,
 } from '../../../../../runtime/index.ts';
-import type { Result } from '../../../../../runtime/index.ts';
-import { createDriverStore } from '../../../../storage-driver/driver-store.ts';
-import type { DriverStore } from '../../../../storage-driver/driver-store.ts';
-import { startDriver } from '../../../../storage-driver/driver-server.ts';
-import type { RunningDriver } from '../../../../storage-driver/driver-server.ts';
-import { startSidecars } from '../../../../storage-driver/sidecars.ts';
-import type { Sidecars } from '../../../../storage-driver/sidecars.ts';
+import { createDriverStore, type DriverStore } from '../../../../storage-driver/driver-store.ts';
+import { startDriver, type RunningDriver } from '../../../../storage-driver/driver-server.ts';
+import { startSidecars, type Sidecars } from '../../../../storage-driver/sidecars.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { valueOf } from '../../containers/driver-compliance.ts';
 import { needsMounts } from '../../containers/volumes/disk-harness.ts';
@@ -48,11 +44,11 @@ import { until } from '../../../../until.ts';
 const DRIVER = 'test.skein.dev';
 const NODE = 'n1';
 
-const podOf = (name: string, source: Partial<Volume>): Pod => ({
+const podOf = (name: string, source: Partial<Volume>): Stored<'Pod'> => ({
   metadata: { name, namespace: 'default', uid: `uid-${name}` },
   spec: { nodeName: NODE, containers: [], volumes: [{ name: 'data', ...source }] },
 });
-const claiming = (name: string, claimName = 'data'): Pod =>
+const claiming = (name: string, claimName = 'data'): Stored<'Pod'> =>
   podOf(name, { persistentVolumeClaim: { claimName } });
 
 describe('volumes of storage drivers', () => {
@@ -128,7 +124,7 @@ describe('volumes of storage drivers', () => {
     const made = { metadata: { name, uid: 'first' }, spec };
     await create('VolumeAttachment', await sidecars.attach(made, volume(), 'machine-1'));
   };
-  const use = async (pod: Pod): Promise<Result<string>> => {
+  const use = async (pod: Stored<'Pod'>): Promise<Result<string>> => {
     const sources = { objects: objects.view, nodeName: NODE, attached: brought };
     const plan = planVolume(pod, pod.spec!.volumes![0]!, sources);
     if (!plan.ok) return plan;
@@ -136,7 +132,7 @@ describe('volumes of storage drivers', () => {
     const place = plan.value.type === 'brought' && (await brought.open(plan.value));
     return place !== false && place.ok ? ok(place.value.path) : (place as Result<string>);
   };
-  const refusal = async (pod: Pod): Promise<string> => {
+  const refusal = async (pod: Stored<'Pod'>): Promise<string> => {
     const used = await use(pod);
     return used.ok ? 'none' : used.error.message;
   };

@@ -1,16 +1,15 @@
 // Two machines with replicas of one volume, and the zone's Raft log, where anything may fail at any time.
 
-import type {
-  ReplicaNeeds,
-  ReplicaStep,
+import {
+  nextStep,
+  type ReplicaNeeds,
+  type ReplicaStep,
 } from '../../../../../actors/node/storage/drbd/replica-steps.ts';
-import { nextStep } from '../../../../../actors/node/storage/drbd/replica-steps.ts';
 import { DECISION_AFTER_STEP } from '../../../../../actors/node/storage/drbd/replica-state.ts';
 import { decide } from '../../../../../actors/objects/storage/replica-decisions.ts';
 import type { ReplicaDecision } from '../../../../../actors/objects/storage/replica-decisions.ts';
 import type { VolumeReplicas } from '../../../../../actors/objects/storage/volume-replicas.ts';
-import { pick } from '../../../../../runtime/index.ts';
-import type { Random } from '../../../../../runtime/index.ts';
+import { pick, type Random } from '../../../../../runtime/index.ts';
 import { createSimulatedCopies } from '../../../../simulation/simulated-replicas.ts';
 import type { CopyMachine } from '../../../../simulation/simulated-replicas.ts';
 

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import type {
   ISCSIPersistentVolumeSource,
   PersistentVolumeSpec,
-  Pod,
 } from 'kubernetes-types/core/v1.d.ts';
 import type { IscsiDisk } from '../../../../../actors/node/storage/iscsi/iscsi-disk.ts';
 import { createIscsiVolumes } from '../../../../../actors/node/storage/iscsi/iscsi-volumes.ts';
@@ -14,8 +13,9 @@ import { holdersOf } from '../../../../../actors/objects/storage/volume-holders.
 import { createSystemClock, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
 import { valueOf } from '../../containers/driver-compliance.ts';
-import { createStoredObjects } from '../../containers/stored-objects.ts';
-import type { StoredObjects } from '../../containers/stored-objects.ts';
+import { createStoredObjects, type StoredObjects } from '../../containers/stored-objects.ts';
+import type { Stored } from '../../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 const DISK = { targetPortal: '10.0.0.1', iqn: 'iqn.2026-01.test:disks', lun: 1 };
 
@@ -73,15 +73,18 @@ describe('iSCSI volumes', () => {
     more: PersistentVolumeSpec = {},
   ): Promise<RequestedVolume> => {
     const spec = { accessModes: ['ReadWriteOnce'], iscsi: { ...DISK, ...iscsi }, ...more };
-    const volume = { metadata: { name: 'pv' }, spec };
+    const volume = asStored({ metadata: { name: 'pv' }, spec });
     await objects.put('PersistentVolume', volume);
-    const pod = { metadata: { name: 'db', namespace: 'default' } };
+    const pod = asStored({ metadata: { name: 'db', namespace: 'default' } });
     return { pod, name: 'data', source: spec, volume, isReadOnly: false };
   };
   const inline = async (nodeName: string, iscsi: object = {}): Promise<RequestedVolume> => {
     const source = { name: 'data', iscsi: { ...DISK, ...iscsi } };
     const metadata = { name: `on-${nodeName}`, namespace: 'default' };
-    const pod: Pod = { metadata, spec: { nodeName, containers: [], volumes: [source] } };
+    const pod: Stored<'Pod'> = asStored({
+      metadata,
+      spec: { nodeName, containers: [], volumes: [source] },
+    });
     await objects.put('Pod', pod);
     return { pod, name: 'data', source, isReadOnly: false };
   };

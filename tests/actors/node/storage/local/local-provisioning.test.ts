@@ -5,6 +5,7 @@ import { timestamp } from '../../../../../actors/kinds/meta/meta.ts';
 import { stepForVolume } from '../../../../../actors/node/storage/local/local-provisioning.ts';
 import { GEO_PROVISIONER, geoVolume } from '../../../../../actors/objects/storage/geo-volumes.ts';
 import { viewOf } from '../../../objects/view-of.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 const claimRef = { namespace: 'shop', name: 'data', uid: 'claim' };
 
@@ -21,7 +22,7 @@ function deletesData({ hasClaim = false, reclaimPolicy = 'Delete', isEnding = fa
   const metadata = { ...volume.metadata, ...(isEnding && { deletionTimestamp: timestamp(0) }) };
   const claim = { metadata: claimRef, spec: { volumeName: 'v' } };
   const view = viewOf(hasClaim ? [{ kind: 'PersistentVolumeClaim', object: claim }] : []);
-  const step = stepForVolume(view, { ...volume, metadata }, 'one', GEO_PROVISIONER);
+  const step = stepForVolume(view, asStored({ ...volume, metadata }), 'one', GEO_PROVISIONER);
   return step?.type === 'remove' && !step.keepsData;
 }
 

@@ -6,6 +6,7 @@ import { createNfsVolumes } from '../../../../../actors/node/storage/nfs/nfs-vol
 import type { MountedSource } from '../../../../../actors/node/containers/volumes/volume-mounts.ts';
 import { ok } from '../../../../../runtime/index.ts';
 import { valueOf } from '../../containers/driver-compliance.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 describe('NFS volumes', () => {
   const pod = { metadata: { name: 'web', uid: 'uid-web' } };
@@ -18,10 +19,10 @@ describe('NFS volumes', () => {
     unmount: () => Promise.resolve(ok(undefined)),
   });
   const ask = (spec: PersistentVolumeSpec, isClaim = true) => ({
-    pod,
+    pod: asStored(pod),
     name: 'data',
     source: spec,
-    ...(isClaim && { volume: { metadata: { name: 'pv' }, spec } }),
+    ...(isClaim && { volume: asStored({ metadata: { name: 'pv' }, spec }) }),
     isReadOnly: false,
   });
   const bring = async (spec: PersistentVolumeSpec, isClaim?: boolean) => {

@@ -1,30 +1,31 @@
 // Which requests the routes of Gateways get, and what their owners are told.
 
 import assert from 'node:assert/strict';
-import type { KindAndObject, ObjectView } from '../../../../../actors/objects/objects.ts';
+import type { ObjectView } from '../../../../../actors/objects/objects.ts';
 import { GATEWAY_KINDS } from '../../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import type { GatewayRoute } from '../../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import { sharedHosts } from '../../../../../actors/objects/ingress/gateway/route-parents.ts';
 import { httpRoutes } from '../../../../../actors/objects/ingress/route-table.ts';
 import { viewOf } from '../../view-of.ts';
+import type { TestObject } from '../../../../stored-objects.ts';
 
 const object = (
-  kind: KindAndObject['kind'],
+  kind: TestObject['kind'],
   name: string,
   spec: object,
   namespace?: string,
-): KindAndObject => ({
+): TestObject => ({
   kind,
   object: { metadata: { name, ...(namespace !== undefined && { namespace }) }, spec },
 });
 
-const base: readonly KindAndObject[] = [
+const base: readonly TestObject[] = [
   object(GATEWAY_KINDS.GatewayClass, 'skein', { controllerName: 'skein.dev/gateway' }),
   object('Service', 'web', { ports: [{ port: 80 }] }, 'default'),
   object('Service', 'far', { ports: [{ port: 80 }] }, 'other'),
 ];
 
-const gateway = (listener: object = {}): KindAndObject =>
+const gateway = (listener: object = {}): TestObject =>
   object(
     GATEWAY_KINDS.Gateway,
     'front',
@@ -35,7 +36,7 @@ const gateway = (listener: object = {}): KindAndObject =>
     'default',
   );
 
-const route = (spec: Partial<GatewayRoute['spec']>, namespace = 'default'): KindAndObject =>
+const route = (spec: Partial<GatewayRoute['spec']>, namespace = 'default'): TestObject =>
   object(
     GATEWAY_KINDS.HTTPRoute,
     'route',
@@ -54,7 +55,7 @@ const lines = (view: ObjectView): readonly string[] =>
     ),
   );
 
-const linesOf = (...objects: readonly KindAndObject[]): readonly string[] =>
+const linesOf = (...objects: readonly TestObject[]): readonly string[] =>
   lines(viewOf([...base, ...objects]));
 
 describe('the routes of Gateways', () => {
@@ -134,7 +135,7 @@ describe('the routes of Gateways', () => {
 });
 
 describe('the ports of Gateways', () => {
-  const doorsOf = (listeners: readonly object[], ...more: readonly KindAndObject[]): unknown => {
+  const doorsOf = (listeners: readonly object[], ...more: readonly TestObject[]): unknown => {
     const front = {
       kind: GATEWAY_KINDS.Gateway,
       object: {

@@ -2,18 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:https';
-import type { Server } from 'node:https';
-import { connect } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type Server } from 'node:https';
+import { connect, type AddressInfo } from 'node:net';
 import { Duplex } from 'node:stream';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import { createServiceClient } from '../../../../../actors/objects/routing/services/service-client.ts';
 import type { ServiceRequest } from '../../../../../actors/objects/routing/services/service-client.ts';
 import { createSeededRandom, createSystemClock, ok } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
-import { createAuthority } from '../../../api/certificates.ts';
-import type { TestAuthority } from '../../../api/certificates.ts';
+import { createAuthority, type TestAuthority } from '../../../api/certificates.ts';
 import { createMemoryStore } from '../../memory-store.ts';
 
 describe('a request to a Service', () => {

@@ -3,10 +3,8 @@
 import assert from 'node:assert/strict';
 import { charterOf, ownZone } from '../../../../../actors/objects/federation/charter.ts';
 import type { Charter } from '../../../../../actors/objects/federation/charter.ts';
-import { ok } from '../../../../../runtime/index.ts';
-import type { Result } from '../../../../../runtime/index.ts';
-import { createTiedDesks, entryOf } from './charter-clients.ts';
-import type { TiedDesks } from './charter-clients.ts';
+import { ok, type Result } from '../../../../../runtime/index.ts';
+import { createTiedDesks, entryOf, type TiedDesks } from './charter-clients.ts';
 
 const joined =
   (zone: string) =>

@@ -4,10 +4,8 @@ import { createCharterClient } from '../../../../../actors/zone/federation/chart
 import type { CharterClient } from '../../../../../actors/objects/federation/charter.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
 import { createSeededRandom, createSystemClock, ok } from '../../../../../runtime/index.ts';
-import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
-import type { TiedZones } from '../../../../mesh/federation/memory-federation.ts';
-import { createMemoryStore } from '../../../objects/memory-store.ts';
-import type { MemoryStore } from '../../../objects/memory-store.ts';
+import { createTiedZones, type TiedZones } from '../../../../mesh/federation/memory-federation.ts';
+import { createMemoryStore, type MemoryStore } from '../../../objects/memory-store.ts';
 import { judgedStore, judgeOf } from '../../write-guard/guarded-store.ts';
 
 export const entryOf = (name: string) => ({

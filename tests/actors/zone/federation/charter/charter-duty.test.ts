@@ -1,13 +1,11 @@
 // What zones do automatically: assign votes, detect a lost zone, and take over its namespaces as their home zone.
 
 import assert from 'node:assert/strict';
-import { charterKey } from '../../../../../actors/objects/federation/charter.ts';
-import type { Charter } from '../../../../../actors/objects/federation/charter.ts';
+import { charterKey, type Charter } from '../../../../../actors/objects/federation/charter.ts';
 import { holdsHome } from '../../../../../actors/objects/federation/home-zone.ts';
 import { voteOf } from '../../../../../actors/zone/federation/charter/vote.ts';
 import { ok } from '../../../../../runtime/index.ts';
-import { createTiedTrio } from './zones-in-time.ts';
-import type { ZonesInTime } from './zones-in-time.ts';
+import { createTiedTrio, type ZonesInTime } from './zones-in-time.ts';
 
 const NAMES = ['paris', 'office', 'rome'];
 

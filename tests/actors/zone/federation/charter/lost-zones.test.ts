@@ -3,11 +3,9 @@
 import assert from 'node:assert/strict';
 import type { Charter } from '../../../../../actors/objects/federation/charter.ts';
 import { holdsHome } from '../../../../../actors/objects/federation/home-zone.ts';
-import { ok } from '../../../../../runtime/index.ts';
-import type { Result } from '../../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../../runtime/index.ts';
 import { entryOf } from './charter-clients.ts';
-import { createTiedTrio } from './zones-in-time.ts';
-import type { ZonesInTime } from './zones-in-time.ts';
+import { createTiedTrio, type ZonesInTime } from './zones-in-time.ts';
 
 const shared =
   (namespace: string, home: string) =>

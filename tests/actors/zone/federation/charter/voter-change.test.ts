@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { holdsHome } from '../../../../../actors/objects/federation/home-zone.ts';
 import { ok } from '../../../../../runtime/index.ts';
-import { createJoinedZones } from './zones-in-time.ts';
-import type { ZonesInTime } from './zones-in-time.ts';
+import { createJoinedZones, type ZonesInTime } from './zones-in-time.ts';
 
 describe('an interrupted change of voting zones', () => {
   let zones: ZonesInTime;

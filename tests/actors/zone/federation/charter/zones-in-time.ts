@@ -9,12 +9,9 @@ import {
 import { createCharterClient } from '../../../../../actors/zone/federation/charter/charter-client.ts';
 import { charterDuty } from '../../../../../actors/zone/federation/charter/charter-duty.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
-import { createSimulation, ok } from '../../../../../runtime/index.ts';
-import type { Result } from '../../../../../runtime/index.ts';
-import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
-import type { TiedZones } from '../../../../mesh/federation/memory-federation.ts';
-import { createZone } from '../../duties/zone.ts';
-import type { Zone } from '../../duties/zone.ts';
+import { createSimulation, ok, type Result } from '../../../../../runtime/index.ts';
+import { createTiedZones, type TiedZones } from '../../../../mesh/federation/memory-federation.ts';
+import { createZone, type Zone } from '../../duties/zone.ts';
 import { entryOf } from './charter-clients.ts';
 
 export interface ZoneInTime {

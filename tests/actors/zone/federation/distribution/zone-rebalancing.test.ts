@@ -7,13 +7,14 @@ import { countsKey } from '../../../../../actors/objects/federation/zone-records
 import type { ReplicaDistribution } from '../../../../../actors/objects/federation/zone-records.ts';
 import { mayMove } from '../../../../../actors/zone/federation/distribution/zone-rebalancing.ts';
 import { recordsOf, viewOf } from '../../../objects/view-of.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 const metadata = { namespace: 'shop', name: 'web' };
 const selector = { matchLabels: { app: 'web' } };
-const deployment: Stored<'Deployment'> = {
+const deployment: Stored<'Deployment'> = asStored({
   metadata,
   spec: { selector, template: { metadata: { labels: selector.matchLabels } } },
-};
+});
 
 /** Zone a has two replicas. */
 function isMovable({ disruptionsAllowed = 1, available = 2 }): boolean {

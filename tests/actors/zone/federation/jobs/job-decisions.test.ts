@@ -25,8 +25,8 @@ import {
   pricedTemplate,
 } from '../../../../../actors/zone/federation/jobs/zone-choice.ts';
 import { jobsCondition } from '../../../../../actors/zone/federation/mirroring/placement-conditions.ts';
-import { levelKey } from '../../../../../consensus/index.ts';
-import type { StoreView } from '../../../../../consensus/index.ts';
+import { levelKey, type StoreView } from '../../../../../consensus/index.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 const ZONES = ['aws', 'office', 'paris'];
 
@@ -72,11 +72,14 @@ describe('the zone for a Job', () => {
 
   it('has a price even if its pods request nothing', () => {
     const template = { spec: { containers: [{ name: 'main' }] } };
-    assert.equal(podRequests(pricedTemplate({ spec: { template } })).cpuMillis, 1);
+    assert.equal(podRequests(pricedTemplate(asStored({ spec: { template } }))).cpuMillis, 1);
   });
 
   it('needs no capacity for more pods than completions', () => {
-    assert.equal(podsAtOnce({ spec: { parallelism: 9, completions: 2, template: {} } }), 2);
+    assert.equal(
+      podsAtOnce(asStored({ spec: { parallelism: 9, completions: 2, template: {} } })),
+      2,
+    );
   });
 });
 

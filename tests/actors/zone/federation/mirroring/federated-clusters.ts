@@ -14,10 +14,8 @@ import type { DutyDefinition } from '../../../../../actors/zone/duties/duty.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
 import type { ReplayWrite } from '../../../../../actors/zone/federation/mirroring/write-replay.ts';
 import { createRingLogger, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
-import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
-import type { TiedZones } from '../../../../mesh/federation/memory-federation.ts';
-import type { Zone } from '../../duties/zone.ts';
-import { createZone } from '../../duties/zone.ts';
+import { createTiedZones, type TiedZones } from '../../../../mesh/federation/memory-federation.ts';
+import { createZone, type Zone } from '../../duties/zone.ts';
 
 const entry = { cluster: 'c', membershipKey: '', apiAuthority: '', addresses: [] };
 

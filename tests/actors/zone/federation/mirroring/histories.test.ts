@@ -6,8 +6,7 @@ import { storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import { originOf } from '../../../../../actors/objects/federation/mirror-origins.ts';
 import { dutyKey } from '../../../../../actors/zone/duties/duty.ts';
 import { createSeededRandom, pick, SkeinError } from '../../../../../runtime/index.ts';
-import { createTiedClusters, SHOP } from './federated-clusters.ts';
-import type { TiedCluster } from './federated-clusters.ts';
+import { createTiedClusters, SHOP, type TiedCluster } from './federated-clusters.ts';
 
 const KINDS = ['ConfigMap', 'Secret', 'Service', 'Deployment'] as const;
 type Kind = (typeof KINDS)[number];

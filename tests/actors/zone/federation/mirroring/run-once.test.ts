@@ -7,8 +7,7 @@ import { controllerDuty } from '../../../../../actors/zone/duties/controller-act
 import { runOnceStatusController } from '../../../../../actors/zone/federation/distribution/run-once-status.ts';
 import { replicationDuties } from '../../../../../actors/zone/replication/replication-duties.ts';
 import { NO_USAGE } from '../../replication/cluster.ts';
-import { createTiedClusters, SHOP } from './federated-clusters.ts';
-import type { TiedClusters } from './federated-clusters.ts';
+import { createTiedClusters, SHOP, type TiedClusters } from './federated-clusters.ts';
 
 const labels = { app: 'db' };
 const db = {

@@ -7,8 +7,7 @@ import { countsKey } from '../../../../../actors/objects/federation/zone-records
 import { mirroringDuties } from '../../../../../actors/zone/federation/mirroring/mirroring-duties.ts';
 import { namespaceCollector } from '../../../../../actors/zone/replication/garbage-collection/namespace-collector.ts';
 import { controllerDuty } from '../../../../../actors/zone/duties/controller-actor.ts';
-import { createTiedClusters, SHOP } from './federated-clusters.ts';
-import type { TiedClusters } from './federated-clusters.ts';
+import { createTiedClusters, SHOP, type TiedClusters } from './federated-clusters.ts';
 
 describe('a Placement', () => {
   let zones: TiedClusters;

@@ -7,8 +7,7 @@ import {
   conflictOf,
 } from '../../../../../actors/zone/federation/mirroring/mirror-conflict.ts';
 import { originOf } from '../../../../../actors/objects/federation/mirror-origins.ts';
-import { createTiedClusters, SHOP } from './federated-clusters.ts';
-import type { TiedClusters } from './federated-clusters.ts';
+import { createTiedClusters, SHOP, type TiedClusters } from './federated-clusters.ts';
 
 const template = {
   metadata: { labels: { app: 'web' } },

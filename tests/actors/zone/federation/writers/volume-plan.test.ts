@@ -4,20 +4,20 @@ import { deepEqual } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import type { Writers } from '../../../../../actors/objects/federation/charter.ts';
 import { nameKey } from '../../../../../actors/objects/node-member.ts';
-import type { KindAndObject } from '../../../../../actors/objects/objects.ts';
 import { geoVolume } from '../../../../../actors/objects/storage/geo-volumes.ts';
 import { nextObjectWrites } from '../../../../../actors/zone/federation/writers/volume-plan.ts';
 import { createSeededRandom } from '../../../../../runtime/index.ts';
 import { recordsOf, viewOf } from '../../../objects/view-of.ts';
+import type { TestObject } from '../../../../stored-objects.ts';
 
 const claim = { id: 'v', storage: '1Gi', className: '', accessModes: [], reclaimPolicy: 'Delete' };
 const WRITERS: Writers = { zone: 'a', standby: 'b', claims: { data: claim }, statefulSets: ['db'] };
 const volume = geoVolume({ ...claim, node: 'one', claimRef: { namespace: 'shop', name: 'data' } });
-const NODE: KindAndObject = { kind: 'Node', object: { metadata: { name: 'one' } } };
+const NODE: TestObject = { kind: 'Node', object: { metadata: { name: 'one' } } };
 
 interface Situation {
   readonly writers?: Partial<Writers>;
-  readonly objects?: readonly KindAndObject[];
+  readonly objects?: readonly TestObject[];
   readonly isMember?: boolean;
   readonly reachable?: readonly string[];
   readonly terms?: readonly number[];
@@ -63,7 +63,7 @@ describe('a standby volume', () => {
 });
 
 describe('a pod with a geo-replicated claim', () => {
-  const using = (claimName: string): KindAndObject => {
+  const using = (claimName: string): TestObject => {
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }];
     const spec = { nodeName: 'one', containers: [], volumes };
     return { kind: 'Pod', object: { metadata: { namespace: 'shop', name: 'web' }, spec } };

@@ -8,11 +8,10 @@ import { testNotification } from '../../../../../actors/zone/health/notification
 import { receiverOf } from '../../../../../actors/zone/health/receivers/receiver.ts';
 import { createNotificationSender } from '../../../../../actors/zone/health/receivers/send-notification.ts';
 import type { Result } from '../../../../../runtime/index.ts';
-import type { TestAuthority } from '../../../api/certificates.ts';
-import { createAuthority } from '../../../api/certificates.ts';
+import { createAuthority, type TestAuthority } from '../../../api/certificates.ts';
 import { createOwnTime } from '../../../../own-time.ts';
-import { mailEar, webEar } from './small-servers.ts';
-import type { Ear } from './small-servers.ts';
+import { mailEar, webEar, type Ear } from './small-servers.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 const place = { cluster: 'office', dashboard: 'https://one.test:6443/ui/' };
 const notice = testNotification(place, 'anna', Date.UTC(2026, 0, 1));
@@ -32,7 +31,7 @@ async function tellAs(
   const secret: Secret = { data: Object.fromEntries(encoded) };
   const view = { get: () => secret } as unknown as Pick<ObjectView, 'get'>;
   const named = { ...spec, ...(texts !== undefined && { secret: 'kube-system/it' }) };
-  const receiver = receiverOf({ metadata: { name: 'phone' }, spec: named }, view);
+  const receiver = receiverOf(asStored({ metadata: { name: 'phone' }, spec: named }), view);
   return receiver.ok ? tell(receiver.value, isBeat ? undefined : notice, signal) : receiver;
 }
 

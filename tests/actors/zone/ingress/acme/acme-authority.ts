@@ -1,10 +1,8 @@
 // A small certificate authority that speaks ACME, for tests on loopback. It checks signatures, and each host by HTTP.
 
 import 'reflect-metadata';
-import { createHash, createPublicKey, randomUUID, verify } from 'node:crypto';
-import type { JsonWebKey } from 'node:crypto';
-import { createServer } from 'node:http';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createHash, createPublicKey, randomUUID, verify, type JsonWebKey } from 'node:crypto';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import * as x509 from '@peculiar/x509';
 import { createAuthority } from '../../../api/certificates.ts';

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { acmeRequests } from '../../../../../actors/zone/ingress/acme/certificate-requests.ts';
 import { httpRoutes } from '../../../../../actors/objects/ingress/route-table.ts';
-import type { KindAndObject } from '../../../../../actors/objects/objects.ts';
 import { createAuthority } from '../../../api/certificates.ts';
 import { viewOf } from '../../../objects/view-of.ts';
+import type { TestObject } from '../../../../stored-objects.ts';
 
-const ours: KindAndObject = {
+const ours: TestObject = {
   kind: 'IngressClass',
   object: {
     metadata: {
@@ -18,7 +18,7 @@ const ours: KindAndObject = {
   },
 };
 
-const ingress = (name: string): KindAndObject => ({
+const ingress = (name: string): TestObject => ({
   kind: 'Ingress',
   object: {
     metadata: { name, namespace: 'default' },
@@ -28,7 +28,7 @@ const ingress = (name: string): KindAndObject => ({
 
 describe('the certificates that are requested from an ACME server', () => {
   it('have the hosts of all Ingresses that share a Secret, and are requested only once', async () => {
-    const wished = (...more: readonly KindAndObject[]) => {
+    const wished = (...more: readonly TestObject[]) => {
       const view = viewOf([ours, ingress('a'), ingress('b'), ...more]);
       return acmeRequests(view, Date.now(), httpRoutes(view)).filter(({ isDue }) => isDue);
     };

@@ -7,8 +7,7 @@ import { createHttpsAcmeClient } from '../../../../../actors/zone/ingress/acme/h
 import { createSystemClock, ok, unwrap } from '../../../../../runtime/index.ts';
 import { loopbackServers } from '../../../../loopback-servers.ts';
 import { createAuthority } from '../../../api/certificates.ts';
-import { createTestAcme } from './acme-authority.ts';
-import type { TestAcme } from './acme-authority.ts';
+import { createTestAcme, type TestAcme } from './acme-authority.ts';
 
 describe('an ACME client', () => {
   const answers = new Map<string, string>();

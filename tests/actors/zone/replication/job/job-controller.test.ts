@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import type { JobSpec, PodFailurePolicyRule } from 'kubernetes-types/batch/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { disrupted } from '../../../../../actors/kinds/pod/disruption.ts';
-import { createJobWorld, deleted, NOW_MS } from './job-world.ts';
-import type { JobWorld } from './job-world.ts';
+import { createJobWorld, deleted, NOW_MS, type JobWorld } from './job-world.ts';
 
 const INDEX = 'batch.kubernetes.io/job-completion-index';
 const TRACKING = 'batch.kubernetes.io/job-tracking';

@@ -9,8 +9,7 @@ import {
 } from '../../../../../actors/objects/routing/address-pool.ts';
 import { networkKey } from '../../../../../actors/objects/routing/zone-network.ts';
 import { addressingDuties } from '../../../../../actors/zone/routing/addressing/addressing-duties.ts';
-import { createCluster, testNode, testService } from '../../replication/cluster.ts';
-import type { Cluster } from '../../replication/cluster.ts';
+import { createCluster, testNode, testService, type Cluster } from '../../replication/cluster.ts';
 
 const PEERS = ['one', 'three', 'two'];
 

@@ -6,8 +6,7 @@ import { heldRanges } from '../../../../../actors/objects/routing/node-ranges.ts
 import { networkKey, networkOf } from '../../../../../actors/objects/routing/zone-network.ts';
 import { addressingDuties } from '../../../../../actors/zone/routing/addressing/addressing-duties.ts';
 import { dutyKey, parseHolder } from '../../../../../actors/zone/duties/duty.ts';
-import { createCluster, testNode } from '../../replication/cluster.ts';
-import type { Cluster } from '../../replication/cluster.ts';
+import { createCluster, testNode, type Cluster } from '../../replication/cluster.ts';
 import type { ZonePeer } from '../../duties/zone.ts';
 import type { ObjectWrite } from '../../../../../actors/objects/objects.ts';
 

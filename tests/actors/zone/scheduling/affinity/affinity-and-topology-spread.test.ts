@@ -13,8 +13,8 @@ import { explain } from '../../../../../actors/zone/scheduling/reasons.ts';
 import { schedule } from '../../../../../actors/zone/scheduling/schedule.ts';
 import type { PendingPod } from '../../../../../actors/zone/scheduling/demand.ts';
 import { createSeededRandom } from '../../../../../runtime/index.ts';
-import type { NodeShape } from '../cluster.ts';
-import { clusterView, nodeView, runningPod, waitingPod } from '../cluster.ts';
+import { clusterView, nodeView, runningPod, waitingPod, type NodeShape } from '../cluster.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 type Labels = Record<string, string>;
 
@@ -380,7 +380,7 @@ const CASES: readonly Case[] = [
 function outcomes({ nodes: names, shapes, running = [], namespaces, spec, labels = {} }: Case) {
   // Several owners, so that pods are not spread for another reason than the one that is tested.
   const pod = waitingPod('p', spec, {}, 'set-2', labels);
-  const view = clusterView(nodes(names, shapes), running, namespaces);
+  const view = clusterView(nodes(names, shapes), running.map(asStored), namespaces);
   // A node that is chosen is closed for the next try, until no equal one is left.
   const chosen = new Set<string>();
   for (let seed = 0; seed < 20; seed++) {
@@ -397,8 +397,8 @@ describe('scheduling/affinity/affinity-and-topology-spread', () => {
   }
 
   const place = (pods: readonly PendingPod[], names: string, there: readonly Pod[] = []) =>
-    schedule(clusterView(nodes(names), there), pods, createSeededRandom(3)).map((one) =>
-      one.type === 'placed' ? one.node : explain(one.reasons),
+    schedule(clusterView(nodes(names), there.map(asStored)), pods, createSeededRandom(3)).map(
+      (one) => (one.type === 'placed' ? one.node : explain(one.reasons)),
     );
 
   it('keeps the pods of one batch apart as well, and says why the last one waits', () => {

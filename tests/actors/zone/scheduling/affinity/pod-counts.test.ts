@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { KindName, KubernetesObject } from '../../../../../actors/kinds/kinds.ts';
+import type { KindName, KubernetesObject, Stored } from '../../../../../actors/kinds/kinds.ts';
 import { encodeObject } from '../../../../../actors/objects/store/object-codec.ts';
 import { objectKey, storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
@@ -125,7 +125,7 @@ describe('scheduling/affinity/pod-counts', () => {
     const census = createPodCounts(view);
     const told: boolean[] = [];
     view.watch(['Pod'], (change) => told.push(census.follow(change)));
-    const put = (pod: Pod): void => {
+    const put = (pod: Stored<'Pod'>): void => {
       const key = storeKey(objectKey('Pod', pod));
       const value = encodeObject('Pod', pod);
       store.apply({ compare: [], success: [{ type: 'put', key, value }] });

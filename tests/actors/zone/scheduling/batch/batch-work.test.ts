@@ -7,8 +7,7 @@ import type { JobSpec } from 'kubernetes-types/batch/v1.d.ts';
 import { levelKey } from '../../../../../consensus/store/format-levels.ts';
 import { prepareCreate } from '../../../../../actors/kinds/write-preparation.ts';
 import { isPodActive, isPodHolding } from '../../../../../actors/kinds/pod/pod-status.ts';
-import { createCluster, testDeployment } from '../../replication/cluster.ts';
-import type { Cluster } from '../../replication/cluster.ts';
+import { createCluster, testDeployment, type Cluster } from '../../replication/cluster.ts';
 
 interface Wish {
   readonly cpu?: string;

@@ -5,12 +5,13 @@ import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { podRequests } from '../../../../../actors/kinds/pod/pod-requests.ts';
 import type { ClusterView } from '../../../../../actors/zone/scheduling/cluster-view.ts';
-import { pendingPod } from '../../../../../actors/zone/scheduling/demand.ts';
-import type { PendingPod } from '../../../../../actors/zone/scheduling/demand.ts';
+import { pendingPod, type PendingPod } from '../../../../../actors/zone/scheduling/demand.ts';
 import { schedule, scheduleTogether } from '../../../../../actors/zone/scheduling/schedule.ts';
 import type { Decision } from '../../../../../actors/zone/scheduling/schedule.ts';
 import { createSeededRandom } from '../../../../../runtime/index.ts';
 import { clusterView, nodeView } from '../cluster.ts';
+import type { Stored } from '../../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 const GANG = { 'skein.dev/gang': 'true' };
 const GIVES_WAY = { 'skein.dev/gives-way': 'true' };
@@ -29,7 +30,7 @@ interface Shape {
 }
 
 /** `NAME-NUMBER` belongs to the Job or ReplicaSet NAME. */
-function pod(kind: 'Job' | 'ReplicaSet', name: string, shape: Shape = {}): Pod {
+function pod(kind: 'Job' | 'ReplicaSet', name: string, shape: Shape = {}): Stored<'Pod'> {
   const { cpu = 1, priority = 0, wishes = {}, since = NOW, node, nominated } = shape;
   const owner = name.split('-')[0]!;
   const apiVersion = kind === 'Job' ? 'batch/v1' : 'apps/v1';
@@ -56,12 +57,16 @@ function pod(kind: 'Job' | 'ReplicaSet', name: string, shape: Shape = {}): Pod {
     },
   };
 }
-const job = (name: string, shape?: Shape): Pod => pod('Job', name, shape);
-const service = (name: string, shape?: Shape): Pod => pod('ReplicaSet', name, shape);
-const waiting = (one: Pod): PendingPod => pendingPod(one, undefined);
+const job = (name: string, shape?: Shape): Stored<'Pod'> => pod('Job', name, shape);
+const service = (name: string, shape?: Shape): Stored<'Pod'> => pod('ReplicaSet', name, shape);
+const waiting = (one: Stored<'Pod'>): PendingPod => pendingPod(one, undefined);
 
 /** Nodes a, b and c with four CPUs each, as far as they are named. */
-function viewOf(running: readonly Pod[], nominated: readonly Pod[] = [], names = 'a'): ClusterView {
+function viewOf(
+  running: readonly Stored<'Pod'>[],
+  nominated: readonly Stored<'Pod'>[] = [],
+  names = 'a',
+): ClusterView {
   const nodes = names.split('').map((name) => {
     const held = running
       .filter(({ spec }) => spec?.nodeName === name)
@@ -81,7 +86,7 @@ const outcomeOf = (decision: Decision): string => {
 };
 const outcomes = (
   view: ClusterView,
-  pods: readonly Pod[],
+  pods: readonly Stored<'Pod'>[],
   decide: typeof schedule = schedule,
 ): readonly string[] =>
   decide(view, pods.map(waiting), createSeededRandom(3)).map((one) => outcomeOf(one));
@@ -112,7 +117,7 @@ describe('scheduling/batch', () => {
   ];
   for (const [what, running, pending, expected] of CASES) {
     it(`decides that ${what}`, () => {
-      assert.deepEqual(outcomes(viewOf(running), [pending]), [expected]);
+      assert.deepEqual(outcomes(viewOf(running.map(asStored)), [asStored(pending)]), [expected]);
     });
   }
 

@@ -1,14 +1,18 @@
 // What people are told about a Job: how far it is, its turn, and no names that they may not see.
 
 import assert from 'node:assert/strict';
-import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { explainJob } from '../../../../../actors/zone/scheduling/batch/job-explanation.ts';
 import { pendingPod } from '../../../../../actors/zone/scheduling/demand.ts';
 import type { Explanation } from '../../../../../actors/zone/scheduling/explanation.ts';
 import { clusterView, nodeView } from '../cluster.ts';
+import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 
-const job = (name: string, spec: object = {}, conditions: readonly object[] = []): Job => ({
+const job = (
+  name: string,
+  spec: object = {},
+  conditions: readonly object[] = [],
+): Stored<'Job'> => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata: { name, namespace: 'default', uid: name, creationTimestamp: '2026-01-01T00:00:00Z' },
@@ -17,7 +21,12 @@ const job = (name: string, spec: object = {}, conditions: readonly object[] = []
 });
 
 /** Asks for CPUs, and waits unless it has a node. */
-const podOf = (owner: string, name: string, cpu: string, more: Partial<Pod['spec']> = {}): Pod => ({
+const podOf = (
+  owner: string,
+  name: string,
+  cpu: string,
+  more: Partial<Pod['spec']> = {},
+): Stored<'Pod'> => ({
   metadata: {
     name,
     namespace: owner === 'hidden' ? 'secret' : 'default',
@@ -32,7 +41,7 @@ const podOf = (owner: string, name: string, cpu: string, more: Partial<Pod['spec
   status: { phase: more?.nodeName === undefined ? 'Pending' : 'Running' },
 });
 
-function explain(about: Job, pods: readonly Pod[] = []): Explanation {
+function explain(about: Stored<'Job'>, pods: readonly Stored<'Pod'>[] = []): Explanation {
   const view = clusterView([nodeView('one')], pods);
   const jobs = new Map([[about.metadata!.uid!, about]]);
   return explainJob(
@@ -48,7 +57,7 @@ function explain(about: Job, pods: readonly Pod[] = []): Explanation {
 
 describe('scheduling/batch/job-explanation', () => {
   const ended = (type: string) => [{ type, status: 'True', reason: 'Why', message: 'because' }];
-  const CASES: readonly [string, Job, readonly Pod[], RegExp][] = [
+  const CASES: readonly [string, Stored<'Job'>, readonly Stored<'Pod'>[], RegExp][] = [
     ['is complete', job('a', {}, ended('Complete')), [], /^It is complete\. Pods: 0 succ/],
     ['has failed', job('a', {}, ended('Failed')), [], /^It has failed: Why: because\./],
     ['is suspended', job('a', { suspend: true }), [], /^It is suspended, until `spec.suspend`/],

@@ -9,8 +9,7 @@ import {
 import type { JobOfPod, Order } from '../../../../../actors/zone/scheduling/batch/job-queue.ts';
 import { amountsOf } from '../../../../../actors/zone/scheduling/batch/dominant-share.ts';
 import type { Amounts } from '../../../../../actors/zone/scheduling/batch/dominant-share.ts';
-import { inTurn } from '../../../../../actors/zone/scheduling/batch/job-order.ts';
-import type { WaitingJob } from '../../../../../actors/zone/scheduling/batch/job-order.ts';
+import { inTurn, type WaitingJob } from '../../../../../actors/zone/scheduling/batch/job-order.ts';
 
 const amounts = (cpu: number, memory = 0, gpus = 0): Amounts =>
   amountsOf({ cpuMillis: cpu * 1_000, memoryBytes: memory, others: { gpu: gpus }, pods: 0 });

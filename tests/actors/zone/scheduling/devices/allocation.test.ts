@@ -3,20 +3,19 @@
 import assert from 'node:assert/strict';
 import type {
   AllocationResult,
-  DeviceClass,
   DeviceTaintRule,
-  ResourceClaim,
-  ResourceSlice,
 } from '../../../../../actors/kinds/resource/device-kinds.ts';
 import { allocate } from '../../../../../actors/zone/scheduling/devices/allocation.ts';
 import { createPools } from '../../../../../actors/zone/scheduling/devices/pools.ts';
 import { claim, deviceClass, DRIVER, gpu, slice, wish } from './devices.ts';
+import type { Stored } from '../../../../../actors/kinds/kinds.ts';
+import { asStored } from '../../../../stored-objects.ts';
 
 interface Case {
   readonly says: string;
-  readonly slices?: readonly ResourceSlice[];
-  readonly claims?: readonly ResourceClaim[];
-  readonly classes?: readonly DeviceClass[];
+  readonly slices?: readonly Stored<'ResourceSlice'>[];
+  readonly claims?: readonly Stored<'ResourceClaim'>[];
+  readonly classes?: readonly Stored<'DeviceClass'>[];
   readonly rules?: readonly DeviceTaintRule[];
   /** Names of devices that others have. */
   readonly used?: readonly string[];
@@ -36,7 +35,7 @@ const broken = { taints: [{ key: 'broken', value: 'yes', effect: 'NoSchedule' }]
 function outcome({ slices = two, claims = [claim('x')], classes, rules, used = [] }: Case) {
   const known = classes ?? [deviceClass()];
   const inUse = new Set(used.map((name) => `${DRIVER}/n/${name}`));
-  return allocate(claims, createPools(slices, rules)(NODE), {
+  return allocate(claims, createPools(slices, rules?.map(asStored))(NODE), {
     deviceClass: (name) => known.find(({ metadata }) => metadata?.name === name),
     isInUse: (key) => inUse.has(key),
   });

@@ -3,11 +3,9 @@
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 import type {
   Device,
-  DeviceClass,
   ExactDeviceRequest,
   ResourceClaim,
   ResourceClaimSpec,
-  ResourceSlice,
   ResourceSliceSpec,
 } from '../../../../../actors/kinds/resource/device-kinds.ts';
 
@@ -20,7 +18,7 @@ export const slice = (
   devices: readonly Device[],
   change: Partial<ResourceSliceSpec> = {},
   name = 'slice',
-): ResourceSlice => ({
+): Stored<'ResourceSlice'> => ({
   apiVersion: 'resource.k8s.io/v1',
   kind: 'ResourceSlice',
   metadata: { name, uid: name },
@@ -36,7 +34,7 @@ export const slice = (
 export const deviceClass = (
   name = 'gpu',
   expression = `device.driver == "${DRIVER}"`,
-): DeviceClass => ({
+): Stored<'DeviceClass'> => ({
   apiVersion: 'resource.k8s.io/v1',
   kind: 'DeviceClass',
   metadata: { name, uid: name },
