@@ -24,18 +24,23 @@ export type { RemoteMessage } from './replica/protocol.ts';
 export { fullPeersKey, fullPeersSetting, wantedFullPeers } from './replica/role-selection.ts';
 export type { PeerTraits } from './replica/role-selection.ts';
 export { createStatusCell } from './replica/status-cell.ts';
-export { isMarkedLight, markLight, unmarkLight } from './slice/light-marker.ts';
-export { openSliceFile } from './slice/slice-file.ts';
+export { isMarkedLight, markLight, unmarkLight } from './partial-replica/light-marker.ts';
+export { openPartialReplicaFile } from './partial-replica/partial-replica-file.ts';
 export {
   charactersOf,
   PART_CHARACTERS,
-  slicePart,
-  slicePosition,
-  sliceRowOf,
-} from './slice/slice-update.ts';
-export type { SliceEntry, SlicePart, SlicePosition, SliceRow } from './slice/slice-update.ts';
-export { createSlice } from './slice/slice.ts';
-export type { Slice } from './slice/slice.ts';
+  updatePart,
+  partialReplicaPosition,
+  updateRowOf,
+} from './partial-replica/partial-replica-update.ts';
+export type {
+  PartialReplicaEntry,
+  UpdatePart,
+  PartialReplicaPosition,
+  UpdateRow,
+} from './partial-replica/partial-replica-update.ts';
+export { createPartialReplica } from './partial-replica/partial-replica.ts';
+export type { PartialReplica } from './partial-replica/partial-replica.ts';
 export {
   FIRST_LEVEL,
   levelKey,

@@ -101,14 +101,14 @@ export async function createMesh(options: MeshOptions): Promise<CountingMesh> {
   let toActor = (message: MeshMessage): void => {
     if (early.length < EARLY_LIMIT) early.push(message);
   };
-  const hearsHint = (origin: string): boolean => {
+  const acceptsHint = (origin: string): boolean => {
     // Publishers divide the hint budget by the same member count, except that this count omits suspected members.
     const isAccepted = hints.receive(origin, options.clock.monotonicMs(), view.outlook().alive);
     if (!isAccepted) counters.hintsIgnored += 1;
     return isAccepted;
   };
   const tell = (message: MeshMessage): void => toActor(message);
-  await transport.start(createHandlers({ tell, hearsHint, router, streams, counters, options }));
+  await transport.start(createHandlers({ tell, acceptsHint, router, streams, counters, options }));
   const actor = system.spawn('mesh', meshActor, {
     transport,
     signer: options.signer,
@@ -165,7 +165,7 @@ export async function createMesh(options: MeshOptions): Promise<CountingMesh> {
 interface HandlerDependencies {
   readonly tell: (message: MeshMessage) => void;
   /** Counts a hint from this origin; false when it exceeds the budget. */
-  readonly hearsHint: (origin: string) => boolean;
+  readonly acceptsHint: (origin: string) => boolean;
   readonly router: RemoteRouter;
   readonly streams: ReadonlyMap<string, StreamHandler>;
   readonly counters: MeshCounters;
@@ -173,7 +173,7 @@ interface HandlerDependencies {
 }
 
 function createHandlers(deps: HandlerDependencies): TransportHandlers {
-  const { tell, hearsHint, router, streams, counters } = deps;
+  const { tell, acceptsHint, router, streams, counters } = deps;
   const { clock, log } = deps.options;
   const gate = createGossipGate();
   const sayMalformed = limitLines(log.warn, clock);
@@ -217,7 +217,7 @@ function createHandlers(deps: HandlerDependencies): TransportHandlers {
       }
       const hint = decodeHint(data);
       if (hint.ok) {
-        if (!hearsHint(originOf(hint.value))) return 'drop';
+        if (!acceptsHint(originOf(hint.value))) return 'drop';
         tell({ type: 'hint', from, hint: hint.value });
         return 'pass on';
       }

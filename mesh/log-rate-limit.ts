@@ -5,8 +5,8 @@ import { createTokenBucket, type Rate } from './token-bucket.ts';
 
 const LINES: Rate = { burst: 10, perSecond: 0.1 };
 
-/** Wraps `say` so that it writes the same line only at a limited rate. */
-export function limitLines(say: Logger['warn'], clock: Clock): Logger['warn'] {
+/** Wraps `warn` so that it writes the same line only at a limited rate. */
+export function limitLines(warn: Logger['warn'], clock: Clock): Logger['warn'] {
   const lines = createTokenBucket(LINES);
   let leftOut = 0;
   return (message, fields) => {
@@ -14,7 +14,7 @@ export function limitLines(say: Logger['warn'], clock: Clock): Logger['warn'] {
       leftOut += 1;
       return;
     }
-    say(message, leftOut === 0 ? fields : { ...fields, leftOut });
+    warn(message, leftOut === 0 ? fields : { ...fields, leftOut });
     leftOut = 0;
   };
 }

@@ -16,7 +16,7 @@ import { createExchangeState } from './facts/exchange-state.ts';
 import { createFailureDetector } from './membership/failure-detector.ts';
 import type { GossipMessage } from './gossip-message.ts';
 import { createLag } from './lag.ts';
-import { lookForMember, onFound } from './links/rediscovery.ts';
+import { searchForMember, onFound } from './links/rediscovery.ts';
 import { cutLink, cutRevoked, dialMissing, onLink } from './links/link-changes.ts';
 import { createLinks, keepLinks } from './links/link-policy.ts';
 import {
@@ -89,12 +89,12 @@ function start(args: MeshArgs, ctx: MeshContext): MeshState {
     overlay,
     outlook: createPartitionDetector(timing),
     links,
-    news: createDissemination(),
+    dissemination: createDissemination(),
     questions: new Map(),
     known,
-    talk: createExchangeState(),
+    exchange: createExchangeState(),
     addresses: new Map(args.bookEntries.map((entry) => [entry.peer, entry])),
-    isNewsTimed: false,
+    isGossipScheduled: false,
     isLinksTimed: false,
     aloneSinceMs: undefined,
     isLost: false,
@@ -106,7 +106,7 @@ function start(args: MeshArgs, ctx: MeshContext): MeshState {
   const outcome = state.known.set(args.facts, ctx.clock.wallMs());
   if (!outcome.ok)
     ctx.log.warn("failed to publish this peer's facts", { why: outcome.error.message });
-  state.talk.rumors.add(self);
+  state.exchange.rumors.add(self);
   state.view.put({ type: 'status', member: memberOf(state, self)!, was: undefined });
   keepLinks(state);
   dialMissing(state, ctx);
@@ -250,7 +250,7 @@ function onDue(
       keepLinks(state);
       return;
     case 'knock':
-      lookForMember(state, ctx);
+      searchForMember(state, ctx);
       dialMissing(state, ctx);
       return;
     default:

@@ -121,14 +121,14 @@ export interface MeshState extends MeshArgs {
   readonly overlay: Overlay;
   readonly outlook: PartitionDetector;
   readonly links: Links;
-  readonly news: Dissemination;
+  readonly dissemination: Dissemination;
   /** Reported deaths that still have to be checked, at most REPORTED_DEATHS_LIMIT. */
   readonly questions: Map<PeerId, MemberUpdate>;
   readonly known: Facts;
-  readonly talk: ExchangeState;
+  readonly exchange: ExchangeState;
   /** The entries of the address book: peers that are members or may return. */
   readonly addresses: Map<PeerId, AddressBookEntry>;
-  isNewsTimed: boolean;
+  isGossipScheduled: boolean;
   isLinksTimed: boolean;
   /** Since when this peer has had no links, although there should be other members. */
   aloneSinceMs: number | undefined;
@@ -209,7 +209,7 @@ export function publishHint(state: MeshState, makeHint: () => Hint, ctx: MeshCon
 
 /** The membership updates for a message to `to`. A suspicion of `to` itself comes first. */
 export function updatesFor(state: MeshState, to: PeerId): readonly MemberUpdate[] {
-  const fresh = state.news.take(state.membership.size(), UPDATES_PER_PROBE);
+  const fresh = state.dissemination.take(state.membership.size(), UPDATES_PER_PROBE);
   const doubt = doubtOf(state, to);
   if (doubt === undefined) return fresh;
   return [doubt, ...fresh.filter((update) => update.peer !== to)];

@@ -181,7 +181,7 @@ export const PARTS: readonly Part[] = [
     patterns: [
       'simulation/light-peers',
       'simulation/costly-work',
-      'simulation/shared-work',
+      'simulation/spread-work',
       'simulation/large-pods',
       'simulation/noisy-namespace',
       'simulation/set-clocks',

@@ -18,7 +18,7 @@ import { concernsSecurity, checkPodSecurity, mayBeSecured } from './pod-security
 import { webhookMutator } from './webhooks/mutating-webhooks.ts';
 import { callValidatingWebhooks } from './webhooks/validating-webhooks.ts';
 import { webhookForm } from './request-match.ts';
-import type { Hook, WebhookPorts } from './webhooks/webhook.ts';
+import type { Hook, WebhookDependencies } from './webhooks/webhook.ts';
 
 /** The total time for webhooks, across all attempts to write one object. */
 export const ADMISSION_TIMEOUT_MS = 34_000;
@@ -37,7 +37,7 @@ export interface Admission {
   readonly validate: (request: AdmissionRequest) => Promise<Refusal | undefined>;
 }
 
-export interface AdmissionOptions extends WebhookPorts {
+export interface AdmissionOptions extends WebhookDependencies {
   readonly view: Pick<ObjectView, 'get' | 'kinds' | 'list' | 'watch'>;
   readonly changes: ChangeRules;
 }

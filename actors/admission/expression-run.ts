@@ -24,7 +24,7 @@ export const POLICY_COST_LIMIT = 10_000_000;
 /** Checks whether a user is authorized to make a request. */
 export type CheckAccess = (user: Requester, query: AccessRequest) => AccessDecision;
 
-export interface ExpressionPorts {
+export interface ExpressionDependencies {
   readonly view: Pick<ObjectView, 'get' | 'kinds'>;
   readonly checkAccess: CheckAccess;
   /** Converts custom resources to another version. */
@@ -39,7 +39,7 @@ type Values = Readonly<Record<string, unknown>>;
 
 /** The variables of all expressions about a request. `params` may be null. */
 export function valuesOf(
-  { view, checkAccess }: ExpressionPorts,
+  { view, checkAccess }: ExpressionDependencies,
   request: AdmissionRequest,
   form: ServedKind,
   params: KubernetesObject | null = null,

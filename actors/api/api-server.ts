@@ -23,7 +23,7 @@ import { createPresentCatalog } from './discovery/current-catalog.ts';
 import { answerPath } from './discovery/discovery.ts';
 import { createCustomForwarding } from './federation/custom-forwarding.ts';
 import { writeAtHome } from './federation/forwarded-write.ts';
-import { checkRemoteWrite, homeOfWrite } from './federation/shared-write.ts';
+import { checkRemoteWrite, homeOfWrite } from './federation/spread-write.ts';
 import { refuseForeignSite } from './cross-site-requests.ts';
 import { warningHeaders, type Exchange } from './exchange.ts';
 import { answerExtra, isExtraRoute } from './extra-requests.ts';

@@ -90,7 +90,7 @@ export async function answerExtra(
   const body = hasBody ? decodeObject(request.body, request.headers['content-type']) : {};
   const { group, verb, namespace, name } = route;
   const action = { group, resource: extra.plural, subresource: '', namespace, verb, name };
-  const behalf = { type: 'user', user, deed: action } as const;
+  const behalf = { type: 'user', user, action } as const;
   const { query } = request;
   const may = (requested: UserAction): boolean =>
     authorization.authorize(user, { type: 'resource', ...requested }).allowed;

@@ -71,7 +71,7 @@ export interface ApiOptions {
   readonly memoryBytes?: number | undefined;
   /** The audit policy and its sink. Default: lines about writes and refusals in `log`. */
   readonly audit?: AuditRecorder | undefined;
-  /** The federation links to the home zones of shared namespaces. Default: this zone writes all of its namespaces. */
+  /** The federation links to the home zones of spread namespaces. Default: this zone writes all of its namespaces. */
   readonly federation?: Pick<FederationLinks, 'zones' | 'open'>;
   readonly clock: Clock;
   readonly random: Random;

@@ -1,4 +1,5 @@
-// Connects a peer to its zone: joins the mesh, and opens its replica of the Raft log, or its slice, and the objects in it.
+// Connects a peer to its zone: joins the mesh, and opens its replica of the Raft log, or its partial replica, and the
+// objects in it.
 
 import {
   NEWEST_LEVEL,
@@ -74,7 +75,9 @@ export async function openZone(
   const role = await readRole(ports);
   const mesh = await joinMesh(options, ports, system, role);
   opened.push(() => mesh.stop().catch(logFailedStop(log)));
-  const light = role.isLight ? await openSlice(options, ports, { system, mesh }, role) : undefined;
+  const light = role.isLight
+    ? await openPartialReplica(options, ports, { system, mesh }, role)
+    : undefined;
   const zoneLog = light ?? (await openRaftLog(options, ports, { system, mesh }, known, role));
   const fullPeer = light?.fullPeer;
   const leaveLog = (): Promise<void> => role.leaveLog(zoneLog);
@@ -164,13 +167,13 @@ async function joinMesh(
   return withFirstReleaseGuard(anyStreams);
 }
 
-async function openSlice(
+async function openPartialReplica(
   options: PeerOptions,
   { zoneLog, mesh: { signer }, clock, log }: PeerPorts,
   { system, mesh }: Pick<OpenedParts, 'mesh' | 'system'>,
   role: PeerRole,
 ): Promise<LightLog> {
-  const own = { node: options.name, signer, onNewEpoch: role.dropSlice };
+  const own = { node: options.name, signer, onNewEpoch: role.dropPartialReplica };
   const light = await openLightLog({
     ...zoneLog,
     ...own,

@@ -32,7 +32,7 @@ interface Placement {
   };
 }
 
-const WISHES: Readonly<Record<string, string>> = {
+const PREFERENCE_TEXTS: Readonly<Record<string, string>> = {
   cheapest: 'cheapest first',
   even: 'evenly distributed',
   order: 'in the order of the zones',
@@ -122,7 +122,7 @@ function spreadText(namespace: string, { spec, status }: Placement, hasMirrors: 
   const { prefer = 'cheapest', atLeast = 2 } = spec;
   const minimum = atLeast > 1 ? `, a replica in at least ${atLeast} zones` : '';
   const jobs = spec.jobs === 'anywhere' ? '; Jobs run in any zone' : '';
-  return `${namespace}: ${ready.message}; ${WISHES[prefer] ?? prefer}${minimum}${jobs}\n`;
+  return `${namespace}: ${ready.message}; ${PREFERENCE_TEXTS[prefer] ?? prefer}${minimum}${jobs}\n`;
 }
 
 export const spreadCommand: Command = {

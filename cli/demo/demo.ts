@@ -25,7 +25,7 @@ import { demoSummary, zonesSummary } from './summary.ts';
 const EXAMPLE = 'examples/hello.yaml';
 const REPLICAS = 3;
 /** The example's namespace if there are several zones. */
-const SHARED_NAMESPACE = 'shop';
+const SPREAD_NAMESPACE = 'shop';
 const READY_MS = 180_000;
 const RESPONSE_TIMEOUT_MS = 60_000;
 const PROBLEMS_INTERVAL_MS = 10_000;
@@ -110,7 +110,7 @@ async function bringUp(
   const accesses = cluster.accesses();
   const client = createClient({ peers: accesses, mayMoveOn: true, note: report });
   const clients = accesses.map(clientOf);
-  const namespace = options.hasZones ? SHARED_NAMESPACE : 'default';
+  const namespace = options.hasZones ? SPREAD_NAMESPACE : 'default';
   const stopReporting = reportProblems(clients, namespace, report);
   try {
     if (options.hasZones) await spread(client, namespace);

@@ -37,7 +37,7 @@ async function obtainTokens(before: Provider, step: object): Promise<OidcSession
   return { ...before, ...tokens, expiresAtMs: Date.now() + expiresInMs };
 }
 
-export interface BrowserPorts {
+export interface BrowserDependencies {
   /** The loopback port to which the provider sends the browser back (RFC 8252). */
   readonly port: number;
   readonly show: (url: string) => void;
@@ -46,7 +46,7 @@ export interface BrowserPorts {
 
 export async function signInAtProvider(
   provider: Provider,
-  { port, show, interrupted }: BrowserPorts,
+  { port, show, interrupted }: BrowserDependencies,
 ): Promise<OidcSession> {
   const redirectUri = `http://${HOST}:${port}/`;
   const { url, attempt } = await takeStep<{ url: string; attempt: { state: string } }>(provider, {

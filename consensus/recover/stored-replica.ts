@@ -8,7 +8,7 @@ import { finishSuccession } from '../log/log-replacement.ts';
 import { decodeConfChange } from '../raft/conf-change/change.ts';
 import { nextConf } from '../raft/conf-change/changer.ts';
 import type { ConfState } from '../raft/types.ts';
-import { LIGHT_MARKER } from '../slice/light-marker.ts';
+import { LIGHT_MARKER } from '../partial-replica/light-marker.ts';
 import { createStateMachine, type Restoration, type StateMachine } from '../store/state-machine.ts';
 
 export interface StoredReplica {

@@ -37,8 +37,9 @@ export function directionsReceived(
 ): void {
   if (sources.length > 0) replica.upstream.directed = sources;
   if (replica.raft.status().conf.voters.length > 0) return;
-  const isNews = sources.length === 0 && replica.directedTo === undefined && leader !== from.peer;
-  if (isNews) sendJoin(replica, leader);
+  const isNewLeader =
+    sources.length === 0 && replica.directedTo === undefined && leader !== from.peer;
+  if (isNewLeader) sendJoin(replica, leader);
   // Once it has sources, a new replica need not bother the leader.
   replica.directedTo = sources.length > 0 ? from.peer : leader;
 }

@@ -27,8 +27,8 @@ export const createUpstream = (): Upstream => ({
   source: undefined,
   attempts: 0,
   askedAtMs: Number.NEGATIVE_INFINITY,
-  heardAtMs: Number.NEGATIVE_INFINITY,
-  leaderHeardAtTick: 0,
+  lastSeenMs: Number.NEGATIVE_INFINITY,
+  leaderSeenAtTick: 0,
   directed: [],
 });
 
@@ -39,8 +39,8 @@ export function considerFetching(replica: Replica, nowMs: number): void {
     upstream.source = undefined;
     return;
   }
-  const { source, askedAtMs, heardAtMs } = upstream;
-  const isWaiting = nowMs - Math.max(askedAtMs, heardAtMs) < FETCH_TIMEOUT_MS;
+  const { source, askedAtMs, lastSeenMs } = upstream;
+  const isWaiting = nowMs - Math.max(askedAtMs, lastSeenMs) < FETCH_TIMEOUT_MS;
   if (source !== undefined && isWaiting && health.isAlive(source)) return;
   upstream.source = nextSource(replica);
   fetch(replica, nowMs);
@@ -49,7 +49,7 @@ export function considerFetching(replica: Replica, nowMs: number): void {
 /** Whether the leader seems not to replicate to this replica. */
 function isLeftAlone({ raft, machine, self, ticks, upstream, hasLeft }: Replica): boolean {
   const { role, conf } = raft.status();
-  const quietTicks = ticks - upstream.leaderHeardAtTick;
+  const quietTicks = ticks - upstream.leaderSeenAtTick;
   if (role === 'leader' || hasLeft) return false;
   if (conf.voters.length === 0) return upstream.directed.length > 0;
   if (!hasLevelFeature(machine.view, 'observers')) return false;
@@ -97,7 +97,7 @@ export function relayReceived(
   );
   if (from.peer !== upstream.source) return;
   const nowMs = ctx.clock.monotonicMs();
-  upstream.heardAtMs = nowMs;
+  upstream.lastSeenMs = nowMs;
   const isCutOff = leader === 0 || ticksSinceContact > raftTiming.electionTicks;
   if (!isCutOff) upstream.directed = [];
   const isUnfit = isCutOff || !sourcesOf(replica).includes(from.peer);

@@ -22,10 +22,10 @@ import { replicaProtocol, snapshotsProtocol } from './replica-protocol.ts';
 import { replicaActor } from './replica-actor.ts';
 import { replicaDependencies } from './replica-dependencies.ts';
 import { assertHeld, sharesOf, type ZoneMemory } from './memory.ts';
-import type { ProposalGuard, PeerHealth, RolePorts } from './replica.ts';
+import type { ProposalGuard, PeerHealth, RoleDependencies } from './replica.ts';
 import { defaultSnapshotFloorBytes } from './snapshot-schedule.ts';
 import { snapshotChunksActor } from './snapshot-transfers.ts';
-import { MEMBERS_LIMIT } from './standby-selection.ts';
+import { MEMBERS_LIMIT } from './learner-selection.ts';
 import { createStatusCell } from './status-cell.ts';
 import { ELECTION_TIMEOUT_MS, raftTiming } from './timing.ts';
 import { createZoneStore } from './zone-store.ts';
@@ -49,7 +49,7 @@ export interface ZoneLogOptions {
   /** The most voters and learners together; further replicas are observers. Default: nine. */
   readonly membersLimit?: number;
   /** Without them, every peer is a full peer. */
-  readonly roles?: RolePorts;
+  readonly roles?: RoleDependencies;
   /** This peer's failure domain. Voters are spread over the domains. */
   readonly domain: string;
   /** This peer votes and keeps the log, but runs no pods. It is set when the peer joins, and cannot change later. */

@@ -163,7 +163,7 @@ function fromReplica(replica: Replica, message: RemoteMessage, ctx: ReplicaConte
         if (isLossProven(replica, each, ctx)) return;
         stepChecked(replica, each, ctx);
         if (each.type === 'append' || each.type === 'heartbeat')
-          replica.upstream.leaderHeardAtTick = replica.ticks;
+          replica.upstream.leaderSeenAtTick = replica.ticks;
       }
       return;
     case 'hand-over':

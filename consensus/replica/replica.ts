@@ -146,9 +146,9 @@ export interface Upstream {
   /** How many sources it has tried. */
   attempts: number;
   askedAtMs: number;
-  heardAtMs: number;
+  lastSeenMs: number;
   /** When the leader itself last sent entries or a heartbeat. */
-  leaderHeardAtTick: number;
+  leaderSeenAtTick: number;
   /** The sources that another replica has named, for a replica whose own log names none that answer. */
   directed: readonly string[];
 }
@@ -160,7 +160,7 @@ export interface Roster extends Pick<StoreStatus, 'learners' | 'voters' | 'witne
 }
 
 /** What a zone with light peers needs from the rest of a peer. */
-export interface RolePorts {
+export interface RoleDependencies {
   /** The peers of the zone, as gossip describes them. */
   readonly peers: () => readonly PeerTraits[];
   /** Called once when this peer is to become a light peer. It should then leave the log and restart. */
@@ -215,7 +215,7 @@ export interface ReplicaOptions {
   /** The most voters and learners together, in a zone that supports observers. */
   readonly membersLimit: number;
   /** Without them, every peer is a full peer. */
-  readonly roles: RolePorts | undefined;
+  readonly roles: RoleDependencies | undefined;
   /** The peers to which a replica sends join requests while it is not a member. */
   readonly joinThrough: () => readonly string[];
   /** The earlier log that was set aside when this log was created; it is reported once. */

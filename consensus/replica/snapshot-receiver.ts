@@ -28,7 +28,7 @@ interface Gathering {
   bytes: number;
   isWhole: boolean;
   /** When the last chunk arrived, and when one was last requested. */
-  heardAtMs: number;
+  lastSeenMs: number;
   askedAtMs: number;
   askAfterMs: number;
 }
@@ -84,7 +84,7 @@ export function createSnapshotReceiver(
     ahead: new Map(),
     bytes: 0,
     isWhole: false,
-    heardAtMs: nowMs,
+    lastSeenMs: nowMs,
     askedAtMs: nowMs,
     askAfterMs: CHUNK_RETRY_MS,
   });
@@ -109,7 +109,7 @@ export function createSnapshotReceiver(
         gathering = begin(chunk, nowMs);
       }
       const current = gathering!;
-      current.heardAtMs = nowMs;
+      current.lastSeenMs = nowMs;
       const expected = current.chunks.length;
       const isAhead = chunk.chunk > expected;
       if (isAhead && current.ahead.size < AHEAD_LIMIT) current.ahead.set(chunk.chunk, chunk);
@@ -137,12 +137,12 @@ export function createSnapshotReceiver(
     },
     due: (nowMs) => {
       if (gathering === undefined || gathering.isWhole) return undefined;
-      if (nowMs - gathering.heardAtMs > TRANSFER_TIMEOUT_MS) {
+      if (nowMs - gathering.lastSeenMs > TRANSFER_TIMEOUT_MS) {
         gathering = undefined;
         return undefined;
       }
-      const { heardAtMs, askedAtMs, askAfterMs } = gathering;
-      if (nowMs - Math.max(heardAtMs, askedAtMs) < askAfterMs) return undefined;
+      const { lastSeenMs, askedAtMs, askAfterMs } = gathering;
+      if (nowMs - Math.max(lastSeenMs, askedAtMs) < askAfterMs) return undefined;
       gathering.askedAtMs = nowMs;
       gathering.askAfterMs = Math.min(2 * askAfterMs, CHUNK_RETRY_LIMIT_MS);
       return { ...wantOf(gathering), isLate: true };

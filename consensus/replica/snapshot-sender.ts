@@ -35,7 +35,7 @@ interface Transfer {
    * The id of the current chunk read. The result of an earlier read, which belongs to a replaced transfer, is dropped.
    */
   reading: number | undefined;
-  heardAtMs: number;
+  lastSeenMs: number;
 }
 
 /** What the actor must do next. */
@@ -117,7 +117,7 @@ export function createSnapshotSender(): SnapshotSender {
         last: undefined,
         window: [],
         reading: undefined,
-        heardAtMs: nowMs,
+        lastSeenMs: nowMs,
       };
       forget(to);
       transfers.set(to, transfer);
@@ -140,7 +140,7 @@ export function createSnapshotSender(): SnapshotSender {
     wanted: (to, index, chunk, isLate, nowMs) => {
       const transfer = transfers.get(to);
       if (transfer === undefined || transfer.announcement.meta.index !== index) return [];
-      transfer.heardAtMs = nowMs;
+      transfer.lastSeenMs = nowMs;
       if (transfer.last !== undefined && chunk > transfer.last) {
         forget(to);
         return [{ type: 'done' }];
@@ -154,7 +154,7 @@ export function createSnapshotSender(): SnapshotSender {
     receivers: () => [...transfers.keys()],
     expired: (nowMs) => {
       const stalled = [...transfers].filter(
-        ([, transfer]) => nowMs - transfer.heardAtMs > RECEIVER_TIMEOUT_MS,
+        ([, transfer]) => nowMs - transfer.lastSeenMs > RECEIVER_TIMEOUT_MS,
       );
       for (const [to] of stalled) forget(to);
       return stalled.map(([to]) => to);

@@ -87,7 +87,7 @@ export function chunkReceived(replica: Replica, ctx: ReplicaContext, chunk: Snap
   if (taken.type !== 'wanted') return;
   askForChunk(replica, taken.want);
   const { announcement } = chunk;
-  if (announcement.isRelayed === true) replica.upstream.heardAtMs = ctx.clock.monotonicMs();
+  if (announcement.isRelayed === true) replica.upstream.lastSeenMs = ctx.clock.monotonicMs();
   if (!taken.isWhole) return;
   if (announcement.isRelayed !== true) return stepChecked(replica, announcement, ctx);
   ignoringMalformed(ctx, () =>

@@ -6,7 +6,7 @@
 
 import { assert } from '../../runtime/index.ts';
 import type { ReplicaId } from '../raft/types.ts';
-import { selectStandby } from './standby-selection.ts';
+import { selectLearners } from './learner-selection.ts';
 import { bestSwap, penaltyOf, isLower, witnessSeats, type Candidate } from './voter-spread.ts';
 
 export interface VoterLimits {
@@ -83,8 +83,8 @@ export function selectVoters(
   const { maxVoters, maxMembers = Infinity, replaceAfterMs } = limits;
   assert(oddFloor(maxVoters) === maxVoters && maxVoters <= VOTERS_LIMIT, `${maxVoters} voters`);
   const members = new Set([...current.voters, ...current.learners]);
-  const standby = selectStandby(current, candidates, maxMembers, replaceAfterMs);
-  const addLearners = standby.filter(({ id }) => !members.has(id));
+  const wantedLearners = selectLearners(current, candidates, maxMembers, replaceAfterMs);
+  const addLearners = wantedLearners.filter(({ id }) => !members.has(id));
   if (addLearners.length > 0) {
     return change({ addLearners: addLearners.slice(0, STEPS_LIMIT).map(idOf) });
   }
@@ -93,7 +93,7 @@ export function selectVoters(
   const known = new Map(candidates.map((candidate) => [candidate.id, candidate]));
   const isOver = (id: ReplicaId): boolean => known.get(id)?.superseded ?? true;
   const outside = [...members].filter((id) => !chosen.includes(id));
-  const staying = new Set([...voters, ...standby.map(idOf)]);
+  const staying = new Set([...voters, ...wantedLearners.map(idOf)]);
   const remove = outside.filter((id) => isOver(id) || !staying.has(id)).slice(0, STEPS_LIMIT);
   const promote = chosen.filter((id) => !voters.includes(id));
   const demote = outside.filter((id) => voters.includes(id) && !isOver(id));

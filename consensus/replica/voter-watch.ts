@@ -4,7 +4,7 @@ import type { ReplicaId } from '../raft/types.ts';
 
 export interface VoterWatch {
   /** Records which replicas are alive and caught up now, and resets the steady time of all other replicas. */
-  readonly look: (term: number, steady: readonly ReplicaId[], nowMs: number) => void;
+  readonly observe: (term: number, steady: readonly ReplicaId[], nowMs: number) => void;
   /** How long a replica has been continuously alive and caught up; 0 if it is not. */
   readonly steadyForMs: (id: ReplicaId, nowMs: number) => number;
   /** Whether leadership may be offered to a better voter now. After returning true, returns false for a while. */
@@ -22,7 +22,7 @@ export function createVoterWatch(): VoterWatch {
   let checkedInTerm = 0;
   let yieldDueMs = Number.NEGATIVE_INFINITY;
   return {
-    look: (term, steady, nowMs) => {
+    observe: (term, steady, nowMs) => {
       if (term !== checkedInTerm) {
         since.clear();
         yieldDueMs = nowMs;

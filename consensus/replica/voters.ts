@@ -153,7 +153,7 @@ function candidatesFrom(replica: Replica, status: RaftStatus, nowMs: number): Ca
     superseded: newest.get(record.peer) !== record.replica,
   }));
   const steady = candidates.filter(({ alive, caughtUp }) => alive && caughtUp);
-  voterWatch.look(
+  voterWatch.observe(
     status.term,
     steady.map(({ id }) => id),
     nowMs,

@@ -34,7 +34,7 @@ export interface DatagramPath {
    */
   readonly sent: (counter: number, nowMs: number) => void;
   /** Call this for an authenticated datagram; `seen` is the highest counter that the other side has received. */
-  readonly heard: (seen: number, nowMs: number) => void;
+  readonly acknowledge: (seen: number, nowMs: number) => void;
   /** Call this when the other side's address changed: the new path is not confirmed yet. */
   readonly moved: (nowMs: number) => void;
   /** Handles expired timeouts. True when a probe must be sent now. */
@@ -73,7 +73,7 @@ export function createDatagramPath(random: Random, startMs: number): DatagramPat
       unproven = counter;
       if (isOpen) dueMs = Math.min(dueMs, nowMs + CONFIRM_TIMEOUT_MS);
     },
-    heard: (seen, nowMs) => {
+    acknowledge: (seen, nowMs) => {
       if (unproven !== undefined && seen >= unproven) {
         unproven = seen < lastCounter ? seen + 1 : undefined;
         isOpen = true;

@@ -98,7 +98,7 @@ export function createDatagramSession(terms: SessionTerms): DatagramSession {
         path.moved(nowMs);
       }
       const view = Buffer.from(plain.buffer, plain.byteOffset, plain.byteLength);
-      path.heard(view.readUInt32BE(SEEN_AT), nowMs);
+      path.acknowledge(view.readUInt32BE(SEEN_AT), nowMs);
       if (kind === 'probe') transmit('answer', NOTHING);
       time();
       if (kind === 'data') terms.received(plain.subarray(PREAMBLE_BYTES));

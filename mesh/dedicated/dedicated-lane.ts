@@ -114,7 +114,7 @@ export function createDedicatedLane(options: DedicatedLaneOptions): DedicatedLan
 
   const isLevel = (): boolean => startsAfter === streamReceived >>> 0;
 
-  const hear = (frame: Uint8Array): void => {
+  const receive = (frame: Uint8Array): void => {
     receivedCount += 1;
     untoldFrames += 1;
     untoldBytes += frame.length;
@@ -150,9 +150,9 @@ export function createDedicatedLane(options: DedicatedLaneOptions): DedicatedLan
     stillRounds = 0;
     const control = isControlMessage(frame) ? decodeControlMessage(frame) : undefined;
     if (control?.type === 'heard') {
-      if (!unacknowledged.heard(control.value)) options.broken(wrongCount(control.value));
+      if (!unacknowledged.acknowledge(control.value)) options.broken(wrongCount(control.value));
     } else if (control?.type === 'after') startsAfter = control.value;
-    else if (early.length === 0 && isLevel()) hear(frame);
+    else if (early.length === 0 && isLevel()) receive(frame);
     else {
       early.push(frame);
       connection?.pause();
@@ -192,7 +192,7 @@ export function createDedicatedLane(options: DedicatedLaneOptions): DedicatedLan
       if (mode !== 'express' || early.length === 0 || !isLevel()) return;
       const caughtUp = early;
       early = [];
-      for (const one of caughtUp) if (mode === 'express') hear(one);
+      for (const one of caughtUp) if (mode === 'express') receive(one);
       connection?.resume();
     },
     wantsWire: () =>
@@ -219,7 +219,7 @@ export function createDedicatedLane(options: DedicatedLaneOptions): DedicatedLan
       // This side never used the ended connection, so it received no frames over it.
       if (mode === 'stream') return options.tellOver(0);
       halt();
-      if (!unacknowledged.heard(count)) return options.broken(wrongCount(count));
+      if (!unacknowledged.acknowledge(count)) return options.broken(wrongCount(count));
       mode = 'stream';
       const isAllSent = unacknowledged.takeAll().every(send);
       if (!isAllSent) {

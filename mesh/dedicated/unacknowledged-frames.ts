@@ -7,7 +7,7 @@ export interface UnacknowledgedFrames {
   /** Retains a frame. False if the frame, or all retained frames together, would exceed the limit. */
   readonly keep: (frame: Uint8Array) => boolean;
   /** Drops the acknowledged frames; `count` is cumulative and below 2^32. False if that many were never sent. */
-  readonly heard: (count: number) => boolean;
+  readonly acknowledge: (count: number) => boolean;
   readonly size: () => number;
   /** Returns the remaining frames in order, and empties the buffer. The other side's count restarts. */
   readonly takeAll: () => readonly Uint8Array[];
@@ -27,7 +27,7 @@ export function createUnacknowledgedFrames(limitBytes: number): UnacknowledgedFr
       bytes += sizeOf(frame);
       return true;
     },
-    heard: (count) => {
+    acknowledge: (count) => {
       const more = (count - forgotten) >>> 0;
       if (more > frames.length) return false;
       for (const frame of frames.splice(0, more)) bytes -= sizeOf(frame);

@@ -31,7 +31,7 @@ const HINTED_MENTIONS = 2;
 
 /** Starts exchanges with some peers and schedules the next round. */
 export function exchangeFacts(state: MeshState, ctx: MeshContext): void {
-  const fanout = state.talk.round(ctx.clock.monotonicMs());
+  const fanout = state.exchange.round(ctx.clock.monotonicMs());
   for (const peer of gossipPartners(state, fanout, ctx)) {
     openExchange(state, peer);
   }
@@ -43,8 +43,8 @@ export function exchangeFacts(state: MeshState, ctx: MeshContext): void {
  * peer's previous run, or from another process with its identity, whose links can be too short-lived for a comparison.
  */
 export function openExchange(state: MeshState, peer: PeerId): void {
-  const { known, talk } = state;
-  const named = new Set([peer, ...talk.rumors.take()]);
+  const { known, exchange } = state;
+  const named = new Set([peer, ...exchange.rumors.take()]);
   const updates = [...named].flatMap((one) => known.version(one) ?? []);
   sendGossip(state, peer, { type: 'facts-hash', hash: known.hash(), news: updates });
 }
@@ -54,8 +54,8 @@ export function openExchange(state: MeshState, peer: PeerId): void {
  * step.
  */
 export function timeExchange(state: MeshState, ctx: MeshContext): void {
-  const paceMs = state.talk.paceMs(state.timing) * (1 + state.lag.steps());
-  const restedMs = Math.min(paceMs, state.talk.restedMs(ctx.clock.monotonicMs()));
+  const paceMs = state.exchange.paceMs(state.timing) * (1 + state.lag.steps());
+  const restedMs = Math.min(paceMs, state.exchange.restedMs(ctx.clock.monotonicMs()));
   schedule(ctx, 'facts', (paceMs - restedMs) * (0.67 + ctx.random.float() * 0.33));
 }
 
@@ -66,22 +66,22 @@ export function onFactsMessage(
   message: FactsMessage,
   ctx: MeshContext,
 ): void {
-  const { known, talk } = state;
+  const { known, exchange } = state;
   const nowMs = ctx.clock.monotonicMs();
   switch (message.type) {
     case 'facts-hash': {
       const behind = known.behind(message.news);
-      if (behind.length > 0) return pull(state, from, talk.toPull(behind, from, nowMs));
+      if (behind.length > 0) return pull(state, from, exchange.toPull(behind, from, nowMs));
       if (message.hash === known.hash()) return;
       const { self } = state.transport;
-      const isBusy = message.news.some(({ peer }) => peer !== self) || !talk.rumors.isEmpty();
-      if (!talk.mayCompare(isBusy, nowMs)) return;
+      const isBusy = message.news.some(({ peer }) => peer !== self) || !exchange.rumors.isEmpty();
+      if (!exchange.mayCompare(isBusy, nowMs)) return;
       sendGossip(state, from, { type: 'facts-buckets', hashes: known.bucketHashes() });
       return;
     }
     case 'facts-buckets': {
       const buckets = known.differing(message.hashes);
-      if (buckets.length === 0 || !talk.takesComparison(nowMs)) return;
+      if (buckets.length === 0 || !exchange.takesComparison(nowMs)) return;
       const digest = known.digest(buckets);
       sendGossip(state, from, { type: 'facts-digest', buckets, digest });
       return;
@@ -92,7 +92,7 @@ export function onFactsMessage(
     case 'facts-pull':
       return sendDeltas(state, from, known.deltaOf(message.have), true);
     case 'facts-delta':
-      if (talk.trusts(from, nowMs)) onDeltas(state, from, message.deltas, message.isNews, ctx);
+      if (exchange.trusts(from, nowMs)) onDeltas(state, from, message.deltas, message.isNews, ctx);
   }
 }
 
@@ -121,9 +121,9 @@ function onDeltas(
   ctx: MeshContext,
 ): void {
   const outcome = state.known.apply(deltas, ctx.clock.wallMs());
-  if (isChanged) for (const { peer } of outcome.changed) state.talk.rumors.add(peer);
+  if (isChanged) for (const { peer } of outcome.changed) state.exchange.rumors.add(peer);
   noteFaults(state, from, outcome, ctx);
-  onNews(state, outcome, ctx);
+  handleFactsChange(state, outcome, ctx);
 }
 
 /**
@@ -142,7 +142,7 @@ function noteFaults(
   state.counters.factsRefused += 1;
   if (forged === undefined) return;
   // Logged once per period of distrust, so that the log cannot be flooded.
-  state.talk.distrust(from, ctx.clock.monotonicMs());
+  state.exchange.distrust(from, ctx.clock.monotonicMs());
   ctx.log.warn('rejected facts: not signed by the peer that they describe', { from, of: forged });
 }
 
@@ -155,19 +155,19 @@ export function onFactsHint(
   { newest, delta }: FactsHint,
   ctx: MeshContext,
 ): void {
-  const { known, talk } = state;
+  const { known, exchange } = state;
   const nowMs = ctx.clock.monotonicMs();
   if (known.behind([newest]).length === 0) return;
-  if (delta !== undefined && talk.trusts(from, nowMs)) {
+  if (delta !== undefined && exchange.trusts(from, nowMs)) {
     // The peer that forwarded the hint has not verified it, so that peer is not blamed for a forgery.
     const outcome = known.apply([delta], ctx.clock.wallMs());
     if ((outcome.forged ?? outcome.mismatched) !== undefined) state.counters.factsRefused += 1;
-    for (const { peer } of outcome.changed) talk.rumors.add(peer, HINTED_MENTIONS);
-    onNews(state, outcome, ctx);
+    for (const { peer } of outcome.changed) exchange.rumors.add(peer, HINTED_MENTIONS);
+    handleFactsChange(state, outcome, ctx);
   }
   const behind = known.behind([newest]);
   if (behind.length > 0 && state.transport.isLinked(from)) {
-    pull(state, from, talk.toPull(behind, from, nowMs));
+    pull(state, from, exchange.toPull(behind, from, nowMs));
   }
 }
 
@@ -176,7 +176,7 @@ export function onFactsHint(
  * interval.
  */
 export function setFacts(state: MeshState, facts: NodeFacts, ctx: MeshContext): void {
-  const { known, talk, transport } = state;
+  const { known, exchange, transport } = state;
   const before = known.version(transport.self)!;
   const set = known.set(facts, ctx.clock.wallMs());
   if (!set.ok) {
@@ -185,11 +185,12 @@ export function setFacts(state: MeshState, facts: NodeFacts, ctx: MeshContext): 
   }
   const keys = set.value;
   if (keys.length === 0) return;
-  talk.rumors.add(transport.self);
-  onNews(state, { changed: [{ peer: transport.self, keys }] }, ctx);
+  exchange.rumors.add(transport.self);
+  handleFactsChange(state, { changed: [{ peer: transport.self, keys }] }, ctx);
   if (!isUrgent(keys, known.get(transport.self))) return;
   publishFacts(state, before, ctx);
-  if (talk.restedMs(ctx.clock.monotonicMs()) >= state.timing.factsHotMs) exchangeFacts(state, ctx);
+  if (exchange.restedMs(ctx.clock.monotonicMs()) >= state.timing.factsHotMs)
+    exchangeFacts(state, ctx);
 }
 
 /** Pushes all of this peer's facts unrequested, since there is no time left for an exchange. */
@@ -216,7 +217,7 @@ export function dropOldFacts(state: MeshState, ctx: MeshContext): void {
   }
 }
 
-function onNews(
+function handleFactsChange(
   state: MeshState,
   { changed }: Pick<FactsOutcome, 'changed'>,
   ctx: MeshContext,
@@ -224,7 +225,7 @@ function onNews(
   for (const { peer, keys } of changed) {
     const member = memberOf(state, peer);
     if (member !== undefined) state.view.put({ type: 'facts', member, keys });
-    state.talk.stir(isUrgent(keys, state.known.get(peer)));
+    state.exchange.stir(isUrgent(keys, state.known.get(peer)));
   }
   if (changed.length > 0) timeExchange(state, ctx);
 }

@@ -14,7 +14,7 @@ const SHARE_BURST = 3;
 const SHARE_PER_SECOND = { min: 0.1, max: 2.5 };
 
 /** Hints bunch up in transit, and peers disagree on the member count, so receivers accept twice an origin's share. */
-const HEARD_SHARES = 2;
+const RECEIVED_SHARES = 2;
 
 /** The most origins that are tracked. By the time the oldest origin is dropped, its budget is full again. */
 export const ORIGINS_LIMIT = 2_048;
@@ -37,7 +37,7 @@ export function createHintBudget(): HintBudget {
   const of = (origin: string): TokenBucket => {
     const known = buckets.get(origin);
     buckets.delete(origin);
-    const bucket = known ?? createTokenBucket(heardRate(SHARE_PER_SECOND.max));
+    const bucket = known ?? createTokenBucket(receivedRate(SHARE_PER_SECOND.max));
     buckets.set(origin, bucket);
     for (const oldest of buckets.keys()) {
       if (buckets.size <= ORIGINS_LIMIT) break;
@@ -55,7 +55,7 @@ export function createHintBudget(): HintBudget {
       // A hint beyond the cluster's budget is not counted for its origin either.
       if (!cluster.has(1, nowMs)) return false;
       const share = of(origin);
-      share.refill(heardRate(shareOf(clusterSize)).perSecond, nowMs);
+      share.refill(receivedRate(shareOf(clusterSize)).perSecond, nowMs);
       return share.take(1, nowMs) && cluster.take(1, nowMs);
     },
     origins: () => buckets.size,
@@ -67,7 +67,7 @@ const shareOf = (clusterSize: number): number => {
   return Math.min(max, Math.max(min, CLUSTER.perSecond / Math.max(1, clusterSize)));
 };
 
-const heardRate = (perSecond: number): Rate => ({
-  burst: SHARE_BURST * HEARD_SHARES,
-  perSecond: perSecond * HEARD_SHARES,
+const receivedRate = (perSecond: number): Rate => ({
+  burst: SHARE_BURST * RECEIVED_SHARES,
+  perSecond: perSecond * RECEIVED_SHARES,
 });

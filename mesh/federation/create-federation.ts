@@ -157,13 +157,13 @@ export function createFederationLinks(
     const isReachable = isReachableIn(reachability, name, nowMs) || mates.length > 0;
     if (isReachable) noteRefusal(name, false);
     const before = observations.find((observation) => observation.name === name);
-    const isSame = before?.isHeard === isReachable;
-    const told = mates.flatMap(({ facts }) => facts.ties?.[name]?.news ?? [])[0];
+    const isSame = before?.isReachable === isReachable;
+    const published = mates.flatMap(({ facts }) => facts.ties?.[name]?.news ?? [])[0];
     return {
       name,
-      isHeard: isReachable,
+      isReachable,
       sinceMs: isSame ? before.sinceMs : nowMs,
-      news: linksTo(name).length > 0 ? reports.get(name) : (told ?? reports.get(name)),
+      report: linksTo(name).length > 0 ? reports.get(name) : (published ?? reports.get(name)),
       roundTripMs: linksTo(name)[0]?.roundTripMs() ?? mates[0]?.facts.ties?.[name]?.roundTripMs,
       ...(!isReachable && isRefusedBy(name) && { isRefused: true }),
     };
@@ -179,12 +179,12 @@ export function createFederationLinks(
     const next = others.map((zone) => observe(zone, nowMs));
     const isChanged =
       next.length !== observations.length ||
-      next.some(({ name, isHeard: isReachable, news }, i) => {
+      next.some(({ name, isReachable, report }, i) => {
         const before = observations[i];
         return (
           before?.name !== name ||
-          before.isHeard !== isReachable ||
-          before.news?.hasQuorum !== news?.hasQuorum
+          before.isReachable !== isReachable ||
+          before.report?.hasQuorum !== report?.hasQuorum
         );
       });
     observations = next;
@@ -194,12 +194,12 @@ export function createFederationLinks(
         .map(({ name }) => ({
           name,
           roundTripMs: linksTo(name)[0]?.roundTripMs(),
-          news: reports.get(name),
+          report: reports.get(name),
           observedAddress: observedAddress(name),
         })),
     );
-    if (isChanged) for (const told of listeners) told();
-    dialling.look([...others.map(({ name }) => name), ANY_ZONE]);
+    if (isChanged) for (const listener of listeners) listener();
+    dialling.reconcile([...others.map(({ name }) => name), ANY_ZONE]);
     // Reachability learned over a link that is now gone still has to expire.
     const isFading = others.some(({ name }) => isReachableIn(reachability, name, nowMs));
     const isBusy = others.length > 0 && (isVoter() || federationLinks.size > 0 || isFading);
@@ -235,8 +235,8 @@ export function createFederationLinks(
         clock,
         log,
         ages: () => agesOf(reachability, clock.monotonicMs()),
-        news: allReports,
-        heard: (received) => {
+        reports: allReports,
+        onHeartbeat: (received) => {
           take(link.zone, received.news);
           const wasReachable = isReachableIn(reachability, link.zone, clock.monotonicMs());
           reachability = recordHeartbeat(

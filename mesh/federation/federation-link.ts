@@ -51,8 +51,8 @@ export interface FederationLinkOptions {
   readonly log: Logger;
   readonly ages: () => Record<string, number>;
   /** All zone statuses that this peer may pass on, its own zone's first. */
-  readonly news: () => readonly ZoneStatusReport[];
-  readonly heard: (heartbeat: Pick<Heartbeat, 'ages' | 'news'>) => void;
+  readonly reports: () => readonly ZoneStatusReport[];
+  readonly onHeartbeat: (heartbeat: Pick<Heartbeat, 'ages' | 'news'>) => void;
 }
 
 export interface FederationLink {
@@ -62,7 +62,7 @@ export interface FederationLink {
   /** This peer's address as the other side sees it. Behind NAT it differs from the local address. */
   readonly observed: () => ObservedAddress | undefined;
   /** Receives heartbeats over a stream that the other side has opened. */
-  readonly listen: (talk: MessageStream) => void;
+  readonly listen: (connection: MessageStream) => void;
   readonly stop: () => void;
 }
 
@@ -81,7 +81,7 @@ export function createFederationLink(options: FederationLinkOptions): Federation
   let isSaying = false;
 
   const nextHeartbeat = (nowMs: number): Heartbeat => {
-    const updates = options.news().filter((one) => sent.get(one.zone) !== JSON.stringify(one));
+    const updates = options.reports().filter((one) => sent.get(one.zone) !== JSON.stringify(one));
     for (const one of updates) sent.set(one.zone, JSON.stringify(one));
     const echo = last && { sentMs: last.sentMs, heldMs: nowMs - last.atMs };
     const first = unsent && { observed: unsent };
@@ -89,7 +89,7 @@ export function createFederationLink(options: FederationLinkOptions): Federation
     return { sentMs: nowMs, ...(echo && { echo }), ...first, ages: options.ages(), news: updates };
   };
 
-  const speak = (talk: MessageStream): void => {
+  const sendHeartbeats = (connection: MessageStream): void => {
     if (isStopped) return;
     const nowMs = clock.monotonicMs();
     if (nowMs - aliveMs > LINK_TIMEOUT_MS) {
@@ -102,17 +102,17 @@ export function createFederationLink(options: FederationLinkOptions): Federation
     }
     if (!isSaying) {
       isSaying = true;
-      talk
-        .say(nextHeartbeat(nowMs))
+      connection
+        .send(nextHeartbeat(nowMs))
         .catch(() => undefined)
         .finally(() => (isSaying = false));
     }
-    timer = clock.setTimer(HEARTBEAT_INTERVAL_MS, () => speak(talk));
+    timer = clock.setTimer(HEARTBEAT_INTERVAL_MS, () => sendHeartbeats(connection));
   };
 
   const begin = async (): Promise<void> => {
     const opened = await link.open('news', {});
-    if (opened.ok) speak(openMessageStream(opened.value));
+    if (opened.ok) sendHeartbeats(openMessageStream(opened.value));
     else link.close();
   };
   void begin();
@@ -121,9 +121,9 @@ export function createFederationLink(options: FederationLinkOptions): Federation
     link,
     roundTripMs: () => roundTripMs,
     observed: () => observed,
-    listen: (talk) => {
-      const hear = async (): Promise<void> => {
-        for await (const heartbeat of talk.hear(heartbeatSchema)) {
+    listen: (connection) => {
+      const receiveHeartbeats = async (): Promise<void> => {
+        for await (const heartbeat of connection.receive(heartbeatSchema)) {
           if (isStopped) return;
           aliveMs = clock.monotonicMs();
           last = { sentMs: heartbeat.sentMs, atMs: aliveMs };
@@ -131,10 +131,10 @@ export function createFederationLink(options: FederationLinkOptions): Federation
           if (heartbeat.echo !== undefined) {
             roundTripMs = Math.max(0, aliveMs - heartbeat.echo.sentMs - heartbeat.echo.heldMs);
           }
-          options.heard(heartbeat);
+          options.onHeartbeat(heartbeat);
         }
       };
-      hear().catch((error: unknown) => {
+      receiveHeartbeats().catch((error: unknown) => {
         log.debug('a federation link failed', { zone: link.zone, why: String(error) });
         link.close();
       });

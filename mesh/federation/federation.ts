@@ -16,7 +16,7 @@ import type { Result } from '../../runtime/index.ts';
  *   connect  a connection to a Service, or to the API, which does its own authorisation
  *   write    a write to a namespace whose home is the other zone, for a user whom this zone knows
  *   custom   the custom kinds of the other zone, and requests for their objects; both zones need format level 3
- *   image    a blob of a loaded image that a shared namespace uses; both zones need format level 3
+ *   image    a blob of a loaded image that a spread namespace uses; both zones need format level 3
  *   data     snapshots and the status of geo-replicated volumes; both zones need format level 3
  *   users    invited users and revoked certificates; both zones need format level 3
  */
@@ -73,11 +73,11 @@ export interface PublishedReachability {
 export interface ZoneObservation {
   readonly name: string;
   /** Whether the zone is reachable: a heartbeat from it arrived within the last few seconds. */
-  readonly isHeard: boolean;
+  readonly isReachable: boolean;
   /** When the zone's reachability last changed, on the local monotonic clock. */
   readonly sinceMs: number;
   /** The zone's newest status; undefined if no status has ever arrived. */
-  readonly news: ZoneStatusReport | undefined;
+  readonly report: ZoneStatusReport | undefined;
   /** Undefined while no peer of the local zone has a direct link to the remote zone. */
   readonly roundTripMs: number | undefined;
   /** Set while the peers at the zone's addresses refuse this zone as no member of their federation. */

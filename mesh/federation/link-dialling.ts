@@ -29,7 +29,7 @@ export interface LinkDiallingOptions {
 
 export interface LinkDialling {
   /** Call this when a link to one of these zones may have become necessary. */
-  readonly look: (zones: readonly string[]) => void;
+  readonly reconcile: (zones: readonly string[]) => void;
   readonly stop: () => void;
 }
 
@@ -82,7 +82,7 @@ export function createLinkDialling(options: LinkDiallingOptions): LinkDialling {
   };
 
   return {
-    look: reconcile,
+    reconcile,
     stop: () => {
       isStopped = true;
       for (const timer of busy.values()) timer?.cancel();

@@ -12,11 +12,11 @@ const MESSAGE_LIMIT_BYTES = 4 * 1024 * 1024;
 
 export interface MessageStream {
   /** Resolves when the stream can take more. Rejects when the stream has ended. */
-  readonly say: (message: unknown) => Promise<void>;
+  readonly send: (message: unknown) => Promise<void>;
   /**
    * The other side's messages, until the stream ends. Throws `corrupt` for a message that does not match the schema.
    */
-  readonly hear: <T>(schema: z.ZodType<T>) => AsyncGenerator<T>;
+  readonly receive: <T>(schema: z.ZodType<T>) => AsyncGenerator<T>;
   /** Ends the sending side; messages already sent still arrive. */
   readonly end: () => void;
 }
@@ -30,7 +30,7 @@ export function openMessageStream(stream: Duplex): MessageStream {
   const inFlight = new Set<() => void>();
   stream.once('close', () => inFlight.forEach((lost) => lost()));
   return {
-    say: (message) => {
+    send: (message) => {
       const frame = framed(pack(message));
       if (frame.length > MESSAGE_LIMIT_BYTES) return Promise.reject(tooLarge(frame.length));
       return new Promise((resolve, reject) => {
@@ -43,7 +43,7 @@ export function openMessageStream(stream: Duplex): MessageStream {
         });
       });
     },
-    hear: async function* (schema) {
+    receive: async function* (schema) {
       const frames: Uint8Array[] = [];
       const reader = createFrameReader(MESSAGE_LIMIT_BYTES, (frame) => {
         frames.push(frame);
@@ -100,10 +100,10 @@ export async function requestFromZone<T>(
     if (!opened.ok) return opened;
     stream = opened.value;
     if (isLate) throw late();
-    const talk = openMessageStream(stream);
-    if (request.message !== undefined) await talk.say(request.message);
-    talk.end();
-    for await (const response of talk.hear(answer)) return ok(response);
+    const connection = openMessageStream(stream);
+    if (request.message !== undefined) await connection.send(request.message);
+    connection.end();
+    for await (const response of connection.receive(answer)) return ok(response);
     throw new SkeinError('unavailable', `zone ${zone} closed the stream without a response`);
   } catch (error) {
     return failed(isLate ? late() : asSkeinError(error));
@@ -115,7 +115,7 @@ export async function requestFromZone<T>(
 
 /** Sends the response to a stream's single request. */
 export function respondToZone(stream: Duplex, response: unknown): void {
-  const talk = openMessageStream(stream);
+  const connection = openMessageStream(stream);
   stream.resume();
-  talk.say(response).then(talk.end, () => stream.destroy());
+  connection.send(response).then(connection.end, () => stream.destroy());
 }

@@ -2,10 +2,10 @@
 
 import type { PublishedReachability, ZoneStatusReport } from './federation.ts';
 
-interface Heard {
+interface ReachableZone {
   readonly name: string;
   readonly roundTripMs: number | undefined;
-  readonly news: ZoneStatusReport | undefined;
+  readonly report: ZoneStatusReport | undefined;
   readonly observedAddress?: string | undefined;
 }
 
@@ -15,11 +15,11 @@ const NOTABLE = 2;
 /** Returns a function that takes the current reachability, and calls `publish` with the fact when it has changed. */
 export function createReachabilityPublisher(
   publish: (published: Readonly<Record<string, PublishedReachability>> | undefined) => void,
-): (reachable: readonly Heard[]) => void {
+): (reachable: readonly ReachableZone[]) => void {
   let last: Readonly<Record<string, PublishedReachability>> = {};
   return (reachable) => {
     const next = Object.fromEntries(
-      reachable.map(({ name, roundTripMs, news, observedAddress }) => {
+      reachable.map(({ name, roundTripMs, report, observedAddress }) => {
         const before = last[name]?.roundTripMs;
         const isNotable =
           before === undefined || roundTripMs === undefined || hasChanged(before, roundTripMs);
@@ -28,7 +28,7 @@ export function createReachabilityPublisher(
           name,
           {
             ...(shown !== undefined && { roundTripMs: Math.ceil(shown) }),
-            ...(news && { news }),
+            ...(report && { news: report }),
             ...(observedAddress !== undefined && { observedAddress }),
           },
         ];

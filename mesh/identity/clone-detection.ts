@@ -31,7 +31,7 @@ export interface CloneDetector {
    * Handles a statement that another process may have signed with this process's key. Returns whether this process's
    * own statement has changed.
    */
-  readonly hear: (claim: IncarnationClaim) => boolean;
+  readonly checkClaim: (claim: IncarnationClaim) => boolean;
 }
 
 export interface CloneDetectorOptions {
@@ -59,7 +59,7 @@ export function createCloneDetector({
 
   return {
     word: () => (own ??= signed()),
-    hear: (claim) => {
+    checkClaim: (claim) => {
       if (claim.startedMs === startedMs) return false;
       const bytes = signedBytes(self, claim.startedMs, claim.heardMs);
       if (!signer.verify(self, bytes, claim.signature)) return false;

@@ -82,7 +82,7 @@ export interface MembershipAuthority {
    */
   readonly redeemTie: (request: FederationJoinRequest) => Promise<Result<FederationGrant>>;
   /** Issues new certificates for a member. Errors: forbidden once its membership has ended, unavailable. */
-  readonly renew: (wish: RenewalRequest) => Promise<Result<Renewal>>;
+  readonly renew: (request: RenewalRequest) => Promise<Result<Renewal>>;
   /**
    * Looks up a peer whose certificate was issued at `certifiedAtMs`. A removed peer that joined again has a
    * certificate that is later than its removal.

@@ -6,7 +6,7 @@ import type { FederationGrant, FederationJoinRequest } from '../identity/federat
 import { federationVerdict } from './join-messages.ts';
 import { runTokenHandshake, refusal, type TokenHandshakeOptions } from './token-handshake.ts';
 
-/** The response limit, large enough for a charter with 1,000 shared namespaces. */
+/** The response limit, large enough for a charter with 1,000 spread namespaces. */
 const RESPONSE_LIMIT_BYTES = 512 * 1024;
 
 export interface FederateZoneOptions

@@ -40,7 +40,7 @@ export interface CheckedLink {
   /** Whether a byte stream is using the link right now. */
   readonly isBusy: boolean;
   /** When the other side last sent or accepted anything. */
-  readonly heardMs: number;
+  readonly receivedMs: number;
   /** When an echo was last requested. */
   readonly echoedMs: number;
   /** When the link was last used in either direction. */
@@ -61,13 +61,13 @@ export function planLinkActions(
   nowMs: number,
 ): readonly LinkAction[] {
   const care: LinkAction[] = [];
-  for (const { peer, heardMs, echoedMs, usedMs, isBusy } of links) {
-    const idleMs = nowMs - heardMs;
+  for (const { peer, receivedMs, echoedMs, usedMs, isBusy } of links) {
+    const idleMs = nowMs - receivedMs;
     // A link is given up only after an echo was requested, so that a peer that resumes after a freeze does not drop all
     // its links.
-    if (echoedMs > heardMs) {
+    if (echoedMs > receivedMs) {
       if (nowMs - echoedMs >= ECHO_TIMEOUT_MS) care.push({ type: 'lost', peer, silentMs: idleMs });
-    } else if (idleMs >= (isBusy || usedMs > heardMs ? ECHO_AFTER_MS : IDLE_ECHO_AFTER_MS)) {
+    } else if (idleMs >= (isBusy || usedMs > receivedMs ? ECHO_AFTER_MS : IDLE_ECHO_AFTER_MS)) {
       care.push({ type: 'echo', peer });
     }
   }
@@ -83,14 +83,14 @@ export function planLinkActions(
   return care;
 }
 
-type Silence = Pick<CheckedLink, 'heardMs' | 'echoedMs'>;
+type Silence = Pick<CheckedLink, 'receivedMs' | 'echoedMs'>;
 
 /**
  * Time during which this process was paused does not count as silence of the other side. Timestamps from within the
  * pause are not moved into the future.
  */
 export const excused = (link: Silence, pausedMs: number, nowMs: number): Silence => ({
-  heardMs: Math.min(nowMs, link.heardMs + pausedMs),
+  receivedMs: Math.min(nowMs, link.receivedMs + pausedMs),
   echoedMs: Math.min(nowMs, link.echoedMs + pausedMs),
 });
 

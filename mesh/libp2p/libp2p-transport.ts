@@ -268,7 +268,9 @@ async function openStream(
 ): Promise<Result<Duplex>> {
   const connection = await links.obtain(to);
   if (connection === undefined) return notLinked(to);
-  return await openHeaded(connection, STREAM_PROTOCOL, { protocol, header }, () => links.heard(to));
+  return await openHeaded(connection, STREAM_PROTOCOL, { protocol, header }, () =>
+    links.recordActivity(to),
+  );
 }
 
 function acceptStream(
@@ -284,7 +286,7 @@ function acceptStream(
     stream.abort(new SkeinError('unauthorized', 'not admitted'));
     return;
   }
-  readHeaded(stream, streamHeader, clock, () => links.heard(from)).then(
+  readHeaded(stream, streamHeader, clock, () => links.recordActivity(from)).then(
     ({ header: { protocol, header }, stream: bytes }) =>
       handlers.stream(from, protocol, header, bytes),
     (error: unknown) => {

@@ -30,7 +30,7 @@ const RELAY_AFTER_MS = 1_500;
 const RELAYS_ASKED = 4;
 
 /** After a pause of this process, the frames that arrived meanwhile are handled first. */
-const HEAR_MS = 20;
+const DIRECT_LINK_WAIT_MS = 20;
 
 export const laneProtocol = (lane: LaneName): string => `/skein/lane/${lane}/1`;
 
@@ -177,7 +177,7 @@ export function createSearch(options: SearchOptions): Search {
         answered();
       });
       await Promise.race([direct, wait(clock, RELAY_AFTER_MS)]);
-      await Promise.race([direct, wait(clock, HEAR_MS)]);
+      await Promise.race([direct, wait(clock, DIRECT_LINK_WAIT_MS)]);
       // The peer has responded and is only busy; a relay would add to its work.
       if (isAnswered) await direct;
       if (isBetter(peer, wanted, RELAYED)) await tryRelays(peer, wanted);

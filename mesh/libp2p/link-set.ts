@@ -168,7 +168,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     }
     present.set(peer, link);
     link.upSinceMs = nowMs;
-    link.heardMs = nowMs;
+    link.receivedMs = nowMs;
     registrar.connected(connection.remotePeer, connection);
     log.debug('link up', { peer, via: link.via ?? 'direct' });
     echo(link, nowMs);
@@ -221,7 +221,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
 
   const onFrame = (link: Link, name: LaneName, frame: Uint8Array): void => {
     const nowMs = clock.monotonicMs();
-    link.heardMs = nowMs;
+    link.receivedMs = nowMs;
     if (name === 'control' && isControlMessage(frame)) {
       const control = decodeControlMessage(frame);
       if (control !== undefined) onControl(link, control, nowMs);
@@ -252,7 +252,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     if (frame?.type === 'own') link.life = frame.word;
     if (frame?.type !== 'twin' || nowMs - link.cloneReportedMs < TWIN_PAUSE_MS) return;
     link.cloneReportedMs = nowMs;
-    options.life.hear(frame.word);
+    options.life.checkClaim(frame.word);
     sendCloneFrame(link, { type: 'own', word: options.life.word() });
   };
   const twinOf = (peer: PeerId, claim: IncarnationClaim): IncarnationClaim | undefined => {

@@ -37,7 +37,7 @@ export interface Link extends LinkPath {
   upSinceMs: number | undefined;
   /** A lane has ended while a better link is being opened; this link is kept until the better link is open. */
   isEnding: boolean;
-  heardMs: number;
+  receivedMs: number;
   usedMs: number;
   askedMs: number;
   /** The number of the last requested echo, and when it was requested. */
@@ -109,7 +109,7 @@ export function createLink(
     express: undefined,
     upSinceMs: undefined,
     isEnding: false,
-    heardMs: nowMs,
+    receivedMs: nowMs,
     usedMs: nowMs,
     askedMs: -Infinity,
     echo: 0,

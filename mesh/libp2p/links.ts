@@ -69,7 +69,7 @@ export interface Links {
   /** The relays to announce, when it seems that nobody can dial this peer. */
   readonly hints: () => readonly PeerId[];
   /** Call this when a byte stream over the link makes progress: the other side is alive. */
-  readonly heard: (peer: PeerId) => void;
+  readonly recordActivity: (peer: PeerId) => void;
   readonly start: () => Promise<void>;
   readonly stop: () => void;
 }
@@ -342,9 +342,9 @@ export function createLinks(options: LinksOptions): Links {
       const dialled = set.all().flatMap((link) => (link.address === undefined ? [] : [link.peer]));
       return isHidden() ? hints.choose(dialled, clock.monotonicMs()) : [];
     },
-    heard: (peer) => {
+    recordActivity: (peer) => {
       const link = set.present(peer);
-      if (link !== undefined) link.heardMs = clock.monotonicMs();
+      if (link !== undefined) link.receivedMs = clock.monotonicMs();
     },
     report: () =>
       [...wantedLinks]

@@ -92,7 +92,7 @@ const last = z.union([z.object({ admitted: z.literal(true) }), refusal]);
 export async function introduce(stream: FramedStream, terms: HandshakeTerms): Promise<Greeting> {
   stream.write(greetingOf(terms));
   const reply = await stream.read(answer);
-  if (reply.twin !== undefined) terms.life?.hear(reply.twin);
+  if (reply.twin !== undefined) terms.life?.checkClaim(reply.twin);
   if ('refused' in reply) throw refusedBy(terms, reply.refused);
   terms.onVerdict?.('admitted');
   try {

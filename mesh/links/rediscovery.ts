@@ -11,7 +11,7 @@ import { openSync } from '../membership/member-sync.ts';
 import type { MeshContext, MeshState } from '../mesh-state.ts';
 
 /** Looks up the member at the user-supplied address, if this peer has no links. */
-export function lookForMember(state: MeshState, ctx: MeshContext): void {
+export function searchForMember(state: MeshState, ctx: MeshContext): void {
   const { findMember, links } = state;
   if (findMember === undefined || state.isAsking || links.partners.size() > 0) return;
   state.isAsking = true;

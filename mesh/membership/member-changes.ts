@@ -46,7 +46,7 @@ const DEATH_PUBLISHERS = 2;
 /** Applies the effects of a membership claim to the view and the links, and queues updates for other peers. */
 export function applyOutcome(state: MeshState, outcome: MembershipOutcome, ctx: MeshContext): void {
   for (const change of outcome.changes) onChange(state, change, ctx);
-  for (const update of outcome.broadcast) state.news.add(update);
+  for (const update of outcome.broadcast) state.dissemination.add(update);
   if (outcome.broadcast.length > 0) scheduleUpdates(state, ctx);
   if (outcome.refuted !== undefined) {
     state.counters.refutations += 1;

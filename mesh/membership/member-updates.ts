@@ -9,21 +9,21 @@ import type { MeshContext, MeshState } from '../mesh-state.ts';
 const UPDATES_PER_ROUND = { count: CLAIMS_PER_MESSAGE, bytes: 16_384 };
 
 export function scheduleUpdates(state: MeshState, ctx: MeshContext): void {
-  if (state.isNewsTimed) return;
-  state.isNewsTimed = true;
+  if (state.isGossipScheduled) return;
+  state.isGossipScheduled = true;
   schedule(ctx, 'news', 0);
 }
 
 export function sendUpdates(state: MeshState, ctx: MeshContext): void {
-  state.isNewsTimed = false;
-  if (state.news.isEmpty()) return;
+  state.isGossipScheduled = false;
+  if (state.dissemination.isEmpty()) return;
   const size = state.membership.size();
   const { gossipFanout, gossipIntervalMs } = state.timing;
   for (const peer of gossipPartners(state, gossipFanout, ctx)) {
-    const updates: readonly MemberUpdate[] = state.news.take(size, UPDATES_PER_ROUND);
+    const updates: readonly MemberUpdate[] = state.dissemination.take(size, UPDATES_PER_ROUND);
     if (updates.length > 0) sendQuick(state, peer, { type: 'news', news: updates });
   }
-  if (state.news.isEmpty()) return;
-  state.isNewsTimed = true;
+  if (state.dissemination.isEmpty()) return;
+  state.isGossipScheduled = true;
   schedule(ctx, 'news', gossipIntervalMs * (1 + state.lag.steps()));
 }

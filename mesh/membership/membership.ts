@@ -241,7 +241,7 @@ export function createMembership(options: MembershipOptions, timing: MeshTiming)
    * Handles another peer's report that a live member is dead. The member becomes a suspect until it has had time to
    * refute.
    */
-  const hearDeath = (
+  const applyReportedDeath = (
     update: MemberUpdate,
     known: MemberRecord,
     nowMs: number,
@@ -260,7 +260,7 @@ export function createMembership(options: MembershipOptions, timing: MeshTiming)
     if (isNewer(update, known)) {
       if (!isProven(update, known)) return NOTHING;
       const isHearsay = status === 'dead' && known !== undefined && isHere(known.status);
-      return isHearsay ? hearDeath(update, known, nowMs) : take(update, known, nowMs);
+      return isHearsay ? applyReportedDeath(update, known, nowMs) : take(update, known, nowMs);
     }
     const confirms =
       status === 'suspect' &&

@@ -101,17 +101,17 @@ function writing(given: readonly Pod[]): Transaction {
   return { compare, success };
 }
 
-const deed = { group: '', resource: 'pods', subresource: '', namespace: 'default' };
+const action = { group: '', resource: 'pods', subresource: '', namespace: 'default' };
 const user = { name: 'user-500', groups: ['system:authenticated', 'developers'] };
 const running = (at: number): Pod => ({ ...podOf(at, 'n1'), status: { phase: 'Running' } });
 const cases: Readonly<Record<string, readonly [Transaction, Behalf | undefined]>> = {
   "a user's new pod": [
     writing([podOf(pods, undefined)]),
-    { type: 'user', user, deed: { ...deed, verb: 'create', name: '' } },
+    { type: 'user', user, action: { ...action, verb: 'create', name: '' } },
   ],
   "a user's change of a pod": [
     writing([podOf(0, 'n1')]),
-    { type: 'user', user, deed: { ...deed, verb: 'update', name: 'pod-0' } },
+    { type: 'user', user, action: { ...action, verb: 'update', name: 'pod-0' } },
   ],
   "a pod's status": [writing([running(0)]), undefined],
   [`${pods} statuses`]: [writing(Array.from({ length: pods }, (_, at) => running(at))), undefined],

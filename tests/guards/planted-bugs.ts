@@ -24,8 +24,8 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/node/containers/fencing/writer-lease', 'ttlMs * (1 - DRIFT)', 'ttlMs * 2', 'actors/node/containers/fencing/fence-actor'],
   ],
   'a pod with a geo-replicated claim is deleted': [
-    ['actors/zone/federation/writers/volume-plan', 'replicatedClaim(writers, name))', 'true)', 'actors/zone/federation/writers/volume-plan'],
-    ['actors/zone/federation/writers/volume-plan', 'isWritingZone(records, writers)', 'false', 'actors/zone/federation/writers/volume-plan'],
+    ['actors/zone/federation/writers/volume-plan', 'replicatedClaim(primary, name))', 'true)', 'actors/zone/federation/writers/volume-plan'],
+    ['actors/zone/federation/writers/volume-plan', 'isWritingZone(records, primary)', 'false', 'actors/zone/federation/writers/volume-plan'],
   ],
   'a standby zone takes over': [
     ['actors/zone/federation/writers/takeover-plan', '<= fence.maxDataLossMs', '<= Infinity', 'actors/zone/federation/writers/takeover-plan'],
@@ -96,7 +96,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   ],
   'a standby volume is deleted': [
     ['actors/objects/node-member', 'records.get(nameKey(node)) === undefined', 'true', 'actors/zone/federation/writers/volume-plan'],
-    ['actors/zone/federation/writers/volume-plan', '![self, ...reachable].includes(writers.zone)', 'false', 'actors/zone/federation/writers/volume-plan'],
+    ['actors/zone/federation/writers/volume-plan', '![self, ...reachable].includes(primary.zone)', 'false', 'actors/zone/federation/writers/volume-plan'],
     ['actors/zone/federation/writers/volume-plan', 'terms.length === 0', 'terms.length >= 0', 'actors/zone/federation/writers/volume-plan'],
   ],
   'a standby deletes a snapshot': [
@@ -205,7 +205,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/zone/routing/addressing/pool-address-actor', 'if (isLost(state))', 'if (false)', 'actors/zone/routing/addressing/pool-address-actor'],
   ],
   'a name resolves to other addresses for all pods': [
-    ['actors/objects/routing/dns-settings', 'behalf.deed.resource === DNS_SETTINGS', 'true', 'actors/node/routing/dns/custom-names'],
+    ['actors/objects/routing/dns-settings', 'behalf.action.resource === DNS_SETTINGS', 'true', 'actors/node/routing/dns/custom-names'],
   ],
   'a host is redirected to HTTPS': [
     ['actors/objects/ingress/host-settings', 'reaches ? first.from', 'true ? first.from', 'actors/objects/ingress/host-claims'],

@@ -78,7 +78,7 @@ describe('an actor', () => {
     assert.equal(system.counters().living, 1);
   });
 
-  it('shares its name with no living sibling, and gives it back when its parent heard of its end', async () => {
+  it('shares its name with no living sibling, and gives it back once its parent is notified of its end', async () => {
     const { system, pass } = createWorld();
     const diary: string[] = [];
     const top = system.spawn('top', diarist('top', diary), undefined);

@@ -18,7 +18,7 @@ const AWAY_MS = 10_000;
 const administrator = inNameOf({
   type: 'user',
   user: { name: 'admin', groups: ['system:masters'] },
-  deed: {
+  action: {
     verb: 'create',
     group: 'skein.dev',
     resource: SCHEDULES,

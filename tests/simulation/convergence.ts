@@ -128,7 +128,7 @@ function deploymentProblems(view: ObjectView): readonly string[] {
 /** Every ordinal has a ready pod of the newest template, and the status says so. */
 function setProblems(view: ObjectView): readonly string[] {
   return view.list('StatefulSet').flatMap((set) => {
-    const { name, uid = '', generation } = set.metadata ?? {};
+    const { name, uid, generation } = set.metadata;
     const wanted = set.spec?.replicas ?? 1;
     const version = versionOf(set.spec?.template.metadata?.annotations);
     const pods = view.listOwnedBy('Pod', uid);

@@ -83,7 +83,7 @@ export async function raiseZones(
   const allHeard = (): boolean =>
     stores().every(({ federation }) => {
       const seen = federation.zones();
-      return seen.length === zones.size - 1 && seen.every(({ isHeard }) => isHeard);
+      return seen.length === zones.size - 1 && seen.every(({ isReachable }) => isReachable);
     });
   await until('all zones hear each other', allHeard, 20_000);
 

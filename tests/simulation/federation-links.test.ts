@@ -11,7 +11,7 @@ const hears = (zones: TiedZones, zone: string, others: readonly string[]): boole
     .of(zone)
     .up()
     .every(({ life }) => {
-      const heard = life.peer.federation.zones().filter(({ isHeard }) => isHeard);
+      const heard = life.peer.federation.zones().filter(({ isReachable }) => isReachable);
       return heard.map(({ name }) => name).join() === others.join();
     });
 
@@ -21,7 +21,7 @@ describe('zones that are tied', () => {
     await zones.until('all peers hear all', () => hears(zones, 'office', ['aws', 'paris']), 10_000);
     const knowsParis = ({ life }: UpMember): boolean => {
       const paris = life.peer.federation.zones().find(({ name }) => name === 'paris');
-      return paris?.news?.peers === 3 && paris.news.hasQuorum;
+      return paris?.report?.peers === 3 && paris.report.hasQuorum;
     };
     // A zone may be reachable through a third zone before its first update arrives.
     await zones.until('all know paris', () => zones.of('office').up().every(knowsParis), 10_000);

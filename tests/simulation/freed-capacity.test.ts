@@ -35,7 +35,7 @@ describe('a pod without a grace period that its controller deletes', () => {
     const stage = await raiseStage({ seed: 1 });
     const [peer] = stage.cluster.up();
     const { objects, store } = peer!.life.peer;
-    const node = objects.view.list('Node')[0]!.metadata!.name!;
+    const node = objects.view.list('Node')[0]!.metadata.name;
     const statusOf = (app: string) =>
       objects.view.list('Pod', 'default').find(({ metadata }) => metadata?.labels?.['app'] === app)
         ?.status;

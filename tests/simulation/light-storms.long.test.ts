@@ -12,22 +12,22 @@ const STORMS = 10;
 
 const PLANTED_BUGS: Readonly<Record<string, SourceEdit>> = {
   'a skipped revision': [
-    'slice-changes.js',
+    'partial-replica-changes.js',
     'events.forEach(({ kv }) => keyChanged(kv.key, kv.value))',
     '_revision % 7 && events.forEach(({ kv }) => keyChanged(kv.key, kv.value))',
   ],
   'a resumed stream that forgets deletions': [
-    'slice-feed.js',
+    'partial-replica-feed.js',
     'events.forEach(({ kv }) => changed.add(kv.key))',
     'undefined',
   ],
   'a stale full peer': [
-    'slice-server.js',
+    'partial-replica-server.js',
     'revision: view.revision(),',
     'revision: view.revision() - 1,',
   ],
   'a partial slice': [
-    'slice-content.js',
+    'partial-replica-content.js',
     'keysUnder(source, SCANNED_PREFIXES)',
     'keysUnder(source, SCANNED_PREFIXES.slice(0, 4))',
   ],

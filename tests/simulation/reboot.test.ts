@@ -57,7 +57,7 @@ describe('a machine of a simulated cluster', function () {
       stage.cluster
         .up()[0]!
         .life.peer.objects.view.podsOnNode(member.name)
-        .map(({ metadata }) => metadata!.name!);
+        .map(({ metadata }) => metadata.name);
     for (const name of pods()) {
       const path = `/api/v1/namespaces/default/pods/${name}/eviction`;
       while ((await ask({ method: 'POST', path, body: { metadata: { name } } })) === 429) {

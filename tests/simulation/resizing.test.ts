@@ -31,7 +31,7 @@ const resizeOf = (stage: Stage, name: string) =>
 function promised(stage: Stage, name: string): number | undefined {
   const { metadata, spec } = podOf(stage, name)!;
   const { view } = stage.cluster.up()[0]!.life.peer.store;
-  return readAllocation(view.get(allocationKey(spec!.nodeName!)))[metadata!.uid!]?.cpuMillis;
+  return readAllocation(view.get(allocationKey(spec!.nodeName!)))[metadata.uid]?.cpuMillis;
 }
 
 async function resize(stage: Stage, name: string, cpu: string): Promise<void> {
@@ -81,7 +81,7 @@ describe('running pods of a simulated cluster', function () {
     const [one, other] = all.filter((pod) =>
       all.some((more) => more !== pod && more.spec?.nodeName === pod.spec?.nodeName),
     );
-    const [name, neighbour] = [one!.metadata!.name!, other!.metadata!.name!];
+    const [name, neighbour] = [one!.metadata.name, other!.metadata.name];
     await resize(stage, name, '800m');
     await stage.until('it waits', () => resizeOf(stage, name) !== undefined, 5_000);
     equal(resizeOf(stage, name)?.type, 'PodResizePending');

@@ -82,8 +82,8 @@ describe('several schedulers of a simulated cluster', function () {
             const { metadata, spec } = (object ?? {}) as Partial<Stored<'Pod'>>;
             const node = spec?.nodeName ?? '';
             if (node === '') return;
-            const seen = places.get(metadata!.uid!) ?? new Set();
-            places.set(metadata!.uid!, seen.add(node));
+            const seen = places.get(metadata!.uid) ?? new Set();
+            places.set(metadata!.uid, seen.add(node));
             const held = allocated(readAllocation(store.view.get(allocationKey(node))));
             const has = nodeAllocatable(objects.view.get('Node', '', node)!);
             if (held.cpuMillis > has.cpuMillis) wrongs.push(`${node}: ${held.cpuMillis}`);
@@ -118,7 +118,7 @@ describe('several schedulers of a simulated cluster', function () {
       );
       // A pending pod gets the capacity of a deleted one, whichever scheduler it uses.
       for (const { metadata } of bound()) {
-        const gone = `${path}/${metadata!.name}?gracePeriodSeconds=1`;
+        const gone = `${path}/${metadata.name}?gracePeriodSeconds=1`;
         void call(cluster, cluster.up()[0]!, { method: 'DELETE', path: gone });
       }
       const isDone = (): boolean => bound().length === bodies.length - ROOM;

@@ -18,7 +18,7 @@ const victims: Readonly<Record<string, (peers: readonly UpMember[]) => readonly 
 };
 
 /** Three peers with their pods, and single writers that are being checked. */
-async function withWriters(seed: number): Promise<SettledCluster & { wrongs: string[] }> {
+async function withPrimary(seed: number): Promise<SettledCluster & { wrongs: string[] }> {
   const settled = await settledCluster(seed);
   const wrongs: string[] = [];
   judgeWriters(settled.cluster, (what) => wrongs.push(what));
@@ -30,7 +30,7 @@ async function withWriters(seed: number): Promise<SettledCluster & { wrongs: str
 describe('a wall clock that is set under a running peer', () => {
   for (const [who, choose] of Object.entries(victims)) {
     it(`of ${who} moves no pod, costs no leader, and keeps nobody from working on`, async () => {
-      const { cluster, until, ask, view, uids, areAllReady, wrongs } = await withWriters(21);
+      const { cluster, until, ask, view, uids, areAllReady, wrongs } = await withPrimary(21);
       const { simulation } = cluster;
       for (const offsetMs of [2 * HOUR_MS, 3 * DAY_MS, -2 * HOUR_MS, -40 * DAY_MS, 0]) {
         const what = `${offsetMs / HOUR_MS} h`;
@@ -45,13 +45,13 @@ describe('a wall clock that is set under a running peer', () => {
           (app) =>
             view()
               .list('Pod', 'default')
-              .find(({ metadata }) => metadata?.labels?.['app'] === app)!.metadata!,
+              .find(({ metadata }) => metadata?.labels?.['app'] === app)!.metadata,
         );
         for (const { name } of doomed) {
           await ask({ method: 'DELETE', path: `/api/v1/namespaces/default/pods/${name}` });
         }
         const isReplaced = (): boolean =>
-          doomed.every(({ uid }) => !uids().includes(uid!)) && areAllReady();
+          doomed.every(({ uid }) => !uids().includes(uid)) && areAllReady();
         await until(`replaced after ${what}`, isReplaced);
       }
       deepEqual(wrongs, []);

@@ -96,7 +96,7 @@ describe('a namespace of several simulated zones', function () {
       zones
         .of('paris')
         .up()
-        .every(({ life }) => life.peer.federation.zones().every(({ isHeard }) => !isHeard));
+        .every(({ life }) => life.peer.federation.zones().every(({ isReachable }) => !isReachable));
     await zones.until('nobody is heard', hears, 20_000);
     const alone = await post('paris', `${SHOP}/configmaps`, { metadata: { name: 'late' } });
     ok(alone.warnings.some((warning) => warning.includes('only zone paris has this write')));

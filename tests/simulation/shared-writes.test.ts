@@ -1,4 +1,4 @@
-// Any zone accepts writes to a shared namespace: the home zone applies them, and the response matches what the
+// Any zone accepts writes to a spread namespace: the home zone applies them, and the response matches what the
 // receiving zone then shows.
 
 import { deepEqual, equal, match, notEqual } from 'node:assert/strict';
@@ -147,7 +147,7 @@ describe('a write in a shared namespace', function () {
   it('is refused at once with what to do while its home is silent', async () => {
     zones.cut('office', 'paris');
     const isSilent = () =>
-      zones.of('office').up()[0]!.life.peer.federation.zones()[0]?.isHeard === false;
+      zones.of('office').up()[0]!.life.peer.federation.zones()[0]?.isReachable === false;
     await zones.until('paris is silent', isSilent, 20_000);
     const refused = await ask('office', 'PATCH', `${MAPS}/a`, { data: { a: '3' } });
     equal(refused.status, 503);

@@ -231,12 +231,12 @@ describe('a node that is cut off', () => {
     cluster.network.partition([names.slice(0, 4), names.slice(4)]);
     await until('replaced', () => superseded().length === 2 && readyPods().length === 10, 10_000);
     const replacement = readyPods().find(
-      ({ metadata, spec }) => !before.includes(metadata!.uid!) && spec?.nodeName !== names[0],
+      ({ metadata, spec }) => !before.includes(metadata.uid) && spec?.nodeName !== names[0],
     )!;
     const cut = [names[4]!, replacement.spec!.nodeName!];
     cluster.network.partition([names.filter((name) => !cut.includes(name))]);
     await pass(20_000);
-    ok(uidsOf(superseded()).includes(replacement.metadata!.uid!));
+    ok(uidsOf(superseded()).includes(replacement.metadata.uid));
     cluster.network.heal();
     await until('ten pods', () => view().list('Pod').length === 10, 30_000);
     deepEqual(uidsOf(readyPods()), before);

@@ -303,8 +303,8 @@ export function createSimulatedCopies(random: Random, isAsked = true): Simulated
     isLineWhole: () => isLineWhole,
     notice: (machine) => {
       const other = otherOf(machine);
-      const isHeard = isLineWhole && other?.isOn === true && isLinked(other.link!);
-      if (!isHeard) loseOther(machine);
+      const isReachable = isLineWhole && other?.isOn === true && isLinked(other.link!);
+      if (!isReachable) loseOther(machine);
     },
     meet: () => {
       const isWaiting = ({ isOn, link }: CopyMachine): boolean =>

@@ -1,7 +1,7 @@
 // One Deployment over two zones: each is lost once, and comes back.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import { ownZone, sharingOf } from '../../actors/objects/federation/charter.ts';
+import { ownZone, spreadOf } from '../../actors/objects/federation/charter.ts';
 import { call, type ApiCall } from './api-client.ts';
 import type { Cluster } from './cluster.ts';
 import { raiseZones, type TiedZones } from './federated-zones.ts';
@@ -53,9 +53,9 @@ describe('a namespace over two zones', () => {
     const placement = { metadata: { name: 'placement' }, spec: { prefer: 'even' } };
     await post('/apis/skein.dev/v1/namespaces/shop/placements', placement);
     // Pods that were already running would stay where they are.
-    const isShared = (cluster: Cluster): boolean =>
-      sharingOf(cluster.up()[0]!.life.peer.store.view, 'shop') !== undefined;
-    await zones.until('both share it', () => [...zones.zones.values()].every(isShared), 30_000);
+    const isSpread = (cluster: Cluster): boolean =>
+      spreadOf(cluster.up()[0]!.life.peer.store.view, 'shop') !== undefined;
+    await zones.until('both share it', () => [...zones.zones.values()].every(isSpread), 30_000);
     await post('/apis/apps/v1/namespaces/shop/deployments', deployment);
     await zones.until(
       'half of the copies in each',

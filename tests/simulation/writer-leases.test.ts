@@ -135,7 +135,7 @@ describe('a single writer with a local volume', () => {
     });
   }
 
-  it('does not start after a reboot before its peer has heard from the zone', async () => {
+  it('does not start after a reboot before its peer has reached the zone', async () => {
     const { cluster, pass, until, host, cutOff } = await withWriter(4, createLocalWriter);
     cluster.crash(host, 'power');
     cutOff();

@@ -15,13 +15,13 @@ import { evaluateConditions } from '../match-conditions.ts';
 import type { Mutator } from '../mutation-rounds.ts';
 import { convertedBack, convertedRequest, shown, taken } from '../presented-object.ts';
 import { bindingMatches, type BoundMutation, type BindingMatch } from './bound-policy.ts';
-import type { PolicyPorts } from './validating-policies.ts';
+import type { PolicyDependencies } from './validating-policies.ts';
 
-export interface MutatingPorts extends PolicyPorts {
+export interface MutatingDependencies extends PolicyDependencies {
   readonly changes: ChangeRules;
 }
 
-export const policyMutator = (ports: MutatingPorts, policy: BoundMutation): Mutator => ({
+export const policyMutator = (ports: MutatingDependencies, policy: BoundMutation): Mutator => ({
   id: `policy/${policy.name}`,
   repeats: policy.spec.reinvocationPolicy === 'IfNeeded',
   mutate: (request) => mutatedByAll(ports, policy, request),
@@ -29,7 +29,7 @@ export const policyMutator = (ports: MutatingPorts, policy: BoundMutation): Muta
 
 /** Applies the policy once for each matching binding and each of the binding's parameters. */
 async function mutatedByAll(
-  ports: MutatingPorts,
+  ports: MutatingDependencies,
   policy: BoundMutation,
   request: AdmissionRequest,
 ): Promise<KubernetesObject | Refusal | undefined> {
@@ -47,7 +47,7 @@ async function mutatedByAll(
 }
 
 function mutated(
-  ports: MutatingPorts,
+  ports: MutatingDependencies,
   policy: BoundMutation,
   meeting: BindingMatch,
   request: AdmissionRequest,
@@ -80,7 +80,7 @@ function mutated(
 
 /** The object after one mutation, in the version that the policy sees. Throws an error that says what is wrong. */
 function changed(
-  ports: MutatingPorts,
+  ports: MutatingDependencies,
   policy: BoundMutation,
   { form, param }: BindingMatch,
   request: AdmissionRequest,

@@ -5,7 +5,7 @@ import type { Validation } from '../../kinds/admissionregistration/admission-kin
 import type { ObjectView } from '../../objects/objects.ts';
 import { forbidden, isRefusal, type AdmissionRequest, type Refusal } from '../admission-request.ts';
 import { evaluateExpression, POLICY_COST_LIMIT, valuesOf } from '../expression-run.ts';
-import type { ExpressionPorts } from '../expression-run.ts';
+import type { ExpressionDependencies } from '../expression-run.ts';
 import { evaluateConditions } from '../match-conditions.ts';
 import { convertedRequest } from '../presented-object.ts';
 import { bindingMatches, type BoundValidation, type BindingMatch } from './bound-policy.ts';
@@ -30,7 +30,7 @@ interface Judged {
   readonly annotations: readonly (readonly [key: string, value: string])[];
 }
 
-export interface PolicyPorts extends ExpressionPorts {
+export interface PolicyDependencies extends ExpressionDependencies {
   readonly view: Pick<ObjectView, 'get' | 'kinds' | 'list'>;
 }
 
@@ -55,7 +55,7 @@ function messageOf(
 }
 
 async function evaluateBinding(
-  ports: PolicyPorts,
+  ports: PolicyDependencies,
   policy: BoundValidation,
   given: AdmissionRequest,
   { form, param, problem }: BindingMatch,
@@ -115,7 +115,7 @@ interface Denied extends Failure {
 
 /** Returns the first refusal. Other failures only add warnings and audit annotations. */
 export async function evaluatePolicies(
-  ports: PolicyPorts,
+  ports: PolicyDependencies,
   policies: readonly BoundValidation[],
   request: AdmissionRequest,
 ): Promise<Refusal | undefined> {

@@ -6,13 +6,19 @@ import { internalError, isRefusal, type Refusal } from '../admission-request.ts'
 import type { ChangeRules } from '../change-rules.ts';
 import type { Mutator } from '../mutation-rounds.ts';
 import { convertedBack, shown, taken } from '../presented-object.ts';
-import { callHook, matchOf, type WebhookMatch, type Hook, type WebhookPorts } from './webhook.ts';
+import {
+  callHook,
+  matchOf,
+  type WebhookMatch,
+  type Hook,
+  type WebhookDependencies,
+} from './webhook.ts';
 
-export interface MutatingWebhookPorts extends WebhookPorts {
+export interface MutatingWebhookDependencies extends WebhookDependencies {
   readonly changes: ChangeRules;
 }
 
-export const webhookMutator = (ports: MutatingWebhookPorts, hook: Hook): Mutator => ({
+export const webhookMutator = (ports: MutatingWebhookDependencies, hook: Hook): Mutator => ({
   id: hook.id,
   repeats: hook.webhook.reinvocationPolicy === 'IfNeeded',
   mutate: async (request, position) => {
@@ -33,7 +39,7 @@ export const webhookMutator = (ports: MutatingWebhookPorts, hook: Hook): Mutator
 });
 
 function patchedBy(
-  { changes }: MutatingWebhookPorts,
+  { changes }: MutatingWebhookDependencies,
   name: string,
   { request, form }: WebhookMatch,
   patch: unknown,

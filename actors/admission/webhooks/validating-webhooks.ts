@@ -1,11 +1,17 @@
 // Calls all validating webhooks concurrently.
 
 import { isRefusal, type AdmissionRequest, type Refusal } from '../admission-request.ts';
-import { callHook, matchOf, type WebhookMatch, type Hook, type WebhookPorts } from './webhook.ts';
+import {
+  callHook,
+  matchOf,
+  type WebhookMatch,
+  type Hook,
+  type WebhookDependencies,
+} from './webhook.ts';
 
 /** Returns the refusal of the first webhook that refuses. */
 export async function callValidatingWebhooks(
-  ports: WebhookPorts,
+  ports: WebhookDependencies,
   hooks: readonly Hook[],
   request: AdmissionRequest,
 ): Promise<Refusal | undefined> {

@@ -7,7 +7,7 @@ import type { ServedKind } from '../../kinds/served-kinds.ts';
 import type { ServiceResponse } from '../../objects/routing/services/service-client.ts';
 import { forbidden, internalError, isRefusal } from '../admission-request.ts';
 import type { AdmissionRequest, Refusal } from '../admission-request.ts';
-import { valuesOf, type ExpressionPorts } from '../expression-run.ts';
+import { valuesOf, type ExpressionDependencies } from '../expression-run.ts';
 import { evaluateConditions, type Condition } from '../match-conditions.ts';
 import { webhookForm } from '../request-match.ts';
 import { convertedRequest } from '../presented-object.ts';
@@ -26,7 +26,7 @@ export interface Hook {
   readonly mayPatch: boolean;
 }
 
-export interface WebhookPorts extends ExpressionPorts {
+export interface WebhookDependencies extends ExpressionDependencies {
   readonly askWebhook: CallWebhook;
   readonly clock: Clock;
   readonly random: Random;
@@ -43,7 +43,7 @@ export interface WebhookMatch {
 
 /** Undefined if the webhook does not match the request. */
 export async function matchOf(
-  ports: ExpressionPorts,
+  ports: ExpressionDependencies,
   { webhook, conditions }: Hook,
   given: AdmissionRequest,
 ): Promise<WebhookMatch | Refusal | undefined> {
@@ -62,7 +62,7 @@ export async function matchOf(
  * `Ignore`.
  */
 export async function callHook<T extends object>(
-  ports: WebhookPorts,
+  ports: WebhookDependencies,
   hook: Hook,
   { request, form }: WebhookMatch,
   index: string,
@@ -111,7 +111,7 @@ interface Failure {
 const UNAVAILABLE = 503;
 
 async function responseOf(
-  { askWebhook, clock, random }: WebhookPorts,
+  { askWebhook, clock, random }: WebhookDependencies,
   { id, webhook, mayPatch }: Hook,
   request: AdmissionRequest,
   form: ServedKind,

@@ -23,10 +23,10 @@ import { oneWayProtocol } from '../streams/one-way-websocket.ts';
 import { withJobPodScope } from './job-pod-scope.ts';
 import { mergedList, type ListExchange } from './merged-list.ts';
 import { mergedLogs } from './merged-logs.ts';
-import { mergedWatch, type WatchPorts } from './merged-watch.ts';
+import { mergedWatch, type WatchDependencies } from './merged-watch.ts';
 import { isLogSearch, validRoute } from './request-access.ts';
 import { routedRequest, streamTarget } from './routed-request.ts';
-import { zoneClients, type ZoneClient, type ZoneClientPorts } from './zone-client.ts';
+import { zoneClients, type ZoneClient, type ZoneClientDependencies } from './zone-client.ts';
 import type { CreateZoneHttp } from './zone-http.ts';
 import { scopeOf, ZONES_HEADER, zonesFor } from './zone-scope.ts';
 
@@ -82,7 +82,7 @@ function isOwn({ client: { view }, route, isNamespaced }: ListExchange): boolean
 /** Undefined if this zone's API answers the request. */
 async function answerAcross(
   options: ApiOptions,
-  ports: WatchPorts,
+  ports: WatchDependencies,
   { client, request, route }: Pick<ListExchange, 'client' | 'request'> & { readonly route: Route },
 ): Promise<ApiResponse | undefined> {
   if (route.type === 'path') {
@@ -124,12 +124,12 @@ function upgradeOf(request: ApiRequest, response: ApiResponse): UpgradeOutcome {
 export function withAllZones(
   own: ApiHandler,
   options: ApiOptions,
-  links: ZoneClientPorts['links'],
+  links: ZoneClientDependencies['links'],
   createHttp: CreateZoneHttp,
 ): ApiHandler {
   const { store, clock, authorization } = options;
   const tokens = createTokenReview(options);
-  const ports: WatchPorts = {
+  const ports: WatchDependencies = {
     clock,
     charterVersion: () => charterOf(store.view)?.version,
     onChange: (changed) => {

@@ -4,7 +4,7 @@
 
 import type { StoreView } from '../../../consensus/index.ts';
 import { isAssignable } from '../../objects/federation/job-assignments.ts';
-import { sharingOf } from '../../objects/federation/charter.ts';
+import { spreadOf } from '../../objects/federation/charter.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 import { ZONES_HEADER } from './zone-scope.ts';
@@ -25,7 +25,7 @@ export function withJobPodScope(
     return request;
   if (headers['user-agent']?.startsWith('kubectl') !== true) return request;
   const [, namespace, pod] = POD_READ.exec(path) ?? [];
-  if (namespace === undefined || sharingOf(records, namespace) === undefined) return request;
+  if (namespace === undefined || spreadOf(records, namespace) === undefined) return request;
   if (pod !== undefined && view.get('Pod', namespace, pod) !== undefined) return request;
   const isOfJob = view.list('Job', namespace).some((job) => {
     const isNamed =

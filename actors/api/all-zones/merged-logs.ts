@@ -6,7 +6,7 @@ import type { ApiRequest, ApiResponse } from '../request/api-request.ts';
 import { missingOf, zoneHeaders, type MissingZone } from './missing-zones.ts';
 import { isDenied, parseObject, type ZoneAnswer, type ZoneClient } from './zone-client.ts';
 import { firstRefusal } from './zone-refusal.ts';
-import { spreadOf, zonesFor } from './zone-scope.ts';
+import { spreadZonesOf, zonesFor } from './zone-scope.ts';
 
 /** The number of lines of a search without a limit, as in a single zone. */
 const LINES_DEFAULT = 1_000;
@@ -42,7 +42,7 @@ function linesOf({ view }: ZoneClient, zone: string, bytes: Buffer): ZoneLines |
   const isCovered = ({ namespace }: LogLine): boolean =>
     view.scope === 'all' ||
     zone === view.self ||
-    [zone, view.self].every((one) => spreadOf(view, namespace)?.zones.includes(one));
+    [zone, view.self].every((one) => spreadZonesOf(view, namespace)?.zones.includes(one));
   const lines = documents.flatMap((one) => logLine.safeParse(one).data ?? []).filter(isCovered);
   return end && { lines: lines.map((line) => ({ ...line, zone })), end };
 }

@@ -35,7 +35,7 @@ const FAILED_ZONE_RETRY_MS = 15_000;
 const INITIAL_BATCH = 50;
 const CHANGES: readonly unknown[] = ['ADDED', 'MODIFIED', 'DELETED'];
 
-export interface WatchPorts {
+export interface WatchDependencies {
   readonly clock: Clock;
   /** Calls back when the charter or the reachability of a zone changes. Returns a function that stops it. */
   readonly onChange: (changed: () => void) => () => void;
@@ -159,7 +159,7 @@ interface WatchPlan {
 
 function startWatch(
   exchange: ListExchange,
-  ports: WatchPorts,
+  ports: WatchDependencies,
   { initial, streams, position }: WatchPlan,
   sink: EventSink,
 ): () => void {
@@ -231,7 +231,10 @@ function startWatch(
   return close;
 }
 
-export async function mergedWatch(exchange: ListExchange, ports: WatchPorts): Promise<ApiResponse> {
+export async function mergedWatch(
+  exchange: ListExchange,
+  ports: WatchDependencies,
+): Promise<ApiResponse> {
   const { query } = exchange.request;
   const version = query.get('resourceVersion') ?? '';
   const isStreamedList = flag(query, 'sendInitialEvents');

@@ -18,7 +18,7 @@ import {
   type ZonesExchange,
 } from './zone-objects.ts';
 import { refusalOf } from './zone-refusal.ts';
-import { spreadOf, zonesFor } from './zone-scope.ts';
+import { spreadZonesOf, zonesFor } from './zone-scope.ts';
 
 /** Where to proxy a log, exec, attach, port-forward or proxy request. Undefined if this zone serves it. */
 export async function streamTarget(exchange: ZonesExchange): Promise<ProxyTarget | undefined> {
@@ -67,7 +67,7 @@ function zoneOfNew(exchange: ZonesExchange): string {
   const spread =
     route.verb === 'deletecollection'
       ? mirroredIn(exchange, { metadata: { namespace: route.namespace } })
-      : spreadOf(view, route.namespace);
+      : spreadZonesOf(view, route.namespace);
   if (spread?.zones.includes(view.self) === true) return spread.home;
   const what = route.namespace === '' ? '' : ` in namespace ${route.namespace}`;
   throw badRequest(

@@ -49,7 +49,7 @@ export interface ZoneClient {
   readonly json: (zone: string, request: ZoneRequest) => Promise<ZoneAnswer>;
 }
 
-export interface ZoneClientPorts {
+export interface ZoneClientDependencies {
   readonly links: Pick<FederationLinks, 'zones' | 'onZones' | 'open'>;
   readonly http: ZoneHttp;
   readonly clock: Clock;
@@ -135,11 +135,12 @@ export function zoneClients({
   links,
   http,
   clock,
-}: ZoneClientPorts): (view: FederationView, request: ApiRequest, user: User) => ZoneClient {
+}: ZoneClientDependencies): (view: FederationView, request: ApiRequest, user: User) => ZoneClient {
   const take = createConnectionCount();
   return (view, { certificateUser, certificate, from, headers }, user) => {
     const isReachable = (zone: string): boolean =>
-      zone === view.self || links.zones().some(({ name, isHeard }) => name === zone && isHeard);
+      zone === view.self ||
+      links.zones().some(({ name, isReachable }) => name === zone && isReachable);
 
     const open = async (zone: string): Promise<Duplex | ZoneProblem> => {
       if (zone !== view.self) {

@@ -11,7 +11,7 @@ import type { ResourceRoute } from '../request/route.ts';
 import type { ListSource } from './merged-version.ts';
 import { textIn, type ZoneClient } from './zone-client.ts';
 import type { ZoneRequest } from './zone-http.ts';
-import { shownZone, spreadOf, type SpreadZones } from './zone-scope.ts';
+import { shownZone, spreadZonesOf, type SpreadZones } from './zone-scope.ts';
 
 /** Responses have this annotation; it is never stored. */
 export const ZONE_ANNOTATION = 'skein.dev/zone';
@@ -81,7 +81,7 @@ export function mirroredIn(
   const { deletionTimestamp: _ending, ...metadata } = metadataOf(object);
   const kind = served === 'unknown' ? userDefinedKind(route) : served;
   const namespace = textIn(metadata[kind === 'Namespace' ? 'name' : 'namespace']);
-  const spread = spreadOf(client.view, namespace);
+  const spread = spreadZonesOf(client.view, namespace);
   if (spread === undefined || kind === undefined || kind === 'computed') return undefined;
   const { home } = spread;
   const zones = spread.zones.filter(

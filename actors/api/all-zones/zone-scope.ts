@@ -31,7 +31,10 @@ export interface SpreadZones {
 }
 
 /** Undefined for a namespace that is not spread. */
-export function spreadOf({ charter }: FederationView, namespace: string): SpreadZones | undefined {
+export function spreadZonesOf(
+  { charter }: FederationView,
+  namespace: string,
+): SpreadZones | undefined {
   if (!Object.hasOwn(charter.namespaces, namespace)) return undefined;
   const { home, zones = Object.keys(charter.zones) } = charter.namespaces[namespace]!;
   const running = zones.filter((zone) => charter.zones[zone]?.isWitness === undefined);
@@ -42,7 +45,7 @@ export function spreadOf({ charter }: FederationView, namespace: string): Spread
 export const namespacesWith = (view: FederationView, zone: string): readonly string[] =>
   Object.keys(view.charter.namespaces)
     .filter((namespace) => {
-      const { zones } = spreadOf(view, namespace)!;
+      const { zones } = spreadZonesOf(view, namespace)!;
       return zones.includes(zone) && zones.includes(view.self);
     })
     .sort();
@@ -51,7 +54,7 @@ export const namespacesWith = (view: FederationView, zone: string): readonly str
 export function zonesFor(view: FederationView, namespace: string): readonly string[] {
   const { scope, self, charter } = view;
   const every = Object.keys(charter.zones).sort();
-  const spread = spreadOf(view, namespace)?.zones;
+  const spread = spreadZonesOf(view, namespace)?.zones;
   if (spread?.includes(self) === true) return spread;
   if (scope === 'all') return every;
   return every.filter(

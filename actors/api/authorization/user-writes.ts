@@ -150,7 +150,9 @@ function isCount(action: UserAction, object: ProposedObject, isCreation: boolean
   );
 }
 
-/** An eviction uses up one disruption of the pod's budget. In a shared namespace it also reserves or releases the pod. */
+/**
+ * An eviction uses up one disruption of the pod's budget. In a spread namespace it also reserves or releases the pod.
+ */
 function isCountedDown(
   old: Stored<'PodDisruptionBudget'>,
   next: KubernetesObject,

@@ -2,7 +2,7 @@
 
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ServedKinds } from '../../kinds/served-kinds.ts';
-import { ownZone, sharingOf } from '../../objects/federation/charter.ts';
+import { ownZone, spreadOf } from '../../objects/federation/charter.ts';
 import { isBoundAdministrator } from '../../objects/federation/zone-administrators.ts';
 import type { ExtensionServers } from '../aggregation/extension-servers.ts';
 import type { Decision } from '../authorization/attributes.ts';
@@ -42,7 +42,7 @@ function checkForwarded(
 ): void {
   if (
     route.type === 'resource' &&
-    sharingOf(records, route.namespace)?.among.includes(zone) === true
+    spreadOf(records, route.namespace)?.among.includes(zone) === true
   ) {
     const kind = userDefinedKind(route);
     if (kind !== undefined && kinds.stored(kind) !== undefined) return;
@@ -82,7 +82,7 @@ export function createCustomForwarding(
       const { route } = admitted;
       if (
         userDefinedKind(route) === undefined ||
-        sharingOf(store.view, route.namespace) === undefined
+        spreadOf(store.view, route.namespace) === undefined
       )
         return undefined;
       return holderOf(options, kindsOf, admitted).then((zone) =>

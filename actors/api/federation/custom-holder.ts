@@ -4,7 +4,7 @@
 
 import type { CustomKind, KubernetesObject } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
-import { sharingOf } from '../../objects/federation/charter.ts';
+import { spreadOf } from '../../objects/federation/charter.ts';
 import { localReport } from '../../objects/federation/local-objects.ts';
 import { mirrorModeIn } from '../../objects/federation/optional-kinds.ts';
 import { spreadRowOf } from '../../objects/federation/spread-kinds.ts';
@@ -54,7 +54,7 @@ export async function holderOf(
     (zone) => localReport.read(store.view, zone, namespace)?.[kind] !== undefined,
   );
   if (holder !== undefined) return holder;
-  const { home, isHome } = sharingOf(store.view, namespace)!;
+  const { home, isHome } = spreadOf(store.view, namespace)!;
   const candidates =
     served === undefined ? zones : isHome ? [] : zones.filter((zone) => zone === home);
   const kinds = await Promise.all(candidates.map(kindsOf));

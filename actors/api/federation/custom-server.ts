@@ -27,7 +27,7 @@ const describeKinds = (kinds: ServedKinds): readonly ServedResource[] =>
 
 function sendEvents(
   stream: Duplex,
-  talk: MessageStream,
+  connection: MessageStream,
   { start }: Extract<ApiResponse, { type: 'watch' }>,
 ): void {
   let pending = 0;
@@ -35,7 +35,10 @@ function sendEvents(
   const stop = start({
     event: (event) => {
       if (++pending > PENDING_EVENTS_LIMIT) return false;
-      last = talk.say({ type: 'piece', text: JSON.stringify(event) } satisfies CustomResponse);
+      last = connection.send({
+        type: 'piece',
+        text: JSON.stringify(event),
+      } satisfies CustomResponse);
       last.then(
         () => pending--,
         () => stream.destroy(),
@@ -43,7 +46,7 @@ function sendEvents(
       return true;
     },
     ready: () => last,
-    end: talk.end,
+    end: connection.end,
   });
   if (stream.destroyed) stop();
   stream
@@ -52,8 +55,8 @@ function sendEvents(
     .resume();
 }
 
-async function firstRequest(talk: MessageStream): Promise<CustomRequest> {
-  for await (const request of talk.hear(customRequest)) return request;
+async function firstRequest(connection: MessageStream): Promise<CustomRequest> {
+  for await (const request of connection.receive(customRequest)) return request;
   throw new SkeinError('unavailable', 'the stream ended without a request');
 }
 
@@ -62,9 +65,9 @@ async function answerRequest(
   zone: string,
   stream: Duplex,
 ): Promise<void> {
-  const talk = openMessageStream(stream);
-  const say = (message: CustomResponse): Promise<void> => talk.say(message);
-  const { user, query, ...request } = await firstRequest(talk);
+  const connection = openMessageStream(stream);
+  const send = (message: CustomResponse): Promise<void> => connection.send(message);
+  const { user, query, ...request } = await firstRequest(connection);
   const response = await api.handle({
     ...request,
     query: new URLSearchParams(query),
@@ -74,19 +77,19 @@ async function answerRequest(
   const { warning = [], 'content-type': type = '' } = response.headers;
   const parameters = /;.*/.exec(String(type))?.[0] ?? '';
   const isWatch = response.type === 'watch';
-  await say({
+  await send({
     type: 'head',
     status: response.status,
     isWatch,
     parameters,
     warnings: [warning].flat(),
   });
-  if (isWatch) return sendEvents(stream, talk, response);
-  if (response.type === 'json') await say({ type: 'piece', text: JSON.stringify(response.body) });
+  if (isWatch) return sendEvents(stream, connection, response);
+  if (response.type === 'json') await send({ type: 'piece', text: JSON.stringify(response.body) });
   if (response.type === 'list')
-    for (const text of listPieces(response)) await say({ type: 'piece', text });
-  await say({ type: 'end' });
-  talk.end();
+    for (const text of listPieces(response)) await send({ type: 'piece', text });
+  await send({ type: 'end' });
+  connection.end();
   stream.resume();
 }
 

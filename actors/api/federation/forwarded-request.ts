@@ -73,9 +73,9 @@ function relayEvents(
 }
 
 async function exchangeMessages(stream: Duplex, forwarding: Forwarding): Promise<ApiResponse> {
-  const talk = openMessageStream(stream);
-  await talk.say(messageOf(forwarding));
-  const messages = talk.hear(customResponse);
+  const connection = openMessageStream(stream);
+  await connection.send(messageOf(forwarding));
+  const messages = connection.receive(customResponse);
   const { value: head } = (await messages.next()) as IteratorResult<CustomResponse, undefined>;
   if (head?.type !== 'head')
     throw new SkeinError('unavailable', 'the stream ended without a response');
@@ -102,7 +102,7 @@ export async function forwardRequest(
   const { zone, route, request } = forwarding;
   const subject = `zone ${zone}, which has the ${route.plural}.${route.group} of namespace ${route.namespace},`;
   const isReachable =
-    federation?.zones().some(({ name, isHeard }) => isHeard && name === zone) === true;
+    federation?.zones().some(({ name, isReachable }) => isReachable && name === zone) === true;
   const opened = isReachable
     ? await federation.open(zone, 'custom', { type: 'request' })
     : undefined;

@@ -9,7 +9,7 @@ import { prefixEnd } from '../../../consensus/index.ts';
 import { requestFromZone, type FederationLinks } from '../../../mesh/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
-import { ownZone, sharingOf } from '../../objects/federation/charter.ts';
+import { ownZone, spreadOf } from '../../objects/federation/charter.ts';
 import { syncedNamespacesPrefix } from '../../objects/federation/home-zone.ts';
 import { originsPrefix, readOrigin } from '../../objects/federation/mirror-origins.ts';
 import { answer, answerObject, type Exchange } from '../exchange.ts';
@@ -77,7 +77,7 @@ function checkReachable(
   namespace: string,
 ): void {
   const observation = links.zones().find(({ name }) => name === home);
-  if (observation?.isHeard === true) return;
+  if (observation?.isReachable === true) return;
   const unreachableMs = clock.monotonicMs() - (observation?.sinceMs ?? clock.monotonicMs());
   const since = new Date(clock.wallMs() - unreachableMs).toISOString().replace(/\.\d+/, '');
   throw unavailable(
@@ -124,7 +124,7 @@ function askedOf(
 function isOfHome({ store }: Exchange['gateway'], home: string, namespace: string): boolean {
   const synced = store.view.get(syncedNamespacesPrefix + home)?.value ?? '{}';
   const [term] = (JSON.parse(synced) as Record<string, readonly number[]>)[namespace] ?? [];
-  return term !== undefined && term === sharingOf(store.view, namespace)?.term;
+  return term !== undefined && term === spreadOf(store.view, namespace)?.term;
 }
 
 const isDryRun = (exchange: Exchange): boolean =>

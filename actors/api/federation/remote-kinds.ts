@@ -3,7 +3,7 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import { requestFromZone } from '../../../mesh/index.ts';
 import { createSingleFlight } from '../../../runtime/index.ts';
-import { charterOf, sharingOf } from '../../objects/federation/charter.ts';
+import { charterOf, spreadOf } from '../../objects/federation/charter.ts';
 import { kindsReport } from '../../objects/federation/optional-kinds.ts';
 import { customGroups, type GroupVersion, type ServedResource } from '../discovery/catalog.ts';
 import type { ApiOptions } from '../options.ts';
@@ -28,7 +28,7 @@ export function createRemoteKinds({
   return async (zone) => {
     const { atMs = -Infinity, kinds: last = [] } = cached.get(zone) ?? {};
     const isReachable =
-      federation?.zones().some(({ name, isHeard }) => isHeard && name === zone) === true;
+      federation?.zones().some(({ name, isReachable }) => isReachable && name === zone) === true;
     if (!isReachable || clock.monotonicMs() - atMs < CACHE_MS) return last;
     return fetching(zone, async () => {
       const response = await requestFromZone(federation, clock, {
@@ -50,7 +50,7 @@ export function forwardingZones(
   records: Pick<StoreView, 'get'>,
   namespace: string,
 ): readonly string[] {
-  const { self = '', home = '', among = [] } = sharingOf(records, namespace) ?? {};
+  const { self = '', home = '', among = [] } = spreadOf(records, namespace) ?? {};
   const isCapable = (zone: string): boolean =>
     kindsReport.read(records, zone, namespace) !== undefined;
   if (!isCapable(self)) return [];

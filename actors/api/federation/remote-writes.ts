@@ -15,11 +15,11 @@ export const serveRemoteWrites = (
   log: Logger,
 ): (() => void) =>
   links.handle('write', (from, _header, stream) => {
-    const talk = openMessageStream(stream);
+    const connection = openMessageStream(stream);
     const respond = async (): Promise<void> => {
-      for await (const asked of talk.hear(writeRequest)) {
-        await talk.say(await writeFor(from, gateway, asked));
-        return talk.end();
+      for await (const asked of connection.receive(writeRequest)) {
+        await connection.send(await writeFor(from, gateway, asked));
+        return connection.end();
       }
       stream.destroy();
     };

@@ -1,4 +1,4 @@
-// Waits until another zone has mirrored a user's write to a shared namespace, so that the write survives the loss of
+// Waits until another zone has mirrored a user's write to a spread namespace, so that the write survives the loss of
 // the home zone.
 //
 //   written here --another zone is reachable--> ask whether it has the write --in time--> the response
@@ -6,25 +6,25 @@
 
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { isMirrorable } from '../../objects/federation/mirrored-kinds.ts';
-import { sharingOf, type Sharing } from '../../objects/federation/charter.ts';
+import { spreadOf, type Spread } from '../../objects/federation/charter.ts';
 import { askWhetherMirrored } from '../../objects/federation/mirror-progress.ts';
 import { mirrorModeIn } from '../../objects/federation/optional-kinds.ts';
 import type { Exchange } from '../exchange.ts';
 import { isPerson } from './remote-user.ts';
 
 /** How this zone shares the written object; undefined when no other zone mirrors it. */
-function sharingOfWritten(
+function spreadOfWritten(
   { gateway, request, route }: Exchange,
   kind: KindId,
   { metadata = {} }: KubernetesObject,
-): Sharing | undefined {
+): Spread | undefined {
   const { deletionTimestamp: _ending, ...living } = metadata;
   if (route.subresource === 'status' || request.remoteOrigin !== undefined) return undefined;
   if (!isMirrorable(kind, { metadata: living })) return undefined;
   const namespace = (kind === 'Namespace' ? metadata.name : metadata.namespace) ?? '';
   if (mirrorModeIn(gateway.store.view, kind, namespace) === 'own') return undefined;
-  const sharing = sharingOf(gateway.store.view, namespace);
-  return sharing?.isHome === true && sharing.among.length > 1 ? sharing : undefined;
+  const spread = spreadOf(gateway.store.view, namespace);
+  return spread?.isHome === true && spread.among.length > 1 ? spread : undefined;
 }
 
 /** Adds a warning unless another zone has the write in time. */
@@ -38,11 +38,11 @@ export async function awaitReplication(
   const { federation, clock } = gateway;
   // Controllers repeat lost writes by themselves.
   if (federation === undefined || !isPerson(exchange.user)) return;
-  const sharing = sharingOfWritten(exchange, kind, object);
-  if (sharing === undefined) return;
+  const spread = spreadOfWritten(exchange, kind, object);
+  if (spread === undefined) return;
   const reachable = federation
     .zones()
-    .filter(({ name, isHeard }) => isHeard && sharing.among.includes(name))
+    .filter(({ name, isReachable }) => isReachable && spread.among.includes(name))
     .map(({ name }) => name);
   const asked = reachable.map(async (zone) => {
     if (!(await askWhetherMirrored(federation, clock, zone, revision)))
@@ -56,6 +56,6 @@ export async function awaitReplication(
   const why =
     reachable.length === 0 ? 'no other zone is reachable' : 'no other zone has mirrored it yet';
   warnings.push(
-    `only zone ${sharing.self} has this write, because ${why}: if that zone is lost, so is the write`,
+    `only zone ${spread.self} has this write, because ${why}: if that zone is lost, so is the write`,
   );
 }

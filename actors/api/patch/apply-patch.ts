@@ -42,7 +42,7 @@ export function isApplyPatch({ headers }: ApiRequest): boolean {
   return mediaType === APPLY;
 }
 
-function settled(patched: unknown, limits: Shape): JsonObject {
+function checkPatched(patched: unknown, limits: Shape): JsonObject {
   checkShape(patched, 'the patched object', limits, PATCHED_DEPTH_LIMIT);
   if (isObject(patched)) return patched;
   throw unprocessable('the result of the patch is not an object');
@@ -64,11 +64,11 @@ export function parsePatch(
   if (body.length === 0) throw badRequest('the request needs a body: send a patch');
   const patch = decodeValue(body, 'application/json', limits);
   if (mediaType === 'application/json-patch+json') {
-    return (target) => settled(jsonPatch(target, patch), limits);
+    return (target) => checkPatched(jsonPatch(target, patch), limits);
   }
   if (!isObject(patch)) throw badRequest('the patch must be an object');
   if (mediaType === 'application/merge-patch+json') {
-    return (target) => settled(mergePatch(target, patch), limits);
+    return (target) => checkPatched(mergePatch(target, patch), limits);
   }
-  return (target, schema) => settled(strategicMerge(target, patch, schema), limits);
+  return (target, schema) => checkPatched(strategicMerge(target, patch, schema), limits);
 }

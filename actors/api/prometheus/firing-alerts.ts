@@ -72,7 +72,7 @@ export async function firingAlerts(
       body: {},
       user,
       may: (requested) => authorize(user, { type: 'resource', ...requested }).allowed,
-      behalf: { type: 'user', user, deed: { ...action, namespace } },
+      behalf: { type: 'user', user, action: { ...action, namespace } },
     };
     const listed = await resource.handler(request);
     if (!listed.ok) throw listed.error;

@@ -40,7 +40,7 @@ import { unauthorized } from '../status.ts';
 /** A renewal or a listing that has failed is tried again with a request after this time. */
 const WRITE_RETRY_MS = 60_000;
 
-export interface CredentialPorts {
+export interface CredentialDependencies {
   readonly store: Store;
   readonly clock: Clock;
   readonly federation: Pick<FederationLinks, 'open'>;
@@ -104,7 +104,7 @@ function createConnectionGuard(store: Store): (user: User, connection: OpenConne
   };
 }
 
-export function createCredentialChecks(ports: CredentialPorts): CredentialChecks {
+export function createCredentialChecks(ports: CredentialDependencies): CredentialChecks {
   const { store, clock } = ports;
   const guard = createConnectionGuard(store);
   /** When each credential may be written again. */

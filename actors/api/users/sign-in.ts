@@ -15,13 +15,13 @@ export const SIGN_IN_PATH = '/sign-in';
 const BODY_LIMIT_BYTES = 16_384;
 const CONCURRENCY_LIMIT = 32;
 
-export interface SignInPorts {
+export interface SignInDependencies {
   /** The certificates of the API's authorities, in PEM. */
   readonly authority: () => string;
   readonly oidc: OidcAuthenticators | undefined;
 }
 
-async function takeStep({ oidc }: SignInPorts, body: Uint8Array): Promise<ApiResponse> {
+async function takeStep({ oidc }: SignInDependencies, body: Uint8Array): Promise<ApiResponse> {
   const step = signInStep.safeParse(decodeObject(body, 'application/json')).data;
   if (step === undefined) throw badRequest('the body is not a step of a sign-in');
   const authenticator = oidc?.all().get(step.issuer);
@@ -35,7 +35,9 @@ async function takeStep({ oidc }: SignInPorts, body: Uint8Array): Promise<ApiRes
 }
 
 /** The returned function throws a StatusError. */
-export function createSignIn(ports: SignInPorts): (request: ApiRequest) => Promise<ApiResponse> {
+export function createSignIn(
+  ports: SignInDependencies,
+): (request: ApiRequest) => Promise<ApiResponse> {
   let running = 0;
   return async (request) => {
     if (request.method === 'GET')

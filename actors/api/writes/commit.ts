@@ -6,7 +6,7 @@ import { isConfiguring, underAdmission } from '../../objects/store/admission-rec
 import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { attributesOf } from '../authorization/attributes.ts';
-import { heldHome, remoteStart } from '../federation/shared-write.ts';
+import { heldHome, remoteStart } from '../federation/spread-write.ts';
 import { awaitReplication } from '../federation/replication-wait.ts';
 import { namesOf, type Exchange } from '../exchange.ts';
 import { fromSkeinError, unavailable } from '../status.ts';
@@ -37,7 +37,7 @@ export async function commit(
 ): Promise<number | undefined> {
   const { gateway, route, user } = exchange;
   await exchange.pause?.();
-  const behalf = { type: 'user', user, deed: actionOf(exchange) } as const;
+  const behalf = { type: 'user', user, action: actionOf(exchange) } as const;
   const compare = [
     ...also.compare,
     ...heldHome(exchange),

@@ -38,7 +38,7 @@ import { at, dryRunOf } from './change.ts';
 import { catchUp, commit, ATTEMPTS_LIMIT, NOTHING_ELSE, type Also } from './commit.ts';
 import { namedDefinition } from './definition-writes.ts';
 import { admitDevices } from './device-admission.ts';
-import { tracked } from './managed-fields.ts';
+import { trackManagers } from './managed-fields.ts';
 import { prepareAgain, prepareNew, toCause } from './preparation.ts';
 import { checkDuplicateFields } from './strict-fields.ts';
 import { addressChanges } from './service-writes.ts';
@@ -48,7 +48,7 @@ import { checkWriteOptions } from './writer.ts';
 const NAMESPACES = { group: '', plural: 'namespaces', kind: 'Namespace' } as const;
 
 /** Sets the path's namespace in the body's metadata; throws 400 if the body names another namespace. */
-function placed(exchange: Exchange, body: JsonObject): JsonObject {
+function withPathNamespace(exchange: Exchange, body: JsonObject): JsonObject {
   const { route, definition } = exchange;
   const metadata = body['metadata'] ?? {};
   if (!isObject(metadata)) throw badRequest('metadata must be an object');
@@ -261,7 +261,10 @@ async function createAtOnce(
 export async function create(exchange: Exchange): Promise<ApiResponse> {
   const { request } = exchange;
   checkWriteOptions(exchange, false);
-  const body = placed(exchange, decodeObject(request.body, request.headers['content-type']));
+  const body = withPathNamespace(
+    exchange,
+    decodeObject(request.body, request.headers['content-type']),
+  );
   await exchange.pause?.();
   checkDuplicateFields(exchange);
   await exchange.pause?.();
@@ -273,7 +276,8 @@ export async function create(exchange: Exchange): Promise<ApiResponse> {
     }
   };
   const isGenerated = (metadata['name'] ?? '') === '';
-  const make: Make = (exchange) => tracked(exchange, prepareNew(exchange, body), undefined, '');
+  const make: Make = (exchange) =>
+    trackManagers(exchange, prepareNew(exchange, body), undefined, '');
   const created = await createObject(exchange, make, isGenerated, refuseRevision);
   return answerObject(exchange, created, 201);
 }

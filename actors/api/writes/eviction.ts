@@ -75,7 +75,9 @@ interface Clearance {
   readonly release: () => Promise<void>;
 }
 
-/** In a shared namespace, clears the eviction with the other zones. Undefined if no budget requires that. Throws 429. */
+/**
+ * In a spread namespace, clears the eviction with the other zones. Undefined if no budget requires that. Throws 429.
+ */
 async function clearWithZones(
   exchange: Exchange,
   isDryRun: boolean,

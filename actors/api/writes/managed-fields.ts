@@ -135,7 +135,7 @@ function startOf(
 }
 
 /** The new state of an object, with its managers after this create, update or patch. */
-export function tracked(
+export function trackManagers(
   exchange: Exchange,
   next: KubernetesObject,
   old: KubernetesObject | undefined,

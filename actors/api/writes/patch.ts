@@ -9,7 +9,7 @@ import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { applyServerSide } from './apply.ts';
 import { change } from './change.ts';
-import { tracked } from './managed-fields.ts';
+import { trackManagers } from './managed-fields.ts';
 import { checkDuplicateFields } from './strict-fields.ts';
 import { prepareChanged, updateOf, writtenOf, type Part } from './preparation.ts';
 import { checkDecidedFrom, checkNames, withNames } from './update.ts';
@@ -45,7 +45,7 @@ export async function patch(
       checkDecidedFrom(exchange, patched, old);
       const whole = inOwnTerms(remoteOrigin, definition.id, withNames(exchange, patched), old);
       const next = prepareChanged(exchange, whole, old, part);
-      return tracked(exchange, next, old, writtenOf(part));
+      return trackManagers(exchange, next, old, writtenOf(part));
     },
     { retries: true, seen: updateOf(part) },
   );

@@ -57,7 +57,11 @@ export function invalidPatch({ request }: Exchange, why: string): StatusError {
 }
 
 /** The prepared object, after collecting its warnings; throws its errors. */
-function settled(exchange: Exchange, name: string, prepared: Prepared<KindId>): KubernetesObject {
+function unwrapPrepared(
+  exchange: Exchange,
+  name: string,
+  prepared: Prepared<KindId>,
+): KubernetesObject {
   if (prepared.ok) {
     addWarnings(exchange, prepared.warnings);
     return prepared.object;
@@ -84,7 +88,7 @@ function inStoredForm(exchange: Exchange, body: JsonObject, name: string, isNew:
   const { definition, request } = exchange;
   if (definition.form === undefined) return body;
   const validation = fieldValidation(request.query);
-  return settled(exchange, name, readServed(definition, body, validation, isNew));
+  return unwrapPrepared(exchange, name, readServed(definition, body, validation, isNew));
 }
 
 /**
@@ -98,7 +102,7 @@ export function checkReadable(exchange: Exchange, body: JsonObject): void {
   const { definition, route } = exchange;
   const stored = inStoredForm(exchange, body, route.name, false);
   const read = readObject(definition.stored, stored, storedValidation(exchange));
-  if (!read.ok) settled(exchange, route.name, read);
+  if (!read.ok) unwrapPrepared(exchange, route.name, read);
 }
 
 /** Validates and completes a new object. Throws 400 when it cannot be parsed, and 422 when it violates a rule. */
@@ -114,7 +118,7 @@ export function prepareNew(exchange: Exchange, body: JsonObject): KubernetesObje
     nameSuffix: randomNameSuffix(gateway.random),
     user: exchange.user,
   };
-  const object = settled(
+  const object = unwrapPrepared(
     exchange,
     name,
     prepareCreateOf<KindId>(
@@ -169,7 +173,7 @@ export function prepareAgain(
   const { name = '', managedFields } = changed.metadata ?? {};
   const way = part === 'object' ? undefined : part;
   const change = { changed, old, part: way, user, nowMs: gateway.clock.wallMs() };
-  const next = settled(exchange, name, prepareMutated(definition, change));
+  const next = unwrapPrepared(exchange, name, prepareMutated(definition, change));
   if (old === undefined) checkNew(exchange, next);
   else checkChanged(exchange, next, old, part);
   return managedFields === undefined
@@ -233,7 +237,7 @@ export function prepareChanged(
     storedValidation(exchange),
     gateway.clock.wallMs(),
   );
-  const changed = settled(exchange, route.name, prepared);
+  const changed = unwrapPrepared(exchange, route.name, prepared);
   if (part === 'resize') checkResizable(exchange, old as Pod);
   const isOfStatus = part === 'status' || part === 'approval';
   const next =

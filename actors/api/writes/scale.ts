@@ -24,7 +24,7 @@ import { decodeObject } from '../request/body.ts';
 import { badRequest, invalid } from '../status.ts';
 import { applied } from './apply.ts';
 import { change, type AdmissionView } from './change.ts';
-import { tracked } from './managed-fields.ts';
+import { trackManagers } from './managed-fields.ts';
 import { invalidPatch, prepareAgain, prepareChanged } from './preparation.ts';
 import { checkDecidedFrom, checkNames } from './update.ts';
 import { checkWriteOptions } from './writer.ts';
@@ -136,7 +136,7 @@ export async function writeScale(exchange: Exchange): Promise<ApiResponse> {
       const replicas = replicasOf(exchange, scale);
       const { wanted } = definition.scale ?? USUAL_SCALE;
       const next = withFieldAt(old, wanted, replicas) as JsonObject;
-      return tracked(exchange, prepareChanged(exchange, next, old, 'object'), old, 'scale');
+      return trackManagers(exchange, prepareChanged(exchange, next, old, 'object'), old, 'scale');
     },
     { retries: true, seen: seenScale(definition) },
   );

@@ -9,7 +9,7 @@ import type { JsonObject } from '../request/json-object.ts';
 import { decodeObject } from '../request/body.ts';
 import { badRequest, conflict, invalid } from '../status.ts';
 import { change } from './change.ts';
-import { tracked } from './managed-fields.ts';
+import { trackManagers } from './managed-fields.ts';
 import { checkDuplicateFields } from './strict-fields.ts';
 import { checkReadable, prepareChanged, updateOf, writtenOf, type Part } from './preparation.ts';
 import { checkWriteOptions } from './writer.ts';
@@ -95,7 +95,7 @@ export async function update(exchange: Exchange, part: Part): Promise<ApiRespons
       checkDecidedFrom(exchange, named, old);
       const whole = inOwnTerms(request.remoteOrigin, definition.id, named, old);
       const next = prepareChanged(exchange, whole, old, part);
-      return part === 'finalize' ? next : tracked(exchange, next, old, writtenOf(part));
+      return part === 'finalize' ? next : trackManagers(exchange, next, old, writtenOf(part));
     },
     { retries: !isConditional, seen: updateOf(part) },
   );

@@ -7,7 +7,7 @@ const NO_DRIVERS: Idle = { instead: 'nodes do not prepare devices' };
 const PUBLISHED: Idle = { instead: 'constraints use the published attributes' };
 const SINGLE: Idle = { instead: 'an attribute has one value' };
 const WHOLE: Idle = { instead: 'a device belongs to one claim at a time' };
-const WISH = 'allocationMode capacity count deviceClassName selectors tolerations';
+const REQUEST_FIELDS = 'allocationMode capacity count deviceClassName selectors tolerations';
 
 export const DEVICE_EFFECTS: EffectTable = {
   'resource.v1.DeviceClass': { 'zone/scheduling': 'spec' },
@@ -64,11 +64,11 @@ export const DEVICE_EFFECTS: EffectTable = {
   },
   'resource.v1.DeviceRequest': { 'zone/scheduling': 'exactly firstAvailable name' },
   'resource.v1.ExactDeviceRequest': {
-    'zone/scheduling': `${WISH} adminAccess`,
+    'zone/scheduling': `${REQUEST_FIELDS} adminAccess`,
     nobody: { derivedAttributes: PUBLISHED },
   },
   'resource.v1.DeviceSubRequest': {
-    'zone/scheduling': `${WISH} name`,
+    'zone/scheduling': `${REQUEST_FIELDS} name`,
     nobody: { derivedAttributes: PUBLISHED },
   },
   'resource.v1.CapacityRequirements': { 'zone/scheduling': 'requests' },

@@ -110,7 +110,7 @@ export const containersActor: Actor<ContainersMessage, ContainersState, Containe
       isFreeing: false,
       batchLimit: BATCH_LIMIT,
       failures: 0,
-      news: [],
+      pendingEvents: [],
       isWritingEvents: false,
       wildcards: new Map(),
       statics: noStatics(args.staticPods === undefined),
@@ -167,7 +167,7 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: ActorCo
       return lifecycleChanged(state, message.uid, message.lifecycle, ctx);
     case 'evict':
       return evict(state, message.victim, ctx);
-    case 'pod-news':
+    case 'pod-event':
       return queueEvent(state, message.uid, message.event, ctx);
     case 'flush':
       flushEvents(state, ctx);
@@ -179,7 +179,7 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: ActorCo
       if (!message.outcome.ok) {
         ctx.log.debug('failed to write Events', { why: message.outcome.error.message });
       }
-      if (state.news.length > 0) flushSoon(ctx);
+      if (state.pendingEvents.length > 0) flushSoon(ctx);
       return;
     case 'leave':
       return leave(state, message.uid, ctx);

@@ -84,7 +84,7 @@ export function handlePodLeft(
     const { code, message: why } = outcome.error;
     ctx.log.debug('failed to release a terminated pod; retrying', { pod: uid, why });
     if (code !== 'conflict') {
-      ctx.self.tell({ type: 'pod-news', uid, event: messageOfFailedStop(why) });
+      ctx.self.tell({ type: 'pod-event', uid, event: messageOfFailedStop(why) });
     }
     return ctx.after(`leave ${uid}`, retryMs(state), { type: 'leave', uid });
   }

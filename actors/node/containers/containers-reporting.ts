@@ -176,26 +176,26 @@ export function queueEvent(
   event: PodEventMessage,
   ctx: ActorContext,
 ): void {
-  state.news.push({ uid, news: event });
-  if (state.news.length > PENDING_EVENTS_LIMIT) state.news.shift();
+  state.pendingEvents.push({ uid, event });
+  if (state.pendingEvents.length > PENDING_EVENTS_LIMIT) state.pendingEvents.shift();
   flushSoon(ctx);
 }
 
 /** Writes waiting Events, a few at a time. After a failure they are lost, since nothing depends on them. */
 export function flushEvents(state: ContainersState, ctx: ActorContext): void {
-  if (state.isWritingEvents || state.news.length === 0) return;
+  if (state.isWritingEvents || state.pendingEvents.length === 0) return;
   const { view, write } = state.objects;
   const writes = new Map<string, ObjectWrite>();
-  for (const { uid, news } of state.news.splice(0, EVENTS_PER_WRITE)) {
+  for (const { uid, event } of state.pendingEvents.splice(0, EVENTS_PER_WRITE)) {
     const regarding = view.getByUid('Pod', uid);
     if (regarding === undefined) continue;
     const one = recordEvent(view, {
       kind: 'Pod',
       regarding,
-      ...(news.container === '' ? {} : { fieldPath: `spec.containers{${news.container}}` }),
-      type: news.type,
-      reason: news.reason,
-      message: news.message,
+      ...(event.container === '' ? {} : { fieldPath: `spec.containers{${event.container}}` }),
+      type: event.type,
+      reason: event.reason,
+      message: event.message,
       component: 'skein-containers',
       host: state.nodeName,
       nowMs: ctx.clock.wallMs(),

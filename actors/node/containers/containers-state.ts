@@ -142,7 +142,7 @@ export interface ContainersState extends ContainersArgs {
   isFreeing: boolean;
   batchLimit: number;
   failures: number;
-  readonly news: { readonly uid: string; readonly news: PodEventMessage }[];
+  readonly pendingEvents: { readonly uid: string; readonly event: PodEventMessage }[];
   isWritingEvents: boolean;
   wildcards: ReadonlyMap<string, readonly number[]>;
   readonly statics: Statics;

@@ -3,7 +3,7 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import { confirmedKey } from '../../objects/federation/home-zone.ts';
-import { writersOf } from '../../objects/federation/writers.ts';
+import { primaryOf } from '../../objects/federation/primary-record.ts';
 import { isWithin, type DelegatedDomain } from '../../objects/global-dns/delegated-domain.ts';
 import { zonesOfNamespace, type ZoneEndpoint } from '../../objects/global-dns/domains.ts';
 import { selectTargets, targetKey } from './endpoint-selection.ts';
@@ -26,10 +26,10 @@ export interface NameGroup {
 
 /** Whether this zone is cut off from the voting zones, and therefore from the namespace's database. */
 function lacksWriters(records: PlanInputs['records'], namespace: string): boolean {
-  const writers =
-    records.get(confirmedKey) === undefined ? writersOf(records, namespace) : undefined;
+  const primary =
+    records.get(confirmedKey) === undefined ? primaryOf(records, namespace) : undefined;
   return (
-    writers !== undefined && (writers.fence !== undefined || writers.zone !== ownZone(records))
+    primary !== undefined && (primary.fence !== undefined || primary.zone !== ownZone(records))
   );
 }
 

@@ -27,7 +27,7 @@ const START_RETRY_MS = 5_000;
 const MIRROR_CATCH_UP_MS = 10_000;
 
 /** What the name server and the listing of domains read. */
-export interface DomainSources {
+export interface NameServerDependencies {
   readonly store: Pick<Store, 'view' | 'watch'>;
   readonly view: ObjectView;
   readonly routes: RouteWatch;
@@ -41,7 +41,7 @@ export interface NameServerStatus {
   readonly failure: string | undefined;
 }
 
-export interface NameServerOptions extends DomainSources {
+export interface NameServerOptions extends NameServerDependencies {
   readonly host: NameServerHost;
   readonly nodeName: string;
   /** Resolves once the local replica has caught up with its zone. */
@@ -143,7 +143,7 @@ export const nameServerActor: Actor<NameServerMessage, NameServerState, NameServ
 };
 
 export function namesOf(
-  { store, view, routes }: DomainSources,
+  { store, view, routes }: NameServerDependencies,
   domain: DelegatedDomain,
 ): readonly PublicName[] {
   const namespaces = view.list('Namespace').map(({ metadata }) => metadata.name);
@@ -151,7 +151,7 @@ export function namesOf(
 }
 
 export const groupsOf = (
-  { store, endpoints }: DomainSources,
+  { store, endpoints }: NameServerDependencies,
   names: readonly PublicName[],
   health: HealthTable = new Map(),
 ): readonly NameGroup[] =>
@@ -194,7 +194,7 @@ function readNames(state: NameServerState, ctx: Ctx): void {
   startServer(state, ctx);
 }
 
-function watchNames({ view, routes }: DomainSources, changed: () => void): () => void {
+function watchNames({ view, routes }: NameServerDependencies, changed: () => void): () => void {
   const stops = [
     routes.watch({ outdated: changed, problemsChanged: () => undefined }),
     view.watch(['Secret'], ({ key }) => {

@@ -48,9 +48,11 @@ export function createHttpsRegistries(log?: Logger): Registries {
     }
     const { code, details } = errors.at(-1) ?? new SkeinError('unavailable', '');
     const why = errors.map(({ message }) => message).join('; ') || 'no server is configured for it';
-    const isHeard = errors.some((error) => error.details['status'] !== undefined);
+    const isReachable = errors.some((error) => error.details['status'] !== undefined);
     const isRefusal = code === 'unauthorized' || code === 'not-found';
-    return failed(new SkeinError(isRefusal ? code : 'unavailable', why, { ...details, isHeard }));
+    return failed(
+      new SkeinError(isRefusal ? code : 'unavailable', why, { ...details, isHeard: isReachable }),
+    );
   };
 
   return {

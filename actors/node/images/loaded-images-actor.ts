@@ -26,8 +26,8 @@ export interface LoadedImagesOptions {
 }
 
 type LoadedImagesMessage =
-  | { readonly type: 'look' }
-  | { readonly type: 'looked'; readonly outcome: Result<void> };
+  | { readonly type: 'reconcile' }
+  | { readonly type: 'reconciled'; readonly outcome: Result<void> };
 
 interface LoadedImagesState extends LoadedImagesOptions {
   /** Since when each peer has been down. */
@@ -43,8 +43,8 @@ interface LoadedImagesState extends LoadedImagesOptions {
 export const loadedImagesActor: Actor<LoadedImagesMessage, LoadedImagesState, LoadedImagesOptions> =
   {
     start: (options, ctx) => {
-      ctx.self.tell({ type: 'look' });
-      const stop = options.watch(() => ctx.self.tell({ type: 'look' }));
+      ctx.self.tell({ type: 'reconcile' });
+      const stop = options.watch(() => ctx.self.tell({ type: 'reconcile' }));
       return {
         ...options,
         goneMs: new Map(),
@@ -56,10 +56,10 @@ export const loadedImagesActor: Actor<LoadedImagesMessage, LoadedImagesState, Lo
     },
     receive: (state, message, ctx) => {
       switch (message.type) {
-        case 'look':
+        case 'reconcile':
           reconcile(state, ctx);
           return state;
-        case 'looked':
+        case 'reconciled':
           state.isBusy = false;
           logOnce(state, message.outcome, ctx);
           if (state.isStale) reconcile(state, ctx);
@@ -84,7 +84,7 @@ function logOnce(
 }
 
 function reconcile(state: LoadedImagesState, ctx: Context<LoadedImagesMessage>): void {
-  ctx.after('look', RECONCILE_INTERVAL_MS, { type: 'look' });
+  ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
   state.isStale = state.isBusy;
   if (state.isBusy) return;
   const { loadedBlobs, self, goneMs } = state;
@@ -104,7 +104,7 @@ function reconcile(state: LoadedImagesState, ctx: Context<LoadedImagesMessage>):
       );
       await completeAll(state, own);
     },
-    (outcome) => ({ type: 'looked', outcome }),
+    (outcome) => ({ type: 'reconciled', outcome }),
   );
 }
 

@@ -24,7 +24,7 @@ export interface RegistryLocation {
 
 /**
  * Errors are the registry's own, whatever its mirrors return: unauthorized, not-found, and unavailable if it does not
- * answer or reports a temporary failure. `details.isHeard` says whether any server answered, such as a mirror.
+ * answer or reports a temporary failure. `details.isReachable` says whether any server answered, such as a mirror.
  */
 export interface Registries {
   /** The digest that this tag or digest currently resolves to. */

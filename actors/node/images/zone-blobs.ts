@@ -26,18 +26,18 @@ export const serveZoneBlobs = (
   open: (zone: string, request: BlobRequest) => Promise<Result<OpenBlob>>,
 ): (() => void) =>
   links.handle('image', (zone, header, stream) => {
-    const talk = openMessageStream(stream);
+    const connection = openMessageStream(stream);
     const send = async (): Promise<void> => {
       const opened = await open(zone, blobHeader.parse(header));
       if (opened.ok) {
-        await talk.say(opened.value.sizeBytes);
+        await connection.send(opened.value.sizeBytes);
         for await (const bytes of opened.value.bytes) {
           for (let at = 0; at < bytes.length; at += CHUNK_LIMIT_BYTES) {
-            await talk.say(bytes.subarray(at, at + CHUNK_LIMIT_BYTES));
+            await connection.send(bytes.subarray(at, at + CHUNK_LIMIT_BYTES));
           }
         }
       }
-      talk.end();
+      connection.end();
     };
     stream.resume();
     send().catch(() => stream.destroy());
@@ -53,7 +53,7 @@ export async function requestZoneBlob(
   const opened = await links.open(zone, 'image', request);
   if (!opened.ok) return opened;
   const stream = opened.value;
-  const messages = openMessageStream(stream).hear(blobMessage);
+  const messages = openMessageStream(stream).receive(blobMessage);
   const next = async (): Promise<number | Uint8Array | undefined> => {
     const late = new SkeinError('timeout', `zone ${zone} stopped sending ${request.digest}`);
     const timer = clock.setTimer(IDLE_TIMEOUT_MS, () => stream.destroy(late));

@@ -23,7 +23,7 @@ import {
 import { externalUses, resolveHosts, unreachableUses } from './external-hosts.ts';
 import type { ExternalUse, HostAddresses } from './external-hosts.ts';
 import type { HttpProxy } from './http-proxy.ts';
-import { watchChanges, type IngressSources, type PendingChanges } from './ingress-changes.ts';
+import { watchChanges, type IngressDependencies, type PendingChanges } from './ingress-changes.ts';
 import { serversOf, type ServerReachability } from './proxy-servers.ts';
 import { portMark, portOfMark, siteOf, type ProxyServer } from './proxy-site.ts';
 import { currentStatus, statusAfterError, statusWithOldConfiguration } from './proxy-status.ts';
@@ -39,7 +39,8 @@ const QUICK_RETRY_MS = 1_000;
 const ADDRESS_POLL_INTERVAL_MS = 60_000;
 const RESOLVE_INTERVAL_MS = 30_000;
 
-export interface IngressOptions extends IngressSources, Pick<ServerReachability, 'listenerOf'> {
+export interface IngressOptions
+  extends IngressDependencies, Pick<ServerReachability, 'listenerOf'> {
   readonly proxy: HttpProxy;
   /** `readiness` is undefined if there is nothing to serve. */
   readonly report: (readiness: IngressReadiness | undefined) => void;
@@ -48,7 +49,7 @@ export interface IngressOptions extends IngressSources, Pick<ServerReachability,
 export type IngressMessage =
   | { readonly type: 'changed' }
   | { readonly type: 'settled' }
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'ended' }
   /** The peer stops. `done` is called when the proxy has only servers that it reaches without the peer. */
   | { readonly type: 'depart'; readonly done: () => void }
@@ -144,7 +145,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
         state.isSettling = false;
         reconcile(state, ctx);
         break;
-      case 'look':
+      case 'reconcile':
         // Another program may have released its port since.
         for (const port of state.taken.keys()) state.refused.delete(portMark(port));
         state.taken.clear();
@@ -193,7 +194,7 @@ function handleProxyExit(state: IngressState, ctx: Ctx): void {
   const isAgain = nowMs - state.endedAtMs < ADDRESS_POLL_INTERVAL_MS;
   state.endedAtMs = nowMs;
   state.isAnswering = false;
-  if (isAgain) return ctx.after('restart', RETRY_MS, { type: 'look' });
+  if (isAgain) return ctx.after('restart', RETRY_MS, { type: 'reconcile' });
   if (state.mayRun) ctx.log.warn('the proxy has exited; restarting it');
   reconcile(state, ctx);
 }
@@ -289,7 +290,7 @@ function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): voi
   if (outcome.ok) {
     state.failures = 0;
     reportStatus(state, state.mayRun ? currentStatus(state) : undefined);
-    if (state.mayRun) ctx.after('look', ADDRESS_POLL_INTERVAL_MS, { type: 'look' });
+    if (state.mayRun) ctx.after('reconcile', ADDRESS_POLL_INTERVAL_MS, { type: 'reconcile' });
     return;
   }
   const { error } = outcome;
@@ -312,7 +313,7 @@ function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): voi
   }
   state.failures += 1;
   if (error.code === 'unavailable' && state.isAnswering && state.failures < QUICK_RETRIES_LIMIT) {
-    ctx.after('look', QUICK_RETRY_MS, { type: 'look' });
+    ctx.after('reconcile', QUICK_RETRY_MS, { type: 'reconcile' });
     return;
   }
   if (error.code === 'invalid' && state.isAnswering) {
@@ -322,13 +323,13 @@ function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): voi
         why: error.message,
       });
     }
-    ctx.after('look', RETRY_MS, { type: 'look' });
+    ctx.after('reconcile', RETRY_MS, { type: 'reconcile' });
     return;
   }
   if (reportStatus(state, statusAfterError(error))) {
     ctx.log.warn('this machine does not serve Ingresses', { why: error.message });
   }
-  ctx.after('look', RETRY_MS, { type: 'look' });
+  ctx.after('reconcile', RETRY_MS, { type: 'reconcile' });
 }
 
 /** Reports the status, and returns whether it has changed. */

@@ -14,7 +14,7 @@ import type { RemoteZones } from '../routing/federation/remote-zones.ts';
 import type { PodPaths } from '../routing/pod-network/pod-paths.ts';
 import { CLUSTER_POLICY } from '../routing/policies/policies-in-view.ts';
 
-export interface IngressSources {
+export interface IngressDependencies {
   readonly nodeName: string;
   readonly view: ObjectView;
   readonly store: ClaimStore;
@@ -39,7 +39,7 @@ interface Served {
 }
 
 export function watchChanges(
-  { nodeName, view, store, mesh, podPaths, remoteZones }: IngressSources,
+  { nodeName, view, store, mesh, podPaths, remoteZones }: IngressDependencies,
   pending: PendingChanges,
   noted: () => void,
   served: () => Served,

@@ -8,7 +8,7 @@ import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { slicesOfService } from '../../objects/routing/service-slices.ts';
 import type { RemoteZones } from '../routing/federation/remote-zones.ts';
-import { sharedRoutes } from '../routing/federation/shared-routes.ts';
+import { spreadRoutes } from '../routing/federation/spread-routes.ts';
 import { routesOf } from '../routing/route-table.ts';
 import type { Endpoint, EndpointHealth, Route } from '../routing/route-table.ts';
 import { crossNamespaceRefusal, mayConnect, mayUseRemotePods } from './backend-access.ts';
@@ -49,12 +49,12 @@ export function serversOf(
   // The proxy connects to pods directly, so the Service needs no cluster IP.
   const addressed = { ...service, spec: { ...service.spec, clusterIP: '' } };
   const slices = slicesOfService(view, namespace, name);
-  const routes = remoteZones?.isShared(namespace)
-    ? sharedRoutes(view, remoteZones, { service: addressed, slices }, endpointHealth)
+  const routes = remoteZones?.isSpread(namespace)
+    ? spreadRoutes(view, remoteZones, { service: addressed, slices }, endpointHealth)
     : routesOf(addressed, slices, endpointHealth);
   const route = routes.find((one) => one.port === port && one.protocol === 'TCP');
   const all = route?.endpoints ?? [];
-  if (all.length === 0 && route?.isShared)
+  if (all.length === 0 && route?.isSpread)
     return remoteServers(backend, service, route, reachability);
   const endpoints = all.filter((endpoint) => isAllowed(endpoint, backend, reachability));
   const direct = endpoints.flatMap((endpoint) => serverAddressOf(endpoint, reachability));

@@ -35,7 +35,7 @@ type ArchiveMessage =
   | { readonly type: 'gone'; readonly uid: string }
   | { readonly type: 'event'; readonly event: Stored<'Event'> }
   | { readonly type: 'arrived' }
-  | { readonly type: 'looked'; readonly waiting: Result<number> }
+  | { readonly type: 'reconciled'; readonly waiting: Result<number> }
   | { readonly type: 'pack' }
   | { readonly type: 'packed'; readonly report: Result<CompressReport> }
   | { readonly type: 'aged' }
@@ -46,7 +46,7 @@ type ArchiveMessage =
 interface ArchiveState extends ArchiveOptions {
   /** The stored record of each pod, as text. */
   readonly known: ReadonlyMap<string, string>;
-  readonly work: 'none' | 'looking' | 'packing';
+  readonly work: 'none' | 'reconciling' | 'packing';
   /** More logs arrived while a task was running. */
   readonly isDue: boolean;
   readonly hasTimer: boolean;
@@ -117,7 +117,7 @@ export const archiveActor: Actor<ArchiveMessage, ArchiveState, ArchiveOptions> =
           .reduce((next, pod) => remember(next, pod, ctx), state);
       case 'arrived':
         return checkInbox(state, ctx);
-      case 'looked':
+      case 'reconciled':
         return handleChecked(state, message.waiting, ctx);
       case 'pack':
         return pack({ ...state, hasTimer: false }, ctx);
@@ -192,9 +192,9 @@ function checkInbox(state: ArchiveState, ctx: ActorContext): ArchiveState {
   if (state.work !== 'none') return { ...state, isDue: true };
   ctx.run(
     () => state.archive.waitingBytes(),
-    (waiting) => ({ type: 'looked', waiting }),
+    (waiting) => ({ type: 'reconciled', waiting }),
   );
-  return { ...state, work: 'looking', isDue: false };
+  return { ...state, work: 'reconciling', isDue: false };
 }
 
 function handleChecked(
@@ -206,7 +206,7 @@ function handleChecked(
   const bytes = waiting.ok ? waiting.value : 0;
   if (bytes >= COMPRESS_NOW_BYTES && !state.isStuck) return pack(free, ctx);
   const next = bytes > 0 ? compressLater(free, ctx) : free;
-  if (next.isDue) ctx.after('look', CHECK_INTERVAL_MS, { type: 'arrived' });
+  if (next.isDue) ctx.after('reconcile', CHECK_INTERVAL_MS, { type: 'arrived' });
   return next;
 }
 

@@ -78,7 +78,7 @@ export interface Route {
   readonly endpoints: readonly Endpoint[];
   readonly outside: ExternalAccess;
   /** Whether other zones may have pods of the Service, so that a listener is needed even without endpoints here. */
-  readonly isShared?: boolean;
+  readonly isSpread?: boolean;
   /** Whether a traffic policy `Local` keeps connections from going to other zones. */
   readonly isNodeLocal?: boolean;
   /** Set for a route of an alias, whose connections all go to this pod of another zone. */

@@ -10,7 +10,7 @@ import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import { serviceOfSlice } from '../../objects/routing/service-slices.ts';
 import type { Balancer } from './balancer.ts';
 import type { RemoteZones } from './federation/remote-zones.ts';
-import { aliasRoutes, sharedRoutes } from './federation/shared-routes.ts';
+import { aliasRoutes, spreadRoutes } from './federation/spread-routes.ts';
 import type { Forwarder } from './forwarder.ts';
 import { listenerStatusesOf, type ListenerRegistry, type OpenSocket } from './listener-status.ts';
 import type { ProxyListener, ListeningSocket } from './proxy-listener.ts';
@@ -204,14 +204,14 @@ const directness =
 
 /** Updates the routes and sockets of the changed Services. */
 function refresh(state: RoutingState, ctx: Ctx): void {
-  const { view, changes: news, routes, endpointHealth, slots } = state;
+  const { view, changes: pending, routes, endpointHealth, slots } = state;
   const slices = endpointHealth
-    .renew([...news.nodes])
+    .renew([...pending.nodes])
     .flatMap((target) => view.listLeadingTo('EndpointSlice', target));
-  for (const service of slices.flatMap(serviceOfSlice)) news.services.add(service);
-  news.nodes.clear();
-  const batch = [...news.services].slice(0, SERVICES_LIMIT);
-  for (const key of batch) news.services.delete(key);
+  for (const service of slices.flatMap(serviceOfSlice)) pending.services.add(service);
+  pending.nodes.clear();
+  const batch = [...pending.services].slice(0, SERVICES_LIMIT);
+  for (const key of batch) pending.services.delete(key);
   const changes = batch.flatMap((key) => routes.put(key, routesNow(state, key)));
   const isKernel = state.kernel !== undefined;
   const sockets = (route: Route): readonly ProxySocket[] =>
@@ -226,7 +226,7 @@ function refresh(state: RoutingState, ctx: Ctx): void {
   }
   for (const socket of wanted) if (!slots.has(socket.name)) open(state, ctx, socket);
   for (const { old, next } of changes) syncKernelRoute(state, (next ?? old)!.key);
-  if (news.services.size > 0) return ctx.after('settled', 0, { type: 'settled' });
+  if (pending.services.size > 0) return ctx.after('settled', 0, { type: 'settled' });
   if (state.isLoading) finishLoading(state);
   if (state.departed !== undefined)
     void Promise.resolve(state.kernel?.settled()).then(state.departed);
@@ -282,10 +282,10 @@ function routesNow(
   if (dnsAddress !== undefined && proxied.service.spec?.clusterIP === dnsAddress) return [];
   const { service, slices } = proxied;
   const virtual = kernel ? virtualIpRoutes(view, remoteZones, proxied, endpointHealth) : [];
-  if (!remoteZones.isShared(namespace))
+  if (!remoteZones.isSpread(namespace))
     return [...routesOf(service, slices, endpointHealth), ...virtual];
   const aliases = aliasRoutes(service, remoteZones.aliases(service));
-  return [...sharedRoutes(view, remoteZones, proxied, endpointHealth), ...aliases, ...virtual];
+  return [...spreadRoutes(view, remoteZones, proxied, endpointHealth), ...aliases, ...virtual];
 }
 
 function close({ slots, queued, refused, kernel }: RoutingState, name: string): void {

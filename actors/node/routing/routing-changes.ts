@@ -8,7 +8,7 @@ import { namesAffectedBy } from './endpoint-health.ts';
 import type { RemoteZones } from './federation/remote-zones.ts';
 import type { PodPaths } from './pod-network/pod-paths.ts';
 
-interface ChangeSources {
+interface ChangeDependencies {
   readonly view: ObjectView;
   readonly mesh: Pick<Mesh, 'onMember'>;
   readonly podPaths?: PodPaths;
@@ -30,7 +30,7 @@ export const allServices = (view: ObjectView): readonly string[] =>
 
 /** Collects changes, and sends the actor one message for them. */
 export function watchChanges(
-  { view, mesh, podPaths, remoteZones }: ChangeSources,
+  { view, mesh, podPaths, remoteZones }: ChangeDependencies,
   pending: PendingChanges,
   notify: () => void,
 ): readonly (() => void)[] {

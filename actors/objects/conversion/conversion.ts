@@ -63,7 +63,7 @@ export type ConverterListener = (definition: string, failure: string | undefined
 export function createConversion(
   ask: CallConverter,
   random: Random,
-  hear: ConverterListener = () => undefined,
+  onCall: ConverterListener = () => undefined,
 ): Convert {
   const converted = createBoundedCache<{
     readonly object: KubernetesObject;
@@ -116,7 +116,7 @@ export function createConversion(
     let next = 0;
     for (const part of inParts(open.map((at) => objects[at]!))) {
       const response = await askFor(kind, part);
-      hear(id, response.ok ? undefined : response.error.message);
+      onCall(id, response.ok ? undefined : response.error.message);
       if (!response.ok) {
         const why = `conversion webhook for ${id} failed: ${response.error.message}`;
         return failed(new SkeinError('unavailable', why));

@@ -1,11 +1,11 @@
-// The charter: the record of which zones are federated, which of them vote, and the home zone of each shared namespace.
+// The charter: the record of which zones are federated, which of them vote, and the home zone of each spread namespace.
 //
 // Each zone stores the newest decided charter, and acts on no other. zone/federation/charter/ implements how zones
 // agree on the next one.
 
 import type { KeyValue, StoreView } from '../../../consensus/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import type { AskWriterLease } from './writer-leases.ts';
+import type { AskWriterLease } from './zone-writer-leases.ts';
 import type { DelegatedDomain } from '../global-dns/delegated-domain.ts';
 
 export interface ZoneEntry {
@@ -25,7 +25,7 @@ export interface ZoneEntry {
   readonly isDrained?: true;
 }
 
-export interface SharedNamespace {
+export interface SpreadNamespace {
   /** The home zone: the only zone that accepts writes for the namespace. */
   readonly home: string;
   /** The charter version that named the home zone. Anything that an earlier home zone published is superseded. */
@@ -34,11 +34,11 @@ export interface SharedNamespace {
   readonly zones?: readonly string[];
   /** The zones that will leave once other zones run their replicas. */
   readonly leaving?: readonly string[];
-  readonly writers?: Writers;
+  readonly writers?: PrimaryRecord;
 }
 
-/** Where a namespace's geo-replicated volumes are written. `writers.ts` interprets it. */
-export interface Writers {
+/** Where a namespace's geo-replicated volumes are written. `primary-record.ts` interprets it. */
+export interface PrimaryRecord {
   /** The primary zone. It is independent of the home zone. */
   readonly zone: string;
   readonly standby?: string | undefined;
@@ -50,7 +50,7 @@ export interface Writers {
    * version since which that has been so with these voters and this primary zone; it is set automatically.
    */
   readonly fence?: { readonly maxDataLossMs: number; readonly version: number } | undefined;
-  readonly move?: WriterMove | undefined;
+  readonly move?: PrimaryMove | undefined;
   readonly takeover?: Takeover | undefined;
 }
 
@@ -67,7 +67,8 @@ export interface ReplicatedClaim {
     | undefined;
 }
 
-export interface WriterMove {
+/** Change it only through `transition` in `move-phases.ts`. */
+export interface PrimaryMove {
   readonly to: string;
   /** The charter version since which the writers must be stopped. */
   readonly stoppedAt?: number | undefined;
@@ -115,7 +116,7 @@ export interface Charter {
   /** During a change of voters: the old voters, a majority of which must also agree. */
   readonly votersBefore?: readonly string[];
   readonly zones: Readonly<Record<string, ZoneEntry>>;
-  readonly namespaces: Readonly<Record<string, SharedNamespace>>;
+  readonly namespaces: Readonly<Record<string, SpreadNamespace>>;
   /** The domains that peers serve as authoritative name servers. */
   readonly domains?: readonly DelegatedDomain[];
 }
@@ -172,7 +173,7 @@ export function charterOf(view: Records): Charter | undefined {
 export const ownZone = (view: Records): string | undefined => view.get(ownZoneKey)?.value;
 
 /** How this zone takes part in a namespace. */
-export interface Sharing extends SharedNamespace {
+export interface Spread extends SpreadNamespace {
   /** The name of this zone. */
   readonly self: string;
   readonly isHome: boolean;
@@ -181,7 +182,7 @@ export interface Sharing extends SharedNamespace {
 }
 
 /** Undefined for a namespace that only this zone has, or that this zone does not take part in. */
-export function sharingOf(view: Records, namespace: string): Sharing | undefined {
+export function spreadOf(view: Records, namespace: string): Spread | undefined {
   const self = ownZone(view);
   const charter = charterOf(view);
   if (self === undefined || charter === undefined) return undefined;
@@ -195,7 +196,7 @@ export function sharingOf(view: Records, namespace: string): Sharing | undefined
 }
 
 /** Whether this zone and `zone` both have the namespace. Zones tell each other about no other namespace. */
-export function isSharedWith(view: Records, namespace: string, zone: string): boolean {
-  const sharing = sharingOf(view, namespace);
-  return sharing !== undefined && (sharing.home === zone || sharing.among.includes(zone));
+export function isSpreadTo(view: Records, namespace: string, zone: string): boolean {
+  const spread = spreadOf(view, namespace);
+  return spread !== undefined && (spread.home === zone || spread.among.includes(zone));
 }

@@ -1,4 +1,4 @@
-// Decides which zone may provide the volume of a claim in a shared namespace. Pure.
+// Decides which zone may provide the volume of a claim in a spread namespace. Pure.
 //
 // Every zone has a mirror of the claim, but only geo-replicated data crosses zones. The first of these that applies
 // decides:
@@ -13,11 +13,11 @@ import type { StoreView } from '../../../consensus/index.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
-import { charterOf, ownZone, sharingOf } from './charter.ts';
+import { charterOf, ownZone, spreadOf } from './charter.ts';
 import { creationOf, hasVolume, isEphemeral, volumeReports } from './volume-reports.ts';
 import { templateClaims } from './template-claims.ts';
 import { hasGeoClass } from './writer-workloads.ts';
-import { replicatedClaim, writeRefusal, writersOf } from './writers.ts';
+import { replicatedClaim, writeRefusal, primaryOf } from './primary-record.ts';
 import { distributionOf } from './zone-records.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -43,8 +43,8 @@ export function chosenZones(records: Records, { metadata }: Claim): readonly str
 /** The zones that have a volume for the claim. A removed zone counts until another zone has a volume for the claim. */
 export function zonesWithVolume(records: Records, claim: Claim): readonly string[] {
   const { namespace, name } = claim.metadata;
-  const writers = writersOf(records, namespace);
-  if (replicatedClaim(writers, name) !== undefined) return [writers!.zone];
+  const primary = primaryOf(records, namespace);
+  if (replicatedClaim(primary, name) !== undefined) return [primary!.zone];
   const self = ownZone(records) ?? '';
   // A StatefulSet creates its claims in the zone that runs it, so only their names are the same everywhere.
   const created = isMirrorable('PersistentVolumeClaim', claim) ? creationOf(claim) : undefined;
@@ -66,12 +66,12 @@ export function primaryZoneOf(
   claim: Claim,
 ): string | undefined {
   const { namespace, name } = claim.metadata;
-  const writers = writersOf(records, namespace);
-  if (writers === undefined) return undefined;
+  const primary = primaryOf(records, namespace);
+  if (primary === undefined) return undefined;
   const isNew = (): boolean =>
     hasGeoClass(view, claim) &&
-    zonesWithVolume(records, claim).every((zone) => zone === writers.zone);
-  return replicatedClaim(writers, name) !== undefined || isNew() ? writers.zone : undefined;
+    zonesWithVolume(records, claim).every((zone) => zone === primary.zone);
+  return replicatedClaim(primary, name) !== undefined || isNew() ? primary.zone : undefined;
 }
 
 /** The zones in which the Deployments that mount the claim run; undefined until the home zone has decided. */
@@ -112,7 +112,7 @@ export function zoneRefusal(
   if (self === undefined || isEphemeral(claim)) return undefined;
   const { namespace, name } = claim.metadata;
   if (primaryZoneOf(view, records, claim) !== undefined) {
-    const why = writeRefusal(records, writersOf(records, namespace)!);
+    const why = writeRefusal(records, primaryOf(records, namespace)!);
     return why && `persistentvolumeclaim "${name}" ${why}`;
   }
   const unlessHere = (zones: readonly string[], verb: string): string | undefined =>
@@ -124,23 +124,23 @@ export function zoneRefusal(
   if (chosen.length > 0) return unlessHere(chosen, 'is restricted to');
   const holders = zonesWithVolume(records, claim);
   if (holders.length > 0) return unlessHere(holders, 'has its volume in');
-  const sharing = sharingOf(records, namespace);
-  if (sharing === undefined || !isMirrorable('PersistentVolumeClaim', claim)) return undefined;
+  const spread = spreadOf(records, namespace);
+  if (spread === undefined || !isMirrorable('PersistentVolumeClaim', claim)) return undefined;
   const pinned = deploymentZones(view, records, claim);
   if (pinned === undefined || pinned.length > 1) {
-    return `persistentvolumeclaim "${name}" waits until the home zone ${sharing.home} has chosen one zone for its volume`;
+    return `persistentvolumeclaim "${name}" waits until the home zone ${spread.home} has chosen one zone for its volume`;
   }
-  return unlessHere(pinned.length > 0 ? pinned : [sharing.home], 'gets its volume in');
+  return unlessHere(pinned.length > 0 ? pinned : [spread.home], 'gets its volume in');
 }
 
-/** The warning for a workload that is written to a shared namespace and mounts claims. */
+/** The warning for a workload that is written to a spread namespace and mounts claims. */
 export function claimWarnings(
   view: Pick<ObjectView, 'get' | 'list'>,
   records: Records,
   workload: KubernetesObject,
 ): readonly string[] {
   const { namespace = '' } = workload.metadata ?? {};
-  if (sharingOf(records, namespace) === undefined) return [];
+  if (spreadOf(records, namespace) === undefined) return [];
   return templateClaims(workload).flatMap((name) => {
     const claim = view.get('PersistentVolumeClaim', namespace, name);
     if (claim !== undefined && hasGeoClass(view, claim)) return [];

@@ -1,4 +1,4 @@
-// The report in which a zone describes the endpoints of a shared Service to the other zones. Pure.
+// The report in which a zone describes the endpoints of a spread Service to the other zones. Pure.
 //
 //   /skein/zones/counts/paris/shop/services/db    {"ready":1,…,"endpoints":{"groups":[…],"pods":[…]}}
 //

@@ -1,4 +1,4 @@
-// Whether this zone may accept writes as the home zone of a shared namespace, and the records that decide it.
+// Whether this zone may accept writes as the home zone of a spread namespace, and the records that decide it.
 //
 //   no        this zone's newest charter names another home zone, or this zone has handed the namespace over
 //   surely    this is the home zone, and a majority of voting zones has recently confirmed that it knows no other

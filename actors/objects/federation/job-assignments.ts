@@ -18,7 +18,7 @@ import type { Placement } from '../../kinds/skein/placement-fields.ts';
 import type { ObjectView } from '../objects.ts';
 import { objectKey, storeKey, storePrefix } from '../store/object-keys.ts';
 import { watchAlways } from '../store/resumable-watch.ts';
-import { charterKey, charterOf, ownZone, sharingOf } from './charter.ts';
+import { charterKey, charterOf, ownZone, spreadOf } from './charter.ts';
 import { runsElsewhere } from './mirror-origins.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
 import { kindsReport } from './optional-kinds.ts';
@@ -93,7 +93,7 @@ export function assignmentOf(
   workload: KubernetesObject,
 ): Assignment | undefined {
   const { namespace = '', name } = workload.metadata ?? {};
-  if ((kind !== 'Job' && kind !== 'CronJob') || sharingOf(records, namespace) === undefined)
+  if ((kind !== 'Job' && kind !== 'CronJob') || spreadOf(records, namespace) === undefined)
     return undefined;
   const id = assignmentId(kind, workload);
   const rank = ({ attempt, state }: Assignment): number =>
@@ -144,7 +144,7 @@ const jobsSettingIn = (placement: KeyValue | undefined): string | undefined =>
 /** Whether the Job belongs to a CronJob that follows the home zone. */
 export function isRunOfFollowingCronJob(records: Records, namespace: string, job: Job): boolean {
   const owner = controllerOf(job);
-  if (owner?.kind !== 'CronJob' || sharingOf(records, namespace) === undefined) return false;
+  if (owner?.kind !== 'CronJob' || spreadOf(records, namespace) === undefined) return false;
   const kv = records.get(storeKey({ kind: 'CronJob', namespace, name: owner.name }));
   const cronJob = kv && (JSON.parse(kv.value) as KubernetesObject);
   return cronJob !== undefined && assignmentOf(records, 'CronJob', cronJob) !== undefined;
@@ -152,7 +152,7 @@ export function isRunOfFollowingCronJob(records: Records, namespace: string, job
 
 /** The zones of the namespace that are not known to support assignments. That level also brings the report. */
 export function zonesWithoutAssignments(records: Records, namespace: string): readonly string[] {
-  const { among = [], self } = sharingOf(records, namespace) ?? {};
+  const { among = [], self } = spreadOf(records, namespace) ?? {};
   return among.filter((zone) =>
     zone === self
       ? !hasLevelFeature(records, 'jobs-anywhere')
@@ -162,7 +162,7 @@ export function zonesWithoutAssignments(records: Records, namespace: string): re
 
 /** Whether `jobs: anywhere` is set and in effect. */
 export const runsJobsAnywhere = (records: Records, namespace: string): boolean =>
-  sharingOf(records, namespace) !== undefined &&
+  spreadOf(records, namespace) !== undefined &&
   jobsSettingIn(records.get(storeKey({ kind: 'Placement', namespace, name: PLACEMENT_NAME }))) ===
     'anywhere' &&
   zonesWithoutAssignments(records, namespace).length === 0;

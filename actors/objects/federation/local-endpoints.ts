@@ -1,4 +1,4 @@
-// Finds the endpoints of a shared Service that belong to this zone, and the pods behind them. Pure.
+// Finds the endpoints of a spread Service that belong to this zone, and the pods behind them. Pure.
 //
 // Hand-written EndpointSlices are mirrored into every zone. An external address means the same everywhere, but a pod's
 // address would lead to an unrelated pod in another zone.
@@ -10,7 +10,7 @@ import { canonicalAddress } from '../../values/cidr.ts';
 import type { ObjectView } from '../objects.ts';
 import { isWithin } from '../routing/foreign-addresses.ts';
 import { networkOf, type ZoneNetwork } from '../routing/zone-network.ts';
-import { sharingOf } from './charter.ts';
+import { spreadOf } from './charter.ts';
 
 type Slice = Stored<'EndpointSlice'>;
 
@@ -22,13 +22,13 @@ export function localSlices(
   slices: readonly Slice[],
 ): readonly Slice[] {
   const hasSelector = Object.keys(spec?.selector ?? {}).length > 0;
-  const sharing = hasSelector ? undefined : sharingOf(records, metadata.namespace);
-  if (sharing === undefined) return slices;
+  const spread = hasSelector ? undefined : spreadOf(records, metadata.namespace);
+  if (spread === undefined) return slices;
   const { pods } = networkOf(records);
   const isLocal = ({ targetRef, nodeName, addresses }: Slice['endpoints'][number]): boolean => {
     if (targetRef?.uid !== undefined) return view.getByUid('Pod', targetRef.uid) !== undefined;
     if (nodeName !== undefined && view.get('Node', '', nodeName) === undefined) return false;
-    return sharing.isHome || !addresses.some((address) => isWithin(pods, address));
+    return spread.isHome || !addresses.some((address) => isWithin(pods, address));
   };
   return slices.map((slice) => ({ ...slice, endpoints: slice.endpoints.filter(isLocal) }));
 }

@@ -8,13 +8,13 @@ import { isCustom, type KindId, type KubernetesObject, type ObjectKey } from '..
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { GEO_CLASS } from '../storage/geo-volumes.ts';
 import { objectKey, storeKey } from '../store/object-keys.ts';
-import { sharingOf } from './charter.ts';
+import { spreadOf } from './charter.ts';
 import { readOrigin, runsElsewhere } from './mirror-origins.ts';
 import { isMirrorable, isOptionalKind, isTokenSecret, RUNS_ONCE } from './mirrored-kinds.ts';
 import { namespaceReport, reportedName, type NamespaceReport } from './namespace-reports.ts';
 import { MIRROR_ANNOTATION, mirrorModeIn } from './optional-kinds.ts';
 import { spreadRowOf } from './spread-kinds.ts';
-import { writersOfWorkload } from './writers.ts';
+import { primaryOfWorkload } from './primary-record.ts';
 import { isAssignable } from './job-assignments.ts';
 
 type Records = Pick<StoreView, 'get'>;
@@ -34,7 +34,7 @@ export const mayStay = (kind: KindId): boolean =>
 
 /** Such a StatefulSet can move with its data. The class name tells so before the charter lists the StatefulSet. */
 const usesGeoClaims = (records: Records, key: ObjectKey, object: KubernetesObject): boolean =>
-  writersOfWorkload(records, key) !== undefined ||
+  primaryOfWorkload(records, key) !== undefined ||
   ((object as StatefulSet).spec?.volumeClaimTemplates ?? []).some(
     ({ spec }) => spec?.storageClassName === GEO_CLASS,
   );
@@ -54,7 +54,7 @@ export function staysHere(records: Records, kind: KindId, object: KubernetesObje
   // The Endpoints that controllers write are no user's concern.
   if (!isCustom(kind) && !isMirrorable(kind, object)) return false;
   const isPublished =
-    sharingOf(records, key.namespace)?.isHome === true &&
+    spreadOf(records, key.namespace)?.isHome === true &&
     mirrorModeIn(records, kind, key.namespace) !== 'own';
   return !isPublished && readOrigin(records, storeKey(key)) === undefined;
 }
@@ -66,12 +66,12 @@ export function stayingWarnings(
   object: KubernetesObject,
 ): readonly string[] {
   const { namespace, name } = objectKey(kind, object);
-  const sharing = sharingOf(records, namespace);
-  if (sharing === undefined || sharing.among.length < 2 || !staysHere(records, kind, object))
+  const spread = spreadOf(records, namespace);
+  if (spread === undefined || spread.among.length < 2 || !staysHere(records, kind, object))
     return [];
   const optIn = `other zones forward requests for it there. To mirror its kind, install the definition in each zone, with the annotation ${MIRROR_ANNOTATION}=true`;
   const consequence = spreadRowOf(kind)?.consequence ?? optIn;
   return [
-    `namespace ${namespace} is spread, but ${object.kind ?? kind} ${name} stays in zone ${sharing.self}: ${consequence}`,
+    `namespace ${namespace} is spread, but ${object.kind ?? kind} ${name} stays in zone ${spread.self}: ${consequence}`,
   ];
 }

@@ -13,7 +13,7 @@ import type { ObjectKey } from '../../kinds/kinds.ts';
 import { storeKey } from '../store/object-keys.ts';
 import { mirrorModeOf } from './mirrored-kinds.ts';
 import { zonesPrefix } from './charter.ts';
-import { isWritingZone, writersOfWorkload } from './writers.ts';
+import { isWritingZone, primaryOfWorkload } from './primary-record.ts';
 
 export const originsPrefix = `${zonesPrefix}origins`;
 
@@ -63,8 +63,8 @@ export const originOf = (view: Records, at: string): number | undefined =>
 /** Whether another zone runs this run-once workload, in which case this zone's controllers leave it alone. */
 export function runsElsewhere(view: Records, key: ObjectKey): boolean {
   if (mirrorModeOf(key.kind) !== 'home') return false;
-  const writers = writersOfWorkload(view, key);
-  if (writers !== undefined) return !isWritingZone(view, writers);
+  const primary = primaryOfWorkload(view, key);
+  if (primary !== undefined) return !isWritingZone(view, primary);
   const origin = readOrigin(view, storeKey(key));
   return origin !== undefined && origin.isActedOnHere !== true;
 }

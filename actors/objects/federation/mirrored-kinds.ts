@@ -1,4 +1,4 @@
-// Which kinds and objects of a shared namespace are written in its home zone and mirrored by the other zones.
+// Which kinds and objects of a spread namespace are written in its home zone and mirrored by the other zones.
 
 import type { Endpoints, PersistentVolumeClaim, Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import type { StoreView } from '../../../consensus/index.ts';
 import { isCustom, type KindId } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
-import { sharingOf } from './charter.ts';
+import { spreadOf } from './charter.ts';
 import { isOptionalKind, mirrorModeOf, type MirrorMode } from './mirrored-kinds.ts';
 import { namespaceReport, reportedName, type NamespaceReport } from './namespace-reports.ts';
 import { kindsHandled, spreadRowOf } from './spread-kinds.ts';
@@ -52,10 +52,10 @@ export function kindsAgreedBy(
 
 /** How this zone treats a kind in a namespace; `own` if the namespace is not spread. */
 export function mirrorModeIn(records: Records, kind: KindId, namespace: string): MirrorMode {
-  const sharing = sharingOf(records, namespace);
-  if (sharing === undefined) return 'own';
+  const spread = spreadOf(records, namespace);
+  if (spread === undefined) return 'own';
   if (!isOptionalKind(kind)) return mirrorModeOf(kind);
-  const { self, home, isHome, among } = sharing;
+  const { self, home, isHome, among } = spread;
   const supports = (zone: string): boolean =>
     kindsReport.read(records, zone, namespace)?.includes(kind) === true;
   const isAgreed =

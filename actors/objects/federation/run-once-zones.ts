@@ -1,12 +1,12 @@
-// In which zone a run-once workload of a shared namespace runs, and the condition that says that this zone is lost.
+// In which zone a run-once workload of a spread namespace runs, and the condition that says that this zone is lost.
 
 import type { StoreView } from '../../../consensus/index.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { storeKey } from '../store/object-keys.ts';
-import { charterOf, sharingOf } from './charter.ts';
+import { charterOf, spreadOf } from './charter.ts';
 import { readOrigin, runsElsewhere } from './mirror-origins.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
-import { writersOfWorkload } from './writers.ts';
+import { primaryOfWorkload } from './primary-record.ts';
 import { assignmentOf, HOME_ZONE } from './job-assignments.ts';
 
 /** The annotation in which the home zone names the zone that runs the workload. It outlasts a move of the home zone. */
@@ -29,13 +29,13 @@ export function runningZone(
   workload: KubernetesObject,
 ): string | undefined {
   const { namespace = '', name = '', annotations } = workload.metadata ?? {};
-  const self = sharingOf(records, namespace)?.self;
+  const self = spreadOf(records, namespace)?.self;
   if (self === undefined || !isMirrorable(kind, workload)) return undefined;
   const assigned = assignmentOf(records, kind, workload)?.zone;
   if (assigned !== undefined)
-    return assigned === HOME_ZONE ? sharingOf(records, namespace)!.home : assigned;
+    return assigned === HOME_ZONE ? spreadOf(records, namespace)!.home : assigned;
   const key = { kind, namespace, name };
-  const primary = writersOfWorkload(records, key)?.zone;
+  const primary = primaryOfWorkload(records, key)?.zone;
   if (primary !== undefined) return primary;
   if (!runsElsewhere(records, key)) return self;
   const named = annotations?.[RUNS_IN] ?? '';

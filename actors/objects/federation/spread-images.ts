@@ -19,7 +19,7 @@ import {
   type LoadedImage,
 } from '../images/loaded-images.ts';
 import type { ObjectView } from '../objects.ts';
-import { charterOf, sharingOf } from './charter.ts';
+import { charterOf, spreadOf } from './charter.ts';
 import { namespaceReport, reportedName, type NamespaceReport } from './namespace-reports.ts';
 import { isZoneAdministrator } from './zone-administrators.ts';
 
@@ -127,9 +127,9 @@ export function spreadImagesOf(
   records: Records,
   namespace: string,
 ): readonly SpreadImage[] {
-  const sharing = sharingOf(records, namespace);
-  if (sharing === undefined) return [];
-  const { home, among } = sharing;
+  const spread = spreadOf(records, namespace);
+  if (spread === undefined) return [];
+  const { home, among } = spread;
   const others = among.filter(
     (zone) => zone !== home && isZoneAdministrator(view, namespace, zone),
   );
@@ -173,6 +173,6 @@ export function imageReferenceIn(
   if (reference === undefined || reference.digest !== undefined) return image;
   const name = fullImageName(image);
   const found = spreadImagesOf(view, records, namespace).find((one) => one.name === name);
-  if (found === undefined || found.zone === sharingOf(records, namespace)?.self) return image;
+  if (found === undefined || found.zone === spreadOf(records, namespace)?.self) return image;
   return `${reference.registry}/${reference.repository}@${found.digest}`;
 }

@@ -1,4 +1,4 @@
-// The records in which each zone reports whether it has a volume for a claim of a shared namespace.
+// The records in which each zone reports whether it has a volume for a claim of a spread namespace.
 //
 //   /skein/zones/counts/paris/shop/claims/data    {"created":"…","hasVolume":true}
 //

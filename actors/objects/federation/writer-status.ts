@@ -7,13 +7,13 @@ import { PLACEMENT_NAME } from '../../kinds/skein/placement.ts';
 import { isActive } from '../../kinds/skein/placement-confirmation.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { ObjectView } from '../objects.ts';
-import { charterOf, sharingOf, type Takeover, type Writers } from './charter.ts';
+import { charterOf, spreadOf, type Takeover, type PrimaryRecord } from './charter.ts';
 import { isZoneLost } from './failover-records.ts';
 import { namespaceReport, reportedName, type NamespaceReport } from './namespace-reports.ts';
 import { failoverObstacle, geoWorkloads, moveObstacle } from './writer-workloads.ts';
 import type { GeoWorkload } from './writer-workloads.ts';
-import { WRITER_LEASE_MS } from './writer-leases.ts';
-import { writersOf } from './writers.ts';
+import { WRITER_LEASE_MS } from './zone-writer-leases.ts';
+import { primaryOf } from './primary-record.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -27,10 +27,13 @@ const zoneReport = z.object({
   /** The claims that hold the unreplicated data of this zone. */
   unreplicated: z.array(reportedName).max(16).readonly().optional(),
 });
-export type WritersReport = z.infer<typeof zoneReport>;
-export const writersReport: NamespaceReport<WritersReport> = namespaceReport('writers', zoneReport);
+export type ReplicationReport = z.infer<typeof zoneReport>;
+export const replicationReport: NamespaceReport<ReplicationReport> = namespaceReport(
+  'writers',
+  zoneReport,
+);
 
-export const protectionKey = ({ takeover, fence, claims }: Writers): string =>
+export const protectionKey = ({ takeover, fence, claims }: PrimaryRecord): string =>
   hash64([takeover?.version, fence?.version, ...Object.values(claims).map(({ id }) => id)].join());
 
 /** The part of the bound on the data loss that passes until a standby knows that the writers are fenced. */
@@ -73,9 +76,9 @@ const lacking = (reason: string, message: string): Protection => ({
 function standbyProblem(
   records: Records,
   namespace: string,
-  writers: Writers,
+  primary: PrimaryRecord,
 ): Protection | undefined {
-  const { zone, standby } = writers;
+  const { zone, standby } = primary;
   if (standby === undefined) {
     const need =
       'an open zone of the namespace with a node that supports Btrfs and has enough space';
@@ -88,8 +91,8 @@ function standbyProblem(
   if (isZoneLost(records, standby))
     return lacking('StandbyUnreachable', `the standby zone ${standby} is lost`);
   const { protects, problem = 'it has not confirmed its snapshots yet' } =
-    writersReport.read(records, standby, namespace) ?? {};
-  return protects === protectionKey(writers)
+    replicationReport.read(records, standby, namespace) ?? {};
+  return protects === protectionKey(primary)
     ? undefined
     : lacking('Lagging', `the standby zone ${standby} is behind ${zone}: ${problem}`);
 }
@@ -100,11 +103,11 @@ export function protectionOf(
   records: Records,
   namespace: string,
 ): Protection | undefined {
-  if ((sharingOf(records, namespace)?.among.length ?? 0) === 0) return undefined;
-  const writers = writersOf(records, namespace);
-  const workloads = geoWorkloads(view, namespace, writers);
+  if ((spreadOf(records, namespace)?.among.length ?? 0) === 0) return undefined;
+  const primary = primaryOf(records, namespace);
+  const workloads = geoWorkloads(view, namespace, primary);
   const isWanted = isActive(view.get('Placement', namespace, PLACEMENT_NAME), 'singleWriters');
-  if (writers === undefined) {
+  if (primary === undefined) {
     if (workloads.length > 0) {
       const why =
         'a volume must exist, and all zones must be reachable and have finished their upgrade';
@@ -113,9 +116,9 @@ export function protectionOf(
     const why = 'singleWriters: move applies to workloads with claims of the class geo-replicated';
     return isWanted ? lacking('NoClaims', `${why}, and there are none`) : undefined;
   }
-  const problem = standbyProblem(records, namespace, writers);
+  const problem = standbyProblem(records, namespace, primary);
   if (problem !== undefined) return problem;
-  const { zone, standby = '', fence } = writers;
+  const { zone, standby = '', fence } = primary;
   const roles = `primary in ${zone}, standby in ${standby}`;
   const stuck = moveObstacle(workloads);
   if (stuck !== undefined) return lacking('CannotMove', `${roles}, but ${stuck}`);
@@ -140,9 +143,9 @@ export function movableWorkloads(
   zone: string,
   namespace: string,
 ): readonly GeoWorkload[] {
-  const writers = writersOf(records, namespace);
-  if (writers?.zone !== zone || writers.standby === undefined) return [];
-  const workloads = geoWorkloads(view, namespace, writers);
+  const primary = primaryOf(records, namespace);
+  if (primary?.zone !== zone || primary.standby === undefined) return [];
+  const workloads = geoWorkloads(view, namespace, primary);
   return moveObstacle(workloads) === undefined ? workloads : [];
 }
 
@@ -151,8 +154,8 @@ export const unreplicatedClaims = (
   records: Records,
   namespace: string,
 ): readonly { readonly zone: string; readonly claim: string }[] =>
-  (sharingOf(records, namespace)?.among ?? []).flatMap((zone) =>
-    (writersReport.read(records, zone, namespace)?.unreplicated ?? []).map((claim) => ({
+  (spreadOf(records, namespace)?.among ?? []).flatMap((zone) =>
+    (replicationReport.read(records, zone, namespace)?.unreplicated ?? []).map((claim) => ({
       zone,
       claim,
     })),

@@ -5,9 +5,9 @@ import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
 import { GEO_PROVISIONER } from '../storage/geo-volumes.ts';
 import { storageClassOf } from '../storage/volume-claims.ts';
-import type { Writers } from './charter.ts';
+import type { PrimaryRecord } from './charter.ts';
 import { templateClaims } from './template-claims.ts';
-import { replicatedClaim } from './writers.ts';
+import { replicatedClaim } from './primary-record.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
@@ -38,10 +38,10 @@ export interface GeoWorkload {
 export function geoWorkloads(
   view: View,
   namespace: string,
-  writers: Writers | undefined,
+  primary: PrimaryRecord | undefined,
 ): readonly GeoWorkload[] {
   const isGeo = (name: string, claim: PersistentVolumeClaim | undefined): boolean =>
-    replicatedClaim(writers, name) !== undefined ||
+    replicatedClaim(primary, name) !== undefined ||
     (claim !== undefined && hasGeoClass(view, claim));
   const describe = (
     kind: GeoWorkload['kind'],

@@ -22,7 +22,7 @@ export const zoneQuery = z.object({
 });
 export type ZoneQuery = z.infer<typeof zoneQuery>;
 
-export interface ZoneQueryPorts {
+export interface ZoneQueryDependencies {
   readonly federation: Pick<FederationLinks, 'zones' | 'open'>;
   readonly clock: Clock;
 }
@@ -37,19 +37,19 @@ export interface ZoneResponses<T> {
 
 /** Sends the query to these zones at once. */
 export async function queryZones<T>(
-  { federation, clock }: ZoneQueryPorts,
+  { federation, clock }: ZoneQueryDependencies,
   zones: readonly string[],
   ask: z.input<typeof zoneQuery>,
   answer: z.ZodType<T>,
 ): Promise<ZoneResponses<T>> {
   const results = await Promise.all(
     zones.map(async (zone) => {
-      const { isHeard, news } = federation.zones().find(({ name }) => name === zone) ?? {};
-      if (isHeard !== true) return { zone, isOutdated: false };
+      const { isReachable, report } = federation.zones().find(({ name }) => name === zone) ?? {};
+      if (isReachable !== true) return { zone, isOutdated: false };
       const request = { zone, service: 'offer', ask, answer, withinMs: QUERY_TIMEOUT_MS } as const;
       const response = await requestFromZone(federation, clock, request);
       if (response.ok) return { zone, response };
-      return { zone, isOutdated: (news?.level ?? Infinity) < levelWith('zone-reports') };
+      return { zone, isOutdated: (report?.level ?? Infinity) < levelWith('zone-reports') };
     }),
   );
   const without = (isOutdated: boolean): readonly string[] =>

@@ -10,18 +10,18 @@ import { ownZone, zonesPrefix } from './charter.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
-/** A workload or Service of a shared namespace. */
-export interface SharedName {
+/** A workload or Service of a spread namespace. */
+export interface SpreadName {
   readonly resource: 'deployments' | 'services';
   readonly namespace: string;
   readonly name: string;
 }
 
-const place = ({ namespace, resource, name }: SharedName): string =>
+const place = ({ namespace, resource, name }: SpreadName): string =>
   `${namespace}/${resource}/${name}`;
 
 /** The workload or Service that a distribution or counts key refers to; undefined for other keys. */
-export function sharedNameOf(key: string): SharedName | undefined {
+export function spreadNameOf(key: string): SpreadName | undefined {
   const path = key.startsWith(distributionPrefix)
     ? key.slice(distributionPrefix.length)
     : /^\/skein\/zones\/counts\/[^/]+\/(.*)$/.exec(key)?.[1];
@@ -51,7 +51,7 @@ export interface ReplicaDistribution {
 }
 
 export const distributionPrefix = `${zonesPrefix}shares/`;
-export const distributionKey = (name: SharedName): string => `${distributionPrefix}${place(name)}`;
+export const distributionKey = (name: SpreadName): string => `${distributionPrefix}${place(name)}`;
 
 /** How many replicas run in a zone, or how many pods serve a Service there. */
 export interface ZoneCounts {
@@ -69,7 +69,7 @@ export interface ZoneCounts {
 
 export const ALL_COUNTS_PREFIX = `${zonesPrefix}counts/`;
 export const countsPrefix = (zone: string): string => `${ALL_COUNTS_PREFIX}${zone}/`;
-export const countsKey = (zone: string, name: SharedName): string =>
+export const countsKey = (zone: string, name: SpreadName): string =>
   `${countsPrefix(zone)}${place(name)}`;
 
 /** A zone's failover state. Absent for a zone that runs all its replicas and has not been unreachable lately. */
@@ -102,9 +102,9 @@ const read = (view: Records, key: string): unknown => {
   return kv === undefined ? undefined : JSON.parse(kv.value);
 };
 
-export const distributionOf = (view: Records, name: SharedName): ReplicaDistribution | undefined =>
+export const distributionOf = (view: Records, name: SpreadName): ReplicaDistribution | undefined =>
   read(view, distributionKey(name)) as ReplicaDistribution | undefined;
-export const countsOf = (view: Records, zone: string, name: SharedName): ZoneCounts | undefined =>
+export const countsOf = (view: Records, zone: string, name: SpreadName): ZoneCounts | undefined =>
   read(view, countsKey(zone, name)) as ZoneCounts | undefined;
 
 export const failoverStateOf = (view: Records, zone: string): FailoverState | undefined =>
@@ -125,7 +125,7 @@ export function failoverStatesOf(
 /** Updates this zone's record of a workload's replicas or a Service's pods. Without counts, the record is deleted. */
 export function updateOwnCounts(
   view: Records,
-  name: SharedName,
+  name: SpreadName,
   counts: ZoneCounts | undefined,
 ): readonly Operation[] {
   const self = ownZone(view);

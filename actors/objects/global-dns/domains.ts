@@ -4,7 +4,7 @@ import type { StoreView } from '../../../consensus/index.ts';
 import type { PublicEndpoint } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
-import { charterOf, ownZone, sharingOf, type Charter } from '../federation/charter.ts';
+import { charterOf, ownZone, spreadOf, type Charter } from '../federation/charter.ts';
 import { CLUSTER_DOMAIN } from '../routing/cluster-addresses.ts';
 import { DOMAINS_LIMIT, isWithin, SERVERS_LIMIT } from './delegated-domain.ts';
 import type { DelegatedDomain, DomainServer } from './delegated-domain.ts';
@@ -31,7 +31,7 @@ export function domainsOf(records: Records): readonly DelegatedDomain[] {
 
 /** The zones that run a namespace of this zone. */
 export const zonesOfNamespace = (records: Records, namespace: string): readonly string[] =>
-  sharingOf(records, namespace)?.among ?? [ownZone(records) ?? ''];
+  spreadOf(records, namespace)?.among ?? [ownZone(records) ?? ''];
 
 /** Why the domain has no names of this namespace. All its name servers must give the same answer. */
 export function whyNotServed(
@@ -39,7 +39,7 @@ export function whyNotServed(
   { servers }: DelegatedDomain,
   namespace: string,
 ): string | undefined {
-  const zones = [...zonesOfNamespace(records, namespace), sharingOf(records, namespace)?.home];
+  const zones = [...zonesOfNamespace(records, namespace), spreadOf(records, namespace)?.home];
   const lacking = servers.find(({ zone }) => !zones.includes(zone));
   return (
     lacking &&

@@ -10,7 +10,7 @@ import { ENDPOINTS_LIMIT, PUBLIC_ADDRESSES_LIMIT } from '../../../mesh/index.ts'
 import type { FederationLinks } from '../../../mesh/index.ts';
 import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { isIpAddress } from '../../values/ip-addresses.ts';
-import { charterKey, charterOf, sharingOf } from '../federation/charter.ts';
+import { charterKey, charterOf, spreadOf } from '../federation/charter.ts';
 import { namespaceReport, reportedName } from '../federation/namespace-reports.ts';
 import type { NamespaceReport } from '../federation/namespace-reports.ts';
 import { ALL_COUNTS_PREFIX } from '../federation/zone-records.ts';
@@ -82,10 +82,10 @@ export const createRemoteAddresses = (
 ): RemoteAddresses => ({
   of: (kind, { metadata: { namespace = '', name } = {} }) => {
     const { view: records } = store;
-    const { among = [] } = sharingOf(records, namespace) ?? {};
+    const { among = [] } = spreadOf(records, namespace) ?? {};
     return links
       .zones()
-      .filter((zone) => zone.isHeard && among.includes(zone.name))
+      .filter((zone) => zone.isReachable && among.includes(zone.name))
       .filter((zone) => charterOf(records)?.zones[zone.name]?.isDrained !== true)
       .map((zone) => addressesReport.read(records, zone.name, namespace)?.[`${kind}/${name}`] ?? [])
       .filter((addresses) => addresses.length > 0);

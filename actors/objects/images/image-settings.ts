@@ -85,8 +85,8 @@ export const imageSettingsRule: RecordRule = {
   prefix: imageSettingsKey,
   refuse: (_record, { behalf }) =>
     behalf?.type === 'user' &&
-    behalf.deed.resource === IMAGE_SETTINGS &&
-    behalf.deed.verb === 'create'
+    behalf.action.resource === IMAGE_SETTINGS &&
+    behalf.action.verb === 'create'
       ? undefined
       : 'image settings can be changed only through their resource',
 };

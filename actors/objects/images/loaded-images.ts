@@ -60,9 +60,9 @@ export function imageAmong(images: readonly LoadedImage[], image: string): Loade
 export const loadedImagesRule: RecordRule = {
   prefix: LOADED_PREFIX,
   refuse: ({ value }, { behalf }) => {
-    const isUsers = behalf?.type === 'user' && behalf.deed.resource === LOADED_IMAGES;
+    const isUsers = behalf?.type === 'user' && behalf.action.resource === LOADED_IMAGES;
     const verb = value === undefined ? 'delete' : 'create';
-    if (!isUsers || behalf.deed.verb !== verb) {
+    if (!isUsers || behalf.action.verb !== verb) {
       return 'images can be loaded only through their resource';
     }
     if (value === undefined) return undefined;

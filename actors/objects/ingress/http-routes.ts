@@ -49,7 +49,7 @@ export interface HttpRoute {
   /** The route's backends. If the list is empty, requests are answered with 503. */
   readonly backends: readonly HttpBackend[];
   /** Gets the requests while the backends have no ready pod. */
-  readonly standby?: HttpBackend;
+  readonly whenEmpty?: HttpBackend;
   readonly settings: RouteSettings;
 }
 

@@ -197,9 +197,9 @@ function routeMaker(
     if ('problem' in found) report('BackendMissing', found.problem);
     return 'problem' in found ? undefined : found;
   };
-  const { standbyService: name, clientCertificates } = annotated;
+  const { defaultService: name, clientCertificates } = annotated;
   const number = name && view.get('Service', owner.namespace, name)?.spec?.ports?.[0]?.port;
-  const standby = name && backendOf({ service: { name, port: { number: number || 80 } } });
+  const whenEmpty = name && backendOf({ service: { name, port: { number: number || 80 } } });
   return (host, path, given) => {
     const backend = backendOf(given);
     const isClosed = host === '' && clientCertificates !== undefined;
@@ -211,7 +211,7 @@ function routeMaker(
       ...(isClosed && { answer: 503 }),
     };
     const backends = backend === undefined ? [] : [backend];
-    return { owner, port: 80, host, path, backends, settings, ...(standby && { standby }) };
+    return { owner, port: 80, host, path, backends, settings, ...(whenEmpty && { whenEmpty }) };
   };
 }
 
@@ -247,8 +247,8 @@ function settingsOf(
 }
 
 function routeEntries(routes: readonly HttpRoute[], annotated: AnnotatedSettings): number {
-  const { settings, canary, standbyService, clientCertificates } = annotated;
-  const copies = canary ? CANARY_ROUTES_LIMIT : standbyService ? 2 : 1;
+  const { settings, canary, defaultService, clientCertificates } = annotated;
+  const copies = canary ? CANARY_ROUTES_LIMIT : defaultService ? 2 : 1;
   const perRoute =
     copies * DEFAULT_LISTEN_PORTS.length + textEntries([settings, canary, clientCertificates]);
   const sections = new Set(
@@ -272,10 +272,12 @@ function routeEntries(routes: readonly HttpRoute[], annotated: AnnotatedSettings
 /** Every backend that the proxy may connect to for a route. */
 export const backendsOfRoute = ({
   backends,
-  standby,
+  whenEmpty,
   settings,
 }: HttpRoute): readonly HttpBackend[] =>
-  [...backends, standby, settings.externalAuth?.server?.backend].filter((one) => one !== undefined);
+  [...backends, whenEmpty, settings.externalAuth?.server?.backend].filter(
+    (one) => one !== undefined,
+  );
 
 function reportAnnotations({ idle, missingGuards }: AnnotatedSettings, report: Report): void {
   if (idle.length > 0) report('WithoutEffect', `annotations: ${idle.join('; ')}`);

@@ -82,8 +82,8 @@ export const evictionPolicyRule: RecordRule = {
   prefix: evictionPolicyKey,
   refuse: (_record, { behalf }) =>
     behalf?.type === 'user' &&
-    behalf.deed.resource === EVICTION_POLICIES &&
-    behalf.deed.verb === 'create'
+    behalf.action.resource === EVICTION_POLICIES &&
+    behalf.action.verb === 'create'
       ? undefined
       : 'the eviction policy is changed through its resource',
 };

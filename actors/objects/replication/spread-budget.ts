@@ -14,8 +14,8 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { controllerOf, timestamp } from '../../kinds/meta/meta.ts';
 import { isPodReady, isPodTerminating } from '../../kinds/pod/pod-status.ts';
 import { selectorOf } from '../../kinds/values/label-selectors.ts';
-import { sharingOf } from '../federation/charter.ts';
-import { queryZones, type ZoneQueryPorts } from '../federation/zone-queries.ts';
+import { spreadOf } from '../federation/charter.ts';
+import { queryZones, type ZoneQueryDependencies } from '../federation/zone-queries.ts';
 import { countsOf } from '../federation/zone-records.ts';
 import type { ObjectView, ObjectWrite } from '../objects.ts';
 
@@ -67,7 +67,7 @@ export function availableIn(
 
 /** The other zones whose pods count for the budgets of a namespace. */
 export function otherZonesOf(records: Records, namespace: string): readonly string[] {
-  const { among = [], self } = sharingOf(records, namespace) ?? {};
+  const { among = [], self } = spreadOf(records, namespace) ?? {};
   return among.filter((zone) => zone !== self);
 }
 
@@ -92,7 +92,7 @@ export function withoutReservation(budget: Budget, pod: string): Budget {
   return { ...budget, status: { ...budget.status!, disruptedPods } };
 }
 
-export interface ReservationPorts extends ZoneQueryPorts {
+export interface ReservationDependencies extends ZoneQueryDependencies {
   readonly view: ObjectView;
   readonly records: Records;
   /** Writes the budget and catches up with the zone. False after a conflict. */
@@ -107,13 +107,13 @@ export interface BudgetRefusal {
 
 /** Why the zones together cannot spare `needed` more pods; undefined if they can. */
 export async function shortageOf(
-  ports: Omit<ReservationPorts, 'write'>,
+  ports: Omit<ReservationDependencies, 'write'>,
   budget: Budget,
   needed: number,
 ): Promise<BudgetRefusal | undefined> {
   const { view, records, clock } = ports;
   const { namespace, name } = budget.metadata;
-  const { self = '' } = sharingOf(records, namespace) ?? {};
+  const { self = '' } = spreadOf(records, namespace) ?? {};
   for (let counts = 1; ; counts++) {
     const zones = otherZonesOf(records, namespace);
     const query = { query: 'budget', namespace, name } as const;
@@ -148,7 +148,7 @@ const update = (object: Budget): ObjectWrite => ({
 
 /** Gives a reservation up. If that fails, the reservation expires after two minutes. */
 export async function releaseReservation(
-  { view, write }: ReservationPorts,
+  { view, write }: ReservationDependencies,
   { metadata }: Budget,
   pod: string,
 ): Promise<void> {
@@ -165,7 +165,7 @@ export type Reservation =
 
 /** Reserves the pod's eviction. `budget` is the budget after this zone has counted it down. */
 export async function reserveEviction(
-  ports: ReservationPorts,
+  ports: ReservationDependencies,
   budget: Budget,
   pod: string,
 ): Promise<Reservation> {

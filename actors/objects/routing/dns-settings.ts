@@ -132,8 +132,8 @@ export const dnsSettingsRule: RecordRule = {
   prefix: dnsSettingsKey,
   refuse: (_record, { behalf }) =>
     behalf?.type === 'user' &&
-    behalf.deed.resource === DNS_SETTINGS &&
-    behalf.deed.verb === 'create'
+    behalf.action.resource === DNS_SETTINGS &&
+    behalf.action.verb === 'create'
       ? undefined
       : 'the DNS settings are changed through their resource',
 };

@@ -92,8 +92,8 @@ export const networkRule: RecordRule = {
   prefix: networkKey,
   refuse: (_record, { behalf }) =>
     (behalf?.type === 'user' &&
-      behalf.deed.resource === NETWORKS &&
-      behalf.deed.verb === 'create') ||
+      behalf.action.resource === NETWORKS &&
+      behalf.action.verb === 'create') ||
     (behalf?.type === 'duty' && behalf.duty === POD_RANGES_DUTY)
       ? undefined
       : 'network settings can be changed only through their resource',

@@ -56,7 +56,7 @@ const sourceOf = (kind: KindId, { metadata }: KubernetesObject) => ({
 export const serviceClaimant = (namespace: string, name: string): string =>
   `Service ${namespace}/${name}`;
 
-/** Whether this zone gives the Service its addresses. Each zone does so for its own mirror of a shared Service. */
+/** Whether this zone gives the Service its addresses. Each zone does so for its own mirror of a spread Service. */
 export function isBalancedHere(service: Stored<'Service'>, records: StoreView): boolean {
   return (
     service.spec?.type === 'LoadBalancer' &&

@@ -18,7 +18,7 @@ export interface UserAction {
 
 export type Behalf =
   /** The authenticated user of a request, and what was requested. */
-  | { readonly type: 'user'; readonly user: Requester; readonly deed: UserAction }
+  | { readonly type: 'user'; readonly user: Requester; readonly action: UserAction }
   /** The holder of this duty. */
   | { readonly type: 'duty'; readonly duty: string }
   /** The leader of the zone, which writes which nodes are lost, which members have left, and what has expired. */
@@ -26,8 +26,11 @@ export type Behalf =
   /** A holder of the cluster's authority, which admits new members. */
   | { readonly type: 'authority' };
 
-/** The text that the leader's check reads. */
-export const formatBehalf = (behalf: Behalf): string => JSON.stringify(behalf);
+/** The text that the leader's check reads. There, a user's action has its released name `deed`. */
+export const formatBehalf = (behalf: Behalf): string =>
+  JSON.stringify(
+    behalf.type === 'user' ? { type: 'user', user: behalf.user, deed: behalf.action } : behalf,
+  );
 
 const isText = (value: unknown): value is string => typeof value === 'string';
 
@@ -46,18 +49,21 @@ export function parseBehalf(text: string): Behalf | undefined {
     case 'duty':
       return isText(parsed['duty']) ? { type: 'duty', duty: parsed['duty'] } : undefined;
     case 'user': {
-      const { user, deed } = parsed as { user?: Partial<Requester>; deed?: Partial<UserAction> };
+      const { user, deed: action } = parsed as {
+        user?: Partial<Requester>;
+        deed?: Partial<UserAction>;
+      };
       const isUser =
         isText(user?.name) && Array.isArray(user.groups) && user.groups.every((one) => isText(one));
       const isAction = [
-        deed?.verb,
-        deed?.group,
-        deed?.resource,
-        deed?.subresource,
-        deed?.namespace,
-        deed?.name,
+        action?.verb,
+        action?.group,
+        action?.resource,
+        action?.subresource,
+        action?.namespace,
+        action?.name,
       ].every((one) => isText(one));
-      return isUser && isAction ? (parsed as unknown as Behalf) : undefined;
+      return isUser && isAction ? ({ type: 'user', user, action } as Behalf) : undefined;
     }
     default:
       return undefined;

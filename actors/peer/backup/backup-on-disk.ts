@@ -41,7 +41,7 @@ export async function checkBackup(path: string, passphrase: string): Promise<Bac
 }
 
 /**
- * The shared namespaces for which the zone was the home zone at the time of the backup. Errors: those of `checkBackup`.
+ * The spread namespaces for which the zone was the home zone at the time of the backup. Errors: those of `checkBackup`.
  */
 export async function homeNamespacesIn(
   path: string,

@@ -15,13 +15,13 @@ const AT_ONCE_LIMIT = 2;
 /** A client that reads nothing for this long is disconnected. */
 const IDLE_TIMEOUT_MS = 60_000;
 
-export interface BackupPorts extends BackupSource {
+export interface BackupDependencies extends BackupSource {
   /** The API address of a peer that holds the cluster's CA keys, while this peer does not. */
   readonly holderApi: () => string | undefined;
   readonly log: Logger;
 }
 
-export function backups(ports: BackupPorts): ExtraResource {
+export function backups(ports: BackupDependencies): ExtraResource {
   let underWay = 0;
 
   const create = async ({ body }: ExtraRequest) => {

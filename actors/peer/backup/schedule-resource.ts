@@ -17,12 +17,12 @@ import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.
 const NAME = 'zone';
 const kind = 'BackupSchedule';
 
-export interface SchedulePorts {
+export interface ScheduleDependencies {
   readonly store: Pick<Store, 'view' | 'transact'>;
   readonly clock: Clock;
 }
 
-export function backupSchedules({ store, clock }: SchedulePorts): ExtraResource {
+export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraResource {
   const objects = (): readonly object[] => {
     const schedule = scheduleIn(store.view);
     if (schedule === undefined) return [];

@@ -1,4 +1,4 @@
-// The federation feature: links to other zones, the charter, mirroring of shared namespaces, and replica distribution.
+// The federation feature: links to other zones, the charter, mirroring of spread namespaces, and replica distribution.
 
 import { createUserEntrance } from '../../api/all-zones/user-connections.ts';
 import { serveCustomKinds } from '../../api/federation/custom-server.ts';

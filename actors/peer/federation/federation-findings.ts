@@ -10,7 +10,7 @@ import {
   takeoverText,
   unreplicatedClaims,
 } from '../../objects/federation/writer-status.ts';
-import { writersOf } from '../../objects/federation/writers.ts';
+import { primaryOf } from '../../objects/federation/primary-record.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import {
   isRemoved,
@@ -31,7 +31,7 @@ function replicationFindings(
   namespace: string,
   wallMs: number,
 ): readonly FederationProblem[] {
-  const { zone = '', takeover } = writersOf(records, namespace) ?? {};
+  const { zone = '', takeover } = primaryOf(records, namespace) ?? {};
   const protection = protectionOf(view, records, namespace);
   const about = { about: namespace, remedy: `skein move ${namespace} shows the details` };
   const found: FederationProblem[] = unreplicatedClaims(records, namespace).map(
@@ -77,8 +77,8 @@ export function federationFindings(
     const sentence = `${REMOVED}; its spread namespaces keep running here, and get no more updates`;
     return [{ ...fault, sentence, remedy: REJOIN }, ...inactive];
   }
-  const isLate = ({ isHeard, sinceMs }: ZoneObservation): boolean =>
-    !isHeard && monotonicMs - sinceMs >= UNREACHABLE_AFTER_MS;
+  const isLate = ({ isReachable, sinceMs }: ZoneObservation): boolean =>
+    !isReachable && monotonicMs - sinceMs >= UNREACHABLE_AFTER_MS;
   const outages = zoneOutages(view, records, zones, isLate).map(
     ({ zone, title, effect, remedy }) => ({
       ...fault,

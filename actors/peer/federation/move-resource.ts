@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
-import type { Charter, Writers } from '../../objects/federation/charter.ts';
+import type { Charter, PrimaryRecord } from '../../objects/federation/charter.ts';
 import {
   protectionOf,
   takeoverText,
@@ -12,12 +12,19 @@ import {
   unreplicatedClaims,
 } from '../../objects/federation/writer-status.ts';
 import { geoWorkloads, moveObstacle } from '../../objects/federation/writer-workloads.ts';
-import { standbysOf, withWriters, writersIn, writersOf } from '../../objects/federation/writers.ts';
+import {
+  standbysOf,
+  withPrimary,
+  primaryIn,
+  primaryOf,
+} from '../../objects/federation/primary-record.ts';
 import { queryZones } from '../../objects/federation/zone-queries.ts';
-import { observeVolumes, wallTimeOf } from '../../zone/federation/writers/namespace-step.ts';
+import { observeVolumes, inWallTime } from '../../zone/federation/writers/namespace-step.ts';
 import { replicatedUntilMs, standbyReport } from '../../zone/federation/writers/takeover-plan.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
+import { phaseOf, transition } from '../../objects/federation/move-phases.ts';
+import type { MoveEvent, MovePhase } from '../../objects/federation/move-phases.ts';
 
 type Dependencies = Pick<
   OpenedParts,
@@ -41,13 +48,13 @@ export async function lagHere(
   namespace: string,
 ): Promise<StandbyLag> {
   const seen = await observeVolumes(deps, clock, namespace);
-  const writers = writersOf(deps.store.view, namespace);
-  if (writers === undefined) return {};
-  const untilMs = replicatedUntilMs(writers, { ...seen, askedMs: wallTimeOf(clock, seen.askedMs) });
+  const primary = primaryOf(deps.store.view, namespace);
+  if (primary === undefined) return {};
+  const untilMs = replicatedUntilMs(primary, inWallTime(clock, seen));
   return {
     lagMs: untilMs === undefined ? undefined : clock.wallMs() - untilMs,
     isLagUnknown: untilMs === UNKNOWN_SINCE_MS || undefined,
-    problem: standbyReport(writers, seen).problem,
+    problem: standbyReport(primary, seen).problem,
     transferError: [...seen.volumes.values()].find(({ problem }) => problem)?.problem,
   };
 }
@@ -62,6 +69,13 @@ const moveSpec = z.object({
     ),
 });
 
+const API_PHASES: Readonly<Record<MovePhase, string>> = {
+  replicating: 'Replicating',
+  'catching-up': 'CatchingUp',
+  'writers-stopped': 'Stopping',
+  forced: 'Stopping',
+};
+
 const notReplicated = (namespace: string): string =>
   `namespace "${namespace}" has no replicated volumes: it must be spread, and have a bound claim of the class geo-replicated`;
 
@@ -72,25 +86,27 @@ export function withMove(
   { to, failover }: z.infer<typeof moveSpec>,
 ): Result<Charter> {
   const invalid = (why: string): Result<never> => failed(new SkeinError('invalid', why));
-  const writers = writersIn(charter, namespace);
-  if (writers === undefined) return failed(new SkeinError('not-found', notReplicated(namespace)));
-  const moved = (move: Writers['move']) =>
-    ok(withWriters(charter, namespace, { ...writers, move }));
-  if (to === writers.zone) return moved(undefined);
+  const primary = primaryIn(charter, namespace);
+  if (primary === undefined) return failed(new SkeinError('not-found', notReplicated(namespace)));
+  const after = (event: MoveEvent): Result<Charter> => {
+    const next = transition(primary, event, charter.version + 1);
+    return ok(next === primary ? charter : withPrimary(charter, namespace, next));
+  };
+  if (to === primary.zone) return after({ type: 'cancel' });
   const { zones = Object.keys(charter.zones), leaving = [] } = charter.namespaces[namespace]!;
   const known = zones.filter((zone) => !charter.zones[zone]?.isWitness && !leaving.includes(zone));
   if (!known.includes(to))
     return invalid(`namespace ${namespace} has no zone "${to}": its zones are ${known.join(', ')}`);
   if (failover) {
-    return standbysOf(writers).includes(to)
-      ? moved({ to, stoppedAt: charter.version + 1, isForced: true })
+    return standbysOf(primary).includes(to)
+      ? after({ type: 'force', to })
       : invalid(
-          `zone ${to} has no snapshots of ${namespace}: the standby is ${writers.standby ?? 'missing'}`,
+          `zone ${to} has no snapshots of ${namespace}: the standby is ${primary.standby ?? 'missing'}`,
         );
   }
   if (charter.zones[to]?.isDrained === true)
     return invalid(`zone ${to} is evacuated: first run skein zones open ${to}`);
-  return writers.move?.to === to ? ok(charter) : moved({ to });
+  return after({ type: 'move', to });
 }
 
 export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
@@ -101,9 +117,9 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
     const { responses } = await queryZones({ federation, clock }, [zone], ask, standbyLag);
     return responses.get(zone) ?? { problem: 'it does not respond' };
   };
-  const object = async (namespace: string, writers: Writers) => {
-    const { zone, claims, move, fence, takeover } = writers;
-    const standbys = standbysOf(writers).map(async (standby) => {
+  const object = async (namespace: string, primary: PrimaryRecord) => {
+    const { zone, claims, move, fence, takeover } = primary;
+    const standbys = standbysOf(primary).map(async (standby) => {
       const { lagMs, ...details } = await lagIn(standby, namespace);
       return {
         zone: standby,
@@ -115,15 +131,10 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
       kind: 'Move',
       apiVersion,
       metadata: { name: namespace },
-      spec: { to: move?.to ?? zone, failover: move?.isForced === true },
+      spec: { to: move?.to ?? zone, failover: phaseOf(primary) === 'forced' },
       status: {
         primary: zone,
-        phase:
-          move === undefined
-            ? 'Replicating'
-            : move.stoppedAt === undefined
-              ? 'CatchingUp'
-              : 'Stopping',
+        phase: API_PHASES[phaseOf(primary)],
         claims: Object.keys(claims),
         standbys: await Promise.all(standbys),
         maxDataLossSeconds: fence && fence.maxDataLossMs / 1_000,
@@ -140,35 +151,35 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
     };
   };
   const respond = async (namespace: string) => {
-    const writers = writersOf(store.view, namespace);
-    return writers
-      ? reply(await object(namespace, writers))
+    const primary = primaryOf(store.view, namespace);
+    return primary
+      ? reply(await object(namespace, primary))
       : refuse('not-found', notReplicated(namespace));
   };
   /** Why the move could not finish, as far as this zone can tell in advance. */
   const obstacle = async (
     namespace: string,
-    writers: Writers,
+    primary: PrimaryRecord,
     { to, failover }: z.infer<typeof moveSpec>,
   ) => {
-    if (to === writers.zone) return undefined;
+    if (to === primary.zone) return undefined;
     const isLost = (zone: string): boolean =>
       zone !== ownZone(store.view) &&
-      !federation.zones().some(({ name, isHeard }) => name === zone && isHeard);
+      !federation.zones().some(({ name, isReachable }) => name === zone && isReachable);
     if (isLost(to)) return `zone ${to} is unreachable`;
-    if (!failover && isLost(writers.zone))
-      return `the primary zone ${writers.zone} is unreachable: to take over without it, add --failover`;
+    if (!failover && isLost(primary.zone))
+      return `the primary zone ${primary.zone} is unreachable: to take over without it, add --failover`;
     const { lagMs, problem } = failover ? await lagIn(to, namespace) : { lagMs: 0, problem: '' };
     if (lagMs === undefined) return `zone ${to} has no complete snapshots: ${problem}`;
-    return moveObstacle(geoWorkloads(objects.view, namespace, writers));
+    return moveObstacle(geoWorkloads(objects.view, namespace, primary));
   };
   const start = async (namespace: string, spec: z.infer<typeof moveSpec>) => {
     const known = charterOf(store.view);
-    const writers = writersOf(store.view, namespace);
-    if (known === undefined || writers === undefined) return respond(namespace);
+    const primary = primaryOf(store.view, namespace);
+    if (known === undefined || primary === undefined) return respond(namespace);
     const checked = withMove(known, namespace, spec);
     if (!checked.ok) return checked;
-    const why = await obstacle(namespace, writers, spec);
+    const why = await obstacle(namespace, primary, spec);
     if (why !== undefined) return refuse('invalid', `cannot move ${namespace}: ${why}`);
     const changed = await charter.change((now) => withMove(now, namespace, spec));
     return changed.ok ? respond(namespace) : changed;
@@ -187,7 +198,9 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
       if (verb === 'list') {
         const all = Object.entries(charterOf(store.view)?.namespaces ?? {});
         const items = await Promise.all(
-          all.flatMap(([namespace, { writers }]) => (writers ? object(namespace, writers) : [])),
+          all.flatMap(([namespace, { writers: primary }]) =>
+            primary ? object(namespace, primary) : [],
+          ),
         );
         return reply({ kind: 'MoveList', apiVersion, metadata: {}, items });
       }

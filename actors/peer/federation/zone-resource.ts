@@ -19,7 +19,7 @@ export interface ZoneResourceDependencies {
   /** The name of this zone while it has no charter. */
   readonly zone: string;
   /** The status that this zone publishes to others. */
-  readonly ownStatus: () => ZoneObservation['news'];
+  readonly ownStatus: () => ZoneObservation['report'];
   /** Returns the names of the other zones. */
   readonly federate: (request: FederationRequest) => Promise<Result<readonly string[]>>;
 }
@@ -91,13 +91,13 @@ function zoneObject(
   failover: FailoverState | undefined,
 ) {
   const entry = charter?.zones[name];
-  const status = isHere ? ownStatus() : observation?.news;
+  const status = isHere ? ownStatus() : observation?.report;
   const quietMs =
-    observation && !observation.isHeard ? clock.monotonicMs() - observation.sinceMs : undefined;
+    observation && !observation.isReachable ? clock.monotonicMs() - observation.sinceMs : undefined;
   const state = (): ZoneState => {
     if (entry?.isDrained === true) return 'drained';
     if (isHere) return 'here';
-    return observation?.isHeard === true
+    return observation?.isReachable === true
       ? failover?.state === 'returning'
         ? 'returning'
         : 'open'

@@ -11,8 +11,9 @@ import {
   namesOf,
   probeAll,
   withProbes,
+  type NameServerDependencies,
+  type NameServerStatus,
 } from '../../node/global-dns/name-server-actor.ts';
-import type { DomainSources, NameServerStatus } from '../../node/global-dns/name-server-actor.ts';
 import type { NameServerHost } from '../../node/global-dns/name-server.ts';
 import { charterOf, ownZone, type CharterClient } from '../../objects/federation/charter.ts';
 import type { DelegatedDomain, DomainServer } from '../../objects/global-dns/delegated-domain.ts';
@@ -26,7 +27,7 @@ import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
 const KIND = 'DelegatedDomain';
 
-export interface DomainDependencies extends DomainSources {
+export interface DomainDependencies extends NameServerDependencies {
   /** Without it, nothing is probed. */
   readonly host: NameServerHost | undefined;
   readonly charter: Pick<CharterClient, 'change'>;

@@ -1,7 +1,10 @@
 // The global DNS feature: this machine's authoritative name server, and the resource for delegated domains.
 
-import { nameServerActor } from '../../node/global-dns/name-server-actor.ts';
-import type { DomainSources, NameServerStatus } from '../../node/global-dns/name-server-actor.ts';
+import {
+  nameServerActor,
+  type NameServerDependencies,
+  type NameServerStatus,
+} from '../../node/global-dns/name-server-actor.ts';
 import { createRouteWatch } from '../../objects/ingress/route-watch.ts';
 import type { Feature } from '../feature.ts';
 import { zoneStatusOf } from '../federation/open-links.ts';
@@ -12,16 +15,16 @@ export const globalDnsFeature: Feature = {
   start: ({ options, ports, parts, node }) => {
     const { system, store, objects, mesh, federation, charter } = parts;
     const { nameServer: host } = ports.services;
-    const sources: DomainSources = {
+    const sources: NameServerDependencies = {
       store,
       view: objects.view,
       routes: createRouteWatch(store, objects.view),
       endpoints: () => {
         const own = zoneStatusOf(mesh, store, options.zone);
-        return [{ name: own.zone, news: own }, ...federation.zones()]
+        return [{ name: own.zone, report: own }, ...federation.zones()]
           .sort((a, b) => (a.name < b.name ? -1 : 1))
-          .flatMap(({ name: zone, news }) =>
-            (news?.endpoints ?? []).map((one) => ({ zone, ...one })),
+          .flatMap(({ name: zone, report }) =>
+            (report?.endpoints ?? []).map((one) => ({ zone, ...one })),
           );
       },
     };

@@ -6,7 +6,7 @@ import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
 import { createRouteWatch } from '../../objects/ingress/route-watch.ts';
 import { uidOfNamespace } from '../../objects/namespace-uid.ts';
 import { zoneOutages } from '../../zone/federation/distribution/zone-outages.ts';
-import type { DiagnoserSources } from '../../zone/health/diagnoser.ts';
+import type { DiagnoserDependencies } from '../../zone/health/diagnoser.ts';
 import { createPortChecks } from '../../zone/health/port-checks.ts';
 import { pendingPod } from '../../zone/scheduling/demand.ts';
 import { explainPod } from '../../zone/scheduling/explanation.ts';
@@ -22,7 +22,7 @@ export function diagnoserSources(
   streams: OpenedPeer['streams'],
   logSearch: OpenedPeer['logSearch'],
   clock: Clock,
-): DiagnoserSources {
+): DiagnoserDependencies {
   const { store, federation } = parts;
   const { view } = parts.objects;
   return {

@@ -9,7 +9,7 @@ import { examine, type ExaminationDependencies } from '../../node/health/examina
 import type { FindingObject } from '../../objects/health/finding.ts';
 import { firingIn, idOf } from '../../zone/health/alert.ts';
 import { diagnoseObjects } from '../../zone/health/diagnoser.ts';
-import type { DiagnoserSources, DiagnosisQuery } from '../../zone/health/diagnoser.ts';
+import type { DiagnoserDependencies, DiagnosisQuery } from '../../zone/health/diagnoser.ts';
 import { asCheckResults, withChecks } from '../../zone/health/doctor-findings.ts';
 import type { ListedFinding } from '../../zone/health/doctor-findings.ts';
 import { silencedBy, silencesIn, withdrawnNodes } from '../../zone/health/silences.ts';
@@ -31,7 +31,7 @@ const logAccess = (may: May): Pick<DiagnosisQuery, 'mayReadLogs'> => ({
 
 export function diagnosisResources(
   doctor: ExaminationDependencies,
-  sources: DiagnoserSources,
+  sources: DiagnoserDependencies,
   store: Records,
 ): ExtraResources {
   let last:
@@ -54,7 +54,7 @@ export function diagnosisResources(
 
 const diagnoses = (
   examined: () => Promise<Diagnosis>,
-  sources: DiagnoserSources,
+  sources: DiagnoserDependencies,
 ): ExtraResource => ({
   plural: 'diagnoses',
   singular: 'diagnosis',
@@ -92,7 +92,7 @@ function parseAbout(text: string | null, namespace: string): DiagnosisQuery['abo
 
 function findingObjects(
   listed: readonly ListedFinding[],
-  { view, clock }: DiagnoserSources,
+  { view, clock }: DiagnoserDependencies,
   store: Records,
 ): readonly FindingObject[] {
   const firing = firingIn(store.view);
@@ -129,7 +129,7 @@ const statusCell =
 
 const findings = (
   examined: () => Promise<Diagnosis>,
-  sources: DiagnoserSources,
+  sources: DiagnoserDependencies,
   store: Records,
 ): ExtraResource => ({
   plural: 'findings',

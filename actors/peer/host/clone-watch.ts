@@ -27,7 +27,7 @@ export interface CloneWatch {
    * Reports addresses that are attributed to this peer, by a gossip claim with this peer's signature or by the member
    * list.
    */
-  readonly heard: (addresses: readonly string[]) => void;
+  readonly checkAddresses: (addresses: readonly string[]) => void;
   /** Reports that another live process, started at this time, has proven this identity. May be called repeatedly. */
   readonly met: (startedMs: number) => void;
   /** Resolves when a clone would have been detected by now. Rejects when this peer must end because of one. */
@@ -70,7 +70,7 @@ export function watchForClone(
   };
 
   return {
-    heard: (addresses) => {
+    checkAddresses: (addresses) => {
       const others = addresses.filter((address) => address !== meshAddress);
       if (isAsking || over !== undefined || others.length === 0) return;
       isAsking = true;

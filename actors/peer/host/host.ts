@@ -174,7 +174,7 @@ function peerOptions(prepared: Prepared, { admission, twin, end }: Member): Peer
     onParts: async (deps) => {
       const { view } = deps.store;
       const listed = view.get(peerKey(prepared.identity.peer));
-      if (listed !== undefined) twin.heard(parsePeer(listed.value).addresses);
+      if (listed !== undefined) twin.checkAddresses(parsePeer(listed.value).addresses);
       await admission.begin(deps);
       warnOfOtherRanges(options, view);
     },

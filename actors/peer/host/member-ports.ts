@@ -48,7 +48,7 @@ export function memberPorts(
       authority && zoneCertificate(authority, credentials.current(), prepared.identity.peer, clock)
     );
   };
-  const transport = createMemberTransport(prepared, admission, admission.heard, pass, twin.met);
+  const transport = createMemberTransport(prepared, admission, admission.onVerdict, pass, twin.met);
   return {
     releaseAddress: () => {
       releaseAddress?.();
@@ -62,7 +62,7 @@ export function memberPorts(
       guests: transport.guests,
       federation: federationPorts(prepared),
       revocations: admission,
-      selfElsewhere: twin.heard,
+      selfElsewhere: twin.checkAddresses,
     },
     zoneLog: { ...machine.zoneLog, beforeSetAside: twin.settled },
     services: {

@@ -3,7 +3,7 @@
 import { failed, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import { requestLoadedBlob, type SharedImages } from '../../node/images/open-images.ts';
 import { requestZoneBlob, serveZoneBlobs } from '../../node/images/zone-blobs.ts';
-import { sharingOf } from '../../objects/federation/charter.ts';
+import { spreadOf } from '../../objects/federation/charter.ts';
 import { kindsReport } from '../../objects/federation/optional-kinds.ts';
 import { allSpreadImages } from '../../objects/federation/spread-images.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
@@ -17,7 +17,7 @@ function zonesWith({ store, objects }: Dependencies, digest: string): readonly s
     blobs.some((blob) => blob.digest === digest),
   );
   const zones = images.flatMap(({ zone, namespace }) => {
-    const { self = '', among = [] } = sharingOf(store.view, namespace) ?? {};
+    const { self = '', among = [] } = spreadOf(store.view, namespace) ?? {};
     const isCapable = (one: string): boolean =>
       kindsReport.read(store.view, one, namespace) !== undefined;
     return isCapable(self) ? [zone, ...among].filter((one) => one !== self && isCapable(one)) : [];

@@ -11,7 +11,7 @@ import { CLUSTER_POLICY } from '../../node/routing/policies/policies-in-view.ts'
 import { proxyListenerSources } from '../../node/routing/policies/proxy-identity.ts';
 import { PROXY_SOURCES } from '../../node/routing/services/base-rules.ts';
 import { familyOf } from '../../node/routing/services/frontends.ts';
-import { sharingOf } from '../../objects/federation/charter.ts';
+import { spreadOf } from '../../objects/federation/charter.ts';
 import { ingressConfigRule, readIngressConfig } from '../../objects/ingress/nginx/zone-config.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
 import { bootstrapRule } from '../../zone/duties/bootstrap-controller.ts';
@@ -36,7 +36,7 @@ export const proxyPolicyProblems =
       readIngressConfig(records),
       service,
       (namespace) =>
-        sharingOf(records, namespace) && { ...remoteEnd(networkOf(records)), isProxy: true },
+        spreadOf(records, namespace) && { ...remoteEnd(networkOf(records)), isProxy: true },
     );
 
 export const ingressFeature: Feature = {

@@ -20,7 +20,7 @@ import type { Stored } from '../../kinds/kinds.ts';
 import type { CertificateFacts } from '../../objects/users/credentials.ts';
 import type { FullPeerAccess } from './light-log.ts';
 import { noFullPeer } from './light-requests.ts';
-import { userSchema } from './slice-protocol.ts';
+import { userSchema } from './partial-replica-protocol.ts';
 
 const API_PROTOCOL = 'light-api';
 const REQUEST_TIMEOUT_MS = 10_000;
@@ -141,7 +141,7 @@ export function withFullPeer(
     const route = validRoute(request);
     if (request.kubeletOf !== undefined || route === undefined) return true;
     if (route.type === 'path') {
-      // Clients discover pods before they read one. Other groups may have kinds that the slice lacks.
+      // Clients discover pods before they read one. Other groups may have kinds that the partial replica lacks.
       return (
         OWN_PATHS.test(route.path) ||
         (fullPeer.peer() === undefined && CORE_DISCOVERY.test(route.path))
@@ -154,7 +154,7 @@ export function withFullPeer(
       )
     )
       return true;
-    // A machine that is cut off can still show its own pods. A list from its slice would look like deletions.
+    // A machine that is cut off can still show its own pods. A list from its partial replica would look like deletions.
     const isPodRead =
       group === '' && plural === 'pods' && (verb === 'get' || subresource === 'exec');
     return (

@@ -8,12 +8,12 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { hash32 } from '../../kinds/values/stable-hash.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { slicesOfService } from '../../objects/routing/service-slices.ts';
-import { isHandWritten } from './slice-needs.ts';
+import { isHandWritten } from './zone-needs.ts';
 
 /** A machine keeps between this many ready endpoints of a Service and twice as many, on average. */
 const KEPT_ENDPOINTS = 32;
 
-type Slice = Stored<'EndpointSlice'>;
+type EndpointSlice = Stored<'EndpointSlice'>;
 
 /**
  * A light peer keeps one in this many endpoints of a Service. It is 1 where every endpoint matters: for DNS records of
@@ -39,7 +39,7 @@ export function divisorOf(view: ObjectView, path: string, backends: ReadonlySet<
 }
 
 /** The slice as a node keeps it. It keeps an empty one too, by which a resumed stream knows that it is a subset. */
-export function subsetOf(slice: Slice, divisor: number, node: string): object {
+export function subsetOf(slice: EndpointSlice, divisor: number, node: string): object {
   const seed = hash32(node);
   const endpoints = slice.endpoints.filter(
     ({ nodeName, targetRef }) =>

@@ -10,14 +10,14 @@ import type { OpenedParts } from '../peer-parts.ts';
 import { zoneSettings } from '../resources/zone-settings.ts';
 import { serveForwardedRequests } from './api-forwarding.ts';
 import { peerTraits } from './peer-role.ts';
-import { serveLightPeers } from './slice-server.ts';
+import { serveLightPeers } from './partial-replica-server.ts';
 
 const PLURAL = 'fullpeersettings';
 
 const settingsRule: RecordRule = {
   prefix: fullPeersKey,
   refuse: (_record, { behalf }) =>
-    behalf?.type === 'user' && behalf.deed.resource === PLURAL && behalf.deed.verb === 'create'
+    behalf?.type === 'user' && behalf.action.resource === PLURAL && behalf.action.verb === 'create'
       ? undefined
       : `only a user who may create ${PLURAL} can change it`,
 };

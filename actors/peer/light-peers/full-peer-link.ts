@@ -1,13 +1,17 @@
 // A light peer's connection to a full peer: chooses one, follows its updates, and moves on when it is lost.
 
 import type { Duplex } from 'node:stream';
-import type { Slice, SlicePart } from '../../../consensus/index.ts';
+import type { PartialReplica, UpdatePart } from '../../../consensus/index.ts';
 import { openMessageStream } from '../../../mesh/index.ts';
 import type { Member, Mesh, MessageStream } from '../../../mesh/index.ts';
 import { wait, type Clock, type Logger, type Timer } from '../../../runtime/index.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
-import { fromFullPeer, HELD_KEYS_LIMIT, SLICE_PROTOCOL } from './slice-protocol.ts';
-import type { FromFullPeer, FromLightPeer } from './slice-protocol.ts';
+import {
+  fromFullPeer,
+  HELD_KEYS_LIMIT,
+  PARTIAL_REPLICA_PROTOCOL,
+} from './partial-replica-protocol.ts';
+import type { FromFullPeer, FromLightPeer } from './partial-replica-protocol.ts';
 
 /** It doubles with each failed attempt: when all light peers reconnect at once, every attempt would be given up. */
 const OPEN_TIMEOUT_MS = 1_500;
@@ -32,11 +36,11 @@ export interface FullPeerConnection {
 export interface FullPeerLinkOptions {
   readonly mesh: Pick<Mesh, 'self' | 'member' | 'members' | 'onMember' | 'openStream'>;
   readonly node: string;
-  readonly slice: Pick<Slice, 'entries' | 'position'>;
+  readonly slice: Pick<PartialReplica, 'entries' | 'position'>;
   readonly clock: Clock;
   readonly log: Logger;
   /** Called with the parts of each update, of which the last one is `last`. */
-  readonly updated: (parts: readonly SlicePart[], last: FromFullPeer) => void;
+  readonly updated: (parts: readonly UpdatePart[], last: FromFullPeer) => void;
   /** Called with undefined when the connection is lost. */
   readonly connected: (connection: FullPeerConnection | undefined) => void;
 }
@@ -136,7 +140,7 @@ async function followOne(options: FullPeerLinkOptions, attempt: Attempt): Promis
     else ending.abort(`it is ${member.status}`);
   });
   allow(attempt.openTimeoutMs);
-  void mesh.openStream(peer, SLICE_PROTOCOL, {}).then(async (opened) => {
+  void mesh.openStream(peer, PARTIAL_REPLICA_PROTOCOL, {}).then(async (opened) => {
     if (!opened.ok) return ending.abort(opened.error.message);
     stream = opened.value;
     const messages = openMessageStream(stream);
@@ -162,7 +166,7 @@ async function receive(
 ): Promise<string> {
   const { peer, avoidsLeader, ending } = attempt;
   // A failed send also ends the receiving side.
-  const send = (message: FromLightPeer): void => void messages.say(message).catch(() => undefined);
+  const send = (message: FromLightPeer): void => void messages.send(message).catch(() => undefined);
   const keys = [...slice.entries()].filter(({ isCommon }) => !isCommon).map(({ kv }) => kv.key);
   send({
     type: 'hello',
@@ -170,9 +174,9 @@ async function receive(
     position: slice.position(),
     ...(keys.length <= HELD_KEYS_LIMIT && { keys }),
   });
-  let parts: SlicePart[] = [];
+  let parts: UpdatePart[] = [];
   let isFirst = true;
-  for await (const message of messages.hear(fromFullPeer)) {
+  for await (const message of messages.receive(fromFullPeer)) {
     if (ending.signal.aborted) break;
     const { status, end } = message;
     if (status === undefined || status.leader !== undefined) onProgress();

@@ -1,13 +1,23 @@
-// What a light peer has in place of a replica: reads come from its slice, and everything else goes to a full peer.
+// What a light peer has in place of a replica: reads come from its partial replica, and everything else goes to a full
+// peer.
 
-import { createSlice, createStatusCell, openSliceFile } from '../../../consensus/index.ts';
-import type { Disk, Revision, Slice, SlicePart, Store, ZoneLog } from '../../../consensus/index.ts';
+import {
+  createPartialReplica,
+  createStatusCell,
+  openPartialReplicaFile,
+  type Disk,
+  type Revision,
+  type PartialReplica,
+  type UpdatePart,
+  type Store,
+  type ZoneLog,
+} from '../../../consensus/index.ts';
 import type { PeerSigner } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError, type Timer } from '../../../runtime/index.ts';
 import { followFullPeers, type FullPeerLinkOptions } from './full-peer-link.ts';
 import { createLightRequests, type LightRequests } from './light-requests.ts';
 import { signWrite } from './signed-writes.ts';
-import { HEARTBEAT_INTERVAL_MS, type FromFullPeer } from './slice-protocol.ts';
+import { HEARTBEAT_INTERVAL_MS, type FromFullPeer } from './partial-replica-protocol.ts';
 
 const WRITE_TIMEOUT_MS = 3_500;
 /** Without a full peer for this long, a light peer reports that it knows no leader. */
@@ -20,7 +30,7 @@ export interface LightLogOptions extends Pick<
   readonly disk: Disk;
   readonly directory: string;
   readonly signer: PeerSigner;
-  /** The zone was recovered, so its revisions have gone back. The peer must restart without its slice. */
+  /** The zone was recovered, so its revisions have gone back. The peer must restart without its partial replica. */
   readonly onNewEpoch: () => void;
 }
 
@@ -37,41 +47,41 @@ export interface LightLog extends ZoneLog {
 /** Errors: conflict, if another peer uses the directory. */
 export async function openLightLog(options: LightLogOptions): Promise<LightLog> {
   const { disk, directory, clock, log } = options;
-  const slice = createSlice();
-  const file = await openSliceFile(disk, directory, slice, log);
+  const partial = createPartialReplica();
+  const file = await openPartialReplicaFile(disk, directory, partial, log);
   const requests = createLightRequests(clock);
   const status = createStatusCell();
   let peer: string | undefined;
-  let heardAtMs = clock.monotonicMs();
+  let lastSeenMs = clock.monotonicMs();
   let leaderTimer: Timer | undefined;
 
-  const post = (news: FromFullPeer['status']): void => {
+  const post = (update: FromFullPeer['status']): void => {
     const { leader: _, ...before } = status.current();
-    const { leader, roster, ...rest } = news ?? {};
+    const { leader, roster, ...rest } = update ?? {};
     const own = {
       role: 'light',
-      revision: slice.view.revision(),
-      stateBytes: slice.bytes(),
+      revision: partial.view.revision(),
+      stateBytes: partial.bytes(),
     } as const;
     status.post({ ...before, ...rest, ...roster, ...own, ...(leader !== undefined && { leader }) });
   };
   const updated = (
-    parts: readonly SlicePart[],
-    { end, status: news, replies = [] }: FromFullPeer,
+    parts: readonly UpdatePart[],
+    { end, status: update, replies = [] }: FromFullPeer,
   ): void => {
-    if ((slice.position()?.epoch ?? end!.position.epoch) !== end!.position.epoch)
+    if ((partial.position()?.epoch ?? end!.position.epoch) !== end!.position.epoch)
       return options.onNewEpoch();
     const rows = parts.flatMap((part) => part.rows);
-    slice.apply(rows, end!);
+    partial.apply(rows, end!);
     if (rows.length > 0) file.append(parts);
-    heardAtMs = clock.monotonicMs();
-    post(news);
+    lastSeenMs = clock.monotonicMs();
+    post(update);
     replies.forEach(requests.replied);
   };
   post(undefined);
   const stop = followFullPeers({
     ...options,
-    slice,
+    slice: partial,
     updated,
     connected: (connection) => {
       if (connection !== undefined) leaderTimer?.cancel();
@@ -83,10 +93,10 @@ export async function openLightLog(options: LightLogOptions): Promise<LightLog> 
   });
 
   const store: Store = {
-    // Each update brings the slice as far as the full peer has come.
-    ...storeOver(slice, requests, options, () => heardAtMs - status.current().staleMs),
+    // Each update brings the partial replica as far as the full peer has come.
+    ...storeOver(partial, requests, options, () => lastSeenMs - status.current().staleMs),
     status: () => {
-      const silentMs = Math.max(0, clock.monotonicMs() - heardAtMs - HEARTBEAT_INTERVAL_MS);
+      const silentMs = Math.max(0, clock.monotonicMs() - lastSeenMs - HEARTBEAT_INTERVAL_MS);
       return { ...status.current(), staleMs: status.current().staleMs + silentMs };
     },
     onStatus: status.onChange,
@@ -107,7 +117,7 @@ export async function openLightLog(options: LightLogOptions): Promise<LightLog> 
       stop();
       leaderTimer?.cancel();
       requests.close();
-      slice.close();
+      partial.close();
       await file.close();
     },
     diskStats: () => ({ ...file.stats(), segments: 1 }),
@@ -115,12 +125,12 @@ export async function openLightLog(options: LightLogOptions): Promise<LightLog> 
 }
 
 function storeOver(
-  slice: Slice,
+  partial: PartialReplica,
   { ask }: LightRequests,
   { signer, mesh, clock }: LightLogOptions,
   updatedAtMs: () => number,
 ): Omit<Store, 'onStatus' | 'status'> {
-  const { view, watch } = slice;
+  const { view, watch } = partial;
   let freshAtMs = -Infinity;
   const transact: Store['transact'] = (
     transaction,
@@ -158,7 +168,7 @@ function storeOver(
       ask(timeoutMs, (deadlineMs) => ({ type: 'keep-lease', lease, deadlineMs })),
     // The end of a lease carries no signature, so its keys are deleted first, by a write that does.
     revokeLease: async (lease) => {
-      const held = [...slice.entries()].map(({ kv }) => kv).filter((kv) => kv.lease === lease);
+      const held = [...partial.entries()].map(({ kv }) => kv).filter((kv) => kv.lease === lease);
       // The revision shows the leader that a repeated deletion has no effect. It would otherwise refuse it.
       const compare = held.flatMap(({ key, createRevision }) => [
         { target: 'lease', key, is: '=', to: lease } as const,

@@ -2,7 +2,7 @@
 
 import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { FullPeerConnection } from './full-peer-link.ts';
-import type { LightRequest, Reply } from './slice-protocol.ts';
+import type { LightRequest, Reply } from './partial-replica-protocol.ts';
 
 const PENDING_LIMIT = 4_000;
 /** The full peer enforces the deadline. Its reply may take this much longer. */

@@ -19,7 +19,7 @@ import { isChosen, type PodTraits } from '../../node/routing/policies/verdict.ts
 import type { ObjectView } from '../../objects/objects.ts';
 import { allocationKey } from '../../objects/scheduling/allocation.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
-import { keyOf, visit, type SliceSource } from './slice-needs.ts';
+import { keyOf, visit, type PartialReplicaSource } from './zone-needs.ts';
 
 /** What one machine needs for its pods. */
 export interface NodeNeeds {
@@ -47,7 +47,7 @@ interface PodSummary {
 /** Cached, so that a change of one pod or policy does not parse all other pods of the node. */
 const summaries = new WeakMap<KeyValue, PodSummary>();
 
-export function nodeNeeds({ view }: SliceSource, node: string): NodeNeeds {
+export function nodeNeeds({ view }: PartialReplicaSource, node: string): NodeNeeds {
   const pods = view.textsOnNode(node).map((kv) => {
     if (!summaries.has(kv)) summaries.set(kv, summaryOf(view.parsed<'Pod'>(kv)));
     return summaries.get(kv)!;

@@ -22,8 +22,8 @@ export interface PeerRole {
   readonly facts: NodeFacts;
   /** Asks for a restart in the other role. */
   readonly change: () => void;
-  /** Asks for a restart as a light peer with an empty slice. */
-  readonly dropSlice: () => void;
+  /** Asks for a restart as a light peer with an empty partial replica. */
+  readonly dropPartialReplica: () => void;
   /** Call it while the peer stops, after its last write and while its actors still run. */
   readonly leaveLog: (zoneLog: ZoneLog) => Promise<void>;
   /** Call it after the log is closed. Stores the role for the next start. */
@@ -50,7 +50,8 @@ export async function readRole({
       isLight
         ? restartAs('full', 'the zone needs this peer as a full peer')
         : restartAs('leaving', 'the zone makes this peer a light peer'),
-    dropSlice: () => restartAs('light', 'the zone was recovered from a loss of its quorum'),
+    dropPartialReplica: () =>
+      restartAs('light', 'the zone was recovered from a loss of its quorum'),
     leaveLog: async ({ store, leave }) => {
       if (next !== 'leaving') return;
       const isBlank = store.status().voters.length === 0;

@@ -75,7 +75,7 @@ export interface HostAdmission
   /** Activates admission once the log is open. Resolves when the first records of a new cluster are written. */
   readonly begin: (deps: OpenedParts) => Promise<void>;
   /** Reports another peer's verdict on this peer's membership. */
-  readonly heard: (verdict: MemberVerdict) => void;
+  readonly onVerdict: (verdict: MemberVerdict) => void;
   /** The user of a bearer token. Undefined if the token is not valid. */
   readonly userOf: (
     token: string,
@@ -233,7 +233,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     const members = working?.parts.mesh.members() ?? [];
     const isLinked = members.some(({ peer }) => options.isLinked(peer));
     const nowMs = clock.monotonicMs();
-    switch (refusals.heard(verdict, isLinked, nowMs)) {
+    switch (refusals.onVerdict(verdict, isLinked, nowMs)) {
       case 'ended':
         return end('all reachable peers report that its membership has ended');
       case 'stranger':
@@ -290,7 +290,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
 
   return {
     begin,
-    heard: onVerdict,
+    onVerdict,
     redeem: (request) =>
       atWork(({ admission }) => inPace(request, () => admission.redeem(request))),
     redeemTie: (request) =>

@@ -6,14 +6,14 @@ import type { Behalf } from '../../objects/store/write-origin.ts';
 import type { RotationStatus } from '../../zone/pki/rotation/rotation-requests.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
-export interface RotationPorts {
+export interface RotationResourceDependencies {
   readonly rotation: () => RotationStatus;
   /** Errors: unsupported, conflict, unavailable. */
   readonly requestRotation: (step: 'begin' | 'finish', behalf: Behalf) => Promise<Result<void>>;
 }
 
 /** There is at most one rotation at a time, and any name refers to it. */
-export function authorityRotations(ports: RotationPorts): ExtraResource {
+export function authorityRotations(ports: RotationResourceDependencies): ExtraResource {
   const respond = (name: string) =>
     reply({
       kind: 'AuthorityRotation',

@@ -9,10 +9,10 @@ import type { Behalf } from '../../objects/store/write-origin.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { credentialsOf, tokenIdOf } from '../../objects/users/credentials.ts';
 import { recordCredential } from '../../objects/users/record-changes.ts';
-import type { MirrorPorts } from '../../zone/users/user-mirror.ts';
+import type { UserMirrorDependencies } from '../../zone/users/user-mirror.ts';
 import { credentialHandler } from '../users/credential-resources.ts';
 
-export interface TokenPorts {
+export interface TokenDependencies {
   /** The default zone for peers that join with the token. */
   readonly zone: string;
   readonly createToken: (request: {
@@ -41,7 +41,7 @@ const USES_LIMIT = 10_000;
 /** A token that was made with a token remembers this many of its ancestors, from the oldest on. */
 const PARENTS_LIMIT = 8;
 
-export function joinTokens(ports: TokenPorts): ExtraResource {
+export function joinTokens(ports: TokenDependencies): ExtraResource {
   return {
     plural: 'jointokens',
     singular: 'jointoken',
@@ -72,7 +72,7 @@ export function joinTokens(ports: TokenPorts): ExtraResource {
   };
 }
 
-async function createToken(ports: TokenPorts, { body, user, behalf }: ExtraRequest) {
+async function createToken(ports: TokenDependencies, { body, user, behalf }: ExtraRequest) {
   const spec = (body['spec'] ?? {}) as Record<string, unknown>;
   const {
     ttlSeconds = DEFAULT_TTL_SECONDS,
@@ -114,12 +114,12 @@ async function createToken(ports: TokenPorts, { body, user, behalf }: ExtraReque
   });
 }
 
-async function revokeToken(ports: TokenPorts, { name, behalf }: ExtraRequest) {
+async function revokeToken(ports: TokenDependencies, { name, behalf }: ExtraRequest) {
   const revoked = await ports.revokeToken(name, behalf);
   return revoked.ok ? reply(tokenObject(revoked.value)) : failed(revoked.error);
 }
 
-function getToken(ports: TokenPorts, id: string) {
+function getToken(ports: TokenDependencies, id: string) {
   const found = ports.tokens().find((token) => token.id === id);
   return found === undefined
     ? refuse('not-found', `no join token has the id ${id}`)
@@ -146,7 +146,10 @@ const tokenObject = (token: TokenSummary): unknown => ({
   },
 });
 
-export function bearerTokens(ports: TokenPorts, records: MirrorPorts): ExtraResource {
+export function bearerTokens(
+  ports: TokenDependencies,
+  records: UserMirrorDependencies,
+): ExtraResource {
   return {
     plural: 'bearertokens',
     singular: 'bearertoken',

@@ -8,9 +8,9 @@ import type { Behalf } from '../../objects/store/write-origin.ts';
 import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
 import { recordsIn } from '../health/doctor-dependencies.ts';
 import type { NodeParts } from '../peer-parts.ts';
-import { authorityRotations, type RotationPorts } from '../pki/rotation-resource.ts';
-import type { MirrorPorts } from '../../zone/users/user-mirror.ts';
-import { bearerTokens, joinTokens, type TokenPorts } from '../pki/token-resource.ts';
+import { authorityRotations, type RotationResourceDependencies } from '../pki/rotation-resource.ts';
+import type { UserMirrorDependencies } from '../../zone/users/user-mirror.ts';
+import { bearerTokens, joinTokens, type TokenDependencies } from '../pki/token-resource.ts';
 import { apiVersion, refuse, reply, timeText } from './extra-replies.ts';
 import { listPeers, peerNamed, type ListedPeer } from './peer-listing.ts';
 
@@ -22,10 +22,10 @@ export interface ResourceDependencies {
   readonly work: Pick<NodeParts, 'listeners' | 'addresses'> | undefined;
 }
 
-export interface ResourcePorts extends TokenPorts, RotationPorts {
+export interface SkeinResourceDependencies extends TokenDependencies, RotationResourceDependencies {
   readonly clock: Clock;
   /** Where API tokens are listed. */
-  readonly records: MirrorPorts;
+  readonly records: UserMirrorDependencies;
   readonly name: string;
   readonly zone: string;
   readonly version: string;
@@ -35,7 +35,10 @@ export interface ResourcePorts extends TokenPorts, RotationPorts {
   readonly leave: () => Promise<Result<void>>;
 }
 
-export function skeinResources(deps: ResourceDependencies, ports: ResourcePorts): ExtraResources {
+export function skeinResources(
+  deps: ResourceDependencies,
+  ports: SkeinResourceDependencies,
+): ExtraResources {
   return [
     peers(deps, ports),
     peerStatuses(deps, ports),
@@ -60,7 +63,10 @@ const roleCell = (object: Readonly<Record<string, unknown>>): string => {
   return `${field('status', 'role')(object)}${isWitness ? ',witness' : ''}`;
 };
 
-function peers({ mesh, store }: ResourceDependencies, ports: ResourcePorts): ExtraResource {
+function peers(
+  { mesh, store }: ResourceDependencies,
+  ports: SkeinResourceDependencies,
+): ExtraResource {
   const listed = (): readonly ListedPeer[] => listPeers(mesh.members(), recordsIn(store));
   const objectOf = (peer: ListedPeer): unknown => {
     const { leader, voters, learners, witnesses } = store.status();
@@ -158,7 +164,7 @@ function peerObject(
   };
 }
 
-function peerStatuses(deps: ResourceDependencies, ports: ResourcePorts): ExtraResource {
+function peerStatuses(deps: ResourceDependencies, ports: SkeinResourceDependencies): ExtraResource {
   const { mesh, store, work } = deps;
   return {
     plural: 'peerstatuses',
@@ -204,7 +210,7 @@ function peerStatuses(deps: ResourceDependencies, ports: ResourcePorts): ExtraRe
 
 const NODE_USER = 'system:node:';
 
-function leaves(ports: ResourcePorts): ExtraResource {
+function leaves(ports: SkeinResourceDependencies): ExtraResource {
   return {
     plural: 'leaves',
     singular: 'leave',

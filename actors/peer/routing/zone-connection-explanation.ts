@@ -12,7 +12,7 @@ import {
 import { partyOfPod, plainAddress } from '../../node/routing/policies/policies-in-view.ts';
 import { refusalIn } from '../../node/routing/policies/policy-evaluator.ts';
 import type { ConnectionEnd } from '../../node/routing/policies/verdict.ts';
-import { sharingOf } from '../../objects/federation/charter.ts';
+import { spreadOf } from '../../objects/federation/charter.ts';
 import { requestPodDescription } from '../../objects/federation/cross-zone-connection.ts';
 import { describePod, type PodDescription } from '../../objects/federation/endpoint-reports.ts';
 import type { Objects } from '../../objects/objects.ts';
@@ -54,8 +54,8 @@ async function findPod(
   const called = `pod ${namespace}/${name}`;
   const own = objects.view.get('Pod', namespace, name);
   if (own !== undefined) return { called, zone: undefined, description: describePod(own) };
-  const sharing = sharingOf(store.view, namespace);
-  const zones = sharing?.among.filter((zone) => zone !== sharing.self) ?? [];
+  const spread = spreadOf(store.view, namespace);
+  const zones = spread?.among.filter((zone) => zone !== spread.self) ?? [];
   const responses = await Promise.all(
     zones.map((zone) => requestPodDescription(links, clock, { zone, namespace, pod: name })),
   );
@@ -125,8 +125,8 @@ export async function explainZoneConnection(
   const records = deps.store.view;
   const own = view.get('Pod', namespace, name);
   const here = own && explainConnection(view, own, asked, may);
-  const sharing = sharingOf(records, namespace);
-  if (sharing === undefined) {
+  const spread = spreadOf(records, namespace);
+  if (spread === undefined) {
     return here ?? { code: 'not-found', why: `pods "${name}" not found` };
   }
   const isComplete =
@@ -134,7 +134,7 @@ export async function explainZoneConnection(
   if (isComplete) return here;
   const target = await findPod(deps, { namespace, name });
   if ('code' in target) return target;
-  const client = await findClient(deps, asked.from, namespace, target.zone ?? sharing.self, may);
+  const client = await findClient(deps, asked.from, namespace, target.zone ?? spread.self, may);
   if ('code' in client) return client;
   const ports = targetPorts(name, target.description.declared, asked.port);
   if ('code' in ports) return ports;

@@ -1,7 +1,7 @@
 // Explains the placement of a Deployment's pods, or why they are pending.
 
 import type { FederationLinks } from '../../../mesh/index.ts';
-import { sharingOf } from '../../objects/federation/charter.ts';
+import { spreadOf } from '../../objects/federation/charter.ts';
 import { offerRequestFor, requestOffers } from '../../zone/federation/distribution/offer-cache.ts';
 import type { Offers } from '../../zone/federation/distribution/offer-cache.ts';
 import { createOffers } from '../federation/capacity-offers.ts';
@@ -34,11 +34,11 @@ async function currentOffers(
   deployment: Stored<'Deployment'>,
 ): Promise<Offers> {
   const { federation, store, clock } = deps;
-  const sharing = sharingOf(store.view, deployment.metadata.namespace);
-  if (federation === undefined || sharing === undefined) return new Map();
-  const silent = federation.zones().flatMap(({ name, isHeard }) => (isHeard ? [] : name));
+  const spread = spreadOf(store.view, deployment.metadata.namespace);
+  if (federation === undefined || spread === undefined) return new Map();
+  const silent = federation.zones().flatMap(({ name, isReachable }) => (isReachable ? [] : name));
   const ports = { records: store.view, federation, clock, offerHere: createOffers(deps) };
-  const zones = sharing.among.filter((zone) => !silent.includes(zone));
+  const zones = spread.among.filter((zone) => !silent.includes(zone));
   return requestOffers(ports, offerRequestFor(deployment, 1), zones);
 }
 

@@ -20,12 +20,12 @@ const kind = 'Rebalance';
 /** Limits the work of one response to some hundred milliseconds in a large zone. */
 const LIMITS = { moves: 50, judgements: 50_000 };
 
-export interface RebalancePorts extends CandidateDependencies {
+export interface RebalanceResourceDependencies extends CandidateDependencies {
   readonly store: Pick<Store, 'view' | 'transact'>;
   readonly clock: Clock;
 }
 
-export function rebalances(ports: RebalancePorts): ExtraResource {
+export function rebalances(ports: RebalanceResourceDependencies): ExtraResource {
   const { store, clock } = ports;
   const object = (): object => {
     const { view, pods } = movablePods(ports, clock.wallMs());

@@ -10,7 +10,7 @@ import {
   volumeStatusActor,
 } from '../../node/storage/geo/geo-replication.ts';
 import { ownZone } from '../../objects/federation/charter.ts';
-import { replicatedClaim, writersOf } from '../../objects/federation/writers.ts';
+import { replicatedClaim, primaryOf } from '../../objects/federation/primary-record.ts';
 import { statusProtocol } from '../../objects/storage/geo-protocol.ts';
 import type { RequestedVolume, VolumeAttacher } from '../../objects/storage/volume-attacher.ts';
 import type { RunningPeer } from '../feature.ts';
@@ -29,11 +29,11 @@ export function openGeoVolumes(
   const startedMs = clock.monotonicMs();
   const writableTerm: WritableTerm = async ({ metadata, spec }) => {
     const id = metadata.name;
-    const writers = writersOf(store.view, spec?.claimRef?.namespace ?? '');
-    const claim = replicatedClaim(writers, spec?.claimRef?.name ?? '');
+    const primary = primaryOf(store.view, spec?.claimRef?.namespace ?? '');
+    const claim = replicatedClaim(primary, spec?.claimRef?.name ?? '');
     if (claim?.id !== id) return promote(snapshots, id, undefined);
-    if (writers?.zone === ownZone(store.view)) return promote(snapshots, id, claim.promoted);
-    return failed(new SkeinError('conflict', `volume ${id} is a standby of zone ${writers?.zone}`));
+    if (primary?.zone === ownZone(store.view)) return promote(snapshots, id, claim.promoted);
+    return failed(new SkeinError('conflict', `volume ${id} is a standby of zone ${primary?.zone}`));
   };
   const attacher = createGeoAttacher(snapshots, writableTerm);
   const refusalOf = (asked: RequestedVolume) => {
@@ -47,7 +47,7 @@ export function openGeoVolumes(
       return volume && (refusalOf(asked) ?? volume);
     },
     attach: async (volume, asked) => {
-      if (writersOf(store.view, asked.pod.metadata.namespace) !== undefined) {
+      if (primaryOf(store.view, asked.pod.metadata.namespace) !== undefined) {
         // This machine may have been off while another zone took over.
         const current = await store.barrier(BARRIER_TIMEOUT_MS);
         if (!current.ok) return current;

@@ -25,7 +25,9 @@ export function openVolumeReplicas(
   const keeper = system.spawn('copies', replicasActor, args, supervision);
   const attacher = createDrbdAttacher(
     (volume, desired) =>
-      new Promise<Result<void>>((settle) => keeper.tell({ type: 'wish', volume, desired, settle })),
+      new Promise<Result<void>>((settle) =>
+        keeper.tell({ type: 'set-desired', volume, desired, settle }),
+      ),
   );
   return {
     bringers: [attacher],

@@ -21,13 +21,13 @@ export function missingFor(level: number, peers: readonly UpgradingPeer[]): stri
   const names = (chosen: readonly UpgradingPeer[]): string =>
     chosen.map(({ name }) => name).join(', ');
   const older = peers.filter((peer) => peer.level !== undefined && peer.level < level);
-  const unheard = peers.filter((peer) => peer.level === undefined);
+  const unknown = peers.filter((peer) => peer.level === undefined);
   const steps = [
     ...(older.length === 0 ? [] : [`install the new version on ${names(older)}`]),
-    ...(unheard.length === 0
+    ...(unknown.length === 0
       ? []
       : [
-          `start ${names(unheard)}, whose version is unknown, or remove it: skein peers remove NAME`,
+          `start ${names(unknown)}, whose version is unknown, or remove it: skein peers remove NAME`,
         ]),
   ];
   return steps.length === 0 ? undefined : steps.join('; ');
@@ -52,8 +52,8 @@ export const levelRule: RecordRule = {
   refuse: ({ before, value, isPinned }, { behalf }) => {
     const mayFinish =
       behalf?.type === 'user' &&
-      behalf.deed.resource === 'upgrades' &&
-      behalf.deed.verb === 'create';
+      behalf.action.resource === 'upgrades' &&
+      behalf.action.verb === 'create';
     if (!mayFinish) return 'the format level is raised only by finishing an upgrade';
     const old = Number(before?.value ?? 0);
     const next = Number(value);

@@ -5,7 +5,7 @@ import type { ExtraResource } from '../../api/extra-resources.ts';
 import { CATCH_UP_TIMEOUT_MS, changeRecord } from '../../objects/users/record-changes.ts';
 import { credentialKey, credentialsIn } from '../../objects/users/records.ts';
 import type { CredentialRecord } from '../../objects/users/records.ts';
-import { announceUsers, type MirrorPorts } from '../../zone/users/user-mirror.ts';
+import { announceUsers, type UserMirrorDependencies } from '../../zone/users/user-mirror.ts';
 import { apiVersion, reply, timeText } from '../resources/extra-replies.ts';
 
 const KINDS = {
@@ -31,7 +31,7 @@ function credentialObject(id: string, record: CredentialRecord, nowMs: number) {
 
 /** Handles the verbs `list` and `delete`. */
 export const credentialHandler =
-  (ports: MirrorPorts, type: CredentialRecord['type']): ExtraResource['handler'] =>
+  (ports: UserMirrorDependencies, type: CredentialRecord['type']): ExtraResource['handler'] =>
   async ({ verb, name: id, behalf }) => {
     const { store, clock } = ports;
     const { kind, command } = KINDS[type];
@@ -55,7 +55,7 @@ export const credentialHandler =
     return reply({ ...revoked, status: { ...revoked.status, pendingZones } });
   };
 
-export const clientCertificates = (ports: MirrorPorts): ExtraResource => ({
+export const clientCertificates = (ports: UserMirrorDependencies): ExtraResource => ({
   plural: 'clientcertificates',
   singular: 'clientcertificate',
   kind: 'ClientCertificate',

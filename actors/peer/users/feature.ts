@@ -23,7 +23,7 @@ import type { Feature, RunningPeer } from '../feature.ts';
 import { zoneSettings } from '../resources/zone-settings.ts';
 import { clientCertificates } from './credential-resources.ts';
 import { userRules } from './record-rules.ts';
-import { invitations, logins, users, type UserPorts } from './user-resources.ts';
+import { invitations, logins, users, type UserDependencies } from './user-resources.ts';
 
 /** The most peers that a new kubeconfig names. */
 const CONTEXTS_LIMIT = 8;
@@ -68,7 +68,7 @@ function endpointsOf({ options, parts: { store, mesh } }: RunningPeer): object {
   return { peers: peers.slice(0, CONTEXTS_LIMIT), zones };
 }
 
-const authenticationConfigurations = ({ store, link }: UserPorts): ExtraResource =>
+const authenticationConfigurations = ({ store, link }: UserDependencies): ExtraResource =>
   zoneSettings(store, {
     plural: 'authenticationconfigurations',
     singular: 'authenticationconfiguration',
@@ -97,7 +97,7 @@ export const usersFeature: Feature = {
   start: (peer) => {
     const { store, objects, federation } = peer.parts;
     const { clock, random, log } = peer.ports;
-    const ports: UserPorts = {
+    const ports: UserDependencies = {
       store,
       objects: objects.view,
       federation,

@@ -23,8 +23,8 @@ const userRule = ({ authorization }: GuardContext): RecordRule => ({
     const next = parseUser(value);
     const isSameGrant = !!old && sameValue({ ...old, logins: [] }, { ...next, logins: [] });
     if (!isPinned || behalf?.type !== 'user') return unless(isPinned && !behalf && isSameGrant);
-    const { user, deed } = behalf;
-    if (deed.resource !== (next === undefined ? 'users' : 'invitations')) return unless(false);
+    const { user, action } = behalf;
+    if (action.resource !== (next === undefined ? 'users' : 'invitations')) return unless(false);
     if (isSameGrant && zoneOfUser(user) === '' && loginOf(user)?.name === name) return undefined;
     if (old !== undefined && !mayManage(authorization, user, 'delete', old.namespace))
       return `${user.name} may not manage the user ${name}`;
@@ -40,8 +40,8 @@ const credentialRule: RecordRule = {
   refuse: ({ before, value, isPinned }, { behalf }) => {
     const isRevocation =
       behalf?.type === 'user' &&
-      behalf.deed.verb === 'delete' &&
-      ['bearertokens', 'clientcertificates'].includes(behalf.deed.resource);
+      behalf.action.verb === 'delete' &&
+      ['bearertokens', 'clientcertificates'].includes(behalf.action.resource);
     return unless(isPinned && value !== undefined && (before ? isRevocation : !behalf));
   },
 };
@@ -53,6 +53,6 @@ export const userRules = (guard: GuardContext): readonly RecordRule[] => [
   {
     prefix: oidcKey,
     refuse: (_record, { behalf }) =>
-      unless(behalf?.type === 'user' && behalf.deed.resource === 'authenticationconfigurations'),
+      unless(behalf?.type === 'user' && behalf.action.resource === 'authenticationconfigurations'),
   },
 ];

@@ -18,14 +18,14 @@ import { CATCH_UP_TIMEOUT_MS, changeRecord } from '../../objects/users/record-ch
 import { hashOf, idOf, otherZones, userIn, userKey, usersIn } from '../../objects/users/records.ts';
 import type { Login, UserRecord } from '../../objects/users/records.ts';
 import { announceUsers } from '../../zone/users/user-mirror.ts';
-import type { UpkeepPorts } from '../../zone/users/user-upkeep.ts';
+import type { UpkeepDependencies } from '../../zone/users/user-upkeep.ts';
 import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
 import { parseSpec } from '../resources/zone-settings.ts';
 
 const USERS_LIMIT = 1_000;
 const DEFAULT_TTL_SECONDS = 24 * 3_600;
 
-export interface UserPorts extends UpkeepPorts {
+export interface UserDependencies extends UpkeepDependencies {
   readonly authorization: Authorization;
   readonly random: Random;
   /** The dashboard's URL, with these fields in its fragment. */
@@ -53,7 +53,7 @@ const isSameGrant = (one: UserRecord, other: UserRecord): boolean =>
 
 /** The record to which the invitation is added. A new role starts a new record, so no earlier login gains by it. */
 function invitedRecord(
-  { authorization, objects, store, clock }: UserPorts,
+  { authorization, objects, store, clock }: UserDependencies,
   { user: inviter }: ExtraRequest,
   { name, role, namespace = '' }: InvitationSpec & { readonly name: string },
   present: UserRecord | undefined,
@@ -86,7 +86,7 @@ function invitedRecord(
   return ok(present !== undefined && isSameGrant(present, next) ? present : next);
 }
 
-async function invite(ports: UserPorts, request: ExtraRequest): Reply {
+async function invite(ports: UserDependencies, request: ExtraRequest): Reply {
   const spec = parseSpec(invitationSpec, request);
   if (!spec.ok) return spec;
   const { ttlSeconds = DEFAULT_TTL_SECONDS, user: name = loginOf(request.user)?.name } = spec.value;
@@ -124,7 +124,7 @@ async function invite(ports: UserPorts, request: ExtraRequest): Reply {
   });
 }
 
-export const invitations = (ports: UserPorts): ExtraResource => ({
+export const invitations = (ports: UserDependencies): ExtraResource => ({
   plural: 'invitations',
   singular: 'invitation',
   kind: 'Invitation',
@@ -150,7 +150,7 @@ function certificateHash(pem: string): string | undefined {
   }
 }
 
-async function signIn(ports: UserPorts, request: ExtraRequest): Reply {
+async function signIn(ports: UserDependencies, request: ExtraRequest): Reply {
   const spec = parseSpec(loginSpec, request);
   if (!spec.ok) return spec;
   const { name = '', id = '' } = loginOf(request.user) ?? {};
@@ -174,7 +174,7 @@ async function signIn(ports: UserPorts, request: ExtraRequest): Reply {
   return reply({ kind: 'Login', apiVersion, metadata: { name: idOf(hash) }, status });
 }
 
-async function signOut(ports: UserPorts, { user, name }: ExtraRequest): Reply {
+async function signOut(ports: UserDependencies, { user, name }: ExtraRequest): Reply {
   const login = loginOf(user);
   if (name !== 'current' || login === undefined)
     return refuse('not-found', 'only an invited user has a login, and its name is `current`');
@@ -188,7 +188,7 @@ async function signOut(ports: UserPorts, { user, name }: ExtraRequest): Reply {
   return reply({ kind: 'Login', apiVersion, metadata: { name: login.id }, status });
 }
 
-export const logins = (ports: UserPorts): ExtraResource => ({
+export const logins = (ports: UserDependencies): ExtraResource => ({
   plural: 'logins',
   singular: 'login',
   kind: 'Login',
@@ -222,7 +222,7 @@ function userObject(name: string, zone: string, record: UserRecord, nowMs: numbe
 }
 
 async function listUsers(
-  { store, authorization, clock }: UserPorts,
+  { store, authorization, clock }: UserDependencies,
   { user }: ExtraRequest,
 ): Reply {
   await store.barrier(CATCH_UP_TIMEOUT_MS);
@@ -234,7 +234,7 @@ async function listUsers(
   return reply({ kind: 'UserList', apiVersion, metadata: {}, items });
 }
 
-async function removeUser(ports: UserPorts, { user, name, behalf }: ExtraRequest): Reply {
+async function removeUser(ports: UserDependencies, { user, name, behalf }: ExtraRequest): Reply {
   const { store, authorization } = ports;
   const isManaged = (record: UserRecord | undefined): boolean =>
     record !== undefined && mayManage(authorization, user, 'delete', record.namespace);
@@ -253,7 +253,7 @@ async function removeUser(ports: UserPorts, { user, name, behalf }: ExtraRequest
   return reply({ kind: 'User', apiVersion, metadata: { name }, status });
 }
 
-export const users = (ports: UserPorts): ExtraResource => ({
+export const users = (ports: UserDependencies): ExtraResource => ({
   plural: 'users',
   singular: 'user',
   kind: 'User',

@@ -13,8 +13,8 @@ import {
   requestToServer,
 } from '../../objects/routing/services/extension-server.ts';
 import type { CallService } from '../../objects/routing/services/service-client.ts';
-import { fenceCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
-import type { DutyDefinition, Fence } from '../duties/duty.ts';
+import { lockCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../duties/duty.ts';
 import { withAvailability, LOCAL, verdictOn, type AvailabilityVerdict } from './availability.ts';
 
 const NAME = 'api-availability';
@@ -26,11 +26,11 @@ const PROBE_TIMEOUT_MS = 5_000;
 interface AvailabilityArguments {
   readonly objects: Objects;
   readonly ask: CallService;
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type AvailabilityMessage =
-  | { readonly type: 'look'; readonly name: string }
+  | { readonly type: 'reconcile'; readonly name: string }
   | { readonly type: 'done'; readonly name: string; readonly outcome: Result<AvailabilityVerdict> };
 
 interface AvailabilityState extends AvailabilityArguments {
@@ -56,14 +56,14 @@ async function probe(
   name: string,
   nowMs: () => number,
 ): Promise<Result<AvailabilityVerdict>> {
-  const { objects, fence } = args;
+  const { objects, lock } = args;
   const service = objects.view.get('APIService', '', name);
   if (service === undefined) return ok(LOCAL);
   const verdict = await verdictFor(args, service);
   const object = withAvailability(service, verdict, timestamp(nowMs()));
   if (object === service) return ok(verdict);
   const write = { type: 'update', kind: 'APIService', object } as const;
-  const also = { compare: [fenceCompare(fence)], success: [] };
+  const also = { compare: [lockCompare(lock)], success: [] };
   const written = await objects.write([write], also, { type: 'duty', duty: NAME });
   return written.ok ? ok(verdict) : written;
 }
@@ -99,7 +99,7 @@ function startProbe(
 const availabilityActor: Actor<AvailabilityMessage, AvailabilityState, AvailabilityArguments> = {
   start: (args, ctx) => {
     const { objects } = args;
-    const wake = (name: string): void => ctx.self.tell({ type: 'look', name });
+    const wake = (name: string): void => ctx.self.tell({ type: 'reconcile', name });
     const stop = objects.view.watch(['APIService', 'Service', 'EndpointSlice'], (change) =>
       concerned(objects, change).forEach(wake),
     );
@@ -108,7 +108,7 @@ const availabilityActor: Actor<AvailabilityMessage, AvailabilityState, Availabil
   },
   receive: (state, message, ctx) => {
     const { name } = message;
-    if (message.type === 'look') {
+    if (message.type === 'reconcile') {
       startProbe(state, name, ctx);
       return state;
     }
@@ -117,7 +117,7 @@ const availabilityActor: Actor<AvailabilityMessage, AvailabilityState, Availabil
     state.asked.delete(name);
     const isWell = outcome.ok && outcome.value.status === 'True';
     if (hasChanged) startProbe(state, name, ctx);
-    else ctx.after(name, isWell ? PROBE_INTERVAL_MS : RETRY_MS, { type: 'look', name });
+    else ctx.after(name, isWell ? PROBE_INTERVAL_MS : RETRY_MS, { type: 'reconcile', name });
     return state;
   },
   stopped: ({ stop }) => stop(),
@@ -130,6 +130,6 @@ export const availabilityDuty = (objects: Objects, ask: CallService): DutyDefini
     exists: () => objects.view.list('APIService').length > 0,
     watch: (changed) => objects.view.watch(['APIService'], changed),
   },
-  spawn: (spawn, fence) =>
-    spawn(workName(NAME, fence), availabilityActor, { objects, ask, fence }, WORK_SUPERVISION),
+  spawn: (spawn, lock) =>
+    spawn(workName(NAME, lock), availabilityActor, { objects, ask, lock }, WORK_SUPERVISION),
 });

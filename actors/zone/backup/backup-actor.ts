@@ -11,8 +11,8 @@ import type { Actor, Clock, Context, Result } from '../../../runtime/index.ts';
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Objects, ObjectWrite } from '../../objects/objects.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import type { DutyDefinition, Fence } from '../duties/duty.ts';
-import { WORK_SUPERVISION, fenceCompare, workName } from '../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../duties/duty.ts';
+import { WORK_SUPERVISION, lockCompare, workName } from '../duties/duty.ts';
 import { removeOutdated } from './backup-chains.ts';
 import type { BackupLabel } from './backup-file.ts';
 import type { BackupLock } from './backup-key.ts';
@@ -57,7 +57,7 @@ export interface BackupWork {
 interface BackupArguments extends BackupWork {
   readonly store: Store;
   readonly objects: Pick<Objects, 'view' | 'write'>;
-  readonly fence: Fence;
+  readonly dutyLock: DutyLock;
 }
 
 interface Attempt {
@@ -66,7 +66,7 @@ interface Attempt {
 }
 
 type BackupMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   /** The schedule has changed, so a backup that failed before may succeed now. */
   | { readonly type: 'changed' }
   | ({ readonly type: 'done' } & Attempt);
@@ -81,7 +81,7 @@ interface BackupState extends BackupArguments {
 }
 
 const BEHALF = { type: 'duty', duty: BACKUP_DUTY } as const;
-const CHECK: BackupMessage = { type: 'look' };
+const CHECK: BackupMessage = { type: 'reconcile' };
 
 function checkSchedule(state: BackupState, ctx: Context<BackupMessage>): BackupState {
   const { view } = state.store;
@@ -91,7 +91,7 @@ function checkSchedule(state: BackupState, ctx: Context<BackupMessage>): BackupS
   const restMs = state.restsUntilMs - ctx.clock.monotonicMs();
   const leftMs = Math.max(restMs, waitMs(schedule, reportIn(view), ctx.clock.wallMs()));
   if (leftMs > 0) {
-    ctx.after('look', Math.min(leftMs, CHECK_INTERVAL_MS), CHECK);
+    ctx.after('reconcile', Math.min(leftMs, CHECK_INTERVAL_MS), CHECK);
     return state;
   }
   ctx.run(
@@ -103,13 +103,13 @@ function checkSchedule(state: BackupState, ctx: Context<BackupMessage>): BackupS
 
 /** Writes a report, provided that its schedule is still current: it would be meaningless for another schedule. */
 function writeReport(
-  { store, fence }: BackupArguments,
+  { store, dutyLock }: BackupArguments,
   schedule: KeyValue,
   report: BackupReport,
 ): Promise<Result<TransactionResult>> {
   const same = { target: 'mod', key: scheduleKey, is: '=', to: schedule.modRevision } as const;
   const put = { type: 'put', key: reportKey, value: JSON.stringify(report) } as const;
-  const transaction = { compare: [fenceCompare(fence), same], success: [put] };
+  const transaction = { compare: [lockCompare(dutyLock), same], success: [put] };
   return store.transact(transaction, inNameOf(BEHALF));
 }
 
@@ -119,7 +119,7 @@ async function makeBackup(
   schedule: BackupSchedule,
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<Result<MadeBackup>> {
-  const { open, objects, store, fence, readClaim, snapshotsOf } = work;
+  const { open, objects, store, dutyLock, readClaim, snapshotsOf } = work;
   try {
     const destination = open(schedule.to, accessIn(objects, schedule.secret), signal);
     const begun = reportIn(store.view)?.making;
@@ -133,7 +133,7 @@ async function makeBackup(
     if (!made.ok) return made;
     const { name, label } = made.value;
     if (label !== undefined) {
-      const also = { compare: [fenceCompare(fence)], success: [] };
+      const also = { compare: [lockCompare(dutyLock)], success: [] };
       const write = (one: ObjectWrite) => objects.write([one], also, BEHALF);
       const { view } = objects;
       await saveVolumes({
@@ -230,7 +230,7 @@ const backupActor: Actor<BackupMessage, BackupState, BackupArguments> = {
     // Another peer takes over the duty, or it is no longer needed.
     const isNeeded = scheduleIn(state.store.view) !== undefined && state.isFit();
     if (!isNeeded && !state.isBusy) ctx.stop(ctx.self);
-    if (message.type === 'look') return checkSchedule(state, ctx);
+    if (message.type === 'reconcile') return checkSchedule(state, ctx);
     return checkSchedule({ ...state, failures: 0, restsUntilMs: -Infinity }, ctx);
   },
   stopped: ({ stop }) => stop(),
@@ -251,11 +251,11 @@ export const backupDuty = (
       return () => stops.forEach((stop) => stop());
     },
   },
-  spawn: (spawn, fence) =>
+  spawn: (spawn, dutyLock) =>
     spawn(
-      workName(BACKUP_DUTY, fence),
+      workName(BACKUP_DUTY, dutyLock),
       backupActor,
-      { ...work, store, objects, fence },
+      { ...work, store, objects, dutyLock },
       WORK_SUPERVISION,
     ),
 });

@@ -155,7 +155,7 @@ export const watchSchedule = ({ watch, view }: Store, changed: () => void): (() 
 export const backupRule: RecordRule = {
   prefix: PREFIX,
   refuse: ({ key }, { behalf }) => {
-    const isSetting = behalf?.type === 'user' && behalf.deed.resource === SCHEDULES;
+    const isSetting = behalf?.type === 'user' && behalf.action.resource === SCHEDULES;
     const isReport = behalf?.type === 'duty' && behalf.duty === BACKUP_DUTY && key === reportKey;
     return isSetting || isReport ? undefined : 'only administrators may set the backup schedule';
   },

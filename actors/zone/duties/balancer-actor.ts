@@ -7,14 +7,14 @@ import { hasLevelFeature, prefixEnd } from '../../../consensus/index.ts';
 import type { Actor, ActorRef, Context } from '../../../runtime/index.ts';
 import type { DutyMessage } from './duty-actor.ts';
 import { DUTY_PREFIX, parseHolder } from './duty.ts';
-import { dutyCandidates, nextHandover, type PlacementSources } from './placement.ts';
+import { dutyCandidates, nextHandover, type PlacementDependencies } from './placement.ts';
 
 const CHECK_INTERVAL_MS = 10_000;
 /** The time between two handovers of one peer. */
 const HANDOVER_INTERVAL_MS = 2_000;
 export const STABLE_MS = 60_000;
 
-export interface BalancerArguments extends PlacementSources {
+export interface BalancerArguments extends PlacementDependencies {
   /** The actors of this peer's movable duties, by the duty's name. */
   readonly duties: ReadonlyMap<string, ActorRef<DutyMessage>>;
 }
@@ -36,7 +36,7 @@ interface BalancerState {
 const CHECK: BalancerMessage = { type: 'check' };
 
 /** The holder of each duty that is held. */
-const holdersIn = ({ store }: PlacementSources): ReadonlyMap<string, string | undefined> =>
+const holdersIn = ({ store }: PlacementDependencies): ReadonlyMap<string, string | undefined> =>
   new Map(
     store.view
       .range(DUTY_PREFIX, prefixEnd(DUTY_PREFIX))

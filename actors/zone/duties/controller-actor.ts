@@ -1,6 +1,6 @@
 // Runs a controller: queues the keys of changed objects, reconciles each with pure code, and writes the plan.
 //
-//   view.watch --> inbox --> queue --> reconcile (pure) --> Objects.write + fence --> done
+//   view.watch --> inbox --> queue --> reconcile (pure) --> Objects.write + lock  --> done
 //                              ^              ^-- refused pods ---+
 //                              |                                  | conflict, unavailable
 //                              +---------- backoff, requeue ------+
@@ -8,8 +8,8 @@
 import { unreachable, type Actor, type Context, type Result } from '../../../runtime/index.ts';
 import type { KindId } from '../../kinds/kinds.ts';
 import type { Objects, ProposedWrite, RefusedWrite } from '../../objects/objects.ts';
-import type { DutyDefinition, DutyNeed, Fence } from './duty.ts';
-import { WORK_SUPERVISION, fenceCompare, workName } from './duty.ts';
+import type { DutyDefinition, DutyNeed, DutyLock } from './duty.ts';
+import { WORK_SUPERVISION, lockCompare, workName } from './duty.ts';
 import { createsInTerminatingNamespace, validPlan } from './plan-rules.ts';
 import { noteWrites, refusalNotes } from './event-notes.ts';
 import { HALVINGS_LIMIT } from './plan-size.ts';
@@ -36,7 +36,7 @@ const COOLDOWN_MS = 500;
 export interface ControllerArguments {
   readonly controller: Controller;
   readonly objects: Objects;
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 export type ControllerMessage =
@@ -129,9 +129,9 @@ function write(
   decide: Decide,
   ctx: ControllerContext,
 ): void {
-  const { controller, objects, fence } = state.args;
+  const { controller, objects, lock } = state.args;
   const behalf = { type: 'duty', duty: controller.name } as const;
-  const isOurs = fenceCompare(fence);
+  const isOurs = lockCompare(lock);
   const proposed = ({ writes, notes = [], also }: Plan): ProposedWrite => {
     const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
     const eventWrites = noteWrites(objects.view, notes, controller.name, moment).filter(
@@ -202,14 +202,14 @@ function decideOrReport(
 }
 
 function reportFailure(
-  { args: { controller, objects, fence } }: ControllerState,
+  { args: { controller, objects, lock } }: ControllerState,
   key: string,
   why: string,
   ctx: ControllerContext,
 ): void {
   const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
   const { writes, notes = [] } = failurePlan(controller, key, why, objects.view, moment.nowMs);
-  const also = { compare: [fenceCompare(fence)], success: [] };
+  const also = { compare: [lockCompare(lock)], success: [] };
   // The object may be too large for one more condition, so its Event is written separately.
   for (const some of [writes, noteWrites(objects.view, notes, controller.name, moment)]) {
     if (some.length > 0) void objects.write(some, also, { type: 'duty', duty: controller.name });
@@ -352,11 +352,11 @@ export function controllerDuty(controller: Controller, objects: Objects): DutyDe
     writes: controller.writes,
     isMovable: true,
     ...(controller.awaits && { need: needOf(controller, controller.awaits, objects) }),
-    spawn: (spawn, fence) =>
+    spawn: (spawn, lock) =>
       spawn(
-        workName(controller.name, fence),
+        workName(controller.name, lock),
         controllerActor,
-        { controller, objects, fence },
+        { controller, objects, lock },
         WORK_SUPERVISION,
       ),
   };

@@ -15,7 +15,7 @@ import type { Compare, Lease, Store, Transaction } from '../../../consensus/inde
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, ActorRef, Context, Result } from '../../../runtime/index.ts';
 import { parseAddress, unreachable } from '../../../runtime/index.ts';
-import { dutyKey, fenceCompare, parseHolder, type DutyDefinition, type Fence } from './duty.ts';
+import { dutyKey, lockCompare, parseHolder, type DutyDefinition, type DutyLock } from './duty.ts';
 import { DUTY_LEASE_MS, INITIAL_TERM, nextLeaseTerm, type LeaseTerm } from './lease-term.ts';
 import { dutyCandidates, leaderLastOrder } from './placement.ts';
 
@@ -44,7 +44,7 @@ export type DutyMessage =
   | { readonly type: 'resign' }
   /** Releases the duty if it is held, so that a better placed peer takes it. */
   | { readonly type: 'hand-over' }
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'stand-in' }
   | {
       readonly type: 'granted';
@@ -76,7 +76,7 @@ interface DutyState {
   /** Whether a lease was requested and the answer is outstanding. */
   readonly isGranting: boolean;
   readonly term: LeaseTerm;
-  readonly fence?: Fence;
+  readonly lock?: DutyLock;
   readonly work?: ActorRef<never>;
   /** Whether the timer for taking over a free duty is running, which must not be restarted by each check. */
   readonly standingIn: boolean;
@@ -84,7 +84,7 @@ interface DutyState {
 
 type DutyContext = Context<DutyMessage>;
 
-const CHECK: DutyMessage = { type: 'look' };
+const CHECK: DutyMessage = { type: 'reconcile' };
 
 function idle(state: DutyState): DutyState {
   const { args, unsubscribe, standingIn, term } = state;
@@ -128,7 +128,7 @@ function revoke(state: DutyState, leaseId: number, ctx: DutyContext): void {
 function giveUp(state: DutyState, reason: string, ctx: DutyContext): DutyState {
   if (state.work !== undefined) ctx.stop(state.work);
   ctx.cancel('expired');
-  if (state.fence !== undefined) {
+  if (state.lock !== undefined) {
     ctx.log.info('duty released', { duty: state.args.definition.name, why: reason });
   }
   for (const { id } of state.leases) revoke(state, id, ctx);
@@ -163,12 +163,14 @@ function lockTransaction(
   return { compare, success: [{ type: 'put', key, value, lease: leaseId }] };
 }
 
-/** Moves the lock from the first lease to the second. Its create revision, and so the fence, stays the same. */
-function moveLock({ args, fence, leases: [from, to] }: DutyState, ctx: DutyContext): void {
-  if (fence === undefined || from === undefined || to === undefined) return;
-  const isUnmoved: Compare = { target: 'lease', key: fence.key, is: '=', to: from.id };
+/**
+ * Moves the lock from the first lease to the second. Its create revision, which is the fencing token, stays the same.
+ */
+function moveLock({ args, lock, leases: [from, to] }: DutyState, ctx: DutyContext): void {
+  if (lock === undefined || from === undefined || to === undefined) return;
+  const isUnmoved: Compare = { target: 'lease', key: lock.key, is: '=', to: from.id };
   ctx.run(
-    () => args.store.transact(lockTransaction(args, to.id, [fenceCompare(fence), isUnmoved])),
+    () => args.store.transact(lockTransaction(args, to.id, [lockCompare(lock), isUnmoved])),
     () => CHECK,
   );
 }
@@ -198,21 +200,21 @@ function checkFreeLock(state: DutyState, ctx: DutyContext): DutyState {
 }
 
 function checkLock(state: DutyState, ctx: DutyContext): DutyState {
-  const lock = state.args.store.view.get(dutyKey(state.args.definition.name));
+  const entry = state.args.store.view.get(dutyKey(state.args.definition.name));
   if (state.phase === 'holding') {
-    const isOurs = lock !== undefined && lock.createRevision === state.fence?.createRevision;
-    if (isOurs) return finishMove(state, lock.lease, ctx);
+    const isOurs = entry !== undefined && entry.createRevision === state.lock?.createRevision;
+    if (isOurs) return finishMove(state, entry.lease, ctx);
     return checkLock(giveUp(state, 'the lock was lost', ctx), ctx);
   }
   if (state.phase !== 'idle') return state;
-  if (lock === undefined) return checkFreeLock(state, ctx);
+  if (entry === undefined) return checkFreeLock(state, ctx);
   ctx.cancel('stand-in');
-  const holder = parseHolder(lock.value);
+  const holder = parseHolder(entry.value);
   // The lock was left by an earlier run of this peer. Its lease is no longer renewed, so revoke it instead of waiting
   // for it to expire.
   if (holder?.peer === state.args.mesh.self) {
     revoke(state, holder.leaseId, ctx);
-    ctx.after('look', DUTY_LEASE_MS, CHECK);
+    ctx.after('reconcile', DUTY_LEASE_MS, CHECK);
   }
   return { ...state, standingIn: false };
 }
@@ -250,16 +252,16 @@ function taken(state: DutyState, wasFree: boolean, ctx: DutyContext): DutyState 
   const [tenure] = state.leases;
   if (state.phase !== 'acquiring' || tenure === undefined) return state;
   const key = dutyKey(args.definition.name);
-  const lock = args.store.view.get(key);
-  const isOurs = wasFree && lock?.lease === tenure.id;
+  const entry = args.store.view.get(key);
+  const isOurs = wasFree && entry?.lease === tenure.id;
   const leftMs = tenure.validUntilMs - ctx.clock.monotonicMs();
   if (!isOurs || leftMs <= 0) return retry(giveUp(state, 'the lock was not acquired', ctx), ctx);
-  const fence = { key, createRevision: lock.createRevision };
-  const work = args.definition.spawn(ctx.spawn, fence);
+  const lock = { key, createRevision: entry.createRevision };
+  const work = args.definition.spawn(ctx.spawn, lock);
   scheduleRenewal(tenure, ctx);
   ctx.after('expired', leftMs, { type: 'expired' });
-  ctx.log.info('duty taken', { duty: args.definition.name, fence: fence.createRevision });
-  return { ...state, phase: 'holding', fence, work };
+  ctx.log.info('duty taken', { duty: args.definition.name, fence: lock.createRevision });
+  return { ...state, phase: 'holding', lock, work };
 }
 
 function renew(before: DutyState, leaseId: number, ctx: DutyContext): DutyState {
@@ -301,7 +303,7 @@ function renewed(
 }
 
 function retry(state: DutyState, ctx: DutyContext): DutyState {
-  ctx.after('look', RETRY_MS + ctx.random.integer(RETRY_MS), CHECK);
+  ctx.after('reconcile', RETRY_MS + ctx.random.integer(RETRY_MS), CHECK);
   return state.phase === 'acquiring' ? idle(state) : state;
 }
 
@@ -338,12 +340,12 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
   receive: (state, message, ctx) => {
     if (state.phase === 'resigned') return state;
     switch (message.type) {
-      case 'look':
+      case 'reconcile':
         return checkLock(state, ctx);
       case 'stand-in': {
-        const lock = state.args.store.view.get(dutyKey(state.args.definition.name));
+        const entry = state.args.store.view.get(dutyKey(state.args.definition.name));
         const rested = { ...state, standingIn: false };
-        return state.phase === 'idle' && lock === undefined ? acquire(rested, ctx) : rested;
+        return state.phase === 'idle' && entry === undefined ? acquire(rested, ctx) : rested;
       }
       case 'granted':
         return granted(state, message, ctx);
@@ -365,7 +367,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
           ? giveUp(state, 'another peer is better placed', ctx)
           : state;
       case 'resign':
-        ctx.cancel('look');
+        ctx.cancel('reconcile');
         ctx.cancel('stand-in');
         return { ...giveUp(state, 'this peer is resigning', ctx), phase: 'resigned' };
       default:

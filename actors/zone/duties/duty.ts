@@ -1,4 +1,4 @@
-// Duties, the singletons of a zone: their type, their lock in the log, and the fence that guards the holder's writes.
+// Duties, the singletons of a zone: their type, and their lock in the log, which guards the holder's writes.
 
 import type { Compare, KeyValue, LevelFeature, StoreView } from '../../../consensus/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
@@ -14,17 +14,17 @@ export const DUTY_PREFIX = '/skein/duties/';
 export const dutyKey = (name: string): string => `${DUTY_PREFIX}${name}`;
 
 /** Proves that a duty is held: valid while the lock's create revision is still the same. */
-export interface Fence {
+export interface DutyLock {
   readonly key: string;
   readonly createRevision: number;
 }
 
 /** Add this to every transaction of a duty, so that the writes of a former holder fail. */
-export const fenceCompare = (fence: Fence): Compare => ({
+export const lockCompare = (lock: DutyLock): Compare => ({
   target: 'create',
-  key: fence.key,
+  key: lock.key,
   is: '=',
-  to: fence.createRevision,
+  to: lock.createRevision,
 });
 
 /**
@@ -79,11 +79,11 @@ export interface DutyDefinition {
    * Starts the work as a child actor, which is stopped before the lease can end. Name the child with `workName`, since
    * an earlier one may still be stopping.
    */
-  readonly spawn: (spawn: Context<never>['spawn'], fence: Fence) => ActorRef<never>;
+  readonly spawn: (spawn: Context<never>['spawn'], lock: DutyLock) => ActorRef<never>;
 }
 
 /** The name of the child actor, which differs each time the duty is taken. */
-export const workName = (name: string, fence: Fence): string => `${name}-${fence.createRevision}`;
+export const workName = (name: string, lock: DutyLock): string => `${name}-${lock.createRevision}`;
 
 /** Work that fails is restarted, a few times per minute. */
 export const WORK_SUPERVISION: Supervision = {

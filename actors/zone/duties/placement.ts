@@ -20,7 +20,7 @@ export function rendezvousOrder(duty: string, peers: readonly string[]): readonl
     .map(({ peer }) => peer);
 }
 
-export interface PlacementSources {
+export interface PlacementDependencies {
   readonly store: Pick<Store, 'status' | 'view'>;
   readonly mesh: Pick<Mesh, 'self' | 'members'>;
 }
@@ -29,7 +29,7 @@ export interface PlacementSources {
  * The peers that may hold duties: the live Raft replicas that are not witnesses. This peer always counts, even before
  * its own state has been gossiped.
  */
-export function dutyCandidates({ store, mesh }: PlacementSources): readonly string[] {
+export function dutyCandidates({ store, mesh }: PlacementDependencies): readonly string[] {
   const { voters, learners, witnesses } = store.status();
   const others = new Set([...voters, ...learners]);
   for (const peer of [mesh.self, ...witnesses]) others.delete(peer);

@@ -5,7 +5,7 @@ import type { ObjectWrite } from '../../objects/objects.ts';
 import type { Moment, Plan } from './controller.ts';
 
 /**
- * The most objects, notes and comparisons in one plan. The rest of the transaction is reserved for the fence and for
+ * The most objects, notes and comparisons in one plan. The rest of the transaction is reserved for the lock and for
  * allocation records.
  */
 export const PLAN_LIMIT = OPERATIONS_LIMIT - 8;

@@ -23,7 +23,7 @@ import {
   parseAlert,
 } from './alert.ts';
 import type { Alert, AlertProblem } from './alert.ts';
-import { observe, type ObservationSources } from './diagnoser.ts';
+import { observe, type ObservationDependencies } from './diagnoser.ts';
 import { PORT_RETRY_MS } from './port-checks.ts';
 import { createCauseFinder, type CauseFinder } from './root-causes.ts';
 import { remedyText } from './symptoms/remedies.ts';
@@ -86,7 +86,7 @@ const causesOf = (symptom: Symptom, finder: CauseFinder): readonly Subject[] => 
 
 export function alertController(
   records: Pick<StoreView, 'count' | 'get' | 'range'>,
-  sources: ObservationSources,
+  sources: ObservationDependencies,
 ): Controller {
   /** By key: when a symptom without a start time was first seen. */
   const seenMs = new Map<string, number>();

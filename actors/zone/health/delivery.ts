@@ -7,11 +7,11 @@ import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
 import type { Objects } from '../../objects/objects.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import { fenceCompare, type Fence } from '../duties/duty.ts';
+import { lockCompare, type DutyLock } from '../duties/duty.ts';
 import { deliveriesPrefix } from './alert.ts';
 import { deliveriesAfter } from './pending-notifications.ts';
 import type { Listener, PendingNotification, AlertDelivery } from './pending-notifications.ts';
-import { diagnoseObjects, type DiagnoserSources } from './diagnoser.ts';
+import { diagnoseObjects, type DiagnoserDependencies } from './diagnoser.ts';
 import { notificationOf, type NotificationSource } from './notification.ts';
 import { receiverOf, type NotifyReceiver } from './receivers/receiver.ts';
 import { reachedWrite } from './receivers/receiver-status.ts';
@@ -25,13 +25,13 @@ const WRITES_LIMIT = 50;
 export interface NotifierWork {
   readonly notify: NotifyReceiver;
   readonly source: () => NotificationSource;
-  readonly diagnoser: DiagnoserSources;
+  readonly diagnoser: DiagnoserDependencies;
 }
 
 export interface Notifier extends NotifierWork {
   readonly store: Store;
   readonly objects: Objects;
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 /** The delivery records, by alert id. */
@@ -112,11 +112,11 @@ async function writeAll(notifier: Notifier, all: readonly Operation[]): Promise<
 }
 
 const write = (
-  { store, fence }: Notifier,
+  { store, lock }: Notifier,
   success: readonly Operation[],
 ): Promise<Result<TransactionResult>> =>
   store.transact(
-    { compare: [fenceCompare(fence)], success },
+    { compare: [lockCompare(lock)], success },
     inNameOf({ type: 'duty', duty: NOTIFIER_DUTY }),
   );
 
@@ -132,7 +132,7 @@ export const remove = (
 
 /** The receiver's status is written only when it changes. */
 async function recordReachability(
-  { objects, fence }: Notifier,
+  { objects, lock }: Notifier,
   name: string,
   outcome: Result<void>,
   clock: Clock,
@@ -140,7 +140,7 @@ async function recordReachability(
   const object = objects.view.get('AlertReceiver', '', name);
   const next = object && reachedWrite(object, outcome, clock.wallMs());
   if (next === undefined) return;
-  const also = { compare: [fenceCompare(fence)], success: [] };
+  const also = { compare: [lockCompare(lock)], success: [] };
   const update = { type: 'update', kind: 'AlertReceiver', object: next } as const;
   // If the receiver was changed meanwhile, that change causes another attempt anyway.
   await objects.write([update], also, { type: 'duty', duty: NOTIFIER_DUTY });

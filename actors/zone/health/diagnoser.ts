@@ -23,7 +23,7 @@ const LOOKUPS_LIMIT = 20;
 const SUBJECTS_PER_TURN = 200;
 const PORTS_TIMEOUT_MS = 2_000;
 
-export interface ObservationSources extends Pick<
+export interface ObservationDependencies extends Pick<
   Observations,
   'view' | 'records' | 'policyProblems' | 'outages'
 > {
@@ -31,7 +31,7 @@ export interface ObservationSources extends Pick<
   readonly routes: RouteWatch;
 }
 
-export interface DiagnoserSources extends ObservationSources, LogReaders {
+export interface DiagnoserDependencies extends ObservationDependencies, LogReaders {
   readonly clock: Clock;
   /** For each of a few nodes, why it refuses a pending pod. */
   readonly verdictsOn: (pod: Stored<'Pod'>) => readonly string[];
@@ -51,7 +51,7 @@ export interface DiagnosisQuery {
 export type Diagnosed = FindingStatus & { readonly symptom: Symptom };
 
 export function observe(
-  { routes, ports, ...sources }: ObservationSources,
+  { routes, ports, ...sources }: ObservationDependencies,
   nowMs: number,
 ): Observations {
   let table: ZoneRoutes | undefined;
@@ -59,7 +59,7 @@ export function observe(
 }
 
 async function findCauses(
-  sources: DiagnoserSources,
+  sources: DiagnoserDependencies,
   { namespace, about, includesNormal = false }: DiagnosisQuery,
 ): Promise<readonly RootCause[]> {
   const { view, clock } = sources;
@@ -124,7 +124,7 @@ function findingOf({ symptom, consequences, impact }: RootCause): Diagnosed {
 
 async function withEvidence(
   finding: Diagnosed,
-  sources: DiagnoserSources,
+  sources: DiagnoserDependencies,
   query: DiagnosisQuery,
 ): Promise<Diagnosed> {
   const { log, pendingPod, namespace } = finding.symptom;
@@ -144,7 +144,7 @@ async function withEvidence(
 
 /** The findings, ordered by what users lose. */
 export async function diagnoseObjects(
-  sources: DiagnoserSources,
+  sources: DiagnoserDependencies,
   query: DiagnosisQuery,
 ): Promise<readonly Diagnosed[]> {
   let causes = await findCauses(sources, query);

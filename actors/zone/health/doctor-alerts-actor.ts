@@ -6,8 +6,8 @@ import { isNodeReady } from '../../kinds/core/node-status.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import type { DutyDefinition, Fence } from '../duties/duty.ts';
-import { fenceCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../duties/duty.ts';
+import { lockCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
 import { hasReceivers } from './alert-controller.ts';
 import { firingIn } from './alert.ts';
 import { findingWrites, nextExaminationMs, seenAfter, seenBefore } from './finding-alerts.ts';
@@ -29,11 +29,11 @@ interface ExaminationArguments {
   readonly store: Pick<Store, 'transact' | 'view'>;
   readonly objects: Pick<Objects, 'view'>;
   readonly examine: Examine;
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type ExaminationMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'found'; readonly outcome: Result<Findings> }
   | { readonly type: 'written'; readonly outcome: Result<unknown> };
 
@@ -43,16 +43,16 @@ interface ExaminationState extends ExaminationArguments {
   readonly stop: () => void;
 }
 
-const CHECK: ExaminationMessage = { type: 'look' };
+const CHECK: ExaminationMessage = { type: 'reconcile' };
 
 const start = (args: ExaminationArguments, ctx: Context<ExaminationMessage>): ExaminationState => {
   const stop = args.objects.view.watch(['Node'], ({ object, previous }) => {
     const [now, before] = [object, previous].map(
       (node) => node !== undefined && isNodeReady(node as Stored<'Node'>),
     );
-    if (now !== before) ctx.after('look', SETTLE_MS, CHECK);
+    if (now !== before) ctx.after('reconcile', SETTLE_MS, CHECK);
   });
-  ctx.after('look', SETTLE_MS, CHECK);
+  ctx.after('reconcile', SETTLE_MS, CHECK);
   return { ...args, seen: seenBefore(firingIn(args.store.view)), isBusy: false, stop };
 };
 
@@ -61,10 +61,10 @@ function found(
   outcome: Result<Findings>,
   ctx: Context<ExaminationMessage>,
 ): ExaminationState {
-  const { store, fence, objects } = state;
+  const { store, lock, objects } = state;
   if (!outcome.ok) {
     ctx.log.warn('failed to run the doctor checks', { why: outcome.error.message });
-    ctx.after('look', EXAMINATION_INTERVAL_MS, CHECK);
+    ctx.after('reconcile', EXAMINATION_INTERVAL_MS, CHECK);
     return { ...state, isBusy: false };
   }
   const nowMs = ctx.clock.wallMs();
@@ -73,11 +73,11 @@ function found(
   const seen = seenAfter(state.seen, findings, firing, nowMs);
   // Writes beyond the limit are made after the next round of checks.
   const success = findingWrites(seen, firing, nowMs).slice(0, WRITES_LIMIT);
-  ctx.after('look', nextExaminationMs(seen, nowMs, EXAMINATION_INTERVAL_MS), CHECK);
+  ctx.after('reconcile', nextExaminationMs(seen, nowMs, EXAMINATION_INTERVAL_MS), CHECK);
   if (success.length === 0) return { ...state, seen, isBusy: false };
   const behalf = inNameOf({ type: 'duty', duty: EXAMINATION_DUTY });
   ctx.run(
-    () => store.transact({ compare: [fenceCompare(fence)], success }, behalf),
+    () => store.transact({ compare: [lockCompare(lock)], success }, behalf),
     (written) => ({ type: 'written', outcome: written }),
   );
   return { ...state, seen, isBusy: true };
@@ -92,12 +92,12 @@ const examinationActor: Actor<ExaminationMessage, ExaminationState, ExaminationA
       case 'written':
         if (!message.outcome.ok) {
           ctx.log.warn('failed to write alerts', { why: message.outcome.error.message });
-          ctx.after('look', RETRY_MS, CHECK);
+          ctx.after('reconcile', RETRY_MS, CHECK);
         }
         return { ...state, isBusy: false };
       default:
         if (state.isBusy) {
-          ctx.after('look', RETRY_MS, CHECK);
+          ctx.after('reconcile', RETRY_MS, CHECK);
           return state;
         }
         ctx.run(state.examine, (outcome) => ({ type: 'found', outcome }));
@@ -118,11 +118,11 @@ export const examinationDuty = (
     exists: () => hasReceivers(objects.view),
     watch: (changed) => objects.view.watch(['AlertReceiver'], changed),
   },
-  spawn: (spawn, fence) =>
+  spawn: (spawn, lock) =>
     spawn(
-      workName(EXAMINATION_DUTY, fence),
+      workName(EXAMINATION_DUTY, lock),
       examinationActor,
-      { store, objects, examine, fence },
+      { store, objects, examine, lock },
       WORK_SUPERVISION,
     ),
 });

@@ -30,7 +30,7 @@ const HEARTBEAT_INTERVAL_MS = 60_000;
 const CHECK_INTERVAL_MS = 600_000;
 const LEAST_MS = 1_000;
 type NotifierMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'beat' }
   /** The receiver has changed, so a delivery that failed before may succeed now. */
   | { readonly type: 'changed'; readonly receiver: string }
@@ -113,7 +113,7 @@ function sendPending(state: NotifierState, ctx: NotifierContext): void {
   }
   const waits = notifications.map(restMs).filter((ms) => ms > 0);
   const leftMs = Math.min(CHECK_INTERVAL_MS, nextMs - nowMs, ...waits);
-  ctx.after('look', Math.max(LEAST_MS, leftMs), { type: 'look' });
+  ctx.after('reconcile', Math.max(LEAST_MS, leftMs), { type: 'reconcile' });
   tidy(state, before, nowMs, ctx);
 }
 
@@ -204,7 +204,7 @@ function handleDelivery(
 
 const notifierActor: Actor<NotifierMessage, NotifierState, Notifier> = {
   start: (args, ctx) => {
-    const wake = (): void => ctx.after('look', LEAST_MS, { type: 'look' });
+    const wake = (): void => ctx.after('reconcile', LEAST_MS, { type: 'reconcile' });
     const { view } = args.objects;
     const stops = [
       watchAlways(args.store, alertsPrefix, alertsEnd, { events: wake, skipped: wake }),
@@ -270,11 +270,11 @@ export const notifierDuty = (
     exists: () => hasReceivers(objects.view),
     watch: (changed) => objects.view.watch(['AlertReceiver'], changed),
   },
-  spawn: (spawn, fence) =>
+  spawn: (spawn, lock) =>
     spawn(
-      workName(NOTIFIER_DUTY, fence),
+      workName(NOTIFIER_DUTY, lock),
       notifierActor,
-      { ...work, store, objects, fence },
+      { ...work, store, objects, lock },
       WORK_SUPERVISION,
     ),
 });

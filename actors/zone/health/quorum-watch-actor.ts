@@ -35,7 +35,7 @@ interface WatchArguments extends Pick<NotifierWork, 'source' | 'notify'> {
 }
 
 type WatchMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'poll' }
   | { readonly type: 'told'; readonly receiver: string; readonly outcome: Result<void> };
 
 interface WatchState {
@@ -83,7 +83,7 @@ export function quorumAlert(
 function checkQuorum(state: WatchState, ctx: Context<WatchMessage>): void {
   const { mesh, store, view } = state.args;
   if (view.list('AlertReceiver').length === 0) return;
-  ctx.after('look', CHECK_INTERVAL_MS, { type: 'look' });
+  ctx.after('poll', CHECK_INTERVAL_MS, { type: 'poll' });
   const nowMs = ctx.clock.monotonicMs();
   if (store.status().staleMs < QUORUM_TIMEOUT_MS) {
     state.sinceMs = undefined;
@@ -168,7 +168,7 @@ function end(state: WatchState, ctx: Context<WatchMessage>): void {
 
 export const quorumWatchActor: Actor<WatchMessage, WatchState, WatchArguments> = {
   start: (args, ctx) => {
-    const wake = (): void => ctx.self.tell({ type: 'look' });
+    const wake = (): void => ctx.self.tell({ type: 'poll' });
     const stop = args.view.watch(['AlertReceiver'], wake);
     wake();
     const notified = new Set<string>();
@@ -184,7 +184,7 @@ export const quorumWatchActor: Actor<WatchMessage, WatchState, WatchArguments> =
     };
   },
   receive: (state, message, ctx) => {
-    if (message.type === 'look') {
+    if (message.type === 'poll') {
       checkQuorum(state, ctx);
       return state;
     }

@@ -113,7 +113,7 @@ export function silencedBy(
 export const silenceRule = (duty: string): RecordRule => ({
   prefix: silencesPrefix,
   refuse: ({ value }, { behalf }) => {
-    const isSetting = behalf?.type === 'user' && behalf.deed.resource === SILENCES;
+    const isSetting = behalf?.type === 'user' && behalf.action.resource === SILENCES;
     const isTidying = behalf?.type === 'duty' && behalf.duty === duty && value === undefined;
     return isSetting || isTidying ? undefined : 'only users may set silences';
   },

@@ -9,14 +9,14 @@ import { ownZone } from '../../objects/federation/charter.ts';
 import { failoverReport, queryZones } from '../../objects/federation/zone-queries.ts';
 import type {
   FailoverReport,
-  ZoneQueryPorts,
+  ZoneQueryDependencies,
   ZoneResponses,
 } from '../../objects/federation/zone-queries.ts';
 import type { ZoneOutage } from '../../objects/federation/failover-records.ts';
 import type { Objects, ObjectView } from '../../objects/objects.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import type { DutyDefinition, DutyNeed, Fence } from '../duties/duty.ts';
-import { fenceCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
+import type { DutyDefinition, DutyNeed, DutyLock } from '../duties/duty.ts';
+import { lockCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
 import { alertOf, firingIn, firingKey, idOf } from './alert.ts';
 
 export const ZONE_ALERTS_DUTY = 'zone-alerts';
@@ -40,14 +40,14 @@ export const alertReport = (
   ),
 });
 
-interface ZoneAlertDependencies extends Pick<ZoneQueryPorts, 'federation'> {
+interface ZoneAlertDependencies extends Pick<ZoneQueryDependencies, 'federation'> {
   readonly store: Store;
   readonly objects: Pick<Objects, 'view'>;
   readonly outages: () => readonly ZoneOutage[];
 }
 
 interface ZoneAlertArguments extends ZoneAlertDependencies {
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 interface ZoneAlertState extends ZoneAlertArguments {
@@ -125,7 +125,7 @@ const zoneAlertsActor: Actor<ZoneAlertMessage, ZoneAlertState, ZoneAlertArgument
     return { ...args, unclaimedMs: new Map(), backMs: new Map() };
   },
   receive: (state, message, ctx) => {
-    const { store, federation, fence } = state;
+    const { store, federation, lock } = state;
     if (message.type === 'check') {
       const { outages, fresh } = outagesOf(state);
       // Other zones are asked only while there is an alert to raise.
@@ -147,7 +147,7 @@ const zoneAlertsActor: Actor<ZoneAlertMessage, ZoneAlertState, ZoneAlertArgument
     else {
       const behalf = inNameOf({ type: 'duty', duty: ZONE_ALERTS_DUTY });
       ctx.run(
-        () => store.transact({ compare: [fenceCompare(fence)], success }, behalf),
+        () => store.transact({ compare: [lockCompare(lock)], success }, behalf),
         () => ({ type: 'written' }),
       );
     }
@@ -160,6 +160,6 @@ export const zoneAlertsDuty = (deps: ZoneAlertDependencies, need: DutyNeed): Dut
   writes: {},
   levelFeature: 'zone-reports',
   need,
-  spawn: (spawn, fence) =>
-    spawn(workName(ZONE_ALERTS_DUTY, fence), zoneAlertsActor, { ...deps, fence }, WORK_SUPERVISION),
+  spawn: (spawn, lock) =>
+    spawn(workName(ZONE_ALERTS_DUTY, lock), zoneAlertsActor, { ...deps, lock }, WORK_SUPERVISION),
 });

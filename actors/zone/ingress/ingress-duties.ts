@@ -19,14 +19,14 @@ import { ingressNotes, type PolicyCheck } from './ingress-events.ts';
 import { ingressStatusController } from './ingress-status-controller.ts';
 import { createRemoteAddresses } from '../../objects/global-dns/public-addresses.ts';
 
-interface IngressDutyParts {
+interface IngressDutyDependencies {
   readonly store: Pick<Store, 'view' | 'watch'>;
   readonly objects: Objects;
   readonly federation: Pick<FederationLinks, 'zones' | 'onZones' | 'open'>;
 }
 
 export function ingressDuties(
-  { store, objects, federation }: IngressDutyParts,
+  { store, objects, federation }: IngressDutyDependencies,
   acme: AcmeClient | undefined,
   policies?: PolicyCheck,
 ): readonly DutyDefinition[] {

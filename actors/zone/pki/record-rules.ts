@@ -134,7 +134,7 @@ export const pkiRules = (
       if (isForAdministrators(record) && !mayAll(behalf.user)) {
         return 'only a user with full cluster rights may create a token for administrators';
       }
-      return refuseUser(behalf.deed, record, nodeOf);
+      return refuseUser(behalf.action, record, nodeOf);
     },
   })),
 ];

@@ -16,7 +16,7 @@ export interface RefusalWatch {
    * Records a refusal by another peer. `isLinked` is whether this peer has any connection now. Returns undefined until
    * a conclusion is possible.
    */
-  readonly heard: (
+  readonly onVerdict: (
     verdict: MemberVerdict,
     isLinked: boolean,
     nowMs: number,
@@ -29,7 +29,7 @@ export function createRefusalWatch(): RefusalWatch {
     stranger: undefined,
   };
   return {
-    heard: (verdict, isLinked, nowMs) => {
+    onVerdict: (verdict, isLinked, nowMs) => {
       if (verdict === 'admitted' || isLinked) {
         sinceMs.ended = undefined;
         sinceMs.stranger = undefined;

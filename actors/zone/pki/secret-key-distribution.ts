@@ -78,7 +78,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
   let asking: Promise<void> | undefined;
   let timer: Timer | undefined;
   let isStopped = false;
-  let isLooking = false;
+  let isReconciling = false;
   let lostSinceMs: number | undefined;
 
   /** Decrypts this peer's copy of a key. */
@@ -211,8 +211,8 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
   };
 
   const check = async (): Promise<void> => {
-    if (isLooking || isStopped) return;
-    isLooking = true;
+    if (isReconciling || isStopped) return;
+    isReconciling = true;
     let pauseMs = IDLE_INTERVAL_MS;
     try {
       if (!hasAll(newestKeyIn(view))) await learn();
@@ -223,7 +223,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
     } catch (error) {
       log.error('failed to maintain the encryption keys for Secrets', { why: String(error) });
     }
-    isLooking = false;
+    isReconciling = false;
     scheduleCheck(pauseMs);
   };
 

@@ -2,7 +2,7 @@
 
 import type { Store, StoreView } from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { sharingOf } from '../../objects/federation/charter.ts';
+import { spreadOf } from '../../objects/federation/charter.ts';
 import {
   assignmentOf,
   hasBoundPod,
@@ -41,7 +41,7 @@ function mayRun(records: Records, job: Job, assigned: Assignment | undefined): b
       !needsAssignment(records, job)
     );
   }
-  if (assigned.zone !== sharingOf(records, namespace)?.self) return false;
+  if (assigned.zone !== spreadOf(records, namespace)?.self) return false;
   const isQueued = assigned.state === 'queued' && job.spec?.suspend !== true;
   return (
     isAcceptedAs(records, job, assigned) && !(isQueued && runsJobsAnywhere(records, namespace))
@@ -51,7 +51,7 @@ function mayRun(records: Records, job: Job, assigned: Assignment | undefined): b
 /** `decide` returns the plan of the Job controller. */
 function jobPlan(view: ObjectView, records: Records, job: Job, decide: () => Plan): Plan {
   const assigned = assignmentOf(records, 'Job', job);
-  const { isHome, self } = sharingOf(records, job.metadata.namespace)!;
+  const { isHome, self } = spreadOf(records, job.metadata.namespace)!;
   if (endOf(job) !== undefined && (assigned !== undefined || cronJobOf(job) !== undefined)) {
     // Only the home zone expires a finished Job, because a deleted mirror would be created again.
     const plan = decide();
@@ -95,7 +95,7 @@ export function runningAsAssigned(
       const [namespace = '', name = ''] = key.replace(/^.*:/, '').split('/').slice(-2);
       const workload = view.get(kind, namespace, name);
       if (workload === undefined) return once.reconcile(view, key, moment);
-      if (sharingOf(records, namespace) === undefined) {
+      if (spreadOf(records, namespace) === undefined) {
         const isOthers =
           wasPassedOn(records, kind, workload) && endOf(workload as Job) === undefined;
         return isOthers ? NO_PLAN : once.reconcile(view, key, moment);

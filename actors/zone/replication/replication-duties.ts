@@ -10,7 +10,7 @@ import { rootCaPublisher } from './access/root-ca-publisher.ts';
 import { serviceAccountController } from './access/service-account-controller.ts';
 import { runningAsAssigned } from './assigned-work.ts';
 import { autoscalerDuty } from './autoscaling/autoscaler-actor.ts';
-import type { MetricSources } from './autoscaling/target-measurement.ts';
+import type { MetricSourceDependencies } from './autoscaling/target-measurement.ts';
 import { cronJobController } from './cron-job/cron-job-controller.ts';
 import { daemonSetController } from './daemon-set/daemon-set-controller.ts';
 import { definitionController } from './definitions/definition-controller.ts';
@@ -53,7 +53,7 @@ export function replicationDuties(
   usage: UsageCollection,
   apiAuthority: () => string | undefined,
   isNameKnown: IsNameKnown = () => true,
-  metrics: MetricSources = {},
+  metrics: MetricSourceDependencies = {},
   isBareApi = false,
   stateLimitBytes = maxStoreBytes,
 ): readonly DutyDefinition[] {

@@ -15,7 +15,7 @@ import { deviceView } from './devices/device-view.ts';
 import { healthyPodsOf } from './healthy-pods.ts';
 import { storageView } from './storage-view.ts';
 
-export interface ClusterSources {
+export interface ClusterDependencies {
   readonly objects: ObjectView;
   /** The store with the allocation records. */
   readonly records: StoreView;
@@ -35,7 +35,7 @@ export interface ClusterReader {
 
 /** Creates the reader. Nodes that are not in `initial` must be passed to `follow` before the first read. */
 export function createClusterReader(
-  sources: ClusterSources,
+  sources: ClusterDependencies,
   initial: readonly Stored<'Node'>[] = sources.objects.list('Node'),
 ): ClusterReader {
   const { objects, records, mesh, podCounts } = sources;

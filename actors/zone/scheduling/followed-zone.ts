@@ -32,7 +32,7 @@ const STORAGE_KINDS = [
 ] as const;
 const DEVICE_KINDS = ['DeviceClass', 'DeviceTaintRule', 'ResourceClaim', 'ResourceSlice'] as const;
 
-export interface FollowedSources {
+export interface FollowedDependencies {
   readonly objects: Objects;
   readonly store: Pick<Store, 'view' | 'watch'>;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
@@ -66,7 +66,7 @@ function pendingPodAt(view: ObjectView, key: string): readonly PendingPod[] {
 }
 
 function podChanged(
-  { objects, store }: FollowedSources,
+  { objects, store }: FollowedDependencies,
   lines: SchedulerQueues,
   change: ObjectChange<'Pod'>,
 ): 'stir' | 'quiet' {
@@ -97,7 +97,7 @@ const hasShrunk = ({ type, kv, previous }: WatchEvent): boolean =>
   type === 'delete' || kv.value.length < (previous?.value.length ?? 0);
 
 function effectOf(
-  args: FollowedSources,
+  args: FollowedDependencies,
   lines: SchedulerQueues,
   change: ObjectChange,
 ): 'stir' | 'quiet' {
@@ -131,7 +131,7 @@ function* initialChanges(view: ObjectView): Generator<ObjectChange> {
 }
 
 /** `wake` is called when a pod may have become schedulable. */
-export function followZone(args: FollowedSources, wake: () => void): FollowedZone {
+export function followZone(args: FollowedDependencies, wake: () => void): FollowedZone {
   const { view } = args.objects;
   const lines: SchedulerQueues = { jobs: createJobQueue(), others: createPodQueue() };
   const { jobs, others } = lines;

@@ -11,8 +11,8 @@ import { workKey } from '../duties/controller.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import { bootstrapController } from '../duties/bootstrap-controller.ts';
 import { runtimeClassBootstrap } from './runtime-class-bootstrap.ts';
-import type { DutyDefinition, Fence } from '../duties/duty.ts';
-import { WORK_SUPERVISION, fenceCompare, workName } from '../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../duties/duty.ts';
+import { WORK_SUPERVISION, lockCompare, workName } from '../duties/duty.ts';
 import { noteWrites } from '../duties/event-notes.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { jobOf } from '../../kinds/batch/batch-options.ts';
@@ -22,7 +22,7 @@ import { zoneAmounts } from './batch/dominant-share.ts';
 import { inTurn } from './batch/job-order.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { PendingPod } from './demand.ts';
-import { followZone, type FollowedSources, type FollowedZone } from './followed-zone.ts';
+import { followZone, type FollowedDependencies, type FollowedZone } from './followed-zone.ts';
 import { planRound } from './round.ts';
 import type { Decision } from './schedule.ts';
 import { addPod } from './queues.ts';
@@ -35,8 +35,8 @@ const OTHERS_LIMIT = 128;
 const NAMED_LIMIT = 3;
 const NAME = 'scheduler';
 
-export interface SchedulerArguments extends FollowedSources {
-  readonly fence: Fence;
+export interface SchedulerArguments extends FollowedDependencies {
+  readonly lock: DutyLock;
 }
 
 export type SchedulerMessage =
@@ -73,10 +73,10 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
 }
 
 function send(state: SchedulerState, parcel: Parcel, ctx: SchedulerContext): void {
-  const { objects, fence } = state.args;
+  const { objects, lock } = state.args;
   const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
   const notes = noteWrites(objects.view, parcel.notes, NAME, moment);
-  const compare = [fenceCompare(fence), ...parcel.also.compare];
+  const compare = [lockCompare(lock), ...parcel.also.compare];
   ctx.run(
     () =>
       objects.write(
@@ -244,11 +244,11 @@ export function schedulingDuties(
         // To write the devices that are allocated to a pod's ResourceClaims.
         ResourceClaim: ['update'],
       },
-      spawn: (spawn, fence) =>
+      spawn: (spawn, lock) =>
         spawn(
-          workName(NAME, fence),
+          workName(NAME, lock),
           schedulerActor,
-          { objects, store, mesh, fence },
+          { objects, store, mesh, lock },
           WORK_SUPERVISION,
         ),
     },

@@ -26,7 +26,7 @@ import type { UsersRequest } from '../../objects/users/zone-protocol.ts';
 const WRITES_AT_ONCE = 64;
 const ATTEMPTS_LIMIT = 4;
 
-export interface MirrorPorts {
+export interface UserMirrorDependencies {
   readonly store: RecordStore;
   readonly federation: Pick<FederationLinks, 'zones' | 'open' | 'handle'>;
   readonly clock: Clock;
@@ -94,7 +94,7 @@ async function writeMirror(
 }
 
 /** Resolves with whether this zone has the other zone's current records now. */
-export async function pullUsers(ports: MirrorPorts, zone: string): Promise<boolean> {
+export async function pullUsers(ports: UserMirrorDependencies, zone: string): Promise<boolean> {
   const { store } = ports;
   if (!hasLevelFeature(store.view, 'users')) return false;
   for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
@@ -111,14 +111,16 @@ export async function pullUsers(ports: MirrorPorts, zone: string): Promise<boole
 }
 
 /** The zones that can be asked now. */
-export const mirroringZones = ({ federation }: MirrorPorts): readonly string[] =>
+export const mirroringZones = ({ federation }: UserMirrorDependencies): readonly string[] =>
   federation
     .zones()
-    .filter(({ isHeard, news }) => isHeard && (news?.level ?? Infinity) >= levelWith('users'))
+    .filter(
+      ({ isReachable, report }) => isReachable && (report?.level ?? Infinity) >= levelWith('users'),
+    )
     .map((zone) => zone.name);
 
 /** Has all zones mirror this zone's records. Resolves with the zones that have not. */
-export async function announceUsers(ports: MirrorPorts): Promise<readonly string[]> {
+export async function announceUsers(ports: UserMirrorDependencies): Promise<readonly string[]> {
   const reachable = mirroringZones(ports);
   const missing = ports.federation.zones().map(async ({ name: zone }) => {
     if (!reachable.includes(zone)) return [zone];
@@ -129,7 +131,11 @@ export async function announceUsers(ports: MirrorPorts): Promise<readonly string
 }
 
 /** Undefined if this zone has no answer. */
-async function answer(ports: MirrorPorts, from: string, request: UsersRequest): Promise<unknown> {
+async function answer(
+  ports: UserMirrorDependencies,
+  from: string,
+  request: UsersRequest,
+): Promise<unknown> {
   const { store, clock } = ports;
   if (request.type === 'changed') return pullUsers(ports, from);
   if (request.type === 'used') return (await renewLogin(store, request, clock.wallMs())).ok;
@@ -140,7 +146,7 @@ async function answer(ports: MirrorPorts, from: string, request: UsersRequest): 
 }
 
 /** Returns a function that stops serving. */
-export const serveUsers = (ports: MirrorPorts): (() => void) =>
+export const serveUsers = (ports: UserMirrorDependencies): (() => void) =>
   ports.federation.handle('users', (from, header, stream) => {
     stream.on('error', () => stream.destroy());
     const request = usersRequest.safeParse(header);

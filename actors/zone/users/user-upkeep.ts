@@ -25,7 +25,7 @@ import {
   type Records,
 } from '../../objects/users/records.ts';
 import { announceUsers, mirroringZones, publicationOf, pullUsers } from './user-mirror.ts';
-import type { MirrorPorts } from './user-mirror.ts';
+import type { UserMirrorDependencies } from './user-mirror.ts';
 
 const SYNC_INTERVAL_MS = 60_000;
 const SWEEP_INTERVAL_MS = 3_600_000;
@@ -35,7 +35,7 @@ const DELETED_AT_ONCE = 64;
 const REVOKED_RETENTION_MS = 31 * DAY_MS;
 const CLIENT_SIGNER = 'kubernetes.io/kube-apiserver-client';
 
-export interface UpkeepPorts extends MirrorPorts {
+export interface UpkeepDependencies extends UserMirrorDependencies {
   readonly store: Store;
   readonly objects: Pick<ObjectView, 'get' | 'list' | 'watch'>;
   readonly federation: FederationLinks;
@@ -67,7 +67,7 @@ export function obsoleteKeys(
 }
 
 /** The certificates of signed requests. A request is deleted an hour later, but its certificate stays listed. */
-function signedCertificates(objects: UpkeepPorts['objects']): readonly CertificateFacts[] {
+function signedCertificates(objects: UpkeepDependencies['objects']): readonly CertificateFacts[] {
   return objects.list('CertificateSigningRequest').flatMap(({ spec, status }) => {
     if (spec?.signerName !== CLIENT_SIGNER || status?.certificate === undefined) return [];
     try {
@@ -83,7 +83,7 @@ async function listCertificates({
   store,
   objects,
   clock,
-}: UpkeepPorts): Promise<number | undefined> {
+}: UpkeepDependencies): Promise<number | undefined> {
   const { view } = store;
   for (const { hash, record } of signedCertificates(objects)) {
     if (record.expiresAtMs < clock.wallMs() || credentialIn(view, idOf(hash)) !== undefined)
@@ -94,7 +94,7 @@ async function listCertificates({
 }
 
 /** Resolves with the delay until the next sweep. It deletes first, because a full list has no space for a certificate. */
-async function sweep(ports: UpkeepPorts): Promise<number | undefined> {
+async function sweep(ports: UpkeepDependencies): Promise<number | undefined> {
   const { store, objects, clock } = ports;
   const { view } = store;
   const keys = obsoleteKeys(view, objects, clock.wallMs()).slice(0, DELETED_AT_ONCE);
@@ -108,7 +108,7 @@ async function sweep(ports: UpkeepPorts): Promise<number | undefined> {
 }
 
 /** Repairs what a zone has missed. Zones without users or revoked certificates send nothing. */
-async function synchronize(ports: UpkeepPorts): Promise<number | undefined> {
+async function synchronize(ports: UpkeepDependencies): Promise<number | undefined> {
   const { view } = ports.store;
   const zones = mirroringZones(ports);
   if (zones.length === 0) return undefined;
@@ -125,7 +125,7 @@ async function synchronize(ports: UpkeepPorts): Promise<number | undefined> {
 }
 
 /** Returns a function that stops the upkeep. */
-export function keepUsers(ports: UpkeepPorts): () => void {
+export function keepUsers(ports: UpkeepDependencies): () => void {
   const { store, objects, federation } = ports;
   const isDue = (): boolean =>
     store.status().role === 'leader' && hasLevelFeature(store.view, 'users');

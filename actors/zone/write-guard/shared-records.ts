@@ -25,7 +25,7 @@ export const allocationRule = (duties: RightsOfDuties): RecordRule => ({
     const mayBind =
       behalf?.type === 'duty'
         ? duties.get(behalf.duty)?.writes.Pod?.includes('bind') === true
-        : behalf?.type === 'user' && behalf.deed.subresource === 'binding';
+        : behalf?.type === 'user' && behalf.action.subresource === 'binding';
     // A pod's own node may change the pod's allocation, because it knows best whether the running pod can be resized.
     const isResized = (uid: string): boolean => behalf === undefined && Object.hasOwn(was, uid);
     if (!mayBind && !added.every((uid) => isResized(uid) || mirrors(among, uid))) {
@@ -77,8 +77,9 @@ export const lockRule = (nodeOf: (peer: string) => string | undefined): RecordRu
         : 'a peer may acquire a duty only for itself';
     }
     const isRemoval =
-      behalf.type === 'user' && behalf.deed.resource === 'peers' && value === undefined;
-    if (isRemoval && holder !== undefined && nodeOf(holder) === behalf.deed.name) return undefined;
+      behalf.type === 'user' && behalf.action.resource === 'peers' && value === undefined;
+    if (isRemoval && holder !== undefined && nodeOf(holder) === behalf.action.name)
+      return undefined;
     return 'only the holder may acquire or release a duty';
   },
 });

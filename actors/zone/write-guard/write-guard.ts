@@ -122,7 +122,7 @@ function refuseBehalf(
 ): string | undefined {
   switch (behalf?.type) {
     case 'user':
-      return users.refuseAction(behalf.user, behalf.deed);
+      return users.refuseAction(behalf.user, behalf.action);
     case 'duty':
       return refuseDuty(duties, store, peer, behalf.duty, transaction);
     case 'authority':
@@ -140,7 +140,7 @@ function refuseObject(
 ): string | undefined {
   switch (behalf?.type) {
     case 'user':
-      return users.refuseWrite(behalf.user, behalf.deed, object);
+      return users.refuseWrite(behalf.user, behalf.action, object);
     case 'duty':
       return refuseOfDuty(duties, behalf.duty, object, store);
     case undefined:

@@ -122,7 +122,7 @@ export function ActionButtons({ workload }: { workload: Workload }): VNode | nul
   if (!rights.change && !rights.scale && !rights.delete) return null;
   const restart = (): void => begin(restartAction(workload, new Date().toISOString()));
   return (
-    <div class="deeds" role="group" aria-label="Actions">
+    <div class="action-buttons" role="group" aria-label="Actions">
       {rights.scale && canScale(workload) && <Scale workload={workload} />}
       {rights.change && canRoll(workload) && (
         <button type="button" onClick={restart}>

@@ -15,11 +15,11 @@ const DONE_MS = 6_000;
 interface Step {
   /** An action that is under way can neither be cancelled nor started again. */
   readonly type: 'waiting' | 'underway' | 'done';
-  readonly deed: Action;
+  readonly action: Action;
 }
 
 interface Failure {
-  readonly deed: Action;
+  readonly action: Action;
   readonly why: string;
 }
 
@@ -30,47 +30,48 @@ const failures = signal<readonly Failure[]>([]);
 /** Runs an action. Another action that was started meanwhile continues unaffected. */
 async function carryOut(action: Action): Promise<void> {
   const { method, path, body, type } = action;
-  const step: Step = { type: 'underway', deed: action };
-  if (current.value?.deed === action) current.value = step;
-  failures.value = failures.value.filter((one) => !isSameAction(one.deed, action));
+  const step: Step = { type: 'underway', action };
+  if (current.value?.action === action) current.value = step;
+  failures.value = failures.value.filter((one) => !isSameAction(one.action, action));
   try {
     await ask(path, { method, ...(body !== undefined && { body }), ...(type && { type }) });
-    if (current.value === step) current.value = { type: 'done', deed: action };
+    if (current.value === step) current.value = { type: 'done', action };
     refreshPolls();
   } catch (error) {
     if (current.value === step) current.value = undefined;
-    failures.value = [...failures.value, { deed: action, why: (error as Error).message }];
+    failures.value = [...failures.value, { action, why: (error as Error).message }];
   }
 }
 
 /** Starts an action's countdown. An action that is still waiting runs at once. */
 export function begin(action: Action): void {
   const before = current.value;
-  current.value = { type: 'waiting', deed: action };
-  if (before?.type === 'waiting' && !isSameAction(before.deed, action)) void carryOut(before.deed);
+  current.value = { type: 'waiting', action };
+  if (before?.type === 'waiting' && !isSameAction(before.action, action))
+    void carryOut(before.action);
 }
 
-function Waiting({ deed }: { deed: Action }): VNode {
+function Waiting({ action }: { action: Action }): VNode {
   const [seconds, setSeconds] = useState(MOMENT_S);
   useEffect(() => {
     const timer = setTimeout(() => {
       if (seconds > 1) setSeconds(seconds - 1);
-      else void carryOut(deed);
+      else void carryOut(action);
     }, 1_000);
     return () => clearTimeout(timer);
-  }, [deed, seconds]);
+  }, [action, seconds]);
   return (
     <>
       <p>
-        <b>{deed.doing}</b> <span aria-hidden="true">in {seconds} s</span>
+        <b>{action.doing}</b> <span aria-hidden="true">in {seconds} s</span>
       </p>
       <button type="button" class="strong" onClick={() => (current.value = undefined)}>
         Cancel
       </button>
-      <button type="button" onClick={() => void carryOut(deed)}>
+      <button type="button" onClick={() => void carryOut(action)}>
         Now
       </button>
-      <Command line={deed.command} />
+      <Command line={action.command} />
     </>
   );
 }
@@ -82,7 +83,7 @@ function Failed({ failure }: { failure: Failure }): VNode {
   return (
     <div class="failure">
       <p>
-        <b>{failure.deed.doing} failed.</b> {failure.why}
+        <b>{failure.action.doing} failed.</b> {failure.why}
       </p>
       <button type="button" onClick={close}>
         Close
@@ -101,13 +102,13 @@ export function ActionBar(): VNode {
     return () => clearTimeout(timer);
   }, [step]);
   return (
-    <div class="deed" role="status">
+    <div class="action-status" role="status">
       {failures.value.map((failure) => (
-        <Failed key={failure.deed.command} failure={failure} />
+        <Failed key={failure.action.command} failure={failure} />
       ))}
-      {step?.type === 'waiting' && <Waiting key={step.deed.command} deed={step.deed} />}
-      {step?.type === 'underway' && <p>{step.deed.doing}…</p>}
-      {step?.type === 'done' && <p>{step.deed.done}.</p>}
+      {step?.type === 'waiting' && <Waiting key={step.action.command} action={step.action} />}
+      {step?.type === 'underway' && <p>{step.action.doing}…</p>}
+      {step?.type === 'done' && <p>{step.action.done}.</p>}
     </div>
   );
 }

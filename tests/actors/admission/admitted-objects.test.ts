@@ -173,7 +173,7 @@ describe('a write that was decided before there was a webhook', () => {
     await json('DELETE', `${PODS}/a`);
     const user = { name: 'admin', groups: ['system:masters'] };
     const place = { group: '', resource: 'pods', subresource: '', namespace: 'default', name: '' };
-    const onBehalfOf = formatBehalf({ type: 'user', user, deed: { verb: 'create', ...place } });
+    const onBehalfOf = formatBehalf({ type: 'user', user, action: { verb: 'create', ...place } });
     const proposal = { peer: 'here', isOwn: false, onBehalfOf, transaction };
     const judge = judgeOf(store, clock);
     assert.equal(judge(proposal), undefined);
@@ -233,8 +233,8 @@ describe('a controller whose plan is refused', () => {
     await zone.run(5);
     const key = dutyKey('marker');
     zone.memory.apply({ compare: [], success: [{ type: 'put', key, value: '{}' }] });
-    const fence = { key, createRevision: zone.memory.view.get(key)!.createRevision };
-    system.spawn('marker', controllerActor, { controller: marker, objects, fence });
+    const lock = { key, createRevision: zone.memory.view.get(key)!.createRevision };
+    system.spawn('marker', controllerActor, { controller: marker, objects, lock });
     const { view } = plain;
     const isMarked = (): boolean =>
       view.get('Namespace', '', 'y-free')?.metadata?.annotations?.['marked'] === 'yes';

@@ -95,8 +95,8 @@ async function run(
   await zone.run(5);
   const key = dutyKey(controller.name);
   zone.memory.apply({ compare: [], success: [{ type: 'put', key, value: '{}' }] });
-  const fence = { key, createRevision: zone.memory.view.get(key)!.createRevision };
-  system.spawn('controller', controllerActor, { controller, objects, fence });
+  const lock = { key, createRevision: zone.memory.view.get(key)!.createRevision };
+  system.spawn('controller', controllerActor, { controller, objects, lock });
   const failure = (): unknown => {
     const { status } = view.get(kind, 'default', 'web') as { status?: JsonObject };
     const all = (status?.['conditions'] ?? []) as readonly JsonObject[];

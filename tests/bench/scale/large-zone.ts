@@ -174,8 +174,8 @@ function podOf(set: Stored<'ReplicaSet'>, index: number, nodes: number, at: stri
   const node = index % nodes;
   const pod = {
     metadata: {
-      namespace: set.metadata!.namespace!,
-      name: `${set.metadata!.name}-${index}`,
+      namespace: set.metadata.namespace,
+      name: `${set.metadata.name}-${index}`,
       labels: metadata!.labels!,
       ownerReferences: [controllerReference('ReplicaSet', set)],
     },
@@ -246,7 +246,7 @@ export function* largeZone(size: ZoneSize, nowMs: number): Generator<StoredRecor
     }
     const service = serviceOf(app);
     put('Service', service);
-    settle(replicaSetController, `${namespace}/${set.metadata!.name}`);
+    settle(replicaSetController, `${namespace}/${set.metadata.name}`);
     for (const controller of [deployments, endpoints, coreEndpointsController]) {
       settle(controller, key);
     }

@@ -18,8 +18,8 @@ import {
   epochOf,
   type Compare,
   type Operation,
-  type SlicePosition,
-  type SliceRow,
+  type PartialReplicaPosition,
+  type UpdateRow,
   type Transaction,
 } from '../../../consensus/index.ts';
 import { createPeerSigner, type Identity } from '../../../mesh/index.ts';
@@ -38,7 +38,7 @@ export interface StandInOptions extends Pick<PeerParts, 'mesh' | 'objects' | 'st
   readonly log: Logger;
 }
 
-type StoredRow = Exclude<SliceRow, { readonly length: 1 }>;
+type StoredRow = Exclude<UpdateRow, { readonly length: 1 }>;
 
 const unchanged = ([key, , , , to]: StoredRow): Compare => ({ target: 'mod', key, is: '=', to });
 
@@ -81,7 +81,7 @@ export function startStandIn(options: StandInOptions): Promise<void> {
   const signer = createPeerSigner(identity);
   const requests = createLightRequests(clock);
   const revision = store.view.revision();
-  let position: SlicePosition = { epoch: epochOf(store.view), revision, version };
+  let position: PartialReplicaPosition = { epoch: epochOf(store.view), revision, version };
   let [started, isReleasing] = [0, false];
   let record: StoredRow | undefined;
   const terminating = new Map<string, StoredRow>();
@@ -108,7 +108,7 @@ export function startStandIn(options: StandInOptions): Promise<void> {
     void write(releaseOf([...terminating.values()], record)).then(() => (isReleasing = false));
   };
 
-  const follow = (row: SliceRow): void => {
+  const follow = (row: UpdateRow): void => {
     if (row.length === 1) return void terminating.delete(row[0]);
     const [key, , value] = row;
     if (key === allocationKey(node)) record = row;

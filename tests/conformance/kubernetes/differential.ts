@@ -1,7 +1,7 @@
 // Sends the same requests to a real kube-apiserver and to Skein's API server, and prints unexplained differences.
 //
 //   npm run conformance -- api [--seed 1] [--count 400] [--record]
-//   npm run conformance -- api --seed 2 --add seed-2-59,seed-2-72      asks only these, and keeps the answers beside the recorded
+//   npm run conformance -- api --seed 2 --add seed-2-59,seed-2-72    asks only these, and adds them to the recording
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

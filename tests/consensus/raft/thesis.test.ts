@@ -85,7 +85,7 @@ describe('thesis chapter 4, membership', () => {
     assert.deepEqual(cluster.replicas.get(3)!.conf.voters, [2, 3]);
   });
 
-  it('replicas that heard a leader just now ignore campaigns, unless it hands over', () => {
+  it('replicas with a recent message from a leader ignore campaigns, unless it transfers leadership', () => {
     const raft = createReplica(foundingState([1, 2, 3]));
     raft.step(heartbeat(2));
     pump(raft);

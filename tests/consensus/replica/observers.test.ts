@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { NEWEST_LEVEL, raiseLevel } from '../../../consensus/index.ts';
-import { MEMBERS_LIMIT } from '../../../consensus/replica/standby-selection.ts';
+import { MEMBERS_LIMIT } from '../../../consensus/replica/learner-selection.ts';
 import { bytesIn } from '../../simulation/zone/wire.ts';
 import { keysUnder, pass, put, settled, startAll, statusOf, storeOf, until } from './zone-steps.ts';
 import { createZone, type SimulatedZone } from './zone.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { fenceCompare } from '../../../actors/zone/duties/duty.ts';
+import { lockCompare } from '../../../actors/zone/duties/duty.ts';
 import type { Transaction } from '../../../consensus/index.ts';
 import { copyOf, createDriver, put, remove } from './commands.ts';
 
@@ -62,7 +62,7 @@ describe('a fencing token', () => {
           if (each === 'snapshot') driver = createDriver(copyOf(machine));
           const holds = driver.machine.view.get(lock)?.createRevision;
           for (const token of tokens) {
-            const compare = [fenceCompare({ key: lock, createRevision: token })];
+            const compare = [lockCompare({ key: lock, createRevision: token })];
             const { succeeded } = transact({ compare, success: [put('/effect', String(token))] });
             assert.equal(succeeded, token === holds, `token ${token}, held with ${holds}`);
           }

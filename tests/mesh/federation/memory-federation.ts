@@ -10,7 +10,7 @@ export interface TiedZones {
   /** No streams pass between these two any more, and open ones break. */
   readonly cut: (one: string, other: string) => void;
   readonly heal: (one: string, other: string) => void;
-  readonly tell: (news: ZoneStatusReport) => void;
+  readonly tell: (report: ZoneStatusReport) => void;
 }
 
 type Handler = Parameters<FederationLinks['handle']>[1];
@@ -20,7 +20,7 @@ export function createTiedZones(names: readonly string[]): TiedZones {
   const broken = new Set<string>();
   const open = new Map<string, Set<Duplex>>();
   const listeners = new Set<() => void>();
-  const news = new Map<string, ZoneStatusReport>();
+  const reports = new Map<string, ZoneStatusReport>();
   const link = (one: string, other: string): string => [one, other].sort().join('|');
   const changed = (): void => listeners.forEach((told) => told());
 
@@ -48,9 +48,9 @@ export function createTiedZones(names: readonly string[]): TiedZones {
           .filter((name) => name !== self)
           .map((name) => ({
             name,
-            isHeard: !broken.has(link(self, name)),
+            isReachable: !broken.has(link(self, name)),
             sinceMs: 0,
-            news: news.get(name),
+            report: reports.get(name),
             roundTripMs: 1,
           })),
       onZones: (told) => {
@@ -74,7 +74,7 @@ export function createTiedZones(names: readonly string[]): TiedZones {
       changed();
     },
     tell: (said) => {
-      news.set(said.zone, said);
+      reports.set(said.zone, said);
       changed();
     },
   };

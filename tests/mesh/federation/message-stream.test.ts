@@ -47,23 +47,24 @@ describe('messages between zones', () => {
   it('carries messages both ways, in order, until one side ends', async () => {
     const zones = createTiedZones(['office', 'paris']);
     zones.of('paris').handle('follow', (_from, _header, stream) => {
-      const talk = openMessageStream(stream);
+      const connection = openMessageStream(stream);
       const echo = async (): Promise<void> => {
-        for await (const { copies } of talk.hear(count)) await talk.say({ copies: copies * 2 });
-        talk.end();
+        for await (const { copies } of connection.receive(count))
+          await connection.send({ copies: copies * 2 });
+        connection.end();
       };
       void echo();
     });
     const opened = await zones.of('office').open('paris', 'follow', {});
     if (!opened.ok) throw opened.error;
-    const talk = openMessageStream(opened.value);
+    const connection = openMessageStream(opened.value);
     const say = async (): Promise<void> => {
-      for (let copies = 1; copies <= 100; copies++) await talk.say({ copies });
-      talk.end();
+      for (let copies = 1; copies <= 100; copies++) await connection.send({ copies });
+      connection.end();
     };
     void say();
     let sum = 0;
-    for await (const { copies } of talk.hear(count)) sum += copies;
+    for await (const { copies } of connection.receive(count)) sum += copies;
     equal(sum, 10_100);
   });
 });

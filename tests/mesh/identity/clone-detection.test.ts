@@ -30,7 +30,7 @@ describe('a process that learns of another with its identity', () => {
         const said: readonly IncarnationClaim[][] = both.map(({ life }) => [life.word()]);
         const hear = (by: 0 | 1, ago: number): void => {
           const words = said[1 - by]!;
-          both[by].life.hear(words.at(-1 - Math.min(ago, words.length - 1))!);
+          both[by].life.checkClaim(words.at(-1 - Math.min(ago, words.length - 1))!);
           said[by]!.push(both[by].life.word());
         };
         for (const [isFirst, ago] of heard) hear(isFirst ? 0 : 1, ago);
@@ -43,13 +43,13 @@ describe('a process that learns of another with its identity', () => {
 
   it('is not fooled by earlier incarnations, by claims that others signed, nor by its own', () => {
     const [first, second, now] = [processOf(1), processOf(2), processOf(3)];
-    second.life.hear(first.life.word());
-    first.life.hear(second.life.word());
+    second.life.checkClaim(first.life.word());
+    first.life.checkClaim(second.life.word());
     const stranger = processOf(9, generateIdentity());
     const forged = { ...stranger.life.word(), heardMs: 3 };
     const changed = { ...second.life.word(), heardMs: 3 };
     const words = [first, second, now, stranger].map(({ life }) => life.word());
-    for (const word of [...words, ...words, forged, changed]) now.life.hear(word);
+    for (const word of [...words, ...words, forged, changed]) now.life.checkClaim(word);
     equal(now.met.length, 0);
   });
 });

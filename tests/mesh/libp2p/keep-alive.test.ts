@@ -26,7 +26,7 @@ const link = (peer: string, given: Partial<CheckedLink> = {}): CheckedLink => ({
   peer,
   isKept: false,
   isBusy: false,
-  heardMs: NOW_MS,
+  receivedMs: NOW_MS,
   echoedMs: NOW_MS,
   usedMs: NOW_MS,
   askedMs: 0,
@@ -38,12 +38,15 @@ const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resol
 
 describe('link keep-alive', () => {
   it('pings an idle link, and closes it only without a reply', () => {
-    const silent = link('a', { heardMs: NOW_MS - 3_500, echoedMs: NOW_MS - 4_000 });
-    deepEqual(planLinkActions([link('a', { heardMs: NOW_MS - 2_500, echoedMs: 0 })], NOW_MS), []);
+    const silent = link('a', { receivedMs: NOW_MS - 3_500, echoedMs: NOW_MS - 4_000 });
+    deepEqual(
+      planLinkActions([link('a', { receivedMs: NOW_MS - 2_500, echoedMs: 0 })], NOW_MS),
+      [],
+    );
     deepEqual(planLinkActions([silent], NOW_MS), [{ type: 'echo', peer: 'a' }]);
-    const unasked = link('b', { heardMs: NOW_MS - 30_000, echoedMs: NOW_MS - 40_000 });
+    const unasked = link('b', { receivedMs: NOW_MS - 30_000, echoedMs: NOW_MS - 40_000 });
     deepEqual(planLinkActions([unasked], NOW_MS), [{ type: 'echo', peer: 'b' }]);
-    const asked = link('c', { heardMs: NOW_MS - 6_500, echoedMs: NOW_MS - 2_000 });
+    const asked = link('c', { receivedMs: NOW_MS - 6_500, echoedMs: NOW_MS - 2_000 });
     deepEqual(planLinkActions([asked], NOW_MS), []);
     deepEqual(planLinkActions([asked], NOW_MS + 1_000), [
       { type: 'lost', peer: 'c', silentMs: 7_500 },
@@ -60,10 +63,10 @@ describe('link keep-alive', () => {
   });
 
   it('closes no link because of its own pause', () => {
-    const asked = link('a', { heardMs: NOW_MS - 25_000, echoedMs: NOW_MS - 10_000 });
+    const asked = link('a', { receivedMs: NOW_MS - 25_000, echoedMs: NOW_MS - 10_000 });
     deepEqual(planLinkActions([{ ...asked, ...excused(asked, 9_000, NOW_MS) }], NOW_MS), []);
     const risen = link('b');
-    const answered = { ...risen, ...excused(risen, 2_000, NOW_MS), heardMs: NOW_MS + 100 };
+    const answered = { ...risen, ...excused(risen, 2_000, NOW_MS), receivedMs: NOW_MS + 100 };
     deepEqual(planLinkActions([answered], NOW_MS + 6_000), []);
   });
 

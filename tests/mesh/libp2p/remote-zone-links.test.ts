@@ -67,7 +67,7 @@ describe('zones over real sockets', () => {
     const atParis = tie(paris, paris.peers[0]!, [hidden]);
     const atOffice = office.peers.map((peer) => tie(office, peer, [knownZone(paris)]));
     const all = [atParis, ...atOffice];
-    const isTied = (): boolean => all.every((ties) => ties.zones()[0]?.isHeard === true);
+    const isTied = (): boolean => all.every((ties) => ties.zones()[0]?.isReachable === true);
     await until([...office.peers, ...paris.peers], isTied, 'all hear the other zone');
 
     const answer = z.object({ from: z.string(), asked: z.number() });
@@ -108,7 +108,7 @@ describe('zones over real sockets', () => {
     };
     await until(peers, isAnswered, 'office answers home');
     const relayed = atHome.zones().find(({ name }) => name === 'office');
-    equal(relayed?.isHeard, true);
+    equal(relayed?.isReachable, true);
   });
 
   it('let in nobody whom the charter does not name, nor a forged certificate', async () => {
@@ -136,7 +136,7 @@ describe('zones over real sockets', () => {
     const atParis = tie(paris, paris.peers[0]!, [knownZone(office)]);
     const atOffice = tie(office, office.peers[0]!, [knownZone(paris)]);
     const isTied = (): boolean =>
-      [atParis, atOffice].every((ties) => ties.zones()[0]?.isHeard === true);
+      [atParis, atOffice].every((ties) => ties.zones()[0]?.isReachable === true);
     await until([...office.peers, ...paris.peers], isTied, 'both hear each other');
     const [{ mesh, transport }] = office.peers as readonly [TestPeer];
     equal(mesh.members().length, 1);

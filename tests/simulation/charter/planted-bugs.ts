@@ -66,7 +66,10 @@ export const plantedBugs: readonly PlantedBug[] = [
     rule: 'joint',
     says: 'while voters change, most of the old and of the new ones agree',
     flaw: {
-      next: ({ charter: { votersBefore: _left, ...charter }, isWish }) => ({ charter, isWish }),
+      next: ({ charter: { votersBefore: _left, ...charter }, isRequested }) => ({
+        charter,
+        isRequested,
+      }),
     },
     plan: busy,
     seed: 36,

@@ -1,9 +1,9 @@
 // Three simulated zones with a database on a geo-replicated volume, which writes numbered records while it runs.
 
 import assert from 'node:assert/strict';
-import { charterOf, type Writers } from '../../../actors/objects/federation/charter.ts';
+import { charterOf, type PrimaryRecord } from '../../../actors/objects/federation/charter.ts';
 import { protectionOf } from '../../../actors/objects/federation/writer-status.ts';
-import { writersIn } from '../../../actors/objects/federation/writers.ts';
+import { primaryIn } from '../../../actors/objects/federation/primary-record.ts';
 import { GEO_CLASS } from '../../../actors/objects/storage/geo-volumes.ts';
 import { moveResource } from '../../../actors/peer/federation/move-resource.ts';
 import type { ExtraReply, ExtraRequest } from '../../../actors/api/extra-resources.ts';
@@ -34,16 +34,16 @@ export async function openEmptyShop(seed: number, spec: object, officePeers = 1)
   const { zones, peer, until, settle, view } = shop;
   const upZones = (): readonly string[] => ZONES.filter((zone) => zones.of(zone).up().length > 0);
   /** The record in the newest charter that any running peer knows. */
-  const writers = (): Writers | undefined => {
+  const primary = (): PrimaryRecord | undefined => {
     const charters = upZones().map((zone) => charterOf(peer(zone).store.view)!);
-    return writersIn(charters.sort((a, b) => b.version - a.version)[0], 'shop');
+    return primaryIn(charters.sort((a, b) => b.version - a.version)[0], 'shop');
   };
-  const checker = checkWrites(zones, writers, (zone, pod) => {
+  const checker = checkWrites(zones, primary, (zone, pod) => {
     const { volumes = [] } = view(zone).get('Pod', 'shop', pod)!.spec!;
     const { claimName } = volumes.flatMap((one) => one.persistentVolumeClaim ?? [])[0]!;
     return view(zone).get('PersistentVolumeClaim', 'shop', claimName)!.spec!.volumeName!;
   });
-  const protection = (zone = writers()?.zone ?? 'aws') =>
+  const protection = (zone = primary()?.zone ?? 'aws') =>
     protectionOf(view(zone), peer(zone).store.view, 'shop');
   /** Simulated peers have no HTTP server for their own resources, so this calls the handler. */
   const ask = (zone: string, verb: 'get' | 'create', spec?: object) => {
@@ -57,7 +57,7 @@ export async function openEmptyShop(seed: number, spec: object, officePeers = 1)
   return {
     ...shop,
     checker,
-    writers,
+    writers: primary,
     protection,
     upZones,
     ask,

@@ -1,6 +1,6 @@
 // A seeded series of faults and moves against a database on a geo-replicated volume.
 
-import { writersOf } from '../../../actors/objects/federation/writers.ts';
+import { primaryOf } from '../../../actors/objects/federation/primary-record.ts';
 import { wait, type Random } from '../../../runtime/index.ts';
 import { ZONES } from '../zones/three-zones.ts';
 import { openGeoShop, type GeoShop } from './geo-shop.ts';
@@ -94,7 +94,7 @@ const EPISODES = {
     await pass(32, 36);
     await shop.setPlacement({ singleWriters: 'move' });
     const { view } = shop.peer(primary).store;
-    await shop.zones.until('the fence', () => writersOf(view, 'shop')?.fence !== undefined, 30_000);
+    await shop.zones.until('the fence', () => primaryOf(view, 'shop')?.fence !== undefined, 30_000);
     shop.isolate(primary);
     await pass(35, 45);
   },

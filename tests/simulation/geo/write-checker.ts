@@ -1,6 +1,6 @@
 // Plays the database on every machine where its container runs, and checks the guarantees of geo-replicated volumes.
 
-import type { Takeover, Writers } from '../../../actors/objects/federation/charter.ts';
+import type { Takeover, PrimaryRecord } from '../../../actors/objects/federation/charter.ts';
 import type { Member } from '../cluster.ts';
 import type { TiedZones } from '../federated-zones.ts';
 
@@ -26,7 +26,7 @@ export interface WriteChecker {
 
 export function checkWrites(
   zones: TiedZones,
-  writers: () => Writers | undefined,
+  primary: () => PrimaryRecord | undefined,
   volumeOf: (zone: string, pod: string) => string,
 ): WriteChecker {
   const { simulation } = zones.world;
@@ -47,7 +47,7 @@ export function checkWrites(
   let [count, lastWriteMs, pauseMs] = [0, Infinity, 0];
 
   const noteTakeover = (): void => {
-    const { takeover, fence } = writers() ?? {};
+    const { takeover, fence } = primary() ?? {};
     if (takeover === undefined || takeovers.has(takeover.version)) return;
     takeovers.set(takeover.version, { ...takeover, limitMs: fence?.maxDataLossMs });
     const boundMs = takeover.fencedMs - (takeover.lostSinceMs ?? takeover.fencedMs);

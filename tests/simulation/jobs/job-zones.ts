@@ -1,7 +1,7 @@
 // Three simulated zones with `jobs: anywhere`, and a checker that watches the containers of all Jobs.
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
-import { sharingOf } from '../../../actors/objects/federation/charter.ts';
+import { spreadOf } from '../../../actors/objects/federation/charter.ts';
 import { endOf } from '../../../actors/zone/replication/job/job-status.ts';
 import { openThreeZones, ZONES } from '../zones/three-zones.ts';
 
@@ -61,7 +61,7 @@ export async function openJobZones(seed: number, jobs = 'anywhere', officePeers 
     job,
     isComplete: (name: string, among: readonly string[] = ZONES): boolean =>
       among.every((zone) => endOf(job(zone, name) ?? {})?.type === 'Complete'),
-    homeIn: (zone: string): string | undefined => sharingOf(peer(zone).store.view, 'shop')?.home,
+    homeIn: (zone: string): string | undefined => spreadOf(peer(zone).store.view, 'shop')?.home,
     runsOf: (name: string): readonly string[] =>
       [...starts.keys()].filter((one) => one.startsWith(`${name}-`)),
     isolate: (zone: string): void =>

@@ -161,7 +161,7 @@ describe('Jobs that run in any zone', () => {
         .join();
     await world.until('two runs are kept', () => ZONES.every((zone) => namesIn(zone) === kept));
 
-    const { uid } = world.view('aws').get('CronJob', 'shop', 'tick')!.metadata!;
+    const { uid } = world.view('aws').get('CronJob', 'shop', 'tick')!.metadata;
     const ownerReferences = [
       { apiVersion: 'batch/v1', kind: 'CronJob', name: 'tick', uid, controller: true },
     ];
@@ -224,7 +224,7 @@ describe('Jobs that run in any zone', () => {
       world
         .peer('office')
         .federation.zones()
-        .every(({ isHeard }) => !isHeard),
+        .every(({ isReachable }) => !isReachable),
     );
     await submit('orphan', jobSpec(600_000));
     assert.deepEqual(await started('orphan'), ['paris']);

@@ -1,7 +1,7 @@
 // The namespace `shop`, spread over three simulated zones of one peer each, with `paris` as its home zone.
 
 import assert from 'node:assert/strict';
-import { sharingOf } from '../../../actors/objects/federation/charter.ts';
+import { spreadOf } from '../../../actors/objects/federation/charter.ts';
 import { kindsReport } from '../../../actors/objects/federation/optional-kinds.ts';
 import { administratorsOf } from '../../../actors/objects/federation/zone-administrators.ts';
 import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
@@ -54,7 +54,7 @@ export async function spreadShop(seed: number, outdated: readonly string[] = [])
     assert.ok((await settle(key, peer(zone).store.transact(transaction, { onBehalfOf }))).ok);
   };
   const upgrade = (zone: string): Promise<void> => put(zone, levelKey, String(NEWEST_LEVEL));
-  const home = (zone: string): string | undefined => sharingOf(records(zone), 'shop')?.home;
+  const home = (zone: string): string | undefined => spreadOf(records(zone), 'shop')?.home;
 
   const current = ZONES.filter((zone) => !outdated.includes(zone));
   for (const zone of current) await upgrade(zone);
@@ -91,7 +91,7 @@ export async function spreadShop(seed: number, outdated: readonly string[] = [])
       await until('paris is isolated', () =>
         peer('paris')
           .federation.zones()
-          .every(({ isHeard }) => !isHeard),
+          .every(({ isReachable }) => !isReachable),
       );
     },
     /** Resolves with the new home zone. */

@@ -1,7 +1,7 @@
 // The parameters that a seed gives a run: the zone's size, its retention limits, and the possible faults.
 
 import type { RaftConfig } from '../../../consensus/raft/config.ts';
-import { MEMBERS_LIMIT } from '../../../consensus/replica/standby-selection.ts';
+import { MEMBERS_LIMIT } from '../../../consensus/replica/learner-selection.ts';
 import type { Retention } from '../../../consensus/store/compaction.ts';
 import { pick, type SeededRandom } from '../../../runtime/index.ts';
 

@@ -1,7 +1,7 @@
 // A pod with a claim runs where its data is, and in no other zone.
 
 import assert from 'node:assert/strict';
-import { charterKey, charterOf, sharingOf } from '../../../actors/objects/federation/charter.ts';
+import { charterKey, charterOf, spreadOf } from '../../../actors/objects/federation/charter.ts';
 import {
   distributionKey,
   distributionOf,
@@ -83,7 +83,7 @@ describe('a claim in a shared namespace', () => {
     await shop.send('DELETE', `${CLAIMS}/data`);
     await shop.until(
       'the office leaves',
-      () => sharingOf(shop.records('paris'), 'shop') === undefined,
+      () => spreadOf(shop.records('paris'), 'shop') === undefined,
     );
   });
 

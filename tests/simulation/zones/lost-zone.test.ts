@@ -1,7 +1,7 @@
 // What the other zones report and run while a zone is lost, and after it returns.
 
 import assert from 'node:assert/strict';
-import { sharingOf } from '../../../actors/objects/federation/charter.ts';
+import { spreadOf } from '../../../actors/objects/federation/charter.ts';
 import { federationFindings } from '../../../actors/peer/federation/federation-findings.ts';
 import { APPS, job, JOBS, workload } from './shop.ts';
 import { openThreeZones, ZONES } from './three-zones.ts';
@@ -33,7 +33,7 @@ describe('a lost zone', () => {
     await shows(['office', 'paris'], 0);
     await until(
       'the home zone moves',
-      () => sharingOf(shop.peer('paris').store.view, 'shop')?.home !== 'aws',
+      () => spreadOf(shop.peer('paris').store.view, 'shop')?.home !== 'aws',
     );
     await shop.zones.pass(70_000);
     for (const zone of ['office', 'paris']) {
@@ -61,7 +61,7 @@ describe('a lost zone', () => {
       'the failover replica is counted',
       () => view('paris').get('Deployment', 'shop', 'web')?.status?.readyReplicas === 4,
     );
-    const home = sharingOf(shop.peer('paris').store.view, 'shop')!.home;
+    const home = spreadOf(shop.peer('paris').store.view, 'shop')!.home;
     await send('PATCH', `${APPS}/statefulsets/db`, { spec: { replicas: 2 } }, home);
     await shows(ZONES, 2);
     assert.deepEqual(

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { isPodActive, isPodReady } from '../../../actors/kinds/pod/pod-status.ts';
 import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
-import { sharingOf } from '../../../actors/objects/federation/charter.ts';
+import { spreadOf } from '../../../actors/objects/federation/charter.ts';
 import { withDrained } from '../../../actors/peer/federation/evacuation-resource.ts';
 import type { Operation } from '../../../consensus/index.ts';
 import { call, type ApiAnswer, type ApiCall } from '../api-client.ts';
@@ -106,7 +106,7 @@ export async function openShop(seed: number, createdIn: readonly string[] = ['pa
       await evacuate('paris');
       await until(
         'the office is the home',
-        () => sharingOf(records('office'), 'shop')?.isHome === true,
+        () => spreadOf(records('office'), 'shop')?.isHome === true,
       );
       await evacuate('paris', false);
       await zones.pass(10_000);

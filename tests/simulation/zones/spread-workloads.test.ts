@@ -7,7 +7,7 @@ describe('a Deployment in three zones', () => {
   it('keeps its disruption budget when all zones evict at once, and while a zone is unreachable', async () => {
     const shop = await openThreeZones(1, { prefer: 'even' });
     const evict = (zone: string) => {
-      const { name } = shop.pods(zone, 'web')[0]!.metadata!;
+      const { name } = shop.pods(zone, 'web')[0]!.metadata;
       const path = `/api/v1/namespaces/shop/pods/${name}/eviction`;
       return shop.request(zone, { method: 'POST', path, body: { metadata: { name } } });
     };

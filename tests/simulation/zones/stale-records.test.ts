@@ -1,7 +1,7 @@
 // Records that are keyed by a name end with their object, and never apply to a later one of that name.
 
 import assert from 'node:assert/strict';
-import { sharingOf, zonesPrefix } from '../../../actors/objects/federation/charter.ts';
+import { spreadOf, zonesPrefix } from '../../../actors/objects/federation/charter.ts';
 import { originKey } from '../../../actors/objects/federation/mirror-origins.ts';
 import { acceptedKey } from '../../../actors/zone/federation/mirroring/mirror-conflict.ts';
 import { rangeOf } from '../../../actors/zone/federation/mirroring/published-keys.ts';
@@ -64,7 +64,7 @@ describe('the records of a shared namespace', () => {
     await shop.send('DELETE', `${APPS}/statefulsets/db`, undefined, 'office');
     await shop.until(
       'it is not shared',
-      () => sharingOf(shop.records('paris'), 'shop') === undefined,
+      () => spreadOf(shop.records('paris'), 'shop') === undefined,
     );
     await shop.zones.pass(30_000);
     for (const zone of ['paris', 'office']) {

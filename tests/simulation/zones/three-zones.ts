@@ -109,7 +109,7 @@ export async function openThreeZones(
         const metadata = { annotations: { 'skein.dev/price': String(price) } };
         await send(
           'PATCH',
-          `/api/v1/nodes/${view(zone).list('Node')[0]!.metadata!.name}`,
+          `/api/v1/nodes/${view(zone).list('Node')[0]!.metadata.name}`,
           { metadata },
           zone,
         );

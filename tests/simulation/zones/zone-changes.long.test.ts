@@ -89,7 +89,7 @@ describe('rebalancing within a zone', () => {
   it('keeps the disruption budget of all zones, and waits while one is lost', async () => {
     const shop = await openThreeZones(5, { prefer: 'even' }, 3);
     const office = shop.view('office');
-    const nodes = office.list('Node').map(({ metadata }) => metadata!.name!);
+    const nodes = office.list('Node').map(({ metadata }) => metadata.name);
     const cordon = async (unschedulable: boolean): Promise<void> => {
       for (const node of nodes.slice(1)) {
         await shop.send('PATCH', `/api/v1/nodes/${node}`, { spec: { unschedulable } }, 'office');

@@ -1,4 +1,4 @@
-// Users of a shared namespace, at any peer of any zone: they create notes that are never deleted, and scale workloads.
+// Users of a spread namespace, at any peer of any zone: they create notes that are never deleted, and scale workloads.
 
 import { pick, type Random } from '../../../runtime/index.ts';
 import { call } from '../api-client.ts';

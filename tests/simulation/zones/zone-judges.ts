@@ -142,7 +142,7 @@ export const areConnected = (zones: TiedZones): boolean =>
         .every(({ life }) =>
           life.peer.federation
             .zones()
-            .every(({ isHeard, news }) => isHeard && news?.hasQuorum === true),
+            .every(({ isReachable, report }) => isReachable && report?.hasQuorum === true),
         ),
   );
 

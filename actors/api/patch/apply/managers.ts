@@ -97,7 +97,7 @@ export const sameManagers = (left: readonly Manager[], right: readonly Manager[]
   );
 
 /** Drops the managers that own nothing, and merges the oldest updates into one entry. */
-export function kept(managers: readonly Manager[]): readonly Manager[] {
+export function pruneManagers(managers: readonly Manager[]): readonly Manager[] {
   const some = managers.filter(({ fields }) => !isEmpty(fields));
   const updaters = some.filter(({ operation }) => operation === 'Update').sort(inOrder);
   const excess = updaters.length - UPDATERS_LIMIT;

@@ -12,7 +12,7 @@ import {
   type FieldSet,
 } from './field-set.ts';
 import type { FieldType } from './field-type.ts';
-import { isBy, kept, type Manager, type Writer } from './managers.ts';
+import { isBy, pruneManagers, type Manager, type Writer } from './managers.ts';
 import { mergeWanted, withoutFields } from './merge.ts';
 import { fieldsOf, withNamedFields } from './object-fields.ts';
 
@@ -84,7 +84,10 @@ export function trackUpdate(
   const mine = { ...writer, fields: union(before, taken) };
   const earlier = managers.find((manager) => isBy(manager, writer));
   const at = isEmpty(taken) ? (earlier?.time ?? time) : time;
-  return kept([...withoutChanged(others(managers, writer), comparison), { ...mine, time: at }]);
+  return pruneManagers([
+    ...withoutChanged(others(managers, writer), comparison),
+    { ...mine, time: at },
+  ]);
 }
 
 /**
@@ -120,7 +123,7 @@ export function apply(
   if (conflicts.length > 0 && !force) return { ok: false, conflicts };
   const isOld = before !== undefined && isSame(comparison) && sameFields(before.fields, fields);
   const mine = { ...writer, fields, time: isOld ? before.time : time };
-  return { ok: true, object, managers: kept([...withoutChanged(rest, comparison), mine]) };
+  return { ok: true, object, managers: pruneManagers([...withoutChanged(rest, comparison), mine]) };
 }
 
 const sameFields = (left: FieldSet, right: FieldSet): boolean =>

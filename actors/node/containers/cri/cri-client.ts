@@ -36,7 +36,7 @@ export interface EngineListening {
   /** The path of the call: `/package.Service/Call`. */
   readonly path: string;
   readonly request: Uint8Array;
-  readonly heard: (message: Uint8Array) => void;
+  readonly onMessage: (message: Uint8Array) => void;
   readonly ended: (error: SkeinError) => void;
 }
 
@@ -95,7 +95,7 @@ export function createCriClient(socket: string, callTimeoutMs = CALL_TIMEOUT_MS)
       // A closed client throws.
       return answered.catch((error: unknown) => failed(asSkeinError(error)));
     },
-    listen: ({ path, request, heard, ended }) => {
+    listen: ({ path, request, onMessage, ended }) => {
       const stream = client.makeServerStreamRequest(path, asIs, asIs, Buffer.from(request));
       let isOver = false;
       const end = (error: SkeinError): void => {
@@ -104,7 +104,7 @@ export function createCriClient(socket: string, callTimeoutMs = CALL_TIMEOUT_MS)
       };
       stream.on('data', (message: Uint8Array) => {
         try {
-          heard(message);
+          onMessage(message);
         } catch {
           // An unreadable event is ignored, because the next complete listing finds the change.
         }

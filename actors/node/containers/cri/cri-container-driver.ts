@@ -54,7 +54,7 @@ export interface CriDriverOptions {
   /** The maximum number of files per container log, including the current file. Default 5. */
   readonly logFiles?: number;
   /** How often log sizes are checked. A log that grows fast may exceed its size in between. Default 10 s. */
-  readonly logLookMs?: number;
+  readonly logCheckIntervalMs?: number;
   /** Where logs go that are no longer needed. By default they are deleted. */
   readonly logInbox?: LogInbox | undefined;
   /** Where log collectors read. By default logs are only in `directory`. */
@@ -155,7 +155,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
       const limits = {
         logFileBytes,
         logFiles,
-        logLookMs: options.logLookMs ?? LOG_CHECK_INTERVAL_MS,
+        logCheckIntervalMs: options.logCheckIntervalMs ?? LOG_CHECK_INTERVAL_MS,
       };
       const reopen = (containerId: string) => client.call('ReopenContainerLog', { containerId });
       stopRotation = startLogRotation(limits, statuses, reopen, letGo);

@@ -77,7 +77,7 @@ export function listenForExits(client: CriClient, listening: ExitListening): () 
     stop = client.listen({
       path: source.path,
       request: source.request,
-      heard: (message) => {
+      onMessage: (message) => {
         const id = readExit(source, message);
         if (id !== undefined) listening.exited(id);
       },

@@ -31,11 +31,11 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
   let calmMs: number = RELIST_INTERVAL_MS.soon;
   let isStopped = false;
   let isAway = false;
-  let events: 'none' | 'heard' | 'unsupported' = 'none';
+  let events: 'none' | 'received' | 'unsupported' = 'none';
   let stopEvents = (): void => undefined;
 
   const listen = (): void => {
-    events = 'heard';
+    events = 'received';
     stopEvents = listenForExits(client, {
       exited: (id) => void settle(id).catch(() => undefined),
       ended: ({ code }) => {
@@ -72,7 +72,7 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
         });
     }
     if (isAway) return scheduleRelist(RELIST_INTERVAL_MS.away);
-    if (events === 'heard') return scheduleRelist(RELIST_INTERVAL_MS.withEvents);
+    if (events === 'received') return scheduleRelist(RELIST_INTERVAL_MS.withEvents);
     calmMs = Math.min(calmMs * BACKOFF_FACTOR, RELIST_INTERVAL_MS.calm);
     scheduleRelist(calmMs);
   };
@@ -81,7 +81,7 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
   scheduleRelist(RELIST_INTERVAL_MS.soon);
   return {
     expect: () => {
-      if (events === 'heard') return;
+      if (events === 'received') return;
       calmMs = RELIST_INTERVAL_MS.soon;
       scheduleRelist(calmMs);
     },

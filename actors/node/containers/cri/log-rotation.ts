@@ -10,7 +10,7 @@ export interface LogLimits {
   /** The maximum number of files per container log, including the current file. */
   readonly logFiles: number;
   /** How often log sizes are checked. */
-  readonly logLookMs: number;
+  readonly logCheckIntervalMs: number;
 }
 
 /** Periodically checks the log sizes of running containers. Returns a function that stops the checks. */
@@ -31,7 +31,7 @@ export function startLogRotation(
     next();
   };
   const next = (): void => {
-    if (!isStopped) timer = setTimeout(() => void check(), limits.logLookMs);
+    if (!isStopped) timer = setTimeout(() => void check(), limits.logCheckIntervalMs);
   };
   next();
   return () => {
@@ -47,7 +47,7 @@ export function startLogRotation(
  */
 export async function rotateLog(
   path: string,
-  { logFileBytes, logFiles }: Omit<LogLimits, 'logLookMs'>,
+  { logFileBytes, logFiles }: Omit<LogLimits, 'logCheckIntervalMs'>,
   reopen: () => Promise<Result<unknown>>,
   letGo?: DisposeFile,
 ): Promise<void> {

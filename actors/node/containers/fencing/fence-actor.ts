@@ -30,7 +30,7 @@ import {
 } from './writer-lease.ts';
 
 export type FenceMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   /** A container of this pod is about to start; `settle` is called when the start is allowed or refused. */
   | { readonly type: 'guard'; readonly uid: string; readonly settle: Settle }
   /** The peer stops: the actor sets no more deadlines and lets nothing start. */
@@ -70,13 +70,13 @@ const START_TIMEOUT_MS = 10_000;
 
 export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
   start: (args, ctx) => {
-    ctx.self.tell({ type: 'look' });
+    ctx.self.tell({ type: 'reconcile' });
     const flags = { isAsking: false, hasCaughtUp: false, isRetired: false };
     return { args, held: undefined, ...flags, waiting: [] };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
-      case 'look':
+      case 'reconcile':
         return reconcile(state, ctx);
       case 'guard': {
         const { uid, settle } = message;
@@ -117,7 +117,7 @@ export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
 /** Lifts the deadlines of local writers, and requests or renews the lease while another writer needs it. */
 function reconcile(state: FenceState, ctx: ActorContext): FenceState {
   if (state.isRetired) return state;
-  ctx.after('look', RENEW_INTERVAL_MS, { type: 'look' });
+  ctx.after('reconcile', RENEW_INTERVAL_MS, { type: 'reconcile' });
   const { args, held } = state;
   // A renewal would replace the extended deadlines with short ones, while this run of the peer may still crash like the
   // previous run.
@@ -195,14 +195,14 @@ function handleLeaseResult(
 ): FenceState {
   if (state.isRetired) return state;
   if (!outcome.ok) {
-    ctx.after('look', RETRY_MS, { type: 'look' });
+    ctx.after('reconcile', RETRY_MS, { type: 'reconcile' });
     return outcome.error.code === 'not-found' ? { ...state, held: undefined } : state;
   }
   const { args } = state;
   const held = outcome.value;
   const next: FenceState = { ...state, held };
   if (!isHeld(next)) {
-    ctx.self.tell({ type: 'look' });
+    ctx.self.tell({ type: 'reconcile' });
     return next;
   }
   const writers = leasedWriters(args);

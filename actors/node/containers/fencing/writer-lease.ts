@@ -41,12 +41,18 @@ export interface HeldLease extends Lease {
  * The leader starts the lease's TTL after the request was sent. Counting from `askedAtMs` therefore ends the pods
  * before the lease expires.
  */
+export const killTimeOf = (ttlMs: number, askedAtMs: number): number =>
+  askedAtMs + ttlMs * (1 - DRIFT) - KILL_MS;
+
+export const gracefulStopMs = (ttlMs: number): number =>
+  Math.max(0, Math.min(GRACEFUL_STOP_MS, (ttlMs - SHORTEST_LEASE_MS) / 2));
+
 export const heldLease = ({ id, ttlMs }: Lease, key: string, askedAtMs: number): HeldLease => ({
   id,
   ttlMs,
   key,
-  killAtMs: askedAtMs + ttlMs * (1 - DRIFT) - KILL_MS,
-  stopWithinMs: Math.max(0, Math.min(GRACEFUL_STOP_MS, (ttlMs - SHORTEST_LEASE_MS) / 2)),
+  killAtMs: killTimeOf(ttlMs, askedAtMs),
+  stopWithinMs: gracefulStopMs(ttlMs),
 });
 
 /** Leaves time for several attempts, and lets a slow zone answer. */

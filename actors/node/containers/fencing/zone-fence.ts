@@ -11,19 +11,24 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { isExemptFromLease } from '../../../kinds/pod/single-writer.ts';
 import { charterKey, charterOf, ownZone } from '../../../objects/federation/charter.ts';
-import type { Writers } from '../../../objects/federation/charter.ts';
+import type { PrimaryRecord } from '../../../objects/federation/charter.ts';
 import { isQuorum } from '../../../objects/federation/quorum.ts';
 import {
   EXTENDED_WRITER_LEASE_MS,
   WRITER_LEASE_MS,
   type AskWriterLease,
-} from '../../../objects/federation/writer-leases.ts';
-import { writeRefusal, writersOf, writtenClaims } from '../../../objects/federation/writers.ts';
+} from '../../../objects/federation/zone-writer-leases.ts';
+import {
+  writeRefusal,
+  primaryOf,
+  writtenClaims,
+} from '../../../objects/federation/primary-record.ts';
 import { isGeoVolume, nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import { localVolumesOf } from '../../../objects/storage/local-claims.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { setDeadline, uidOf, type FenceArgs, type ZoneDeadlines } from './writer-deadlines.ts';
-import { heldLease } from './writer-lease.ts';
+import { gracefulStopMs, killTimeOf } from './writer-lease.ts';
+import { phaseOf } from '../../../objects/federation/move-phases.ts';
 
 const RENEW_INTERVAL_MS = 3_000;
 /** While a lease is missing, as after a start of the peer. */
@@ -59,14 +64,14 @@ interface Leases {
   /** The takeover under which they were granted. */
   readonly takeover: number;
   /** By granting zone: when the writers must be dead, by `sinceBootMs`. */
-  readonly killAtMs: Map<string, number>;
+  readonly killAtMsByZone: Map<string, number>;
   /** By granting zone: the id of an extended lease from an earlier run of this peer. */
   readonly extensions: Map<string, number | undefined>;
   /** The version of the charter's `fence` under which all writers were last given deadlines. */
   armed?: number | undefined;
 }
 
-const STOP_WITHIN_MS = heldLease({ id: 0, ttlMs: WRITER_LEASE_MS }, '', 0).stopWithinMs;
+const STOP_WITHIN_MS = gracefulStopMs(WRITER_LEASE_MS);
 const NOW = { killAtMs: 0, stopWithinMs: 0 };
 
 export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
@@ -75,6 +80,7 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
   const leases = new Map<string, Leases>();
   /** When this run of the peer last had a current view of its zone's store. */
   let quorumMs: number | undefined;
+  /** After a stop, no deadline is set: a regular lease would shorten a deadline that relies on the extension. */
   let isRetired = false;
 
   const governs = (pod: Pod): boolean => localVolumesOf(objects.view, pod).some(isGeoVolume);
@@ -90,34 +96,42 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
       .podsOnNode(node)
       .filter((pod) => pod.metadata.namespace === namespace && !isPodTerminal(pod) && governs(pod));
 
-  function leasesOf(namespace: string, writers: Writers): Leases {
-    const takeover = writers.takeover?.version ?? 0;
+  function leasesOf(namespace: string, primary: PrimaryRecord): Leases {
+    const takeover = primary.takeover?.version ?? 0;
+    // Leases from before a takeover promise nothing, also if this zone has become the primary zone again.
     if (leases.get(namespace)?.takeover !== takeover)
-      leases.set(namespace, { takeover, killAtMs: new Map(), extensions: new Map() });
+      leases.set(namespace, { takeover, killAtMsByZone: new Map(), extensions: new Map() });
     return leases.get(namespace)!;
   }
 
-  /** The latest time for which a majority of voting zones has granted a lease. */
-  function killAtMs(namespace: string, writers: Writers): number {
-    const held = [...leasesOf(namespace, writers).killAtMs].sort(([, a], [, b]) => b - a);
+  /**
+   * The latest time for which a majority of voting zones has granted a lease. Every majority that could accept a
+   * failover includes one of these zones. Without such a majority, the time lies in the past.
+   */
+  function quorumKillAtMs(namespace: string, primary: PrimaryRecord): number {
+    const held = [...leasesOf(namespace, primary).killAtMsByZone].sort(([, a], [, b]) => b - a);
     const last = held.find((_, at) =>
       isQuorum(charterOf(records)!, new Set(held.slice(0, at + 1).map(([zone]) => zone))),
     );
     return last?.[1] ?? -Infinity;
   }
-  const isHeld = (namespace: string, writers: Writers): boolean =>
-    sinceBootMs() < killAtMs(namespace, writers) - STOP_WITHIN_MS;
+  const isHeld = (namespace: string, primary: PrimaryRecord): boolean =>
+    sinceBootMs() < quorumKillAtMs(namespace, primary) - STOP_WITHIN_MS;
 
   /** Sets or lifts the pod's deadline, as the charter and the leases require now. */
   function arm(pod: Pod): Promise<Result<void>> {
     const namespace = pod.metadata.namespace;
-    const writers = writersOf(records, namespace);
-    const isWriter = writers !== undefined && writtenClaims(pod, writers).length > 0;
-    if (isWriter && writers.zone !== ownZone(records)) return setDeadline(deps, NOW, pod);
-    if (!isWriter || writers.fence === undefined)
+    const primary = primaryOf(records, namespace);
+    const isWriter = primary !== undefined && writtenClaims(pod, primary).length > 0;
+    // Another zone has taken over, so every further write would be lost.
+    if (isWriter && primary.zone !== ownZone(records)) return setDeadline(deps, NOW, pod);
+    if (!isWriter || primary.fence === undefined)
       return deps.driver.setDeadline(uidOf(pod), undefined);
-    if (isHeld(namespace, writers)) {
-      const deadline = { killAtMs: killAtMs(namespace, writers), stopWithinMs: STOP_WITHIN_MS };
+    if (isHeld(namespace, primary)) {
+      const deadline = {
+        killAtMs: quorumKillAtMs(namespace, primary),
+        stopWithinMs: STOP_WITHIN_MS,
+      };
       return setDeadline(deps, deadline, pod);
     }
     const why = `namespace ${namespace} has singleWriters: move, and no majority of voting zones has confirmed that this zone may write its volumes`;
@@ -125,29 +139,35 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
   }
 
   async function armAll(namespace: string): Promise<void> {
+    // A stale charter could lift a deadline on which a standby relies.
     if (isRetired || quorumMs === undefined) return;
-    const writers = writersOf(records, namespace);
+    const primary = primaryOf(records, namespace);
     const pods = podsIn(namespace);
     // The node's own lease governs the deadlines of the other marked pods.
     const results = await Promise.all(pods.filter(isExemptFromLease).map(arm));
-    if (writers?.fence === undefined || !isHeld(namespace, writers)) return;
+    if (primary?.fence === undefined || !isHeld(namespace, primary)) return;
     const isMissed = (pod: Pod): boolean =>
-      !isExemptFromLease(pod) && writtenClaims(pod, writers).length > 0;
+      !isExemptFromLease(pod) && writtenClaims(pod, primary).length > 0;
+    // The standby may rely on the leases only once every writer here has a deadline that follows them.
     if (results.every(({ ok: isArmed }) => isArmed) && !pods.some(isMissed))
-      leasesOf(namespace, writers).armed = writers.fence.version;
+      leasesOf(namespace, primary).armed = primary.fence.version;
   }
 
   /** Asks all zones, since any of them may become a voter. Resolves once a majority has granted, or all have responded. */
   function request(namespace: string, action: 'renew' | 'extend'): Promise<void> {
-    const writers = writersOf(records, namespace);
-    if (writers?.fence === undefined || writers.zone !== ownZone(records) || writers.move?.isForced)
-      return Promise.resolve();
+    const primary = primaryOf(records, namespace);
+    if (primary?.fence === undefined || primary.zone !== ownZone(records)) return Promise.resolve();
+    // A forced move waits for these leases to expire.
+    if (phaseOf(primary) === 'forced') return Promise.resolve();
     // A zone that stays without a quorum for longer than a restart takes is lost, and its writers give way.
-    if (sinceBootMs() - (quorumMs ?? Infinity) > EXTENDED_WRITER_LEASE_MS) return Promise.resolve();
-    const known = leasesOf(namespace, writers);
+    if (quorumMs !== undefined && sinceBootMs() - quorumMs > EXTENDED_WRITER_LEASE_MS)
+      return Promise.resolve();
+    const known = leasesOf(namespace, primary);
     const ttlMs = action === 'renew' ? WRITER_LEASE_MS : EXTENDED_WRITER_LEASE_MS;
-    const untilMs = heldLease({ id: 0, ttlMs }, '', sinceBootMs()).killAtMs;
-    const mayRelease = action === 'renew' && known.armed === writers.fence.version;
+    // Counted from before the request, because each zone starts its lease later than that.
+    const untilMs = killTimeOf(ttlMs, sinceBootMs());
+    // An extension of an earlier run may end only once no pod has a deadline that relies on it.
+    const mayRelease = action === 'renew' && known.armed === primary.fence.version;
     return new Promise((resolve) => {
       const asked = Object.keys(charterOf(records)!.zones).map(async (zone) => {
         const release = mayRelease ? known.extensions.get(zone) : undefined;
@@ -156,8 +176,13 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
         const response = await deps.askWriterLease(zone, sent);
         if (response.type !== 'granted') return;
         known.extensions.set(zone, response.extension);
-        known.killAtMs.set(zone, Math.max(untilMs, known.killAtMs.get(zone) ?? -Infinity));
-        if (leases.get(namespace) === known && killAtMs(namespace, writers) >= untilMs) resolve();
+        // A renewal never shortens an extension that the same zone has granted.
+        known.killAtMsByZone.set(
+          zone,
+          Math.max(untilMs, known.killAtMsByZone.get(zone) ?? -Infinity),
+        );
+        if (leases.get(namespace) === known && quorumKillAtMs(namespace, primary) >= untilMs)
+          resolve();
       });
       void Promise.all(asked).then(() => resolve());
     });
@@ -178,18 +203,18 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
       }),
     );
     const fenced = namespaces.filter((one) => {
-      const writers = writersOf(records, one);
-      return writers?.fence !== undefined && writers.zone === ownZone(records);
+      const primary = primaryOf(records, one);
+      return primary?.fence !== undefined && primary.zone === ownZone(records);
     });
     if (fenced.length === 0) return undefined;
     return fenced.every((one) => proof(one).isLeaseHeld) ? RENEW_INTERVAL_MS : RETRY_MS;
   });
 
   const proof: ZoneFence['proof'] = (namespace) => {
-    const writers = writersOf(records, namespace);
-    return writers === undefined
+    const primary = primaryOf(records, namespace);
+    return primary === undefined
       ? { fence: undefined, isLeaseHeld: false }
-      : { fence: leasesOf(namespace, writers).armed, isLeaseHeld: isHeld(namespace, writers) };
+      : { fence: leasesOf(namespace, primary).armed, isLeaseHeld: isHeld(namespace, primary) };
   };
 
   const stops = [
@@ -213,19 +238,19 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     guard: async (pod) => {
       const namespace = pod.metadata.namespace;
       if (!proof(namespace).isLeaseHeld) await requestWithin(namespace, 'renew');
-      const writers = writersOf(records, namespace);
-      const [claim] = writers === undefined ? [] : writtenClaims(pod, writers);
-      const why = claim === undefined ? undefined : writeRefusal(records, writers!);
+      const primary = primaryOf(records, namespace);
+      const [claim] = primary === undefined ? [] : writtenClaims(pod, primary);
+      const why = claim === undefined ? undefined : writeRefusal(records, primary!);
       if (why !== undefined)
         return failed(new SkeinError('conflict', `persistentvolumeclaim "${claim}" ${why}`));
       return isRetired ? failed(new SkeinError('stopped', 'this peer is stopping')) : arm(pod);
     },
     leftMs: (pod) => {
       const namespace = pod.metadata.namespace;
-      const writers = writersOf(records, namespace);
-      return writers?.fence === undefined || writtenClaims(pod, writers).length === 0
+      const primary = primaryOf(records, namespace);
+      return primary?.fence === undefined || writtenClaims(pod, primary).length === 0
         ? Infinity
-        : Math.max(0, killAtMs(namespace, writers) - sinceBootMs());
+        : Math.max(0, quorumKillAtMs(namespace, primary) - sinceBootMs());
     },
     depart: async () => {
       stop();

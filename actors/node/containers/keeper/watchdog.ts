@@ -1,6 +1,6 @@
 // The watchdog: a shell that enforces a pod's deadline if its keeper is killed.
 //
-//   keeper --the deadline and the process groups, sent at each change--> its standby shell
+//   keeper --the deadline and the process groups, sent at each change--> its guard shell
 //   keeper killed --> the shell starts the next keeper, and tells it the deadline
 //     the next keeper has its own watchdog --> it ends the old shell
 //     the deadline comes first             --> the old shell kills the groups
@@ -10,7 +10,7 @@ import type { ProcessIdentity } from './keeper-protocol.ts';
 import { WATCHDOG_RECORD } from './pod-files.ts';
 import { identityOf, isAlive } from './process-identity.ts';
 import { readRecordIfWhole, writeRecord } from './record-file.ts';
-import { startStandby, type Standby } from './standby.ts';
+import { startGuardShell, type GuardShell } from './guard-shell.ts';
 import { kill } from './stray-processes.ts';
 
 /**
@@ -39,7 +39,7 @@ export const hadWatchdog = (): boolean => existsSync(WATCHDOG_RECORD);
  */
 export function createWatchdog(groups: () => readonly number[], args: readonly string[]): Watchdog {
   let earlier = readRecordIfWhole(WATCHDOG_RECORD) as ProcessIdentity | undefined;
-  let shell: Standby | undefined;
+  let shell: GuardShell | undefined;
   let dueMs = 0;
   const line = (): string => `${Math.floor(dueMs)}:${groups().join(' ')}`;
   const sendLine = (): void => shell?.tell(line());
@@ -53,7 +53,7 @@ export function createWatchdog(groups: () => readonly number[], args: readonly s
       } else {
         dueMs = atMs;
         sendLine();
-        shell ??= startStandby({ script: SCRIPT, words: args, started: record }, line());
+        shell ??= startGuardShell({ script: SCRIPT, words: args, started: record }, line());
       }
       if (earlier !== undefined && isAlive(earlier)) kill(earlier.pid, 'SIGKILL');
       earlier = undefined;

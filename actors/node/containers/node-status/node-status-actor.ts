@@ -23,7 +23,7 @@ export type NodeStatusMessage =
   | { readonly type: 'pressures'; readonly pressures: ReadonlySet<Pressure> }
   | { readonly type: 'ingress'; readonly ingress: IngressReadiness | undefined }
   /** The Node has changed: somebody may have overwritten this peer's values. */
-  | { readonly type: 'look' }
+  | { readonly type: 'poll' }
   | { readonly type: 'ask-engine' }
   | { readonly type: 'engine'; readonly outcome: Result<EngineStatusUpdate> }
   | { readonly type: 'written'; readonly outcome: Result<unknown> };
@@ -40,7 +40,7 @@ export const nodeStatusActor: Actor<NodeStatusMessage, NodeStatusState, NodeStat
   start: (options, ctx) => {
     const { name, objects } = options;
     const stop = objects.view.watch(['Node'], ({ key }) => {
-      if (key.name === name) ctx.self.tell({ type: 'look' });
+      if (key.name === name) ctx.self.tell({ type: 'poll' });
     });
     const hasEngine = options.driver.images !== undefined;
     if (hasEngine) ctx.self.tell({ type: 'ask-engine' });
@@ -55,7 +55,7 @@ export const nodeStatusActor: Actor<NodeStatusMessage, NodeStatusState, NodeStat
         return writeStatus({ ...state, report: { ...report, pressures: message.pressures } }, ctx);
       case 'ingress':
         return writeStatus({ ...state, report: { ...report, ingress: message } }, ctx);
-      case 'look':
+      case 'poll':
         return writeStatus(state, ctx);
       case 'ask-engine':
         ctx.run(
@@ -72,7 +72,7 @@ export const nodeStatusActor: Actor<NodeStatusMessage, NodeStatusState, NodeStat
       }
       case 'written': {
         const { ok: written } = message.outcome;
-        if (!written) ctx.after('look', RETRY_MS, { type: 'look' });
+        if (!written) ctx.after('poll', RETRY_MS, { type: 'poll' });
         return written
           ? writeStatus({ ...state, isWriting: false }, ctx)
           : { ...state, isWriting: false };

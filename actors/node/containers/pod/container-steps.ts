@@ -39,7 +39,7 @@ export type ContainerAction =
     }
   /** Instances before the last two are removed. */
   | { readonly type: 'remove'; readonly id: string }
-  | { readonly type: 'look'; readonly name: string; readonly kind: ProbeKind; readonly id: string }
+  | { readonly type: 'probe'; readonly name: string; readonly kind: ProbeKind; readonly id: string }
   /** Reports an Event; `name` is '' when it concerns the pod. */
   | { readonly type: 'tell'; readonly name: string; readonly reason: string; readonly why: string };
 
@@ -286,13 +286,13 @@ function stepProbes(
   let wakeInMs: number | undefined;
   for (const kind of kinds) {
     const state = probes[kind];
-    if (state === undefined || state.isLooking) continue;
+    if (state === undefined || state.isProbing) continue;
     const leftMs = state.nextAtMs - nowMs;
     if (leftMs > 0) {
       wakeInMs = Math.min(wakeInMs ?? Infinity, leftMs);
     } else {
       next[kind] = markProbing(state);
-      actions.push({ type: 'look', name, kind, id });
+      actions.push({ type: 'probe', name, kind, id });
     }
   }
   return { container: { ...container, probes: next }, actions, wakeInMs };

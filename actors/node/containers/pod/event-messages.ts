@@ -70,7 +70,7 @@ export function messagesOfEvent(
           ]
         : [warning('FailedPreStopHook', `PreStopHook failed: ${problem}`, name)];
     }
-    case 'looked':
+    case 'probed':
       return messagesOfProbe(event);
     default:
       return [];
@@ -81,7 +81,7 @@ function messagesOfProbe({
   kind,
   name,
   outcome,
-}: Extract<PodEvent, { type: 'looked' }>): readonly PodEventMessage[] {
+}: Extract<PodEvent, { type: 'probed' }>): readonly PodEventMessage[] {
   if (outcome === undefined) return [];
   const probe = `${kind[0]!.toUpperCase()}${kind.slice(1)} probe`;
   if (typeof outcome === 'string')

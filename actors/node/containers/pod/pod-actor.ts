@@ -153,7 +153,7 @@ function perform(state: PodState, action: PodAction, ctx: ActorContext): void {
       });
       return answer(ctx, (signal) => runHook(state, action, ctx.clock, signal), failed);
     }
-    case 'look':
+    case 'probe':
       return runProbe(state, action, ctx);
     case 'stop':
       return ask(ctx, `stop ${action.id}`, () => driver.stopContainer(action.id, action.graceMs), {
@@ -243,7 +243,7 @@ async function runSandbox({
 
 function runProbe(
   state: PodState,
-  action: Extract<PodAction, { type: 'look' }>,
+  action: Extract<PodAction, { type: 'probe' }>,
   ctx: ActorContext,
 ): void {
   const { pod, lifecycle, prober } = state;
@@ -252,7 +252,7 @@ function runProbe(
   const probe = spec?.[`${kind}Probe`];
   if (spec === undefined || probe === undefined || lifecycle.sandbox.type !== 'ready') return;
   const probed = (outcome: ProbeOutcome): PodMessage =>
-    happened({ type: 'looked', name, kind, id, outcome });
+    happened({ type: 'probed', name, kind, id, outcome });
   const target = probeTarget(probe, spec, id, lifecycle.sandbox.sandbox);
   if (!target.ok) return ctx.self.tell(probed({ unknown: target.error.message }));
   ctx.run(
@@ -262,7 +262,7 @@ function runProbe(
 }
 
 function reportEvents({ parent, uid }: PodState, eventMessage: PodEventMessage): void {
-  parent.tell({ type: 'pod-news', uid, event: eventMessage });
+  parent.tell({ type: 'pod-event', uid, event: eventMessage });
 }
 
 const happened = (event: PodEvent): PodMessage => ({ type: 'happened', event });

@@ -17,7 +17,7 @@ import type { PodNode } from '../manifest/container-plan.ts';
 /** The messages from a pod's actor to the containers actor. */
 export type PodReport =
   | { readonly type: 'life-changed'; readonly uid: string; readonly lifecycle: PodLifecycle }
-  | { readonly type: 'pod-news'; readonly uid: string; readonly event: PodEventMessage };
+  | { readonly type: 'pod-event'; readonly uid: string; readonly event: PodEventMessage };
 
 export interface PodArgs {
   readonly pod: Stored<'Pod'>;

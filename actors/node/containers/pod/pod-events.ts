@@ -67,7 +67,7 @@ export type PodEvent =
   /** The container must restart to apply its changed spec. */
   | { readonly type: 'outdated'; readonly name: string }
   | {
-      readonly type: 'looked';
+      readonly type: 'probed';
       readonly name: string;
       readonly kind: ProbeKind;
       /** The id of the probed instance. */
@@ -148,7 +148,7 @@ export function afterEvent(
 
 type Answer = Extract<
   PodEvent,
-  { type: 'image-found' | 'image-pulled' | 'container-refused' | 'hook-ended' | 'looked' }
+  { type: 'image-found' | 'image-pulled' | 'container-refused' | 'hook-ended' | 'probed' }
 >;
 
 /** Handles the answer to a request for one container; answers to outdated requests are ignored. */
@@ -180,7 +180,7 @@ function afterAnswer(
       return refused(pod, container, event, nowMs);
     case 'hook-ended':
       return afterHook(pod, container, event, nowMs);
-    case 'looked': {
+    case 'probed': {
       const state = container.probes[event.kind];
       const probe = spec?.[`${event.kind}Probe`];
       if (state === undefined || probe === undefined) return container;

@@ -20,7 +20,7 @@ export interface ProbeState {
   /** When the probe runs next, by the clock of the pod's actor. */
   readonly nextAtMs: number;
   /** Whether the probe is running; it never runs twice at the same time. */
-  readonly isLooking: boolean;
+  readonly isProbing: boolean;
   /** The message of the last failure. */
   readonly message: string;
 }
@@ -39,13 +39,13 @@ export function beginProbe(probe: Probe, startedAtMs: number): ProbeState {
     successes: 0,
     failures: 0,
     nextAtMs: startedAtMs + (probe.initialDelaySeconds ?? 0) * 1_000,
-    isLooking: false,
+    isProbing: false,
     message: '',
   };
 }
 
 export function markProbing(state: ProbeState): ProbeState {
-  return { ...state, isLooking: true };
+  return { ...state, isProbing: true };
 }
 
 /** The state after a result at `nowMs`. */
@@ -58,7 +58,7 @@ export function afterProbe(
   const nextAtMs = nowMs + periodMs(probe);
   // The result does not count, because a container must not be restarted when only the engine is down.
   if (typeof outcome === 'object' && 'unknown' in outcome) {
-    return { ...state, nextAtMs, isLooking: false };
+    return { ...state, nextAtMs, isProbing: false };
   }
   const isSuccess = typeof outcome !== 'string';
   const successes = isSuccess ? state.successes + 1 : 0;
@@ -70,7 +70,7 @@ export function afterProbe(
     successes,
     failures,
     nextAtMs,
-    isLooking: false,
+    isProbing: false,
     message: isSuccess ? '' : outcome,
   };
 }

@@ -40,8 +40,8 @@ interface Relief {
 }
 
 type PressureMessage =
-  | { readonly type: 'look' }
-  | { readonly type: 'looked'; readonly outcome: Result<MachineState> }
+  | { readonly type: 'poll' }
+  | { readonly type: 'polled'; readonly outcome: Result<MachineState> }
   | { readonly type: 'relieved'; readonly outcome: Result<Relief> }
   | { readonly type: 'tidy' }
   | {
@@ -61,7 +61,7 @@ type ActorContext = Context<PressureMessage>;
 
 export const pressureActor: Actor<PressureMessage, PressureState, PressureOptions> = {
   start: (options, ctx) => {
-    ctx.self.tell({ type: 'look' });
+    ctx.self.tell({ type: 'poll' });
     ctx.after('tidy', HOUSEKEEPING_INTERVAL_MS, { type: 'tidy' });
     return {
       ...options,
@@ -73,13 +73,13 @@ export const pressureActor: Actor<PressureMessage, PressureState, PressureOption
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
-      case 'look':
+      case 'poll':
         ctx.run(
           () => state.readMachine(),
-          (outcome) => ({ type: 'looked', outcome }),
+          (outcome) => ({ type: 'polled', outcome }),
         );
         return state;
-      case 'looked':
+      case 'polled':
         return handleMeasured(state, message.outcome, ctx);
       case 'relieved':
         return handleRelieved(state, message.outcome, ctx);
@@ -106,7 +106,7 @@ function handleMeasured(
 ): PressureState {
   if (!outcome.ok) {
     ctx.log.warn("failed to measure the machine's free resources", { why: outcome.error.message });
-    ctx.after('look', CHECK_INTERVAL_MS, { type: 'look' });
+    ctx.after('poll', CHECK_INTERVAL_MS, { type: 'poll' });
     return state;
   }
   const { thresholds = DEFAULT_THRESHOLDS } = state;
@@ -119,7 +119,7 @@ function handleMeasured(
   const [shortage] = shortages;
   if (shortage === undefined) {
     const waitMs = isMemoryLow(thresholds, readings) ? URGENT_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS;
-    ctx.after('look', waitMs, { type: 'look' });
+    ctx.after('poll', waitMs, { type: 'poll' });
     return next;
   }
   const isOfImages = shortage.threshold.signal.startsWith('imagefs');
@@ -161,13 +161,13 @@ function handleRelieved(
 ): PressureState {
   if (!outcome.ok) {
     ctx.log.warn('failed to reclaim resources', { why: outcome.error.message });
-    ctx.after('look', CHECK_INTERVAL_MS, { type: 'look' });
+    ctx.after('poll', CHECK_INTERVAL_MS, { type: 'poll' });
     return state;
   }
   const { images, removed, victim } = outcome.value;
   const isWaiting = ctx.clock.monotonicMs() < (state.leaving?.untilMs ?? 0);
   const isMoving = removed > 0 || victim !== undefined || isWaiting;
-  ctx.after('look', isMoving ? URGENT_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, { type: 'look' });
+  ctx.after('poll', isMoving ? URGENT_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, { type: 'poll' });
   if (removed > 0)
     ctx.log.info('reclaimed disk space from unused containers or images', { removed });
   if (victim === undefined) return { ...state, images };

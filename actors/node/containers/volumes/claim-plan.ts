@@ -4,7 +4,7 @@ import type { Volume } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { claimNameOf, isBoundTo } from '../../../objects/storage/volume-claims.ts';
-import type { VolumeSources } from './volume-file.ts';
+import type { VolumeDependencies } from './volume-file.ts';
 
 export interface ClaimPlan {
   readonly type: 'claim';
@@ -23,7 +23,7 @@ export interface BoundClaim {
 export function boundClaim(
   pod: Stored<'Pod'>,
   volume: Volume,
-  { objects }: VolumeSources,
+  { objects }: VolumeDependencies,
 ): Result<BoundClaim> {
   const namespace = pod.metadata.namespace;
   const name = claimNameOf(pod, volume)!;

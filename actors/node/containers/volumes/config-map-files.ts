@@ -3,13 +3,13 @@
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { keyedFiles, type KeyedSource } from './keyed-files.ts';
-import type { VolumeFile, VolumeSources } from './volume-file.ts';
+import type { VolumeFile, VolumeDependencies } from './volume-file.ts';
 
 /** Errors: not-found, invalid. */
 export function configMapFiles(
   pod: Stored<'Pod'>,
   source: KeyedSource,
-  { objects }: VolumeSources,
+  { objects }: VolumeDependencies,
 ): Result<readonly VolumeFile[]> {
   const found = objects.get('ConfigMap', pod.metadata.namespace, source.name ?? '');
   const values = found && [

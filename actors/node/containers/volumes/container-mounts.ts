@@ -26,7 +26,7 @@ export interface ReadyVolume {
   readonly isShared?: () => boolean;
 }
 
-export interface MountSources {
+export interface MountDependencies {
   readonly disk: VolumeDisk;
   readonly volumes: ReadonlyMap<string, ReadyVolume>;
   readonly user: PodUser | undefined;
@@ -43,7 +43,7 @@ const CHECK_ONLY: ClaimAccess = { trustsRoot: true, isShared: true };
 export async function containerMounts(
   pod: Stored<'Pod'>,
   container: Container,
-  sources: MountSources,
+  sources: MountDependencies,
 ): Promise<Result<readonly Mount[]>> {
   const mounts: Mount[] = [];
   for (const { name, devicePath } of container.volumeDevices ?? []) {
@@ -125,7 +125,7 @@ async function pathOf(
   wanted: Result<string>,
   index: number,
   volume: ReadyVolume,
-  { disk }: MountSources,
+  { disk }: MountDependencies,
 ): Promise<Result<string>> {
   if (!wanted.ok) return wanted;
   if (wanted.value === '') return ok(volume.path);

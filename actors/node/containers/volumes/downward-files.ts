@@ -5,13 +5,18 @@ import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.t
 import type { Stored } from '../../../kinds/kinds.ts';
 import { fileField } from '../manifest/pod-fields.ts';
 import { resourceField } from '../manifest/resource-fields.ts';
-import { FILE_MODE, fileInVolume, type VolumeFile, type VolumeSources } from './volume-file.ts';
+import {
+  FILE_MODE,
+  fileInVolume,
+  type VolumeFile,
+  type VolumeDependencies,
+} from './volume-file.ts';
 
 /** Errors: invalid. */
 export function downwardFiles(
   pod: Stored<'Pod'>,
   source: { readonly items?: readonly DownwardAPIVolumeFile[]; readonly defaultMode?: number },
-  sources: VolumeSources,
+  sources: VolumeDependencies,
 ): Result<readonly VolumeFile[]> {
   const files: VolumeFile[] = [];
   for (const item of source.items ?? []) {
@@ -28,7 +33,7 @@ export function downwardFiles(
 function textOf(
   pod: Stored<'Pod'>,
   { path, fieldRef, resourceFieldRef }: DownwardAPIVolumeFile,
-  { objects, nodeName }: VolumeSources,
+  { objects, nodeName }: VolumeDependencies,
 ): Result<string> {
   if (fieldRef !== undefined) return fileField(pod, fieldRef.fieldPath);
   if (resourceFieldRef !== undefined) {

@@ -16,7 +16,7 @@ import type { Credentials, PodCertificates } from './pod-certificates.ts';
 import type { PodTokens } from './pod-tokens.ts';
 import type { VolumeDisk, VolumeLocation, WrittenFile } from './volume-disk.ts';
 import { bytesOfFiles, POD_FILES_LIMIT_BYTES, tooManyFileBytes } from './volume-file.ts';
-import type { VolumeFile, VolumeSources } from './volume-file.ts';
+import type { VolumeFile, VolumeDependencies } from './volume-file.ts';
 import { notSetUp, planVolume, type FilesPlan, type VolumePlan } from './volume-plan.ts';
 
 export interface HeldPod {
@@ -33,7 +33,7 @@ export interface HeldPod {
   isReleased: boolean;
 }
 
-export interface VolumeWork extends VolumeSources {
+export interface VolumeWork extends VolumeDependencies {
   readonly attached?: AttachedVolumes;
   readonly disk: VolumeDisk;
   readonly log: Logger;
@@ -74,7 +74,7 @@ function isOverLimit({ volumes }: HeldPod, { name }: Volume, fileBytes: number):
 /** Keeps a pod from starting on an empty volume whose data is still in a backup. */
 export function refusePendingRestore(
   pod: Stored<'Pod'>,
-  objects: VolumeSources['objects'],
+  objects: VolumeDependencies['objects'],
 ): Result<void> {
   const namespace = pod.metadata.namespace;
   const claim = claimNamesOf(pod).find((name) =>

@@ -23,7 +23,7 @@ import {
   POD_FILES_LIMIT_BYTES,
   tooManyFileBytes,
 } from './volume-file.ts';
-import type { VolumeFile, VolumeSources } from './volume-file.ts';
+import type { VolumeFile, VolumeDependencies } from './volume-file.ts';
 
 const TOKEN_SECONDS = 3_600;
 const CERTIFICATE_PARTS = {
@@ -36,7 +36,7 @@ const CERTIFICATE_PARTS = {
 export function projectedFiles(
   pod: Stored<'Pod'>,
   { sources: projections = [], defaultMode = FILE_MODE }: ProjectedVolumeSource,
-  sources: VolumeSources,
+  sources: VolumeDependencies,
 ): Result<readonly VolumeFile[]> {
   const files = new Map<string, VolumeFile>();
   let bytes = 0;
@@ -54,7 +54,7 @@ function filesOf(
   pod: Stored<'Pod'>,
   part: ProjectedSource,
   defaultMode: number,
-  sources: VolumeSources,
+  sources: VolumeDependencies,
 ): Result<readonly VolumeFile[]> {
   const {
     configMap,

@@ -5,7 +5,7 @@ import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.t
 import { pemBlocks, pemText } from '../../../kinds/certificates/pem-blocks.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
-import { fileInVolume, type VolumeFile, type VolumeSources } from './volume-file.ts';
+import { fileInVolume, type VolumeFile, type VolumeDependencies } from './volume-file.ts';
 
 /**
  * The certificates are deduplicated and sorted, so the file changes only when the set of certificates does. Errors:
@@ -14,7 +14,7 @@ import { fileInVolume, type VolumeFile, type VolumeSources } from './volume-file
 export function trustBundleFiles(
   source: ClusterTrustBundleProjection,
   mode: number,
-  { objects }: VolumeSources,
+  { objects }: VolumeDependencies,
 ): Result<readonly VolumeFile[]> {
   const { name, signerName, optional } = source;
   const bundles = bundlesFor(source, objects);
@@ -34,7 +34,7 @@ export function trustBundleFiles(
 
 function bundlesFor(
   { name, signerName, labelSelector }: ClusterTrustBundleProjection,
-  objects: VolumeSources['objects'],
+  objects: VolumeDependencies['objects'],
 ): readonly Stored<'ClusterTrustBundle'>[] {
   if (name !== undefined) {
     const bundle = objects.get('ClusterTrustBundle', '', name);

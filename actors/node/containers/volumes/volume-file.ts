@@ -30,7 +30,7 @@ export interface VolumeFile {
 }
 
 /** The objects from which volumes are planned. */
-export interface VolumeSources {
+export interface VolumeDependencies {
   readonly objects: Pick<ObjectView, 'get' | 'list'>;
   readonly nodeName: string;
   /** Absent where volumes are only directories of this machine. */

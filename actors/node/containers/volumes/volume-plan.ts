@@ -17,7 +17,7 @@ import { emptyPlan, type EmptyPlan } from './empty-plan.ts';
 import type { HostPathType } from './host-path-type.ts';
 import { projectedFiles } from './projected-files.ts';
 import { secretFiles } from './secret-files.ts';
-import type { VolumeFile, VolumeSources } from './volume-file.ts';
+import type { VolumeFile, VolumeDependencies } from './volume-file.ts';
 
 export interface FilesPlan {
   readonly type: 'files';
@@ -40,7 +40,7 @@ export type VolumePlan = EmptyPlan | FilesPlan | HostPlan | ClaimPlan | Attachme
 export function planVolume(
   pod: Stored<'Pod'>,
   volume: Volume,
-  sources: VolumeSources,
+  sources: VolumeDependencies,
 ): Result<VolumePlan> {
   const planned = plan(pod, volume, sources);
   return planned.ok ? planned : notSetUp(volume, planned.error);
@@ -50,7 +50,7 @@ export function planVolume(
 export const notSetUp = ({ name }: Volume, { code, message }: SkeinError): Result<never> =>
   failed(new SkeinError(code, `MountVolume.SetUp failed for volume "${name}" : ${message}`));
 
-function plan(pod: Stored<'Pod'>, volume: Volume, sources: VolumeSources): Result<VolumePlan> {
+function plan(pod: Stored<'Pod'>, volume: Volume, sources: VolumeDependencies): Result<VolumePlan> {
   const { emptyDir, configMap, secret, downwardAPI, projected, hostPath } = volume;
   const { persistentVolumeClaim, ephemeral } = volume;
   if (emptyDir !== undefined) return ok(emptyPlan(pod, emptyDir));

@@ -28,8 +28,8 @@ interface PollResult {
 }
 
 type ExporterMessage =
-  | { readonly type: 'look' }
-  | { readonly type: 'looked'; readonly outcome: Result<PollResult> }
+  | { readonly type: 'reconcile' }
+  | { readonly type: 'reconciled'; readonly outcome: Result<PollResult> }
   | { readonly type: 'arrived'; readonly name: string };
 
 interface ExporterState extends ExporterOptions {
@@ -46,18 +46,18 @@ export const exporterActor: Actor<ExporterMessage, ExporterState, ExporterOption
     const stop = options.watch((name) => {
       if (name !== undefined) ctx.self.tell({ type: 'arrived', name });
     });
-    ctx.after('look', POLL_INTERVAL_MS, { type: 'look' });
+    ctx.after('reconcile', POLL_INTERVAL_MS, { type: 'reconcile' });
     return { ...options, session: undefined, isStuck: false, stop };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
-      case 'look':
+      case 'reconcile':
         ctx.run(
           () => send(state, ctx),
-          (outcome) => ({ type: 'looked', outcome }),
+          (outcome) => ({ type: 'reconciled', outcome }),
         );
         return state;
-      case 'looked':
+      case 'reconciled':
         return handlePolled(state, message.outcome, ctx);
       case 'arrived':
         state.session?.arrived(message.name);
@@ -84,7 +84,7 @@ function handlePolled(
 ): ExporterState {
   if (outcome.ok) {
     const { session, hasMore } = outcome.value;
-    ctx.after('look', hasMore ? PAUSE_MS : POLL_INTERVAL_MS, { type: 'look' });
+    ctx.after('reconcile', hasMore ? PAUSE_MS : POLL_INTERVAL_MS, { type: 'reconcile' });
     return { ...state, session, isStuck: false };
   }
   if (!state.isStuck) {
@@ -92,6 +92,8 @@ function handlePolled(
       why: outcome.error.message,
     });
   }
-  ctx.after('look', Math.max(EXPORT_RETRY_MS, requestedWaitMs(outcome.error)), { type: 'look' });
+  ctx.after('reconcile', Math.max(EXPORT_RETRY_MS, requestedWaitMs(outcome.error)), {
+    type: 'reconcile',
+  });
   return { ...state, session: undefined, isStuck: true };
 }

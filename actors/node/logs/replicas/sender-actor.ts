@@ -52,8 +52,8 @@ interface PollResult {
 }
 
 type LogSenderMessage =
-  | { readonly type: 'look' }
-  | { readonly type: 'looked'; readonly outcome: Result<PollResult> }
+  | { readonly type: 'reconcile' }
+  | { readonly type: 'reconciled'; readonly outcome: Result<PollResult> }
   | { readonly type: 'arrived'; readonly name: string };
 
 interface LogSenderState extends LogSenderOptions {
@@ -75,15 +75,15 @@ export const logSenderActor: Actor<LogSenderMessage, LogSenderState, LogSenderOp
     const stop = options.watch((name) => {
       if (name !== undefined) ctx.self.tell({ type: 'arrived', name });
     });
-    ctx.after('look', POLL_INTERVAL_MS, { type: 'look' });
+    ctx.after('reconcile', POLL_INTERVAL_MS, { type: 'reconcile' });
     const nobody = { holder: undefined, awaySinceMs: undefined, session: undefined };
     return { ...options, ...nobody, failures: 0, restsUntilMs: 0, hasArrived: false, stop };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
-      case 'look':
+      case 'reconcile':
         return poll(state, ctx);
-      case 'looked':
+      case 'reconciled':
         return handlePolled(state, message.outcome, ctx);
       case 'arrived':
         state.session?.arrived(message.name);
@@ -99,21 +99,21 @@ function poll(state: LogSenderState, ctx: ActorContext): LogSenderState {
   if (before !== undefined && !canHold(mesh.member(before))) {
     const { awaySinceMs = nowMs } = state;
     if (nowMs - awaySinceMs < HOLDER_TIMEOUT_MS) {
-      ctx.after('look', POLL_INTERVAL_MS, { type: 'look' });
+      ctx.after('reconcile', POLL_INTERVAL_MS, { type: 'reconcile' });
       return { ...state, awaySinceMs, session: undefined, restsUntilMs: 0 };
     }
   }
   if (nowMs < state.restsUntilMs && !state.hasArrived && !state.hasPods()) {
-    ctx.after('look', POLL_INTERVAL_MS, { type: 'look' });
+    ctx.after('reconcile', POLL_INTERVAL_MS, { type: 'reconcile' });
     return state;
   }
   const holder = chooseReplicaHolder(mesh.self, mesh.members(), before);
   const session = holder === before ? state.session : undefined;
-  if (holder === undefined) ctx.after('look', POLL_INTERVAL_MS, { type: 'look' });
+  if (holder === undefined) ctx.after('reconcile', POLL_INTERVAL_MS, { type: 'reconcile' });
   else {
     ctx.run(
       () => replicateTo(holder, session, state, ctx.clock),
-      (outcome) => ({ type: 'looked', outcome }),
+      (outcome) => ({ type: 'reconciled', outcome }),
     );
   }
   return { ...state, holder, awaySinceMs: undefined, session, restsUntilMs: 0, hasArrived: false };
@@ -146,7 +146,7 @@ function handlePolled(
 ): LogSenderState {
   if (outcome.ok) {
     const { session, hasMore, isEmpty } = outcome.value;
-    ctx.after('look', hasMore ? PAUSE_MS : POLL_INTERVAL_MS, { type: 'look' });
+    ctx.after('reconcile', hasMore ? PAUSE_MS : POLL_INTERVAL_MS, { type: 'reconcile' });
     const restsUntilMs = isEmpty && !hasMore ? ctx.clock.monotonicMs() + IDLE_POLL_INTERVAL_MS : 0;
     return { ...state, session, failures: 0, restsUntilMs };
   }
@@ -154,7 +154,7 @@ function handlePolled(
   if (failures === FAILURES_BEFORE_LOGGING) {
     ctx.log.warn('failed to replicate pod logs to another peer', { why: outcome.error.message });
   }
-  ctx.after('look', SEND_RETRY_MS, { type: 'look' });
+  ctx.after('reconcile', SEND_RETRY_MS, { type: 'reconcile' });
   // The session is dropped, so that the next session asks the replica holder which files it has.
   return { ...state, session: undefined, failures };
 }

@@ -72,17 +72,18 @@ export async function serve(
   stream: Duplex,
   budget: QueryBudget,
 ): Promise<void> {
-  const talk = openMessageStream(stream);
+  const connection = openMessageStream(stream);
   try {
-    for await (const query of talk.hear(seriesQuery)) {
-      for await (const response of responsesTo(engine, query, budget)) await talk.say(response);
+    for await (const query of connection.receive(seriesQuery)) {
+      for await (const response of responsesTo(engine, query, budget))
+        await connection.send(response);
       break;
     }
-    await talk.say({ end: true } satisfies SeriesResponse);
+    await connection.send({ end: true } satisfies SeriesResponse);
   } catch (error) {
     if (!(error instanceof QueryError)) throw error;
     const isOverload = error instanceof OverloadError;
-    await talk.say({ refused: error.message, isOverload } satisfies SeriesResponse);
+    await connection.send({ refused: error.message, isOverload } satisfies SeriesResponse);
   }
-  talk.end();
+  connection.end();
 }

@@ -130,11 +130,11 @@ export function createSeriesSource(deps: SeriesSourceDependencies): SeriesSource
       if (!opened.ok) throw opened.error;
       stream = opened.value;
       if (isLate) throw late();
-      const talk = openMessageStream(stream);
-      await talk.say(query);
-      talk.end();
+      const connection = openMessageStream(stream);
+      await connection.send(query);
+      connection.end();
       const received: SeriesResponse[] = [];
-      for await (const response of talk.hear(seriesResponse)) {
+      for await (const response of connection.receive(seriesResponse)) {
         if ('refused' in response) {
           throw new (response.isOverload === true ? OverloadError : QueryError)(response.refused);
         }

@@ -37,7 +37,7 @@ interface EndpointHealthState extends EndpointHealthOptions {
   /** This peer's pods that are not ready, newest last, and whether the store still shows each as ready. */
   readonly paused: Map<string, boolean>;
   /** The pods that have reported since the start; undefined once the start has been announced. */
-  heard: Set<string> | undefined;
+  reported: Set<string> | undefined;
   isViewCurrent: boolean;
   readonly stop: () => void;
 }
@@ -61,17 +61,17 @@ export const endpointHealthActor: Actor<
       () => options.current,
       () => ({ type: 'current' }),
     );
-    return { ...options, paused, heard: new Set(), isViewCurrent: false, stop };
+    return { ...options, paused, reported: new Set(), isViewCurrent: false, stop };
   },
   receive: (state, message, ctx) => {
     const { paused, view, mesh } = state;
     if (message.type === 'started') {
-      state.heard = undefined;
+      state.reported = undefined;
       mesh.setFacts({ isStarting: undefined });
       return state;
     }
     if (message.type === 'listed') {
-      if (state.heard !== undefined) ctx.after('limit', START_TIMEOUT_MS, { type: 'started' });
+      if (state.reported !== undefined) ctx.after('limit', START_TIMEOUT_MS, { type: 'started' });
       return state;
     }
     if (message.type === 'current') {
@@ -81,8 +81,8 @@ export const endpointHealthActor: Actor<
     }
     if (message.type === 'serves') {
       const { uid, isServing } = message;
-      if (state.heard?.has(uid) === false) {
-        state.heard.add(uid);
+      if (state.reported?.has(uid) === false) {
+        state.reported.add(uid);
         announceStarted(state, ctx);
       }
       if (isServing === !paused.has(uid)) return state;
@@ -110,11 +110,11 @@ const podsOf = (slice: ObjectChange['object']): readonly string[] =>
 
 /** Announces the start once all local pods behind a Service have reported. The last pod's state is published first. */
 function announceStarted(
-  { heard, isViewCurrent, view, node }: EndpointHealthState,
+  { reported, isViewCurrent, view, node }: EndpointHealthState,
   ctx: Context<EndpointHealthMessage>,
 ): void {
-  if (heard === undefined || !isViewCurrent) return;
-  const isUnheard = ({ metadata }: Stored<'Pod'>): boolean =>
-    !heard.has(metadata.uid) && isPodServed(view, metadata.uid);
-  if (!view.podsOnNode(node).some(isUnheard)) ctx.after('started', 0, { type: 'started' });
+  if (reported === undefined || !isViewCurrent) return;
+  const isUnreported = ({ metadata }: Stored<'Pod'>): boolean =>
+    !reported.has(metadata.uid) && isPodServed(view, metadata.uid);
+  if (!view.podsOnNode(node).some(isUnreported)) ctx.after('started', 0, { type: 'started' });
 }

@@ -10,20 +10,20 @@ export interface EventLoopOptions {
   readonly lags: Pick<Histogram, 'observe'>;
 }
 
-type EventLoopMessage = { readonly type: 'look' };
+type EventLoopMessage = { readonly type: 'poll' };
 interface EventLoopState extends EventLoopOptions {
   readonly dueMs: number;
 }
 
 export const eventLoopActor: Actor<EventLoopMessage, EventLoopState, EventLoopOptions> = {
   start: (options, ctx) => {
-    ctx.after('look', SAMPLE_INTERVAL_MS, { type: 'look' });
+    ctx.after('poll', SAMPLE_INTERVAL_MS, { type: 'poll' });
     return { ...options, dueMs: ctx.clock.monotonicMs() + SAMPLE_INTERVAL_MS };
   },
   receive: (state, _message, ctx) => {
     const nowMs = ctx.clock.monotonicMs();
     state.lags.observe(Math.max(0, nowMs - state.dueMs) / 1_000);
-    ctx.after('look', SAMPLE_INTERVAL_MS, { type: 'look' });
+    ctx.after('poll', SAMPLE_INTERVAL_MS, { type: 'poll' });
     return { ...state, dueMs: nowMs + SAMPLE_INTERVAL_MS };
   },
 };

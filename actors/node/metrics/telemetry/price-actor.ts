@@ -13,7 +13,7 @@ export interface PriceOptions {
 }
 
 type PriceMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'poll' }
   | { readonly type: 'read'; readonly outcome: Result<string> }
   | { readonly type: 'written'; readonly outcome: Result<unknown> };
 
@@ -31,15 +31,15 @@ function write({ name, objects }: PriceOptions, price: string, ctx: Context<Pric
 /** While the file cannot be read, the last price stays. */
 export const priceActor: Actor<PriceMessage, PriceOptions, PriceOptions> = {
   start: (options, ctx) => {
-    ctx.self.tell({ type: 'look' });
+    ctx.self.tell({ type: 'poll' });
     return options;
   },
   receive: (options, message, ctx) => {
     const warn = ({ message: why }: Error): void =>
       ctx.log.warn('failed to update the price of this machine', { why });
     switch (message.type) {
-      case 'look':
-        ctx.after('look', READ_INTERVAL_MS, { type: 'look' });
+      case 'poll':
+        ctx.after('poll', READ_INTERVAL_MS, { type: 'poll' });
         ctx.run(options.read, (outcome) => ({ type: 'read', outcome }));
         return options;
       case 'read':

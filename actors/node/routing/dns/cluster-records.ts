@@ -14,7 +14,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import { ALIAS_LABELS_LIMIT } from '../../../kinds/core/service-annotations.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { RemoteZones } from '../federation/remote-zones.ts';
-import { slicesForDns } from '../federation/shared-routes.ts';
+import { slicesForDns } from '../federation/spread-routes.ts';
 
 export type ClusterRecord =
   | { readonly type: 'A' | 'AAAA' | 'PTR' | 'TXT'; readonly data: string }

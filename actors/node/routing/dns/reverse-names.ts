@@ -2,7 +2,7 @@
 
 import { cidrContains, formatAddress, parseAddress, parseCidr } from '../../../values/cidr.ts';
 import { SERVICE_LABEL } from '../../../objects/routing/service-slices.ts';
-import { slicesForDns } from '../federation/shared-routes.ts';
+import { slicesForDns } from '../federation/spread-routes.ts';
 import { domainOf, hostOf, type NameView } from './cluster-records.ts';
 
 /** The names of an address; undefined when it has none. */

@@ -5,7 +5,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
 import { shuffled, type Clock, type Random, type Result } from '../../../../runtime/index.ts';
 import { wantsVirtualIp } from '../../../kinds/core/service-annotations.ts';
-import { isSharedWith } from '../../../objects/federation/charter.ts';
+import { isSpreadTo } from '../../../objects/federation/charter.ts';
 import type {
   CrossZoneHandlers,
   EndpointTarget,
@@ -142,7 +142,7 @@ function routeRemoteConnections(options: RemoteConnectionOptions): CrossZoneHand
   const trackFlow = createFlowTracker(clock);
   return async (zone, target): Promise<Duplex | undefined> => {
     const { namespace, protocol } = target;
-    if (!isSharedWith(records, namespace, zone)) return undefined;
+    if (!isSpreadTo(records, namespace, zone)) return undefined;
     let chosen: Endpoint | undefined;
     const connect = (endpoint: Endpoint): Promise<Result<Duplex>> =>
       dialEndpoint(options, (chosen = endpoint), protocol);
@@ -163,6 +163,6 @@ export const remoteConnectionHandlers = (
   service: routeRemoteConnections(options),
   describePod: (zone, namespace, name) => {
     const pod = options.view.get('Pod', namespace, name);
-    return pod && isSharedWith(options.records, namespace, zone) ? describePod(pod) : undefined;
+    return pod && isSpreadTo(options.records, namespace, zone) ? describePod(pod) : undefined;
   },
 });

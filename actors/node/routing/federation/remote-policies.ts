@@ -2,7 +2,7 @@
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { isSharedWith } from '../../../objects/federation/charter.ts';
+import { isSpreadTo } from '../../../objects/federation/charter.ts';
 import type { ClientIdentity } from '../../../objects/federation/cross-zone-connection.ts';
 import { describePod, type PodDescription } from '../../../objects/federation/endpoint-reports.ts';
 import { isWithin } from '../../../objects/routing/foreign-addresses.ts';
@@ -39,7 +39,7 @@ export function remotePodEnd(
 export function identityOfPod(records: Records, zone: string, pod: Stored<'Pod'>): ClientIdentity {
   const { namespace } = pod.metadata;
   const { labels } = describePod(pod);
-  return labels !== undefined && isSharedWith(records, namespace, zone)
+  return labels !== undefined && isSpreadTo(records, namespace, zone)
     ? { type: 'pod', namespace, labels }
     : { type: 'foreign-pod' };
 }
@@ -53,7 +53,7 @@ export function remoteClientEnd(
 ): ConnectionEnd {
   const network = networkOf(records);
   const remote = remoteEnd(network);
-  if (identity?.type === 'pod' && isSharedWith(records, identity.namespace, zone)) {
+  if (identity?.type === 'pod' && isSpreadTo(records, identity.namespace, zone)) {
     const description = { labels: identity.labels, declared: [] };
     return remotePodEnd(view, network, identity.namespace, description);
   }

@@ -1,9 +1,9 @@
-// What this peer knows about the pods that other zones have for a shared Service, and about their aliases.
+// What this peer knows about the pods that other zones have for a spread Service, and about their aliases.
 
 import { prefixEnd, type Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { charterKey, sharingOf, zonesPrefix } from '../../../objects/federation/charter.ts';
+import { charterKey, spreadOf, zonesPrefix } from '../../../objects/federation/charter.ts';
 import { serviceRecordOf } from '../../../objects/federation/endpoint-reports.ts';
 import type { EndpointReport } from '../../../objects/federation/endpoint-reports.ts';
 import { localSlices } from '../../../objects/federation/local-endpoints.ts';
@@ -32,7 +32,7 @@ export interface RemoteZones {
     zone?: string,
   ) => readonly ServingZone[];
   /** Whether other zones take part in the namespace, and so may have pods for its Services. */
-  readonly isShared: (namespace: string) => boolean;
+  readonly isSpread: (namespace: string) => boolean;
   /** The slices without the endpoints that belong to other zones. */
   readonly localSlices: (
     view: Pick<ObjectView, 'get' | 'getByUid'>,
@@ -56,11 +56,11 @@ export function createRemoteZones(
 ): RemoteZones {
   const { view: records } = store;
   const reachable = (namespace: string): readonly string[] => {
-    const sharing = sharingOf(records, namespace);
-    if (sharing === undefined) return [];
+    const spread = spreadOf(records, namespace);
+    if (spread === undefined) return [];
     return links
       .zones()
-      .filter(({ name, isHeard }) => isHeard && sharing.among.includes(name))
+      .filter(({ name, isReachable }) => isReachable && spread.among.includes(name))
       .sort((a, b) => (a.roundTripMs ?? Infinity) - (b.roundTripMs ?? Infinity) || 0)
       .map(({ name }) => name);
   };
@@ -71,7 +71,7 @@ export function createRemoteZones(
         const isWanted = zone === undefined ? ready > 0 : name === zone;
         return isWanted ? { name, pods: ready, report: endpoints } : [];
       }),
-    isShared: (namespace) => sharingOf(records, namespace) !== undefined,
+    isSpread: (namespace) => spreadOf(records, namespace) !== undefined,
     localSlices: (view, service, slices) => localSlices(view, records, service, slices),
     aliases: ({ metadata }) => {
       const { namespace, name, uid } = metadata;

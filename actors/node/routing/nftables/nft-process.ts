@@ -21,7 +21,7 @@ interface Running {
   readonly child: ChildProcess;
   /** The output of nft since the last command. */
   said: string;
-  heard: () => void;
+  onOutput: () => void;
   commands: number;
 }
 
@@ -37,11 +37,11 @@ export function createNftProcess(argv: readonly [string, ...string[]]): NftProgr
     // nft would write its command history to the home directory.
     const env = { ...process.env, HOME: '/dev/null' };
     const child = spawn(program, args, { stdio: ['pipe', 'ignore', 'pipe'], env });
-    const started: Running = { child, said: '', heard: () => undefined, commands: 0 };
+    const started: Running = { child, said: '', onOutput: () => undefined, commands: 0 };
     const ended = (why: string): void => {
       if (running === started) running = undefined;
       started.said += why;
-      started.heard();
+      started.onOutput();
     };
     child.on('error', ({ message }) => ended(message));
     child.on('close', () => ended(`${argv.join(' ')} has exited`));
@@ -49,7 +49,7 @@ export function createNftProcess(argv: readonly [string, ...string[]]): NftProgr
     child.stdin.on('error', () => undefined);
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       started.said += text;
-      started.heard();
+      started.onOutput();
     });
     return started;
   };
@@ -86,7 +86,7 @@ export function createNftProcess(argv: readonly [string, ...string[]]): NftProgr
       const settle = (why: string): void => {
         clearTimeout(timer);
         tidy();
-        asked.heard = () => undefined;
+        asked.onOutput = () => undefined;
         const isRefused = why !== '';
         resolve(isRefused ? failed(new SkeinError('unavailable', shorten(why))) : ok(undefined));
       };
@@ -95,7 +95,7 @@ export function createNftProcess(argv: readonly [string, ...string[]]): NftProgr
         if (running === asked) running = undefined;
         settle(`${argv.join(' ')} has not answered for ${COMMAND_TIMEOUT_MS} ms`);
       }, COMMAND_TIMEOUT_MS);
-      asked.heard = () => {
+      asked.onOutput = () => {
         const at = asked.said.search(responsePattern);
         if (at >= 0) settle(asked.said.slice(0, at));
         else if (running !== asked) settle(asked.said);

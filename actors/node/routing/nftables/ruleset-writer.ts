@@ -60,7 +60,7 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
   };
 
   const areThere = async (): Promise<boolean> =>
-    (await program.write(all.map(({ look: poll }) => poll).join('; '))).ok;
+    (await program.write(all.map(({ poll }) => poll).join('; '))).ok;
 
   /** Changes made before the first write are included in it. */
   const begin = (): void => void (first ??= firstWrite.due(areThere).then(write));

@@ -32,7 +32,7 @@ const hookDeclarations: Readonly<Record<Hook, string>> = {
 
 export interface TableState {
   /** A command that changes nothing, and fails when the table does not exist. */
-  readonly look: string;
+  readonly poll: string;
   readonly removal: string;
   readonly change: (changes: readonly RulesetChange[]) => void;
   /**
@@ -237,7 +237,7 @@ export function createTableState(
 
   return {
     removal: `add table ${at}; delete table ${at}`,
-    look: `add element ${at} ${MARKER_SET.name} { ${MARKER_SET.key} }`,
+    poll: `add element ${at} ${MARKER_SET.name} { ${MARKER_SET.key} }`,
     change: (changes) => changes.forEach(apply),
     changes: () => {
       const removed: string[] = [];

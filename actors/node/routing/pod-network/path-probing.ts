@@ -56,7 +56,7 @@ export function startSearches(state: PodNetworkState, working: Working, ctx: Ctx
   for (const machine of losses.questions(nowMs)) {
     ctx.run(
       () => probes.isUp(endsOf(own, machine.ranges).to, LIVENESS_PROBE_TIMEOUT_MS),
-      (outcome) => ({ type: 'looked', machine, isUp: outcome.ok && outcome.value }),
+      (outcome) => ({ type: 'polled', machine, isUp: outcome.ok && outcome.value }),
     );
   }
   const due = [known.dueInMs(nowMs), losses.dueInMs(nowMs)].filter((each) => each !== undefined);

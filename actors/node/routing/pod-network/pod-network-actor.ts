@@ -108,7 +108,7 @@ export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetwo
       case 'read':
         if (message.outcome.ok) markDrift(state, message.entries, message.outcome.value, ctx);
         break;
-      case 'looked':
+      case 'polled':
         working?.losses.answered(message.machine.peer, message.isUp, ctx.clock.monotonicMs());
         stale.add(message.machine.node);
         break;

@@ -68,7 +68,7 @@ export type PodNetworkMessage =
   /** The kernel's state, read when `entries` had been written. */
   | { readonly type: 'read'; readonly entries: LinkEntries; readonly outcome: Result<string> }
   /** Whether a machine whose peer is dead still answers probes. */
-  | { readonly type: 'looked'; readonly machine: KnownMachine; readonly isUp: boolean }
+  | { readonly type: 'polled'; readonly machine: KnownMachine; readonly isUp: boolean }
   /** A path search or test has ended; the path is undefined if no probe came back. */
   | {
       readonly type: 'found';

@@ -14,7 +14,7 @@ const BATCHED = /^(ip|bridge) ((?:route|neigh|fdb) (?:replace|del) .*)$/;
 interface Running {
   readonly child: ChildProcess;
   said: string;
-  heard: () => void;
+  onOutput: () => void;
 }
 
 /** `argv` is the shell's command line, such as `['sh']`. Calls run one at a time. */
@@ -28,10 +28,10 @@ export function createShellNetworkLinks(argv: readonly [string, ...string[]]): N
   const start = (): Running => {
     const [program, ...args] = argv;
     const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'ignore'] });
-    const started: Running = { child, said: '', heard: () => undefined };
+    const started: Running = { child, said: '', onOutput: () => undefined };
     const ended = (): void => {
       if (running === started) running = undefined;
-      started.heard();
+      started.onOutput();
     };
     child.on('error', ended);
     child.on('close', ended);
@@ -39,7 +39,7 @@ export function createShellNetworkLinks(argv: readonly [string, ...string[]]): N
     child.stdin.on('error', () => undefined);
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
       started.said += text;
-      started.heard();
+      started.onOutput();
     });
     return started;
   };
@@ -52,7 +52,7 @@ export function createShellNetworkLinks(argv: readonly [string, ...string[]]): N
       asked.said = '';
       const settle = (result: Result<string>): void => {
         clearTimeout(timer);
-        asked.heard = () => undefined;
+        asked.onOutput = () => undefined;
         resolve(result);
       };
       const refuse = (why: string): void => settle(failed(new SkeinError('unavailable', why)));
@@ -60,7 +60,7 @@ export function createShellNetworkLinks(argv: readonly [string, ...string[]]): N
         asked.child.kill('SIGKILL');
         refuse(`ip has not answered for ${COMMAND_TIMEOUT_MS} ms`);
       }, COMMAND_TIMEOUT_MS);
-      asked.heard = () => {
+      asked.onOutput = () => {
         const at = asked.said.indexOf(`\n${end}\n`);
         if (at >= 0) settle(ok(asked.said.slice(0, at)));
         else if (running !== asked) refuse(`${argv.join(' ')} has exited`);

@@ -20,7 +20,7 @@ const headersOf = (address: string): number => (isIPv6(address) ? 48 : 28);
 export const openUdpPathProbes: OpenPathProbes = (address, port, mayAsk) =>
   new Promise((resolve) => {
     const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
-    const waiting = new Map<number, { readonly from: string; readonly heard: () => void }>();
+    const waiting = new Map<number, { readonly from: string; readonly onReply: () => void }>();
     let count = 0;
     const lost = (): void => undefined;
     let isBound = false;
@@ -37,7 +37,7 @@ export const openUdpPathProbes: OpenPathProbes = (address, port, mayAsk) =>
         socket.send(bytes, port, from, lost);
       } else if (bytes[0] === ANSWER) {
         const asked = waiting.get(bytes.readUInt32BE(1));
-        if (asked?.from === from) asked.heard();
+        if (asked?.from === from) asked.onReply();
       }
     });
     socket.bind({ address, port, exclusive: true }, () => {
@@ -56,7 +56,7 @@ export const openUdpPathProbes: OpenPathProbes = (address, port, mayAsk) =>
                 answered(isAnswered);
               };
               const timer = setTimeout(() => afterReading(() => settle(false)), limitMs);
-              waiting.set(number, { from: to, heard: () => settle(true) });
+              waiting.set(number, { from: to, onReply: () => settle(true) });
               socket.send(packet, port, to, lost);
             }),
           isUp: (to, limitMs) => isRefused(to, port, limitMs),

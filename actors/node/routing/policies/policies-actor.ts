@@ -178,10 +178,10 @@ function handlePodEnd({ memory, changes }: PolicyState, uid: string): void {
   changes.pods.add(uid);
 }
 
-function refresh({ changes: news, memory, rules }: PolicyState): void {
-  const { areRulesNew, areNodesNew, pods } = news;
+function refresh({ changes: pending, memory, rules }: PolicyState): void {
+  const { areRulesNew, areNodesNew, pods } = pending;
   if (!areRulesNew && !areNodesNew && pods.size === 0) return;
-  Object.assign(news, { areRulesNew: false, areNodesNew: false, pods: new Set() });
+  Object.assign(pending, { areRulesNew: false, areNodesNew: false, pods: new Set() });
   for (const [family, policies] of memory.families) {
     const changes = policies.follow({ areRulesNew, areNodesNew, pods });
     if (changes.length > 0) rules.change(family, changes);

@@ -62,7 +62,7 @@ export const proxyAddresses = (node: Stored<'Node'>): readonly Address[] =>
 export const proxyListenerSources = ({ services }: ZoneNetwork): readonly string[] =>
   services.map((range) => formatAddress(firstAddress(parseCidr(range)!)));
 
-export interface RemoteSources {
+export interface RemoteDependencies {
   readonly node: string;
   readonly host: ConnectionEnd;
   readonly proxy: ConnectionEnd;
@@ -76,7 +76,7 @@ export function remoteSources(
   view: Pick<ObjectView, 'get' | 'list'>,
   pod: Stored<'Pod'>,
   from?: Stored<'Node'>,
-): RemoteSources | undefined {
+): RemoteDependencies | undefined {
   const own = view.get('Node', '', pod.spec?.nodeName ?? '');
   const node = from ?? view.list('Node').find((one) => one !== own && rangesOf(one).length > 0);
   if (node === undefined || !isWithin(rangesOf(own), pod.status?.podIP ?? '')) return undefined;

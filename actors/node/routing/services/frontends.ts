@@ -110,7 +110,7 @@ export function needsProxy(route: Route, side: Side, family: Family): boolean {
   if (route.protocol === 'SCTP') return false;
   const { endpoints } = side === 'inside' ? route : route.outside;
   if (endpoints.length === 0) {
-    return side === 'inside' && route.isShared === true;
+    return side === 'inside' && route.isSpread === true;
   }
   return endpoints.some((endpoint) => directAddress(endpoint, family) === undefined);
 }

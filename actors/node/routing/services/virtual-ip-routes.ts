@@ -4,7 +4,7 @@ import { virtualIpsOf } from '../../../kinds/core/service-annotations.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { RemoteZones } from '../federation/remote-zones.ts';
-import { sharedRoutes } from '../federation/shared-routes.ts';
+import { spreadRoutes } from '../federation/spread-routes.ts';
 import { ANY_PORT, routesOf, type EndpointHealth, type Route } from '../route-table.ts';
 import { proxiedService, type ProxiedService } from './proxied-services.ts';
 
@@ -52,7 +52,7 @@ export function virtualIpRoutes(
   const remote = asOrdinaryService(proxied, addresses, remotePorts);
   return [
     ...routesOf(service, slices, health),
-    ...(remotePorts.length === 0 ? [] : sharedRoutes(view, remoteZones, remote, health)),
+    ...(remotePorts.length === 0 ? [] : spreadRoutes(view, remoteZones, remote, health)),
   ].map((route) => ({ ...route, isVirtual: true }));
 }
 

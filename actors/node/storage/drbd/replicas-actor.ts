@@ -44,10 +44,10 @@ interface Seen {
 }
 
 export type ReplicasMessage =
-  | { readonly type: 'look' }
-  | { readonly type: 'looked'; readonly seen: Result<Seen> }
+  | { readonly type: 'reconcile' }
+  | { readonly type: 'reconciled'; readonly seen: Result<Seen> }
   | {
-      readonly type: 'wish';
+      readonly type: 'set-desired';
       readonly volume: string;
       readonly desired: DesiredAttachment;
       readonly settle: Settle;
@@ -67,7 +67,7 @@ export type ReplicasMessage =
 interface State {
   readonly args: ReplicasArgs;
   readonly works: Map<string, ReplicaWork>;
-  isLooking: boolean;
+  isReconciling: boolean;
   /** What this machine lacks; undefined if it can hold replicas. */
   missing: string | undefined;
   /** Set once this machine is leaving the zone. */
@@ -105,7 +105,7 @@ const LOGGED_STEPS: ReadonlySet<string> = new Set([
 
 export const replicasActor: Actor<ReplicasMessage, State, ReplicasArgs> = {
   start: (args, ctx) => {
-    const observe = (): void => ctx.self.tell({ type: 'look' });
+    const observe = (): void => ctx.self.tell({ type: 'reconcile' });
     const stop = watchAlways(
       args.store,
       VOLUME_REPLICAS_PREFIX,
@@ -117,18 +117,18 @@ export const replicasActor: Actor<ReplicasMessage, State, ReplicasArgs> = {
     );
     ctx.self.tell({ type: 'ask-machine' });
     const missing = 'its peer is starting';
-    return { args, works: new Map(), isLooking: false, missing, leaving: undefined, stop };
+    return { args, works: new Map(), isReconciling: false, missing, leaving: undefined, stop };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
-      case 'look':
+      case 'reconcile':
         observe(state, ctx);
         return state;
-      case 'looked':
-        state.isLooking = false;
+      case 'reconciled':
+        state.isReconciling = false;
         handleObserved(state, message.seen, ctx);
         return state;
-      case 'wish': {
+      case 'set-desired': {
         const work = workOn(state, message.volume);
         if (message.desired !== work.desired) {
           const why = 'superseded by a conflicting attach or detach for another pod';
@@ -208,8 +208,8 @@ function refuseAll({ works, missing }: State): void {
 }
 
 function observe(state: State, ctx: ActorContext): void {
-  if (state.isLooking || state.missing !== undefined) return;
-  state.isLooking = true;
+  if (state.isReconciling || state.missing !== undefined) return;
+  state.isReconciling = true;
   const { store, devices } = state.args;
   ctx.run(
     async (): Promise<Seen> => {
@@ -219,7 +219,7 @@ function observe(state: State, ctx: ActorContext): void {
       if (!machine.ok) throw machine.error;
       return { records, machine: machine.value };
     },
-    (seen) => ({ type: 'looked', seen }),
+    (seen) => ({ type: 'reconciled', seen }),
   );
 }
 
@@ -228,7 +228,7 @@ function handleObserved(state: State, seen: Result<Seen>, ctx: ActorContext): vo
     ctx.log.warn('failed to read the state of the local volume replicas', {
       why: seen.error.message,
     });
-    ctx.after('look', IDLE_POLL_INTERVAL_MS, { type: 'look' });
+    ctx.after('reconcile', IDLE_POLL_INTERVAL_MS, { type: 'reconcile' });
     return;
   }
   const { records, machine } = seen.value;
@@ -251,7 +251,9 @@ function handleObserved(state: State, seen: Result<Seen>, ctx: ActorContext): vo
     if (isOver && !work.isBusy && work.waiting.length === 0) state.works.delete(volume);
   }
   if (volumes.size > 0)
-    ctx.after('look', isInUse ? BUSY_POLL_INTERVAL_MS : IDLE_POLL_INTERVAL_MS, { type: 'look' });
+    ctx.after('reconcile', isInUse ? BUSY_POLL_INTERVAL_MS : IDLE_POLL_INTERVAL_MS, {
+      type: 'reconcile',
+    });
   if (machine.files.length === 0) state.leaving?.(ok(undefined));
 }
 

@@ -9,8 +9,8 @@ import {
   REPLACES_VOLUME,
   replicatedClaim,
   writeRefusal,
-  writersOf,
-} from '../../../objects/federation/writers.ts';
+  primaryOf,
+} from '../../../objects/federation/primary-record.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { writesToMovableVolume } from '../../../objects/pod-admission/volume-writer.ts';
 import { termOf } from '../../../objects/storage/geo-protocol.ts';
@@ -26,25 +26,25 @@ export function mountRefusal(
   { pod, claim, volume, isReadOnly }: RequestedVolume,
 ): string | undefined {
   const { namespace = '', name = '' } = claim?.metadata ?? {};
-  const writers = writersOf(records, namespace);
-  if (writers === undefined) return undefined;
+  const primary = primaryOf(records, namespace);
+  if (primary === undefined) return undefined;
   const about = `persistentvolumeclaim "${name}"`;
-  const refusal = writeRefusal(records, writers);
+  const refusal = writeRefusal(records, primary);
   if (refusal !== undefined) return `${about} ${refusal}`;
-  const id = replicatedClaim(writers, name)?.id;
+  const id = replicatedClaim(primary, name)?.id;
   if (id === undefined) return `${about} waits until a majority of voting zones has registered it`;
   if (id !== volume?.metadata.name) {
     const keep = `\`skein annotate pvc ${name} -n ${namespace} ${REPLACES_VOLUME}=${id}\``;
     return `${about} is not bound to its replicated volume ${id}. To use that volume, delete the claim in this zone, after \`skein move ${namespace} --to ZONE --failover\` if only the standby has it. To delete that volume instead: ${keep}`;
   }
-  if (writers.fence === undefined || isReadOnly) return undefined;
+  if (primary.fence === undefined || isReadOnly) return undefined;
   return isMarkedSingleWriter(pod) && !writesToMovableVolume(view, pod)
     ? undefined
     : `${about} fails over automatically, which needs a pod that can be fenced: one without ${SINGLE_WRITER}=false, and without other writable claims`;
 }
 
 /** How long a peer that has just started waits for news of other zones, which may have taken over meanwhile. */
-const NEWS_TIMEOUT_MS = 15_000;
+const ZONE_REPORT_TIMEOUT_MS = 15_000;
 
 /** Whether this zone has the newest charter, as far as it can find out. */
 export function hasCurrentCharter(
@@ -52,9 +52,9 @@ export function hasCurrentCharter(
   zones: readonly ZoneObservation[],
   upMs: number,
 ): boolean {
-  const known = zones.flatMap(({ isHeard, news }) => (isHeard && news?.charter) || []);
+  const known = zones.flatMap(({ isReachable, report }) => (isReachable && report?.charter) || []);
   return known.length === 0
-    ? zones.length === 0 || upMs >= NEWS_TIMEOUT_MS
+    ? zones.length === 0 || upMs >= ZONE_REPORT_TIMEOUT_MS
     : Math.max(...known) <= (charterOf(records)?.version ?? 0);
 }
 

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { joinStreams, type FederationLinks, type Mesh } from '../../../../mesh/index.ts';
 import { failed, receiverChecksOf, SkeinError, type Actor } from '../../../../runtime/index.ts';
 import { charterKey } from '../../../objects/federation/charter.ts';
-import { standbysOf } from '../../../objects/federation/writers.ts';
+import { standbysOf } from '../../../objects/federation/primary-record.ts';
 import {
   PULL_PROTOCOL,
   pullRequest,

@@ -2,7 +2,7 @@
 
 import { failed, ok, SkeinError, unwrap, type Result } from '../../../../runtime/index.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
-import { standbysOf } from '../../../objects/federation/writers.ts';
+import { standbysOf } from '../../../objects/federation/primary-record.ts';
 import {
   isReplicationSnapshot,
   snapshotName,

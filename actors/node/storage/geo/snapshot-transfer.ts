@@ -34,7 +34,7 @@ function readerOf<T>(stream: Duplex, messages: AsyncGenerator<T>, clock: Clock):
 }
 
 async function sendChunks(
-  talk: MessageStream,
+  connection: MessageStream,
   nextAck: () => Promise<number>,
   bytes: AsyncIterable<Uint8Array>,
   clock: Clock,
@@ -58,7 +58,7 @@ async function sendChunks(
       while (inFlight >= windowBytes()) await awaitAck();
       const chunk = piece.subarray(at, at + CHUNK_LIMIT_BYTES);
       inFlight += chunk.length;
-      await talk.say(chunk);
+      await connection.send(chunk);
     }
   }
 }
@@ -69,18 +69,20 @@ export async function sendSnapshot(
   offered: Result<OfferedSnapshot>,
   clock: Clock,
 ): Promise<void> {
-  const talk = openMessageStream(stream);
-  const nextAck = readerOf(stream, talk.hear(z.int().positive()), clock);
+  const connection = openMessageStream(stream);
+  const nextAck = readerOf(stream, connection.receive(z.int().positive()), clock);
   try {
     if (!offered.ok) throw offered.error;
     const { offer, bytes } = offered.value;
-    await talk.say(offer);
-    if (bytes !== undefined) await sendChunks(talk, nextAck, bytes, clock);
-    await talk.say('end');
+    await connection.send(offer);
+    if (bytes !== undefined) await sendChunks(connection, nextAck, bytes, clock);
+    await connection.send('end');
   } catch (error) {
-    await talk.say({ error: asSkeinError(error).message.slice(0, 2_000) }).catch(() => undefined);
+    await connection
+      .send({ error: asSkeinError(error).message.slice(0, 2_000) })
+      .catch(() => undefined);
   }
-  talk.end();
+  connection.end();
   // The standby closes the stream after the last message.
   for (;;) if ((await nextAck().catch(() => undefined)) === undefined) break;
   stream.destroy();
@@ -90,22 +92,22 @@ export async function sendSnapshot(
 export async function receiveOffer(
   stream: Duplex,
   clock: Clock,
-  heard: () => void,
+  onProgress: () => void,
 ): Promise<Required<OfferedSnapshot> & { readonly bytes: AsyncIterable<Uint8Array> }> {
-  const talk = openMessageStream(stream);
-  const read = readerOf(stream, talk.hear(pullMessage), clock);
+  const connection = openMessageStream(stream);
+  const read = readerOf(stream, connection.receive(pullMessage), clock);
   const next = async (): Promise<Uint8Array | PullOffer | 'end'> => {
     const message = await read();
     if (typeof message === 'object' && 'error' in message)
       throw new SkeinError('unavailable', message.error);
-    heard();
+    onProgress();
     return message;
   };
   const unexpected = new SkeinError('corrupt', 'the primary sent an unexpected message');
   async function* bytes(): AsyncGenerator<Uint8Array> {
     for (let chunk = await next(); chunk !== 'end'; chunk = await next()) {
       if (!(chunk instanceof Uint8Array)) throw unexpected;
-      talk.say(chunk.length).catch(() => undefined);
+      connection.send(chunk.length).catch(() => undefined);
       yield chunk;
     }
   }

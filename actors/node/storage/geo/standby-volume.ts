@@ -1,7 +1,7 @@
 // The standby side of one volume: pulls snapshots from the primary zone, and knows how old its newest one is.
 
 import { asSkeinError, unwrap } from '../../../../runtime/index.ts';
-import { ownZone, type Writers } from '../../../objects/federation/charter.ts';
+import { ownZone, type PrimaryRecord } from '../../../objects/federation/charter.ts';
 import { isReplicationSnapshot } from '../../../objects/storage/geo-protocol.ts';
 import type { PullOffer, VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
 import { receiveOffer } from './snapshot-transfer.ts';
@@ -16,7 +16,7 @@ const TRANSFER_RETRY_MS = 10_000;
 
 export interface StandbyVolume {
   /** Resolves with the time until the next pull. */
-  readonly pull: (writers: Writers, claimBytes: number) => Promise<number>;
+  readonly pull: (primary: PrimaryRecord, claimBytes: number) => Promise<number>;
   readonly status: () => Pick<VolumeStatus, 'synced' | 'silentMs' | 'moveRounds' | 'problem'>;
 }
 
@@ -25,7 +25,7 @@ export function createStandbyVolume(deps: GeoDependencies, volume: LocalVolume):
   const { volumes, federation, clock, sinceBootMs, log } = deps;
   const { id, namespace, claim } = volume;
   let synced: (PullOffer & { readonly askedMs: number; readonly tookMs: number }) | undefined;
-  let heardMs = sinceBootMs();
+  let receivedMs = sinceBootMs();
   let moveRounds = 0;
   let problem: string | undefined;
   let isFull = false;
@@ -36,7 +36,11 @@ export function createStandbyVolume(deps: GeoDependencies, volume: LocalVolume):
     const request = { namespace, claim, id, has, isFull };
     const stream = unwrap(await federation.open(zone, 'data', request));
     try {
-      const { offer, bytes } = await receiveOffer(stream, clock, () => (heardMs = sinceBootMs()));
+      const { offer, bytes } = await receiveOffer(
+        stream,
+        clock,
+        () => (receivedMs = sinceBootMs()),
+      );
       if (!has.includes(offer.snapshot)) {
         const received = await volumes.receive(id, offer.snapshot, bytes);
         const code = received.ok ? undefined : received.error.code;
@@ -73,14 +77,14 @@ export function createStandbyVolume(deps: GeoDependencies, volume: LocalVolume):
         const why = asSkeinError(error).message;
         if (problem === undefined) log.warn('failed to replicate a volume; retrying', { id, why });
         problem = why;
-        if (heardMs > askedMs) return TRANSFER_RETRY_MS;
+        if (receivedMs > askedMs) return TRANSFER_RETRY_MS;
         return move === undefined ? RETRY_MS : MOVE_INTERVAL_MS;
       }
     },
     status: () => {
       const nowMs = sinceBootMs();
       const last = synced && { ...synced, ageMs: nowMs - synced.askedMs };
-      return { synced: last, silentMs: nowMs - heardMs, moveRounds, problem };
+      return { synced: last, silentMs: nowMs - receivedMs, moveRounds, problem };
     },
   };
 }

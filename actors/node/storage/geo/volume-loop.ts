@@ -16,7 +16,7 @@ import {
   UNREPLICATED_FROM,
   unreplicatedClaimName,
   unreplicatedTerms,
-} from '../../../objects/federation/writers.ts';
+} from '../../../objects/federation/primary-record.ts';
 import { isReplicationSnapshot } from '../../../objects/storage/geo-protocol.ts';
 import type { PullRequest, VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
 import type { StoredVolume } from '../../../objects/storage/snapshot-store.ts';

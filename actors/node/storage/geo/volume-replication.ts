@@ -4,8 +4,8 @@ import type { Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock, Logger } from '../../../../runtime/index.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
-import type { ReplicatedClaim, Writers } from '../../../objects/federation/charter.ts';
-import { replicatedClaim, writersOf } from '../../../objects/federation/writers.ts';
+import type { ReplicatedClaim, PrimaryRecord } from '../../../objects/federation/charter.ts';
+import { replicatedClaim, primaryOf } from '../../../objects/federation/primary-record.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { SnapshotStore } from '../../../objects/storage/snapshot-store.ts';
 import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
@@ -34,10 +34,10 @@ export interface LocalVolume {
 export function replicationOf(
   { store }: Pick<GeoDependencies, 'store'>,
   { id, namespace, claim: name }: LocalVolume,
-): { readonly writers: Writers; readonly claim: ReplicatedClaim } | undefined {
-  const writers = writersOf(store.view, namespace);
-  const claim = replicatedClaim(writers, name);
-  return writers !== undefined && claim?.id === id ? { writers, claim } : undefined;
+): { readonly writers: PrimaryRecord; readonly claim: ReplicatedClaim } | undefined {
+  const primary = primaryOf(store.view, namespace);
+  const claim = replicatedClaim(primary, name);
+  return primary !== undefined && claim?.id === id ? { writers: primary, claim } : undefined;
 }
 
 export async function isInUse(

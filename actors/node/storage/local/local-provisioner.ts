@@ -42,7 +42,7 @@ type Key = string;
 const SWEEP: Key = 'sweep';
 
 export type LocalProvisionerMessage =
-  | { readonly type: 'look'; readonly key: Key }
+  | { readonly type: 'reconcile'; readonly key: Key }
   | { readonly type: 'done'; readonly key: Key; readonly outcome: Result<unknown> };
 
 interface State extends LocalProvisionerArgs {
@@ -65,7 +65,7 @@ const keyOf = (kind: KindId, namespace = '', name = ''): Key => `${kind}/${names
 export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvisionerArgs> = {
   start: (args, ctx) => {
     const { view } = args.objects;
-    const enqueue = (key: Key): void => ctx.self.tell({ type: 'look', key });
+    const enqueue = (key: Key): void => ctx.self.tell({ type: 'reconcile', key });
     const stopWatching = view.watch(['PersistentVolumeClaim', 'PersistentVolume'], (change) => {
       for (const key of keysOf(change)) enqueue(key);
     });
@@ -79,7 +79,7 @@ export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvis
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
-      case 'look':
+      case 'reconcile':
         state.waiting.add(message.key);
         work(state, ctx);
         return state;
@@ -91,9 +91,9 @@ export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvis
             key,
             why: outcome.error.message,
           });
-          ctx.after(`look ${key}`, RETRY_MS, { type: 'look', key });
+          ctx.after(`reconcile ${key}`, RETRY_MS, { type: 'reconcile', key });
           // The claim may have been deleted or moved to another node while its directory was created.
-          ctx.after(`look ${SWEEP}`, RETRY_MS, { type: 'look', key: SWEEP });
+          ctx.after(`reconcile ${SWEEP}`, RETRY_MS, { type: 'reconcile', key: SWEEP });
         }
         work(state, ctx);
         return state;

@@ -30,7 +30,7 @@ export interface AnnotatedSettings {
   readonly isPassthrough?: boolean;
   readonly clientCertificates?: ClientCertificates;
   /** The Service that answers while a backend has no ready pod. */
-  readonly standbyService?: string;
+  readonly defaultService?: string;
   /** The size of response headers that the Ingress asks for. */
   readonly headerBytes?: number;
   /** Messages about annotations that have no effect, with the reason. */
@@ -167,7 +167,7 @@ function mainSettings(
       isPassthrough,
       redirectsWww: flag('from-to-www-redirect'),
       clientCertificates: clientCertificatesOf(context),
-      standbyService: matching('default-backend', /^[a-z\d-]{1,63}$/),
+      defaultService: matching('default-backend', /^[a-z\d-]{1,63}$/),
       headerBytes: text('proxy-buffer-size', bytesOf),
     }),
   };

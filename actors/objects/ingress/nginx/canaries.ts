@@ -1,4 +1,4 @@
-// Adds the routes of canary Ingresses and of standby Services around the routes that they belong to. Pure.
+// Adds the routes of canary Ingresses and of default-backend Services around the routes that they belong to. Pure.
 
 import { ownerName, withoutEndSlashes } from '../http-routes.ts';
 import type { HostRoutes, HttpRoute, RequestCondition, RouteProblem } from '../http-routes.ts';
@@ -28,12 +28,12 @@ export function withAlternatives(
   const used = new Set<Canary>();
   const expand = (route: HttpRoute): readonly HttpRoute[] => {
     const canary = route.owner.kind === 'Ingress' ? oldest.get(keyOf(route)) : undefined;
-    if (canary === undefined) return withStandby(route);
+    if (canary === undefined) return withDefaultService(route);
     used.add(canary);
-    return canaryRoutes(route, canary).flatMap(withStandby);
+    return canaryRoutes(route, canary).flatMap(withDefaultService);
   };
   const isPlain = ({ routes }: HostRoutes): boolean =>
-    oldest.size === 0 && routes.every(({ standby }) => standby === undefined);
+    oldest.size === 0 && routes.every(({ whenEmpty }) => whenEmpty === undefined);
   const result = hosts.map((one) =>
     isPlain(one) ? one : { ...one, routes: one.routes.flatMap(expand) },
   );
@@ -49,10 +49,10 @@ export function withAlternatives(
   return result;
 }
 
-function withStandby({ standby, ...route }: HttpRoute): readonly HttpRoute[] {
-  if (standby === undefined) return [route];
+function withDefaultService({ whenEmpty, ...route }: HttpRoute): readonly HttpRoute[] {
+  if (whenEmpty === undefined) return [route];
   const { conditions = [], settings } = route;
-  // The standby Service speaks plain HTTP, but the route's access restrictions still apply.
+  // The default-backend Service speaks plain HTTP, but the route's access restrictions still apply.
   const { protocol: _protocol, backendTls: _tls, cookie: _cookie, ...kept } = settings;
   const requestHeaders = [
     ...(kept.requestHeaders ?? []),
@@ -63,7 +63,7 @@ function withStandby({ standby, ...route }: HttpRoute): readonly HttpRoute[] {
   ];
   return [
     { ...route, conditions: [...conditions, HAS_PODS] },
-    { ...route, backends: [standby], settings: { ...kept, requestHeaders } },
+    { ...route, backends: [whenEmpty], settings: { ...kept, requestHeaders } },
   ];
 }
 
@@ -80,7 +80,7 @@ function canaryRoutes(original: HttpRoute, { route, rules }: Canary): readonly H
     ...route.settings,
     ...marked('always', sticky ?? route.settings.cookie),
   };
-  const { standby: _standby, ...shared } = original;
+  const { whenEmpty: _whenEmpty, ...shared } = original;
   const toCanary = (condition: RequestCondition): HttpRoute => ({
     ...shared,
     owner: route.owner,

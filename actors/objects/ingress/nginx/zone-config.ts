@@ -39,8 +39,8 @@ export const ingressConfigRule: RecordRule = {
   prefix: ingressConfigKey,
   refuse: (_record, { behalf }) =>
     behalf?.type === 'user' &&
-    behalf.deed.resource === INGRESS_SETTINGS &&
-    behalf.deed.verb === 'create'
+    behalf.action.resource === INGRESS_SETTINGS &&
+    behalf.action.verb === 'create'
       ? undefined
       : 'the ingress settings are changed through their resource',
 };

@@ -52,7 +52,7 @@ export function probes(deps: ProbeResourceDependencies): ExtraResource {
       .list('Node')
       .map(({ metadata }) => metadata)
       .sort((a, b) => (b.creationTimestamp ?? '').localeCompare(a.creationTimestamp ?? ''))
-      .flatMap(({ name = '' }) => mesh.memberNamed(name) ?? [])
+      .flatMap(({ name }) => mesh.memberNamed(name) ?? [])
       .sort((a, b) => Number(canProbe(b)) - Number(canProbe(a)));
 
   return {

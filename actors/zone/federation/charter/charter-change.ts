@@ -26,7 +26,7 @@ export interface CharterRound {
   readonly base: Charter;
   readonly next: (base: Charter) => Result<NextCharter>;
   /** Set once a quorum has promised. */
-  readonly proposal?: Proposal & { readonly isWish: boolean };
+  readonly proposal?: Proposal & { readonly isRequested: boolean };
   /** The responses to the current request, by zone. */
   readonly answers: ReadonlyMap<string, VoteAnswer>;
 }
@@ -38,7 +38,7 @@ export type RoundStep =
    * the outcome of the change.
    */
   | { readonly type: 'ask'; readonly request: VoteRequest; readonly gives: readonly string[] }
-  | { readonly type: 'decided'; readonly charter: Charter; readonly isWish: boolean }
+  | { readonly type: 'decided'; readonly charter: Charter; readonly isRequested: boolean }
   /** Another proposer was faster. `known` is a newer charter, and the retry needs a ballot higher than `above`. */
   | { readonly type: 'again'; readonly known?: Charter; readonly above: number }
   | { readonly type: 'refused'; readonly error: SkeinError };
@@ -76,7 +76,7 @@ export function handleVoteAnswer(
 /** Handles a newer decided charter, which may be this very proposal, completed by another zone. */
 function handleNewerCharter({ proposal, ballot }: CharterRound, known: Charter): RoundStep {
   return proposal !== undefined && isDeepStrictEqual(proposal.charter, known)
-    ? { type: 'decided', charter: known, isWish: proposal.isWish }
+    ? { type: 'decided', charter: known, isRequested: proposal.isRequested }
     : { type: 'again', known, above: ballot.counter };
 }
 
@@ -100,7 +100,8 @@ function handlePromises(round: CharterRound): RoundTransition {
   ) {
     return [round, waitOrRefuse(round, left?.charter ?? electorate)];
   }
-  const next = left === undefined ? round.next(base) : ok({ charter: left.charter, isWish: false });
+  const next =
+    left === undefined ? round.next(base) : ok({ charter: left.charter, isRequested: false });
   if (!next.ok) return [round, { type: 'refused', error: next.error }];
   // If only a minority accepted the proposal, it would block every later change until its voters respond.
   if (!isQuorum(next.value.charter, promised))
@@ -139,9 +140,15 @@ function mayBeDecided(charter: Charter, responses: CharterRound['answers']): boo
   return isQuorum(charter, new Set(possible));
 }
 
-function handleAcceptances(round: CharterRound, { charter, isWish }: NextCharter): RoundTransition {
+function handleAcceptances(
+  round: CharterRound,
+  { charter, isRequested }: NextCharter,
+): RoundTransition {
   const isDecided = isQuorum(charter, zonesAnswering(round, 'accepted'));
-  return [round, isDecided ? { type: 'decided', charter, isWish } : waitOrRefuse(round, charter)];
+  return [
+    round,
+    isDecided ? { type: 'decided', charter, isRequested } : waitOrRefuse(round, charter),
+  ];
 }
 
 /** Keeps waiting while a quorum is still possible. */

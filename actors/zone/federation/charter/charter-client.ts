@@ -51,11 +51,11 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
   const { store, federation, clock, random } = deps;
   const { view } = store;
   const server = createCharterServer(store, clock);
-  const talk = createCharterRpc(federation, clock);
+  const rpc = createCharterRpc(federation, clock);
   serveCharterRequests(federation, server);
 
   const ask = (zone: string, request: VoteRequest): Promise<VoteAnswer> =>
-    zone === ownZone(view) ? server.vote(request) : talk.vote(zone, request);
+    zone === ownZone(view) ? server.vote(request) : rpc.vote(zone, request);
 
   /** Commits the transaction. Resolves with false if a comparison fails. */
   const write = async (compare: readonly Compare[], success: readonly Operation[]) => {
@@ -127,7 +127,7 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
   /** Announces a decided charter, also to the zones that it removes. */
   const announce = (base: Charter, charter: Charter): void => {
     for (const zone of Object.keys({ ...base.zones, ...charter.zones })) {
-      if (zone !== ownZone(view)) void talk.vote(zone, { type: 'learn', charter });
+      if (zone !== ownZone(view)) void rpc.vote(zone, { type: 'learn', charter });
     }
   };
 
@@ -150,13 +150,13 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
       const ballot = { counter, id: `${self} ${randomHex(random, 8)}` };
       const next = (charter: Charter) => nextCharter(charter, edit);
       const [{ proposal }, step] = await runRound({ self, ballot, base, next });
-      if (proposal?.isWish === true) ours = proposal.charter;
+      if (proposal?.isRequested === true) ours = proposal.charter;
       if (step.type === 'refused') return failed(step.error);
       if (step.type === 'decided') {
         const learnt = await learn(step.charter);
         announce(base, step.charter);
         if (!learnt.ok) return learnt;
-        if (step.isWish || isDeepStrictEqual(step.charter, ours)) return ok(step.charter);
+        if (step.isRequested || isDeepStrictEqual(step.charter, ours)) return ok(step.charter);
       }
       if (step.type !== 'again') continue;
       above = step.above;
@@ -264,7 +264,7 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
     const followed = new Map<string, MirrorProgressByHome>();
     await Promise.all(
       others.map(async (name) => {
-        const progress = name === ownZone(view) ? ok(server.followed()) : await talk.followed(name);
+        const progress = name === ownZone(view) ? ok(server.followed()) : await rpc.followed(name);
         if (progress.ok) followed.set(name, progress.value);
       }),
     );
@@ -276,7 +276,7 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
   };
 
   const askWriterLease: CharterClient['askWriterLease'] = (zone, request) =>
-    (zone === ownZone(view) ? server : talk).writerLease(zone, request);
+    (zone === ownZone(view) ? server : rpc).writerLease(zone, request);
 
   return { change, adopt, recover, remove, askWriterLease };
 }

@@ -14,8 +14,8 @@ import { charterKey, charterOf, ownZone } from '../../../objects/federation/char
 import type { Charter, CharterClient } from '../../../objects/federation/charter.ts';
 import { confirmedKey } from '../../../objects/federation/home-zone.ts';
 import { inNameOf } from '../../../objects/store/object-store.ts';
-import { fenceCompare, workName, WORK_SUPERVISION } from '../../duties/duty.ts';
-import type { DutyDefinition, Fence } from '../../duties/duty.ts';
+import { lockCompare, workName, WORK_SUPERVISION } from '../../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
 import { createCharterServer, type CharterServer } from './charter-server.ts';
 import { createCharterRpc, type CharterRpc } from './charter-protocol.ts';
 import { nextRepair, hasLeavingHome, isUnfinished, observationsIn } from './repairs.ts';
@@ -50,12 +50,12 @@ export interface CharterDutyDependencies {
 }
 
 interface CharterDutyArguments extends CharterDutyDependencies {
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type CharterMessage =
   | { readonly type: 'renew' }
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | {
       readonly type: 'renewed';
       readonly zone: string;
@@ -67,7 +67,7 @@ type CharterMessage =
 
 interface CharterState extends CharterDutyArguments {
   readonly server: CharterServer;
-  readonly talk: CharterRpc;
+  readonly rpc: CharterRpc;
   /** For each zone that granted this zone a lease, the time until which the lease is guaranteed. */
   readonly held: ReadonlyMap<string, number>;
   readonly watch: LeaseWatch | undefined;
@@ -87,7 +87,7 @@ type CharterContext = Context<CharterMessage>;
 const atRest = new SkeinError('not-found', 'the charter needs no repair');
 const NOTHING = failed(atRest);
 const TOO_FEW = failed(new SkeinError('unavailable', 'no quorum of voting zones'));
-const CHECK: CharterMessage = { type: 'look' };
+const CHECK: CharterMessage = { type: 'reconcile' };
 
 /** The charter that federates this zone; undefined if there are no other zones. */
 function federationCharter({ view }: Pick<Store, 'view'>) {
@@ -108,14 +108,13 @@ async function ownLease({ view, barrier }: Store, known: Charter): Promise<Resul
 }
 
 function renewAt(state: CharterState, zones: readonly string[], ctx: CharterContext): void {
-  const { store, talk } = state;
+  const { store, rpc } = state;
   const at = federationCharter(store);
   if (at === undefined) return;
   for (const zone of zones) {
     const askedAtMs = ctx.clock.monotonicMs();
     ctx.run(
-      () =>
-        zone === at.self ? ownLease(store, at.charter) : talk.renew(zone, stampOf(at.charter)),
+      () => (zone === at.self ? ownLease(store, at.charter) : rpc.renew(zone, stampOf(at.charter))),
       (outcome) => ({ type: 'renewed', zone, askedAtMs, outcome }),
     );
   }
@@ -127,7 +126,7 @@ function renewed(
   ctx: CharterContext,
 ): CharterState {
   const { zone, askedAtMs, outcome } = message;
-  const { store, talk, server } = state;
+  const { store, rpc, server } = state;
   const charter = charterOf(store.view);
   if (!outcome.ok || charter === undefined) return runCheck(state, ctx);
   const { known, newest } = outcome.value;
@@ -141,7 +140,7 @@ function renewed(
   }
   if (newest < charter.version) {
     ctx.run(
-      () => talk.vote(zone, { type: 'learn', charter }),
+      () => rpc.vote(zone, { type: 'learn', charter }),
       () => CHECK,
     );
   }
@@ -158,7 +157,7 @@ function dueTransaction(state: CharterState, watch: LeaseWatch, { clock }: Chart
   const nowMs = clock.monotonicMs();
   const valid = [...state.held].filter(([, untilMs]) => untilMs > nowMs).map(([zone]) => zone);
   const isConfirmed = isQuorum(charter, new Set(valid));
-  const lease = view.get(state.fence.key)?.lease;
+  const lease = view.get(state.lock.key)?.lease;
   const compare = [unchanged(view, confirmedKey)];
   if (isConfirmed !== (view.get(confirmedKey) !== undefined) && lease !== undefined) {
     const operation = isConfirmed
@@ -171,23 +170,23 @@ function dueTransaction(state: CharterState, watch: LeaseWatch, { clock }: Chart
 }
 
 function runCheck(before: CharterState, ctx: CharterContext): CharterState {
-  const { store, fence, federation } = before;
+  const { store, lock, federation } = before;
   const at = federationCharter(store);
   if (at === undefined) {
     // Stop the duty. No peer takes it again until this zone is federated with other zones.
     ctx.stop(ctx.self);
     return before;
   }
-  ctx.after('look', CHECK_INTERVAL_MS, CHECK);
+  ctx.after('reconcile', CHECK_INTERVAL_MS, CHECK);
   const { charter } = at;
   const watch = watchOn(before.watch, charter, ctx.clock.monotonicMs());
   const state = { ...before, watch };
-  const ahead = federation.zones().filter(({ news }) => (news?.charter ?? 0) > charter.version);
+  const ahead = federation.zones().filter(({ report }) => (report?.charter ?? 0) > charter.version);
   if (!state.isWriting) {
     const note = dueTransaction(state, watch, ctx);
     if (note !== undefined) {
       const { compare, success } = note;
-      const transaction = { compare: [fenceCompare(fence), ...compare], success };
+      const transaction = { compare: [lockCompare(lock), ...compare], success };
       ctx.run(
         () => store.transact(transaction, inNameOf({ type: 'duty', duty: CHARTER_DUTY })),
         (outcome) => ({ type: 'written', outcome }),
@@ -233,7 +232,7 @@ function repairIfDue(
 }
 
 async function repairCharter(
-  { store, talk, server, charter: client }: CharterState,
+  { store, rpc, server, charter: client }: CharterState,
   reachable: readonly string[],
   { clock }: CharterContext,
 ): Promise<Result<Charter>> {
@@ -243,7 +242,7 @@ async function repairCharter(
   ]);
   await Promise.all(
     reachable.map(async (zone) => {
-      const response = await talk.followed(zone);
+      const response = await rpc.followed(zone);
       if (response.ok) followed.set(zone, response.value);
     }),
   );
@@ -291,7 +290,7 @@ const charterActor: Actor<CharterMessage, CharterState, CharterDutyArguments> = 
     return {
       ...args,
       server: createCharterServer(args.store, ctx.clock),
-      talk: createCharterRpc(args.federation, ctx.clock),
+      rpc: createCharterRpc(args.federation, ctx.clock),
       held: new Map(),
       watch: undefined,
       isWriting: false,
@@ -309,7 +308,7 @@ const charterActor: Actor<CharterMessage, CharterState, CharterDutyArguments> = 
         ctx.after('renew', ZONE_RENEWAL_INTERVAL_MS, { type: 'renew' });
         renewAt(state, Object.keys(charterOf(state.store.view)?.zones ?? {}), ctx);
         return runCheck(state, ctx);
-      case 'look':
+      case 'reconcile':
         return runCheck(state, ctx);
       case 'renewed':
         return renewed(state, message, ctx);
@@ -336,6 +335,6 @@ export const charterDuty = (deps: CharterDutyDependencies): DutyDefinition => ({
     exists: () => federationCharter(deps.store) !== undefined,
     watch: (changed) => watchCharter(deps.store, changed),
   },
-  spawn: (spawn, fence) =>
-    spawn(workName(CHARTER_DUTY, fence), charterActor, { ...deps, fence }, WORK_SUPERVISION),
+  spawn: (spawn, lock) =>
+    spawn(workName(CHARTER_DUTY, lock), charterActor, { ...deps, lock }, WORK_SUPERVISION),
 });

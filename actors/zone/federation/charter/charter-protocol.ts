@@ -7,7 +7,7 @@ import {
   writerLeaseRequest,
   writerLeaseResponse,
   type AskWriterLease,
-} from '../../../objects/federation/writer-leases.ts';
+} from '../../../objects/federation/zone-writer-leases.ts';
 import type { CharterServer } from './charter-server.ts';
 import type { MirrorProgressByHome } from './home-failover.ts';
 import { charterSchema } from './charter-validation.ts';

@@ -8,7 +8,7 @@ import {
   cursorsPrefix,
   reachableKey,
 } from '../../../objects/federation/home-zone.ts';
-import type { AskWriterLease } from '../../../objects/federation/writer-leases.ts';
+import type { AskWriterLease } from '../../../objects/federation/zone-writer-leases.ts';
 import type { MirrorProgressByHome, MirrorProgress } from './home-failover.ts';
 import type { CharterStamp } from './lineage.ts';
 import { decideVote, type VoteAnswer, type VoteRequest } from './vote.ts';

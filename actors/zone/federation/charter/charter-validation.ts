@@ -13,7 +13,7 @@ const VOTER_COUNTS = [1, 3, 5];
 
 const name = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be a DNS label');
 
-const writersSchema = z.looseObject({
+const primarySchema = z.looseObject({
   zone: name,
   standby: name.optional(),
   claims: z.record(
@@ -60,7 +60,7 @@ export const charterSchema: z.ZodType<Charter> = z.looseObject({
       home: name,
       term: z.number().int().min(1),
       zones: z.array(name).optional(),
-      writers: writersSchema.optional(),
+      writers: primarySchema.optional(),
     }),
   ),
   domains: delegatedDomains.optional(),

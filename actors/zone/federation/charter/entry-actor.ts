@@ -30,7 +30,7 @@ export interface EntryDependencies {
 }
 
 type EntryMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'changed'; readonly outcome: Result<unknown> };
 
 interface EntryState extends EntryDependencies {
@@ -38,18 +38,20 @@ interface EntryState extends EntryDependencies {
   readonly stops: readonly (() => void)[];
 }
 
-const CHECK: EntryMessage = { type: 'look' };
+const CHECK: EntryMessage = { type: 'reconcile' };
 
 function checkEntry(state: EntryState, ctx: Context<EntryMessage>): EntryState {
   const { store, charter, entry, isChanging, federation } = state;
-  ctx.after('look', CHECK_INTERVAL_MS, CHECK);
+  ctx.after('reconcile', CHECK_INTERVAL_MS, CHECK);
   const self = ownZone(store.view);
   const present = entry();
   const written = self === undefined ? undefined : charterOf(store.view)?.zones[self];
   if (isChanging || self === undefined || written === undefined || !present.ok) return state;
   if (correctedEntry(written, present.value) === undefined) return state;
   // Try only if enough voting zones are reachable: each attempt writes to the Raft log, and would fail without them.
-  const reachable = federation.zones().flatMap(({ name, isHeard }) => (isHeard ? [name] : []));
+  const reachable = federation
+    .zones()
+    .flatMap(({ name, isReachable }) => (isReachable ? [name] : []));
   const electorate = electorateAfter(charterOf(store.view)!);
   if (!isQuorum(electorate, new Set([self, ...reachable]))) return state;
   ctx.run(
@@ -81,7 +83,7 @@ const entryActor: Actor<EntryMessage, EntryState, EntryDependencies> = {
     return { ...deps, isChanging: false, stops: [...stops, stopMembers] };
   },
   receive: (state, message, ctx) => {
-    if (message.type === 'look') return checkEntry(state, ctx);
+    if (message.type === 'reconcile') return checkEntry(state, ctx);
     const { outcome } = message;
     const rested = { ...state, isChanging: false };
     if (outcome.ok) return checkEntry(rested, ctx);
@@ -100,5 +102,5 @@ export const entryDuty = (deps: EntryDependencies): DutyDefinition => ({
   name: NAME,
   writes: {},
   need: whileFederated(deps.store),
-  spawn: (spawn, fence) => spawn(workName(NAME, fence), entryActor, deps, WORK_SUPERVISION),
+  spawn: (spawn, lock) => spawn(workName(NAME, lock), entryActor, deps, WORK_SUPERVISION),
 });

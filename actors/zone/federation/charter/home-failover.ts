@@ -1,7 +1,7 @@
 // Home zone failover: a namespace whose home zone is lost moves to the allowed zone that has mirrored it furthest.
 // Pure.
 
-import type { Charter, SharedNamespace } from '../../../objects/federation/charter.ts';
+import type { Charter, SpreadNamespace } from '../../../objects/federation/charter.ts';
 import { votingZones } from './voting-zones.ts';
 
 /** How far a zone has mirrored another zone. */
@@ -28,7 +28,7 @@ export interface MirroringZones {
 function successorOf(
   { zones }: Charter,
   namespace: string,
-  { home, zones: allowed }: SharedNamespace,
+  { home, zones: allowed }: SpreadNamespace,
   { followed }: MirroringZones,
 ): string | undefined {
   let furthest: { readonly zone: string; readonly at: MirrorProgress } | undefined;
@@ -42,7 +42,7 @@ function successorOf(
   return furthest?.zone;
 }
 
-/** The shared namespaces after moving their home zone away from these zones; the same object if nothing moves. */
+/** The spread namespaces after moving their home zone away from these zones; the same object if nothing moves. */
 export function moveHomesFrom(
   lost: ReadonlySet<string>,
   charter: Charter,
@@ -68,7 +68,7 @@ export function withoutZone(charter: Charter, zone: string, followers: Mirroring
   const moved = Object.entries(moveHomesFrom(new Set([zone]), charter, followers));
   const namespaces = moved
     .filter(([, { home }]) => home !== zone)
-    .map(([namespace, { zones: allowed, ...shared }]): [string, SharedNamespace] => [
+    .map(([namespace, { zones: allowed, ...shared }]): [string, SpreadNamespace] => [
       namespace,
       {
         ...shared,

@@ -4,7 +4,11 @@
 // the old voters are dropped.
 
 import { ok, type Result } from '../../../../runtime/index.ts';
-import type { Charter, SharedNamespace, Writers } from '../../../objects/federation/charter.ts';
+import type {
+  Charter,
+  SpreadNamespace,
+  PrimaryRecord,
+} from '../../../objects/federation/charter.ts';
 import { validateCharter } from './charter-validation.ts';
 import { votingZones } from './voting-zones.ts';
 
@@ -14,19 +18,19 @@ export type CharterEdit = (charter: Charter) => Result<Charter>;
 export interface NextCharter {
   readonly charter: Charter;
   /** False for a preparatory step that must be decided before the requested change. */
-  readonly isWish: boolean;
+  readonly isRequested: boolean;
 }
 
 /** Errors: those of the requested change, invalid, too-large. */
 export function nextCharter(base: Charter, edit: CharterEdit): Result<NextCharter> {
   const { votersBefore, ...settled } = base;
   if (votersBefore !== undefined) {
-    return ok({ charter: { ...settled, version: base.version + 1 }, isWish: false });
+    return ok({ charter: { ...settled, version: base.version + 1 }, isRequested: false });
   }
   const wanted = edit(base);
   if (!wanted.ok) return wanted;
   const next = validateCharter(successorOf(base, wanted.value));
-  return next.ok ? ok({ charter: next.value, isWish: true }) : next;
+  return next.ok ? ok({ charter: next.value, isRequested: true }) : next;
 }
 
 const isSameList = (one: readonly string[], other: readonly string[]): boolean =>
@@ -36,11 +40,15 @@ const isSameList = (one: readonly string[], other: readonly string[]): boolean =
  * A standby relies on the writers' deadlines only after they have confirmed them under the fence's version. Deadlines
  * from leases at other voters, or in another primary zone, therefore prove nothing.
  */
-function withFenceVersion(writers: Writers, before: Writers | undefined, version: number): Writers {
-  const since = before?.zone === writers.zone ? before.fence?.version : undefined;
-  const fence = writers.fence && { ...writers.fence, version: since ?? version };
+function withFenceVersion(
+  primary: PrimaryRecord,
+  before: PrimaryRecord | undefined,
+  version: number,
+): PrimaryRecord {
+  const since = before?.zone === primary.zone ? before.fence?.version : undefined;
+  const fence = primary.fence && { ...primary.fence, version: since ?? version };
   // Zones compare charters, so a field that JSON omits must not be present.
-  return JSON.parse(JSON.stringify({ ...writers, fence })) as Writers;
+  return JSON.parse(JSON.stringify({ ...primary, fence })) as PrimaryRecord;
 }
 
 /** The requested charter, with the version, terms and old voters that it must have. */
@@ -55,11 +63,11 @@ function successorOf(base: Charter, wanted: Charter): Charter {
   const hasNewVoters = !isSameList(base.voters, voters);
   const known = new Map(Object.entries(base.namespaces));
   const termed = Object.entries(wanted.namespaces).map(
-    ([namespace, { writers, ...shared }]): [string, SharedNamespace] => {
+    ([namespace, { writers: primary, ...shared }]): [string, SpreadNamespace] => {
       const before = known.get(namespace);
       const term = before?.home === shared.home ? before.term : version;
       const last = hasNewVoters ? undefined : before?.writers;
-      const fenced = writers && { writers: withFenceVersion(writers, last, version) };
+      const fenced = primary && { writers: withFenceVersion(primary, last, version) };
       return [namespace, { ...shared, term, ...fenced }];
     },
   );

@@ -2,7 +2,8 @@
 
 import { prefixEnd, type Compare, type StoreView } from '../../../../consensus/index.ts';
 import { ownZone, zonesPrefix, type Charter } from '../../../objects/federation/charter.ts';
-import { writersIn } from '../../../objects/federation/writers.ts';
+import { primaryIn } from '../../../objects/federation/primary-record.ts';
+import { areWritersStopped } from '../../../objects/federation/move-phases.ts';
 
 export const WRITER_RECORDS_PREFIX = `${zonesPrefix}writers/`;
 
@@ -40,14 +41,15 @@ export function takeoverConditions(
 ): readonly Compare[] | string {
   const compares: Compare[] = [];
   for (const namespace of Object.keys(base.namespaces)) {
-    const before = writersIn(base, namespace);
-    const after = writersIn(next, namespace);
+    const before = primaryIn(base, namespace);
+    const after = primaryIn(next, namespace);
     if (before === undefined || after === undefined || before.zone === after.zone) continue;
     // In a planned move, the final snapshots prove that the writers have stopped.
-    if (after.takeover?.type === 'move' && before.move?.stoppedAt !== undefined) continue;
+    if (after.takeover?.type === 'move' && areWritersStopped(before)) continue;
     const freeAt = new Map(Object.entries(after.takeover?.freeAt ?? {})).get(ownZone(view) ?? '');
     const key = writerGrantKey(namespace);
     const grantedAt = view.get(key)?.modRevision ?? 0;
+    // A lease granted since then may still let a writer run. The comparison closes the race with a grant in progress.
     if (freeAt === undefined || grantedAt > freeAt) {
       return `the writers of namespace ${namespace} in zone ${before.zone} ${NOT_FENCED_TEXT}`;
     }

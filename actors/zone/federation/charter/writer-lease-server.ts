@@ -8,8 +8,8 @@ import {
   WRITER_LEASE_MS,
   type WriterLeaseRequest,
   type WriterLeaseResponse,
-} from '../../../objects/federation/writer-leases.ts';
-import { writersIn } from '../../../objects/federation/writers.ts';
+} from '../../../objects/federation/zone-writer-leases.ts';
+import { primaryIn } from '../../../objects/federation/primary-record.ts';
 import { hasWriterLease, writerGrantKey, writerLeasesPrefix } from './takeover-rule.ts';
 import { mayHaveLostVotes, newestCharters, unchanged, voteKey } from './vote.ts';
 
@@ -22,8 +22,8 @@ const refusal = (why: string): Result<never> => failed(new SkeinError('conflict'
 /** A zone that has accepted a takeover grants nothing to the old writers, even before the takeover is decided. */
 const isPrimary = (store: Store, zone: string, { namespace, takeover }: HolderRequest): boolean =>
   newestCharters(store.view).every((charter) => {
-    const writers = writersIn(charter, namespace);
-    return writers?.zone === zone && (writers.takeover?.version ?? 0) === takeover;
+    const primary = primaryIn(charter, namespace);
+    return primary?.zone === zone && (primary.takeover?.version ?? 0) === takeover;
   });
 
 async function grant(
@@ -36,6 +36,7 @@ async function grant(
   const isExtension = request.action === 'extend';
   const lease = await store.grantLease(isExtension ? EXTENDED_WRITER_LEASE_MS : WRITER_LEASE_MS);
   if (!lease.ok) return lease;
+  // A takeover may have been accepted while the lease was granted. The comparisons below cover the time after this.
   if (!isPrimary(store, zone, request)) return refusal('another zone is taking over');
   const marker = writerGrantKey(request.namespace);
   const written = await store.transact({
@@ -54,8 +55,10 @@ async function respond(
   request: WriterLeaseRequest,
 ): Promise<Result<WriterLeaseResponse>> {
   const { view } = store;
+  // A stale view could miss a lease, or an accepted takeover.
   const current = await store.barrier(STORE_TIMEOUT_MS);
   if (!current.ok) return current;
+  // Recovery may have dropped leases and votes that other zones still rely on.
   if (mayHaveLostVotes(view)) return refusal('its Raft log was recovered');
   if (request.action === 'inspect') {
     return hasWriterLease(view, request.namespace)
@@ -72,6 +75,7 @@ async function respond(
       : await grant(store, zone, request, request.action === 'renew' ? regularKey : extendedKey);
   if (!granted.ok) return granted;
   const extension = view.get(extendedKey)?.lease;
+  // The holder names the extension by its id, so a delayed request cannot end a newer one.
   if (extension !== undefined && extension === request.release) await store.revokeLease(extension);
   return ok({ type: 'granted', extension });
 }

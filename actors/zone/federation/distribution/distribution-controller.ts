@@ -11,21 +11,21 @@ import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import {
   charterKey,
   charterOf,
-  sharingOf,
+  spreadOf,
   zonesPrefix,
-  type Sharing,
+  type Spread,
 } from '../../../objects/federation/charter.ts';
 import { templateClaims } from '../../../objects/federation/template-claims.ts';
 import { OFFER_REPLICAS_LIMIT } from '../../../objects/federation/capacity-offers.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
 import {
-  sharedNameOf,
+  spreadNameOf,
   distributionKey,
   distributionOf,
   distributionPrefix,
   failoverStatesPrefix,
 } from '../../../objects/federation/zone-records.ts';
-import type { SharedName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
+import type { SpreadName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { offerRequestFor, type OfferCache } from './offer-cache.ts';
@@ -61,7 +61,7 @@ function spentIn(records: Records, namespace: string): number {
 function requestFor(
   view: ObjectView,
   records: Records,
-  { self, among: all, leaving = [] }: Sharing,
+  { self, among: all, leaving = [] }: Spread,
   { metadata, spec }: Stored<'Deployment'>,
 ): DistributionRequest {
   const { namespace } = metadata;
@@ -138,13 +138,13 @@ function reconcile(
   key: string,
   { nowMs }: Moment,
 ): Plan {
-  const shared: SharedName = { resource: 'deployments', ...parseWorkKey(key) };
+  const shared: SpreadName = { resource: 'deployments', ...parseWorkKey(key) };
   const { namespace, name } = shared;
-  const sharing = sharingOf(records, namespace);
-  if (sharing?.isHome === false) return NO_PLAN;
+  const spread = spreadOf(records, namespace);
+  if (spread?.isHome === false) return NO_PLAN;
   const known = distributionOf(records, shared);
   const deployment = view.get('Deployment', namespace, name);
-  if (deployment === undefined || sharing === undefined) {
+  if (deployment === undefined || spread === undefined) {
     market.priced.delete(key);
     return known === undefined
       ? NO_PLAN
@@ -156,7 +156,7 @@ function reconcile(
   const { spec, status, metadata } = deployment;
   // Replicas that ran before the namespace was shared stay in this zone.
   const here = Math.min(spec?.replicas ?? 1, status?.replicas ?? 0);
-  const unpinned = requestFor(view, records, sharing, deployment);
+  const unpinned = requestFor(view, records, spread, deployment);
   const pin = pinOf(view, records, deployment);
   const request =
     pin === undefined || pin.zones.length === 0 ? unpinned : confinedTo(unpinned, pin.zones);
@@ -174,7 +174,7 @@ function reconcile(
   if (offers === undefined) return NO_PLAN;
   const offered = { ...request, market: { ...request.market, offers } };
   const move = isMovable ? bestMove(known.copies, offered) : undefined;
-  const before = known ?? { copies: { [sharing.self]: here } };
+  const before = known ?? { copies: { [spread.self]: here } };
   const moved = move === undefined ? before : { ...before, copies: afterMove(before.copies, move) };
   const { unpaid, ...division } = decide(view, records, deployment, moved, offered, pin);
   const movedMs = move === undefined ? known?.movedMs : nowMs;
@@ -200,14 +200,14 @@ function reconcile(
   };
 }
 
-/** The Deployments of shared namespaces, and deleted Deployments that still have a distribution record. */
+/** The Deployments of spread namespaces, and deleted Deployments that still have a distribution record. */
 function allKeys(view: ObjectView, records: StoreView): readonly string[] {
   const namespaces = Object.keys(charterOf(records)?.namespaces ?? {});
   const { kvs } = records.range(distributionPrefix, prefixEnd(distributionPrefix));
   return [
     ...namespaces.flatMap((namespace) => keysIn(view, namespace)),
     ...kvs.flatMap(({ key }) => {
-      const about = sharedNameOf(key);
+      const about = spreadNameOf(key);
       return about === undefined ? [] : [workKey(about.namespace, about.name)];
     }),
   ];

@@ -4,7 +4,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import { countOf } from '../../../objects/federation/capacity-offers.ts';
-import { sharingOf } from '../../../objects/federation/charter.ts';
+import { spreadOf } from '../../../objects/federation/charter.ts';
 import { countsOf, distributionOf } from '../../../objects/federation/zone-records.ts';
 import { growEvenly, type ReplicaCounts } from './even-distribution.ts';
 import type { Offers } from './offer-cache.ts';
@@ -57,17 +57,17 @@ export function explainDistribution(
   offers: Offers = new Map(),
 ): DistributionExplanation | undefined {
   const { namespace, name } = metadata;
-  const sharing = sharingOf(records, namespace);
-  if (sharing === undefined) return undefined;
+  const spread = spreadOf(records, namespace);
+  if (spread === undefined) return undefined;
   const shared = { resource: 'deployments', namespace, name } as const;
   const distribution = distributionOf(records, shared);
   if (distribution === undefined) {
-    const summary = `Waiting for the namespace's home zone, ${sharing.home}, to distribute the replicas.`;
+    const summary = `Waiting for the namespace's home zone, ${spread.home}, to distribute the replicas.`;
     return { summary, zones: [] };
   }
   const hasPods = (zone: string): boolean => (countsOf(records, zone, shared)?.replicas ?? 0) > 0;
   const names = [
-    ...new Set([...Object.keys(distribution.copies), ...sharing.among.filter(hasPods)]),
+    ...new Set([...Object.keys(distribution.copies), ...spread.among.filter(hasPods)]),
   ];
   const absences = absencesOf(records, names);
   const zones = names.map((zone): ZoneShare => {

@@ -4,7 +4,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { absencesOf } from '../../../objects/federation/failover-records.ts';
-import { charterOf, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterOf, spreadOf } from '../../../objects/federation/charter.ts';
 import { divideReplicas } from '../../../objects/federation/local-replicas.ts';
 import { failoverOrder } from '../../../objects/federation/failover-order.ts';
 import { countsOf, distributionOf } from '../../../objects/federation/zone-records.ts';
@@ -23,7 +23,7 @@ export function failedOverFrom(view: ObjectView, records: Records, zone: string)
   let milliCpus = 0;
   let pods = 0;
   const workloads = Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => {
-    const self = sharingOf(records, namespace)?.self;
+    const self = spreadOf(records, namespace)?.self;
     if (self === undefined) return [];
     return view.list('Deployment', namespace).flatMap((deployment): FailedOverWorkload[] => {
       const { name } = deployment.metadata;

@@ -29,4 +29,4 @@ export const freeCapacity =
   (zone: string): number | undefined =>
     zone === ownZone(records)
       ? freeMillis(view, records)
-      : links.zones().find(({ name }) => name === zone)?.news?.freeCpuMillis;
+      : links.zones().find(({ name }) => name === zone)?.report?.freeCpuMillis;

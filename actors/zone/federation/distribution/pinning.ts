@@ -21,7 +21,7 @@ import {
   distributionOf,
   distributionPrefix,
 } from '../../../objects/federation/zone-records.ts';
-import type { SharedName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
+import type { SpreadName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
 import { decideDistribution } from './replica-distribution.ts';
 import type { DistributionDecision, DistributionRequest } from './replica-distribution.ts';
 
@@ -38,7 +38,7 @@ export interface Pin {
   readonly zones: readonly string[];
 }
 
-const sharedName = ({ metadata }: Deployment): SharedName => ({
+const spreadName = ({ metadata }: Deployment): SpreadName => ({
   resource: 'deployments',
   namespace: metadata.namespace,
   name: metadata.name,
@@ -54,14 +54,14 @@ const narrow = (lists: readonly (readonly string[])[]): readonly string[] =>
 /** The zones in which the Deployment has pods, as they have reported. */
 const runningZones = (records: Records, deployment: Deployment): readonly string[] =>
   Object.keys(charterOf(records)?.zones ?? {}).filter(
-    (zone) => (countsOf(records, zone, sharedName(deployment))?.replicas ?? 0) > 0,
+    (zone) => (countsOf(records, zone, spreadName(deployment))?.replicas ?? 0) > 0,
   );
 
 /** The zones to which any Deployment was pinned for this claim. */
 function pinnedZones(view: ObjectView, records: Records, claim: Claim): readonly string[] {
   const { namespace, name } = claim.metadata;
   return deploymentsMounting(view, namespace, name).flatMap((deployment) => {
-    const distribution = distributionOf(records, sharedName(deployment));
+    const distribution = distributionOf(records, spreadName(deployment));
     return distribution?.claims?.[name] === creationOf(claim)
       ? Object.keys(distribution.copies)
       : [];
@@ -91,7 +91,7 @@ function dataZones(view: ObjectView, records: Records, claim: Claim): readonly s
 export function pinOf(view: ObjectView, records: Records, deployment: Deployment): Pin | undefined {
   const names = templateClaims(deployment);
   if (names.length === 0) return undefined;
-  const shared = sharedName(deployment);
+  const shared = spreadName(deployment);
   const found = names.map((name) => view.get('PersistentVolumeClaim', shared.namespace, name));
   const claims = Object.fromEntries(
     found.map((claim, at) => [names[at]!, claim === undefined ? '' : creationOf(claim)]),
@@ -142,7 +142,7 @@ export function firstZone(
   request: DistributionRequest,
 ): string {
   const self = ownZone(records) ?? '';
-  const shared = sharedName(deployment);
+  const shared = spreadName(deployment);
   if (isMountedHere(view, shared.namespace, templateClaims(deployment))) return self;
   const largest = ({ copies }: Pick<ReplicaDistribution, 'copies'>): string | undefined =>
     request.market.zones

@@ -3,7 +3,7 @@
 import { hasLevelFeature, prefixEnd } from '../../../../consensus/index.ts';
 import type { Compare, Operation, StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { sharingOf } from '../../../objects/federation/charter.ts';
+import { spreadOf } from '../../../objects/federation/charter.ts';
 import {
   reachablePorts,
   REPORTED_LIMIT,
@@ -42,11 +42,11 @@ function reportedPods(
   records: StoreView,
 ): { readonly wanted: readonly WantedAlias[]; readonly problems: readonly string[] } {
   const { namespace, name } = metadata;
-  const sharing = sharingOf(records, namespace);
+  const spread = spreadOf(records, namespace);
   const needsReport =
     spec?.clusterIP === 'None' || (spec?.ports ?? []).some(({ protocol }) => protocol === 'UDP');
   const problems: string[] = [];
-  const zones = sharing?.among.filter((zone) => zone !== sharing.self) ?? [];
+  const zones = spread?.among.filter((zone) => zone !== spread.self) ?? [];
   const wanted = zones.flatMap((zone) => {
     const { ready, endpoints } = serviceRecordOf(records, zone, namespace, name);
     if (endpoints === undefined && ready > 0 && needsReport) {

@@ -24,7 +24,9 @@ export function createPriceWatch(deps: {
     const here = new Set(nodes.flatMap(({ metadata }) => metadata.annotations?.[PRICE_KEY] ?? []));
     const others = deps.federation
       .zones()
-      .flatMap(({ name, news }) => (news?.price === undefined ? [] : `${name}=${news.price}`));
+      .flatMap(({ name, report }) =>
+        report?.price === undefined ? [] : `${name}=${report.price}`,
+      );
     return [...[...here].sort(), ...others].join();
   };
   let version = '';

@@ -18,12 +18,7 @@ import {
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { checkAgainstSchema } from '../../../kinds/schema/schema-validation.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import {
-  charterKey,
-  ownZone,
-  sharingOf,
-  zonesPrefix,
-} from '../../../objects/federation/charter.ts';
+import { charterKey, ownZone, spreadOf, zonesPrefix } from '../../../objects/federation/charter.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { parseAssignmentKey } from '../../../objects/federation/job-assignments.ts';
 import { isDerived } from '../../../objects/federation/mirrored-kinds.ts';
@@ -113,7 +108,7 @@ function remoteStatus(
   const saved = isMarked(status)
     ? statusIn(records, savedStatusPrefix + path, kind, workload)
     : status;
-  const { home, isHome } = sharingOf(records, metadata?.namespace ?? '')!;
+  const { home, isHome } = spreadOf(records, metadata?.namespace ?? '')!;
   const reported =
     zone === home ? undefined : statusIn(records, countsPrefix(zone) + path, kind, workload);
   if (!isZoneLost(records, zone))
@@ -145,7 +140,7 @@ function reconcile(view: ObjectView, records: Records, path: string, nowMs: numb
   const workload = view.get(kind, namespace, name) as Workload | undefined;
   if (workload === undefined || isDerived(kind, workload)) return plan([]);
   const zone = runningZone(records, kind, workload);
-  const isMirror = sharingOf(records, namespace)?.isHome === false;
+  const isMirror = spreadOf(records, namespace)?.isHome === false;
   const { status: known = {} } = workload;
   const { status, saved } =
     zone === undefined || zone === self

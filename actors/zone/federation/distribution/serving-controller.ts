@@ -1,4 +1,4 @@
-// Reports to other zones which pods serve each shared Service here, and which claims have a volume here. It also gives
+// Reports to other zones which pods serve each spread Service here, and which claims have a volume here. It also gives
 // aliases to the pods that other zones report.
 
 import { hasLevelFeature, levelKey, prefixEnd } from '../../../../consensus/index.ts';
@@ -12,12 +12,7 @@ import {
   servicesOfChange,
   slicesOfService,
 } from '../../../objects/routing/service-slices.ts';
-import {
-  charterKey,
-  ownZone,
-  sharingOf,
-  zonesPrefix,
-} from '../../../objects/federation/charter.ts';
+import { charterKey, ownZone, spreadOf, zonesPrefix } from '../../../objects/federation/charter.ts';
 import { reportEndpoints } from '../../../objects/federation/endpoint-reports.ts';
 import type { EndpointReport } from '../../../objects/federation/endpoint-reports.ts';
 import { localSlices } from '../../../objects/federation/local-endpoints.ts';
@@ -28,7 +23,7 @@ import {
 } from '../../../objects/federation/pod-aliases.ts';
 import { creationOf, hasVolume, isEphemeral } from '../../../objects/federation/volume-reports.ts';
 import type { VolumeReport } from '../../../objects/federation/volume-reports.ts';
-import { replicatedClaim, writersOf } from '../../../objects/federation/writers.ts';
+import { replicatedClaim, primaryOf } from '../../../objects/federation/primary-record.ts';
 import { countsPrefix, type ZoneCounts } from '../../../objects/federation/zone-records.ts';
 import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 import { planAliases } from './pod-alias-plan.ts';
@@ -43,7 +38,7 @@ function countsOf(
   name: string,
 ): (ZoneCounts & { readonly endpoints?: EndpointReport }) | undefined {
   const service = view.get('Service', namespace, name);
-  if (service === undefined || sharingOf(records, namespace) === undefined) return undefined;
+  if (service === undefined || spreadOf(records, namespace) === undefined) return undefined;
   const slices = localSlices(view, records, service, slicesOfService(view, namespace, name));
   const pods = new Map(
     slices
@@ -74,11 +69,11 @@ function reportOf(
   name: string,
 ): VolumeReport | undefined {
   const claim = view.get('PersistentVolumeClaim', namespace, name);
-  const isShared = sharingOf(records, namespace) !== undefined;
-  if (claim === undefined || isEphemeral(claim) || !isShared) return undefined;
-  const writers = writersOf(records, namespace);
+  const isSpread = spreadOf(records, namespace) !== undefined;
+  if (claim === undefined || isEphemeral(claim) || !isSpread) return undefined;
+  const primary = primaryOf(records, namespace);
   const isStandby =
-    replicatedClaim(writers, name) !== undefined && writers?.zone !== ownZone(records);
+    replicatedClaim(primary, name) !== undefined && primary?.zone !== ownZone(records);
   return { created: creationOf(claim), hasVolume: hasVolume(claim) && !isStandby };
 }
 
@@ -119,8 +114,8 @@ function keysOf(change: ObjectChange, view: ObjectView, records: StoreView): rea
     return [...services.map(keyFor('services')), ...aliases];
   }
   // A pod's labels are part of the report, and may change without a change of its slices.
-  const isShared = sharingOf(records, key.namespace) !== undefined;
-  if (!isShared || sameJson(object?.metadata.labels ?? null, previous?.metadata.labels ?? null))
+  const isSpread = spreadOf(records, key.namespace) !== undefined;
+  if (!isSpread || sameJson(object?.metadata.labels ?? null, previous?.metadata.labels ?? null))
     return [];
   const pod = (object ?? previous)?.metadata.uid ?? '';
   return view

@@ -7,9 +7,9 @@ import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodActive } from '../../../kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
-import { ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import { movableWorkloads } from '../../../objects/federation/writer-status.ts';
-import { replicatedClaim, writersOf } from '../../../objects/federation/writers.ts';
+import { replicatedClaim, primaryOf } from '../../../objects/federation/primary-record.ts';
 import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
 
 export interface StayingPod {
@@ -29,7 +29,7 @@ export const stayingPods = (
     const { namespace, name } = pod.metadata;
     const why = whyItStays(view, records, pod);
     const { kind = '' } = controllerOf(pod) ?? {};
-    const isNamed = RUNS_ONCE.has(kind as KindId) && sharingOf(records, namespace) !== undefined;
+    const isNamed = RUNS_ONCE.has(kind as KindId) && spreadOf(records, namespace) !== undefined;
     return why === undefined ? [] : [{ namespace, name, why, ...(isNamed && { isNamed }) }];
   });
 
@@ -42,11 +42,11 @@ function whyItStays(
   const owner = controllerOf(pod);
   const isOfMachine = owner?.kind === 'DaemonSet' || owner?.kind === 'Node';
   if (!isPodActive(pod) || isOfMachine || namespace.startsWith('kube-')) return undefined;
-  if (sharingOf(records, namespace) === undefined) {
+  if (spreadOf(records, namespace) === undefined) {
     return `its namespace exists only in this zone: skein spread ${namespace}`;
   }
-  const writers = writersOf(records, namespace);
-  const isReplicated = claimNamesOf(pod).some((name) => replicatedClaim(writers, name));
+  const primary = primaryOf(records, namespace);
+  const isReplicated = claimNamesOf(pod).some((name) => replicatedClaim(primary, name));
   if (
     isReplicated &&
     movableWorkloads(view, records, ownZone(records) ?? '', namespace).length > 0
@@ -62,8 +62,8 @@ function whyItStays(
     return assigned.state === 'started' ? 'its Job has started here, and finishes here' : undefined;
   const set =
     owner?.kind === 'ReplicaSet' ? view.get('ReplicaSet', namespace, owner.name) : undefined;
-  const isShared = set !== undefined && controllerOf(set)?.kind === 'Deployment';
-  return isShared
+  const isSpread = set !== undefined && controllerOf(set)?.kind === 'Deployment';
+  return isSpread
     ? undefined
     : 'it runs in one zone only: only Deployments have replicas in other zones';
 }

@@ -1,11 +1,12 @@
-// Lists the workloads of shared namespaces that stop with a zone, why each does not fail over, and what to change. Pure.
+// Lists the workloads of spread namespaces that stop with a zone, why each does not fail over, and what to change.
+// Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { failoverCommand, movableWorkloads } from '../../../objects/federation/writer-status.ts';
-import { writersOf } from '../../../objects/federation/writers.ts';
+import { primaryOf } from '../../../objects/federation/primary-record.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { distributionOf } from '../../../objects/federation/zone-records.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -77,7 +78,7 @@ function withStandbys(
   stopping: readonly StoppingWorkload[],
 ): readonly StoppingWorkload[] {
   const movable = movableWorkloads(view, records, zone, namespace);
-  const { standby = '', fence } = writersOf(records, namespace) ?? {};
+  const { standby = '', fence } = primaryOf(records, namespace) ?? {};
   const isLost = isZoneLost(records, zone);
   return stopping.flatMap((workload) => {
     if (!movable.some(({ kind, name }) => kind === workload.kind && name === workload.name))

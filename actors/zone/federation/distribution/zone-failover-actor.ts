@@ -14,8 +14,8 @@ import {
   failoverStatesOf,
   type FailoverState,
 } from '../../../objects/federation/zone-records.ts';
-import type { DutyDefinition, Fence } from '../../duties/duty.ts';
-import { WORK_SUPERVISION, fenceCompare, workName } from '../../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
+import { WORK_SUPERVISION, lockCompare, workName } from '../../duties/duty.ts';
 import { failedOverFrom } from './failed-over-workloads.ts';
 import { FAILOVER_AFTER_MS, nextFailoverState, type NextFailoverState } from './zone-failover.ts';
 import { nextStage } from './staged-failover.ts';
@@ -35,11 +35,11 @@ export interface ZoneFailoverDependencies {
 }
 
 interface ZoneFailoverArguments extends ZoneFailoverDependencies {
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type ZoneFailoverMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'query' }
   | { readonly type: 'queried'; readonly isSelfCovered: boolean }
   | { readonly type: 'written'; readonly outcome: Result<unknown> };
@@ -53,7 +53,7 @@ interface ZoneFailoverActorState extends ZoneFailoverArguments {
   readonly stop: () => void;
 }
 
-const CHECK: ZoneFailoverMessage = { type: 'look' };
+const CHECK: ZoneFailoverMessage = { type: 'reconcile' };
 
 /** Starts the replicas of an unreachable zone one stage at a time. */
 function applyStages(
@@ -112,20 +112,22 @@ function checkZones(
   ctx: Context<ZoneFailoverMessage>,
   isSelfCovered = false,
 ): ZoneFailoverActorState {
-  const { store, objects, federation, fence } = state;
+  const { store, objects, federation, lock } = state;
   if (state.isWriting) return state;
   const monotonicMs = ctx.clock.monotonicMs();
   const nowMs = ctx.clock.wallMs();
   const changes: Operation[] = [];
   let checkInMs = Infinity;
-  for (const { name, isHeard, sinceMs, news } of federation.zones()) {
+  for (const { name, isReachable, sinceMs, report } of federation.zones()) {
     const known = failoverStateOf(store.view, name);
     // A peer that is cut off from its zone also reports no quorum, so the zone's lease must have expired as well.
     const isStalled =
-      isHeard && news?.hasQuorum === false && store.view.get(unreachableKey(name)) !== undefined;
-    if (!isHeard || isStalled) state.broken.set(name, nowMs);
+      isReachable &&
+      report?.hasQuorum === false &&
+      store.view.get(unreachableKey(name)) !== undefined;
+    if (!isReachable || isStalled) state.broken.set(name, nowMs);
     const reachability = {
-      isHeard: isHeard && !isStalled,
+      isReachable: isReachable && !isStalled,
       forMs: isStalled ? FAILOVER_AFTER_MS : monotonicMs - sinceMs,
       brokenMs: state.broken.get(name),
       isSelfCovered,
@@ -150,9 +152,9 @@ function checkZones(
     });
   }
   // A fraction of a millisecond may not advance the clock, which would make the actor poll forever.
-  if (checkInMs < Infinity) ctx.after('look', Math.max(1, Math.ceil(checkInMs)), CHECK);
+  if (checkInMs < Infinity) ctx.after('reconcile', Math.max(1, Math.ceil(checkInMs)), CHECK);
   if (changes.length === 0) return state;
-  const also = { compare: [fenceCompare(fence)], success: changes };
+  const also = { compare: [lockCompare(lock)], success: changes };
   ctx.run(
     () => objects.write([], also, { type: 'duty', duty: ZONE_FAILOVER_DUTY }),
     (outcome) => ({ type: 'written', outcome }),
@@ -174,7 +176,7 @@ const zoneFailoverActor: Actor<ZoneFailoverMessage, ZoneFailoverActorState, Zone
       return { ...args, broken: new Map(), isWriting: false, isQuerying: false, stop };
     },
     receive: (state, message, ctx) => {
-      if (message.type === 'look') return scheduleQuery(checkZones(state, ctx), 1, ctx);
+      if (message.type === 'reconcile') return scheduleQuery(checkZones(state, ctx), 1, ctx);
       if (message.type === 'query') {
         query(state, ctx);
         return state;
@@ -188,7 +190,7 @@ const zoneFailoverActor: Actor<ZoneFailoverMessage, ZoneFailoverActorState, Zone
       ctx.log.warn('failed to write the failover state of zones; retrying', {
         why: message.outcome.error.message,
       });
-      ctx.after('look', RETRY_MS, CHECK);
+      ctx.after('reconcile', RETRY_MS, CHECK);
       return rested;
     },
     stopped: ({ stop }) => stop(),
@@ -198,11 +200,11 @@ export const zoneFailoverDuty = (deps: ZoneFailoverDependencies): DutyDefinition
   name: ZONE_FAILOVER_DUTY,
   writes: {},
   need: whileFederated(deps.store),
-  spawn: (spawn, fence) =>
+  spawn: (spawn, lock) =>
     spawn(
-      workName(ZONE_FAILOVER_DUTY, fence),
+      workName(ZONE_FAILOVER_DUTY, lock),
       zoneFailoverActor,
-      { ...deps, fence },
+      { ...deps, lock },
       WORK_SUPERVISION,
     ),
 });

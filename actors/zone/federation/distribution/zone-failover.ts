@@ -24,7 +24,7 @@ const STEP = 0.25;
 
 /** The current reachability of another zone. */
 export interface ZoneReachability {
-  readonly isHeard: boolean;
+  readonly isReachable: boolean;
   readonly forMs: number;
   /** When the zone was last unreachable, however briefly, in Unix time; undefined if that was never observed. */
   readonly brokenMs?: number | undefined;
@@ -45,10 +45,10 @@ const stay = (failoverState: FailoverState | undefined, checkInMs?: number): Nex
 
 export function nextFailoverState(
   known: FailoverState | undefined,
-  { isHeard, forMs, brokenMs = 0, isSelfCovered = false }: ZoneReachability,
+  { isReachable, forMs, brokenMs = 0, isSelfCovered = false }: ZoneReachability,
   nowMs: number,
 ): NextFailoverState {
-  if (!isHeard) return whileUnreachable(known, forMs, nowMs);
+  if (!isReachable) return whileUnreachable(known, forMs, nowMs);
   if (known === undefined) return stay(undefined);
   // The zone was unreachable in between, or the timestamp comes from a wrong clock.
   const isNew = known.covered > 0 && (brokenMs > known.sinceMs || known.sinceMs > nowMs);

@@ -19,7 +19,10 @@ export function isRemoved(records: Records, zones: readonly ZoneObservation[]): 
   const self = ownZone(records);
   if (charter === undefined || self === undefined) return false;
   if (!Object.hasOwn(charter.zones, self)) return true;
-  return zones.some(({ isRefused }) => isRefused === true) && !zones.some(({ isHeard }) => isHeard);
+  return (
+    zones.some(({ isRefused }) => isRefused === true) &&
+    !zones.some(({ isReachable }) => isReachable)
+  );
 }
 
 export const REMOVED =
@@ -29,7 +32,7 @@ export const REJOIN =
   'to join again, create a token there with `skein token create --new-zone NAME` and run `skein zones join` here; ' +
   'to continue alone, run `skein zones recover`, then `skein zones remove` for each other zone';
 
-function causeOf({ name, isHeard, isRefused }: ZoneObservation, wasRemoved: boolean) {
+function causeOf({ name, isReachable, isRefused }: ZoneObservation, wasRemoved: boolean) {
   const remove = `\`skein zones remove ${name}\``;
   if (wasRemoved) {
     const title = `zone ${name} is unreachable: ${REMOVED}`;
@@ -39,7 +42,7 @@ function causeOf({ name, isHeard, isRefused }: ZoneObservation, wasRemoved: bool
     const title = `zone ${name} is unreachable: the peers at its addresses belong to another cluster`;
     return { title, remedy: `if it was reinstalled, run ${remove} and let it join again` };
   }
-  if (isHeard) {
+  if (isReachable) {
     const remedy = `start the voters of ${name}; if they are lost, run skein recover on one of its peers`;
     return { title: `zone ${name} has no quorum`, remedy };
   }
@@ -56,9 +59,9 @@ export function zoneOutages(
 ): readonly ZoneOutage[] {
   const wasRemoved = isRemoved(records, zones);
   return zones.flatMap((observation) => {
-    const { name: zone, isHeard, news } = observation;
+    const { name: zone, isReachable, report } = observation;
     const state = failoverStateOf(records, zone);
-    const isLost = state?.state === 'silent' && (!isHeard || news?.hasQuorum === false);
+    const isLost = state?.state === 'silent' && (!isReachable || report?.hasQuorum === false);
     if (!isLost && !isLate(observation)) return [];
     const stopped = stoppingWith(view, records, zone).map(
       ({ kind, namespace, name }) => `${kind} ${namespace}/${name}`,

@@ -8,9 +8,9 @@ import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import {
   countsOf,
   distributionPrefix,
-  sharedNameOf,
+  spreadNameOf,
 } from '../../../objects/federation/zone-records.ts';
-import type { ReplicaDistribution, SharedName } from '../../../objects/federation/zone-records.ts';
+import type { ReplicaDistribution, SpreadName } from '../../../objects/federation/zone-records.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { ReplicaCounts } from './even-distribution.ts';
 import { capacityIn, isEven, priceIn, RESERVED_FRACTION } from './offer-selection.ts';
@@ -26,7 +26,7 @@ const MOVE_TIMEOUT_MS = 600_000;
 const LEAST_SAVING = 0.1;
 
 /** Whether each zone runs exactly its own replicas, all of them current and available. */
-const isSettled = (records: Records, name: SharedName, { copies }: ReplicaDistribution): boolean =>
+const isSettled = (records: Records, name: SpreadName, { copies }: ReplicaDistribution): boolean =>
   Object.entries(copies).every(([zone, count]) => {
     const { replicas = 0, updated = 0, available = 0 } = countsOf(records, zone, name) ?? {};
     return [replicas, updated, available].every((one) => one === count);
@@ -46,7 +46,7 @@ export function mayMove(
     const other = JSON.parse(value) as ReplicaDistribution;
     const ageMs = Math.abs(nowMs - (other.movedMs ?? -Infinity));
     if (ageMs >= MOVE_TIMEOUT_MS) return false;
-    return ageMs < MOVE_INTERVAL_MS || !isSettled(records, sharedNameOf(key)!, other);
+    return ageMs < MOVE_INTERVAL_MS || !isSettled(records, spreadNameOf(key)!, other);
   });
   return (
     !isMoving &&

@@ -9,7 +9,7 @@ import { prefixEnd, type Store, type StoreView } from '../../../../consensus/ind
 import type { Stored } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
-import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import {
   chosenZones,
   zoneRefusal,
@@ -87,7 +87,7 @@ function zonesOfClaims({ view, records }: JobContext, job: Job, zones: readonly 
 function candidates(context: JobContext, job: Job): readonly string[] {
   const { view, records } = context;
   const { namespace } = job.metadata;
-  const { self, isHome, among, leaving = [] } = sharingOf(records, namespace)!;
+  const { self, isHome, among, leaving = [] } = spreadOf(records, namespace)!;
   // No other zone has the Job of a former home zone until its creation is replayed.
   if (!isHome && readOrigin(records, jobKey(job)) === undefined) return [];
   const { zones = among, prefer } = view.get('Placement', namespace, PLACEMENT_NAME)?.spec ?? {};
@@ -175,7 +175,7 @@ export function forget(
 export function reconcileAssignment(context: JobContext, key: string): Plan {
   const { view, records, nowMs } = context;
   const { namespace, name } = parseWorkKey(key);
-  const self = sharingOf(records, namespace)?.self;
+  const self = spreadOf(records, namespace)?.self;
   if (self === undefined) return NO_PLAN;
   const job = view.get('Job', namespace, name);
   if (job === undefined) return forget(records, 'Job', namespace, name);
@@ -197,7 +197,9 @@ export function reconcileAssignment(context: JobContext, key: string): Plan {
   return isMovable && runsJobsAnywhere(records, namespace) ? place(context, job, held) : NO_PLAN;
 }
 
-/** The work keys of the workloads of this kind in shared namespaces, and of this zone's records about such workloads. */
+/**
+ * The work keys of the workloads of this kind in spread namespaces, and of this zone's records about such workloads.
+ */
 export function assignmentWorkKeys(view: ObjectView, records: StoreView, kind: AssignedKind) {
   return Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => {
     const prefix = `${countsPrefix(ownZone(records) ?? '')}${namespace}/assignments/`;

@@ -9,7 +9,7 @@ import type { Store, StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { controllerOf, parseTimestamp, timestamp } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
-import { charterKey, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterKey, spreadOf } from '../../../objects/federation/charter.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { handoverKey, holdsHome } from '../../../objects/federation/home-zone.ts';
 import {
@@ -82,7 +82,7 @@ function asMirrored(job: Job, { metadata }: CronJob): Job {
 /** Annotates the Jobs that users create from the CronJob, and leaves the ownership of Jobs to the home zone. */
 function ownershipWrites({ view, records }: CronContext, cronJob: CronJob): readonly ObjectWrite[] {
   const { namespace, name, uid, creationTimestamp = '' } = cronJob.metadata;
-  const { isHome } = sharingOf(records, namespace)!;
+  const { isHome } = spreadOf(records, namespace)!;
   const next = (job: Job): Job | undefined => {
     const { ownerReferences = [], ...metadata } = job.metadata;
     const owner = controllerOf(job);
@@ -129,7 +129,7 @@ function trigger(context: CronContext, cronJob: CronJob, moment: Moment): Plan {
   const { status } = plan.writes.find(({ kind }) => kind === 'CronJob')!.object as CronJob;
   const time = status!.lastScheduleTime!;
   const dueMs = parseTimestamp(time)!;
-  const { term } = sharingOf(context.records, namespace)!;
+  const { term } = spreadOf(context.records, namespace)!;
   const ballot = context.ballots.read({ namespace, term, dueMs });
   if (ballot === undefined) return NO_PLAN;
   if (ballot.outcome === 'taken') {
@@ -151,7 +151,7 @@ function trigger(context: CronContext, cronJob: CronJob, moment: Moment): Plan {
 function reconcile(context: CronContext, key: string, moment: Moment): Plan {
   const { view, records } = context;
   const { namespace, name } = parseWorkKey(key);
-  if (sharingOf(records, namespace) === undefined) return NO_PLAN;
+  if (spreadOf(records, namespace) === undefined) return NO_PLAN;
   const cronJob = view.get('CronJob', namespace, name);
   if (cronJob === undefined) return forget(records, 'CronJob', namespace, name);
   const assigned = assignmentOf(records, 'CronJob', cronJob) ?? release(context, cronJob);

@@ -12,7 +12,10 @@ import {
   zonesPrefix,
 } from '../../../objects/federation/charter.ts';
 import { unchangedKey } from '../../../objects/federation/job-assignments.ts';
-import { queryZones, type ZoneQueryPorts } from '../../../objects/federation/zone-queries.ts';
+import {
+  queryZones,
+  type ZoneQueryDependencies,
+} from '../../../objects/federation/zone-queries.ts';
 import { readReport, updateRecord } from '../../../objects/federation/zone-records.ts';
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
 import { isQuorum } from '../../../objects/federation/quorum.ts';
@@ -103,7 +106,7 @@ export interface Ballots {
 }
 
 export function createBallots(
-  deps: ZoneQueryPorts & { readonly store: Pick<Store, 'view' | 'transact'> },
+  deps: ZoneQueryDependencies & { readonly store: Pick<Store, 'view' | 'transact'> },
 ): Ballots {
   const { store, clock } = deps;
   const ballots = new Map<string, Ballot | undefined>();

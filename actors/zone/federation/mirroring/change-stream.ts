@@ -1,4 +1,4 @@
-// The change stream protocol for mirroring shared namespaces, carried by the `follow` service between zones.
+// The change stream protocol for mirroring spread namespaces, carried by the `follow` service between zones.
 //
 //   subscriber --> cursor                       it has seen everything up to there
 //              <-- list of NAMESPACE            all keys, with revisions

@@ -14,7 +14,7 @@ import {
   namespaceOf,
   RUNS_ONCE,
 } from '../../../objects/federation/mirrored-kinds.ts';
-import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import {
   formatOrigin,
   originsPrefix,
@@ -24,7 +24,7 @@ import {
 import { assignmentOf, HOME_ZONE } from '../../../objects/federation/job-assignments.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
-import { writersOfWorkload } from '../../../objects/federation/writers.ts';
+import { primaryOfWorkload } from '../../../objects/federation/primary-record.ts';
 import type { Change } from './change-stream.ts';
 import { takenChange, type FormerHome } from './former-home.ts';
 import { expiredUnreplicatedWrites } from './unreplicated-writes.ts';
@@ -61,18 +61,18 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
     const storeKey = at.slice(originsPrefix.length);
     const key = parseStoreKey(storeKey);
     if (key === undefined) continue;
-    const sharing = sharingOf(records, namespaceOf(key));
-    if (sharing !== undefined && !sharing.isHome && isWanted(records, sharing.self, key)) continue;
+    const spread = spreadOf(records, namespaceOf(key));
+    if (spread !== undefined && !spread.isHome && isWanted(records, spread.self, key)) continue;
     const origin = readOrigin(records, storeKey);
     const object: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
     if (origin === undefined || object === undefined) {
       orphaned.push(storeKey);
       continue;
     }
-    const followsVolumes = writersOfWorkload(records, key) !== undefined;
+    const followsVolumes = primaryOfWorkload(records, key) !== undefined;
     const isRunElsewhere = followsVolumes || runsElsewhere(records, key);
     // Skip a workload that still runs in an earlier home zone: its origin names that zone, not the previous home zone.
-    if (sharing?.isHome === true && !isRunElsewhere) {
+    if (spread?.isHome === true && !isRunElsewhere) {
       const { kinds = new Set<KindId>() } = taken.get(namespaceOf(key)) ?? {};
       if (isOptionalKind(key.kind)) kinds.add(key.kind);
       taken.set(namespaceOf(key), { zone: origin.home, kinds });
@@ -81,14 +81,14 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
     const isRunThere =
       RUNS_ONCE.has(key.kind) && origin.isActedOnHere !== true && !followsHome && !followsVolumes;
     // Do not start a workload that another zone may still be running.
-    if (sharing?.isHome === true && isRunThere) {
+    if (spread?.isHome === true && isRunThere) {
       const home = runningZone(records, key.kind, object) ?? origin.home;
       if (home !== origin.home)
         corrected.push({ key: at, revision: 0, value: formatOrigin({ ...origin, home }) });
       if (Object.hasOwn(zones, home)) continue;
     }
     const isOurs =
-      sharing?.isHome === true ||
+      spread?.isHome === true ||
       ownsNamespace(view, records, namespaceOf(key)) ||
       self === undefined ||
       !Object.hasOwn(zones, self);

@@ -17,7 +17,7 @@ import { allocationContext } from '../../../objects/routing/service-addresses.ts
 import { allocateService, releaseService } from '../../../objects/routing/service-allocation.ts';
 import { withStatusOf } from '../../../objects/store/proposed-writes.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
-import { writersOfWorkload } from '../../../objects/federation/writers.ts';
+import { primaryOfWorkload } from '../../../objects/federation/primary-record.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
 import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
@@ -210,7 +210,7 @@ function updateStep(
   const { kind } = key;
   const { status } = present as { readonly status?: unknown };
   const assigned =
-    assignmentOf(here.records, kind, present)?.zone ?? writersOfWorkload(here.records, key)?.zone;
+    assignmentOf(here.records, kind, present)?.zone ?? primaryOfWorkload(here.records, key)?.zone;
   const isRunHere = assigned === undefined ? isActedOnHere : assigned === ownZone(here.records);
   const mirror = mirrorOf(
     here.view.kinds(),

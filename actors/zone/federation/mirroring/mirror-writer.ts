@@ -5,7 +5,7 @@ import { wait, type Clock } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
-import { fenceCompare, type Fence } from '../../duties/duty.ts';
+import { lockCompare, type DutyLock } from '../../duties/duty.ts';
 import { BURST_BYTES, sizeOf } from '../../duties/plan-size.ts';
 import { stepOf, type MirrorStep } from './mirror-step.ts';
 import type { Change } from './change-stream.ts';
@@ -22,7 +22,7 @@ export interface MirrorWriterDependencies {
   readonly store: Store;
   readonly objects: Objects;
   readonly clock: Clock;
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 export interface Batch {
@@ -53,7 +53,7 @@ export function createMirrorWriter({
   store,
   objects,
   clock,
-  fence,
+  lock,
 }: MirrorWriterDependencies): MirrorWriter {
   const { view } = objects;
 
@@ -105,7 +105,7 @@ export function createMirrorWriter({
   const write = (step: MirrorStep, last: readonly Operation[]) =>
     objects.write(
       step.writes,
-      { compare: [fenceCompare(fence), ...step.compare], success: [...step.success, ...last] },
+      { compare: [lockCompare(lock), ...step.compare], success: [...step.success, ...last] },
       { type: 'duty', duty: MIRRORING_DUTY },
     );
 

@@ -13,7 +13,12 @@ import { charterKey, ownZone } from '../../../objects/federation/charter.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { countsPrefix } from '../../../objects/federation/zone-records.ts';
 import { originKey } from '../../../objects/federation/mirror-origins.ts';
-import { WORK_SUPERVISION, workName, type DutyDefinition, type Fence } from '../../duties/duty.ts';
+import {
+  WORK_SUPERVISION,
+  workName,
+  type DutyDefinition,
+  type DutyLock,
+} from '../../duties/duty.ts';
 import { whileFederated } from '../while-federated.ts';
 import type { ChangeStreamHeader } from './change-stream.ts';
 import { syncedNamespacesOf, cursorOf } from './stream-cursor.ts';
@@ -21,7 +26,7 @@ import { mirrorZone } from './subscriber.ts';
 import type { ReplayWrite } from './write-replay.ts';
 import { leaveNamespaces } from './mirror-removal.ts';
 import { refuseMirroring } from './record-rules.ts';
-import { sharedWith } from './published-keys.ts';
+import { spreadTo } from './published-keys.ts';
 import { MIRRORING_DUTY } from './mirror-writer.ts';
 
 const FIRST_RETRY_MS = 250;
@@ -35,11 +40,11 @@ export interface MirroringDependencies {
 }
 
 interface MirroringArguments extends MirroringDependencies {
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type MirroringMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'deleted' }
   | { readonly type: 'left'; readonly outcome: Result<unknown> }
   | {
@@ -69,7 +74,7 @@ interface MirroringState extends MirroringArguments {
 
 type MirroringContext = Context<MirroringMessage>;
 
-const CHECK: MirroringMessage = { type: 'look' };
+const CHECK: MirroringMessage = { type: 'reconcile' };
 
 function open(state: MirroringState, zone: string, ctx: MirroringContext): void {
   const { store, federation } = state;
@@ -119,9 +124,9 @@ function reconcileStreams(state: MirroringState, ctx: MirroringContext): void {
     state.charter = charter;
     leave(state, ctx);
   }
-  for (const { name, isHeard } of federation.zones()) {
-    const isShared = sharedWith(store.view, name).size > 0;
-    if (!isHeard || !isShared) followed.get(name)?.stop();
+  for (const { name, isReachable } of federation.zones()) {
+    const isSpread = spreadTo(store.view, name).size > 0;
+    if (!isReachable || !isSpread) followed.get(name)?.stop();
     else if (!followed.has(name)) open(state, name, ctx);
   }
 }
@@ -159,7 +164,7 @@ function again(
       zone: name,
       why: outcome.error.message,
     });
-  ctx.after(`look ${name}`, Math.ceil(pauseMs * (0.5 + ctx.random.float() / 2)), CHECK);
+  ctx.after(`reconcile ${name}`, Math.ceil(pauseMs * (0.5 + ctx.random.float() / 2)), CHECK);
 }
 
 const mirroringActor: Actor<MirroringMessage, MirroringState, MirroringArguments> = {
@@ -220,6 +225,6 @@ export const mirroringDuty = (deps: MirroringDependencies): DutyDefinition => ({
   writes: { all: ['create', 'update', 'delete'] },
   refuse: refuseMirroring,
   need: whileFederated(deps.store),
-  spawn: (spawn, fence) =>
-    spawn(workName(MIRRORING_DUTY, fence), mirroringActor, { ...deps, fence }, WORK_SUPERVISION),
+  spawn: (spawn, lock) =>
+    spawn(workName(MIRRORING_DUTY, lock), mirroringActor, { ...deps, lock }, WORK_SUPERVISION),
 });

@@ -7,7 +7,7 @@ import type { Operation, Store, StoreView } from '../../../../consensus/index.ts
 import type { KindId, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterKey, charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import { GATEWAY_KINDS, type Gateway } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 import { named, needsKey } from './mirror-conflict.ts';
@@ -68,7 +68,7 @@ export function missingIn(view: ObjectView, namespace: string): readonly string[
 function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, namespace: string): Plan {
   const key = needsKey(ownZone(records) ?? '', namespace);
   const known = records.get(key)?.value;
-  const isMirror = sharingOf(records, namespace)?.isHome === false;
+  const isMirror = spreadOf(records, namespace)?.isHome === false;
   const missing = isMirror ? named(missingIn(view, namespace)) : undefined;
   const value = missing && JSON.stringify(missing);
   if (value === known) return NO_PLAN;

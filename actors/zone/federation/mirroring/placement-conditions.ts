@@ -3,7 +3,7 @@
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { inactiveValues } from '../../../kinds/skein/placement-confirmation.ts';
-import { sharingOf } from '../../../objects/federation/charter.ts';
+import { spreadOf } from '../../../objects/federation/charter.ts';
 import { zonesWithoutAssignments } from '../../../objects/federation/job-assignments.ts';
 import { localReport } from '../../../objects/federation/local-objects.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
@@ -21,7 +21,7 @@ export interface PlacementCondition {
 const KINDS_LIMIT = 20;
 
 const zonesOf = (records: StoreView, namespace: string): readonly string[] => {
-  const { among = [] } = sharingOf(records, namespace) ?? {};
+  const { among = [] } = spreadOf(records, namespace) ?? {};
   return among.length > 1 ? among : [];
 };
 

@@ -8,7 +8,7 @@ import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterKey, charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { watchReports } from '../../../objects/federation/namespace-reports.ts';
@@ -24,7 +24,7 @@ import {
   jobsCondition,
   spreadCondition,
 } from './placement-conditions.ts';
-import { spreadOf } from './spreading.ts';
+import { planSpread } from './spreading.ts';
 import { volumeCondition } from './volume-status.ts';
 
 const HOME_UNREACHABLE = 'HomeUnreachable';
@@ -78,10 +78,10 @@ function verdictOn(
     const message = `no zone is named ${strangers.join(' or ')}: \`skein zones\` lists them`;
     return { reason: 'UnknownZone', message };
   }
-  const sharing = sharingOf(records, namespace);
-  const { home = ownZone(records) ?? 'this zone', among = [], leaving = [] } = sharing ?? {};
+  const spread = spreadOf(records, namespace);
+  const { home = ownZone(records) ?? 'this zone', among = [], leaving = [] } = spread ?? {};
   const others = among.filter((zone) => zone !== home);
-  if (sharing?.isHome === false && isZoneLost(records, home)) {
+  if (spread?.isHome === false && isZoneLost(records, home)) {
     const message = `the home zone ${home} is unreachable or has no quorum, so the namespace cannot be changed: \`skein doctor\` says what has stopped`;
     return { reason: HOME_UNREACHABLE, message };
   }
@@ -98,10 +98,10 @@ function verdictOn(
     const message = `${leaving.join(', ')} leaves the namespace once its replicas run in other zones, and it has no StatefulSet, Job, CronJob or volume data left`;
     return { reason: 'Leaving', message };
   }
-  if (spreadOf(view, records, namespace).type !== 'done') {
+  if (planSpread(view, records, namespace).type !== 'done') {
     return { reason: 'Pending', message: 'the zones have not agreed on it yet' };
   }
-  const lost = others.filter((zone) => zone !== sharing?.self && isZoneLost(records, zone));
+  const lost = others.filter((zone) => zone !== spread?.self && isZoneLost(records, zone));
   if (lost.length > 0) {
     const message = `unreachable or without a quorum: ${lost.join(', ')}. \`skein doctor\` says what has stopped`;
     return { reason: 'ZoneUnreachable', message };
@@ -113,10 +113,10 @@ function verdictOn(
 
 /** Another zone steps in while the home zone is lost, and takes that back: an unchanged status is not mirrored again. */
 function isWrittenHere(records: StoreView, { metadata, status }: Stored<'Placement'>): boolean {
-  const sharing = sharingOf(records, metadata.namespace);
+  const spread = spreadOf(records, metadata.namespace);
   return (
-    sharing?.isHome !== false ||
-    isZoneLost(records, sharing.home) ||
+    spread?.isHome !== false ||
+    isZoneLost(records, spread.home) ||
     status?.conditions?.some(({ reason }) => reason === HOME_UNREACHABLE) === true
   );
 }
@@ -135,7 +135,7 @@ function reconcile(view: ObjectView, records: StoreView, key: string, nowMs: num
     message: isReady ? verdict : verdict.message,
     lastTransitionTime: '',
   };
-  const home = sharingOf(records, namespace)?.home ?? ownZone(records) ?? '';
+  const home = spreadOf(records, namespace)?.home ?? ownZone(records) ?? '';
   const withReady = withCondition(placement.status?.conditions, condition, timestamp(nowMs));
   const others = {
     Volumes: volumeCondition(view, records, namespace),

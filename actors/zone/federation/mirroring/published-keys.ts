@@ -11,16 +11,16 @@ import {
   namespaceOf,
   canBeMirrored,
 } from '../../../objects/federation/mirrored-kinds.ts';
-import { charterOf, isSharedWith, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterOf, isSpreadTo, spreadOf } from '../../../objects/federation/charter.ts';
 import { countsPrefix, distributionPrefix } from '../../../objects/federation/zone-records.ts';
 import { conflictKey, needsKey } from './mirror-conflict.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
 /** The terms of the namespaces that both zones have. */
-export function sharedWith(view: Records, zone: string): ReadonlyMap<string, number> {
+export function spreadTo(view: Records, zone: string): ReadonlyMap<string, number> {
   const shared = Object.entries(charterOf(view)?.namespaces ?? {})
-    .filter(([namespace]) => isSharedWith(view, namespace, zone))
+    .filter(([namespace]) => isSpreadTo(view, namespace, zone))
     .map(([namespace, { term }]) => [namespace, term] as const);
   return new Map(shared);
 }
@@ -77,14 +77,14 @@ export function publishedNamespace(
   const own = [countsPrefix(publisher), conflictKey(publisher, ''), needsKey(publisher, '')]
     .map((prefix) => partAfter(key, prefix))
     .find((namespace) => namespace !== undefined);
-  return own !== undefined && isSharedWith(view, own, publisher) ? own : undefined;
+  return own !== undefined && isSpreadTo(view, own, publisher) ? own : undefined;
 }
 
 const partAfter = (key: string, prefix: string): string | undefined =>
   key.startsWith(prefix) ? key.slice(prefix.length).split('/', 1)[0] : undefined;
 
 function sharedBy(view: Records, namespace: string, home: string): string | undefined {
-  return sharingOf(view, namespace)?.home === home ? namespace : undefined;
+  return spreadOf(view, namespace)?.home === home ? namespace : undefined;
 }
 
 /** The value to publish for this key; undefined if the key is deleted or is local to each zone. */

@@ -64,10 +64,10 @@ export function serveSubscribers(deps: PublisherServiceDependencies): () => void
       respondToZone(stream, { has: isEnded, ...(epoch !== undefined && { epoch }) });
       return;
     }
-    const talk = openMessageStream(stream);
+    const connection = openMessageStream(stream);
     try {
-      await publishToZone(deps, zone, talk, read.data);
-      talk.end();
+      await publishToZone(deps, zone, connection, read.data);
+      connection.end();
     } catch (error) {
       const { message } = asSkeinError(error);
       log.info('another zone stopped mirroring this zone', { zone, why: message });

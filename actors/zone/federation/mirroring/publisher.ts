@@ -1,4 +1,4 @@
-// The publisher: streams the changes in shared namespaces to another zone, with one stream per subscribing zone.
+// The publisher: streams the changes in spread namespaces to another zone, with one stream per subscribing zone.
 //
 //   store --watch--> changed keys --their value at send time--> changes --> the other zone
 //
@@ -13,7 +13,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 import { SECRETS_PREFIX } from '../../../objects/store/sealing/sealing-store.ts';
-import { charterKey, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterKey, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import { isOptionalKind } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsAgreedBy, kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import {
@@ -29,7 +29,7 @@ import {
   publishedNamespace,
   prefixesOf,
   rangeOf,
-  sharedWith,
+  spreadTo,
   publishedValue,
 } from './published-keys.ts';
 import { createWake } from './wakeup.ts';
@@ -59,7 +59,7 @@ const uidOf = (kv: KeyValue, view: Pick<ObjectView, 'parsed'>): string =>
 export async function publishToZone(
   deps: PublisherDependencies,
   zone: string,
-  talk: MessageStream,
+  connection: MessageStream,
   from: { readonly place?: StreamCursor | undefined; readonly covered: SyncedNamespaces },
 ): Promise<void> {
   const { store, view, clock } = deps;
@@ -92,7 +92,7 @@ export async function publishToZone(
   /** A namespace is listed again when one of the two zones has changed its optional kinds. */
   const relistIfReport = (key: string): void => {
     const namespace = kindsReport.namespaceOf(key);
-    if (namespace === undefined || sharingOf(records, namespace)?.isHome !== true) return;
+    if (namespace === undefined || spreadOf(records, namespace)?.isHome !== true) return;
     if (![self, zone].some((one) => key === kindsReport.key(one, namespace))) return;
     synced.delete(namespace);
     wake();
@@ -123,12 +123,12 @@ export async function publishToZone(
     });
   };
 
-  const say = (message: PublisherMessage): Promise<void> => talk.say(message);
+  const send = (message: PublisherMessage): Promise<void> => connection.send(message);
 
   const list = async (namespace: string, term: number): Promise<void> => {
     const current = await store.barrier(BARRIER_TIMEOUT_MS);
     if (!current.ok) throw current.error;
-    const isHome = sharingOf(records, namespace)?.isHome === true;
+    const isHome = spreadOf(records, namespace)?.isHome === true;
     const kinds = isHome ? [...kindsIn(namespace)] : [];
     const keys = prefixesOf(self, namespace, isHome, kinds)
       .flatMap((prefix) => rangeOf(records, prefix))
@@ -139,7 +139,7 @@ export async function publishToZone(
     const known = isHome ? knownOf(records, namespace, zone) : { known: 0 };
     const about = { type: 'list', epoch, namespace, term, kinds, ...known } as const;
     for (let at = 0; at === 0 || at < keys.length; at += KEYS_LIMIT) {
-      await say({
+      await send({
         ...about,
         isAdopting: adoptsAt(placement, zone),
         keys: keys.slice(at, at + KEYS_LIMIT),
@@ -168,15 +168,15 @@ export async function publishToZone(
       message.push(next);
       length += next.value?.length ?? 0;
       if (message.length < CHANGES_LIMIT && length < MESSAGE_LENGTH_LIMIT) continue;
-      await say({ type: 'changes', epoch, changes: message });
+      await send({ type: 'changes', epoch, changes: message });
       message = [];
       length = 0;
     }
-    await say({ type: 'changes', epoch, changes: message, reached: upTo });
+    await send({ type: 'changes', epoch, changes: message, reached: upTo });
   };
 
-  const hear = async (): Promise<void> => {
-    for await (const request of talk.hear<SubscriberMessage>(subscriberMessage)) {
+  const receiveRequests = async (): Promise<void> => {
+    for await (const request of connection.receive<SubscriberMessage>(subscriberMessage)) {
       if (request.type === 'list') synced.delete(request.namespace);
       else for (const key of request.keys) if (namespaceOf(key) !== undefined) note(key);
       wake();
@@ -184,7 +184,7 @@ export async function publishToZone(
   };
 
   watch();
-  hear().then(
+  receiveRequests().then(
     () => {
       ended = 'heard';
       wake();
@@ -203,7 +203,7 @@ export async function publishToZone(
         reached = records.revision();
         watch();
       }
-      const shared = sharedWith(records, zone);
+      const shared = spreadTo(records, zone);
       for (const namespace of synced.keys()) if (!shared.has(namespace)) synced.delete(namespace);
       for (const [namespace, term] of shared) {
         if (synced.get(namespace) !== term) await list(namespace, term);

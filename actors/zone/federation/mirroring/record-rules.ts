@@ -17,7 +17,7 @@ import {
   namespaceOf,
   RUNS_ONCE,
 } from '../../../objects/federation/mirrored-kinds.ts';
-import { sharingOf } from '../../../objects/federation/charter.ts';
+import { spreadOf } from '../../../objects/federation/charter.ts';
 import { syncedNamespacesPrefix, cursorsPrefix } from '../../../objects/federation/home-zone.ts';
 import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
 import {
@@ -85,7 +85,7 @@ export const mirroringRules: readonly RecordRule[] = [
     prefix: acceptedPrefix,
     refuse: ({ value }, { behalf }) => {
       if (isMirroringDuty(behalf) && value === undefined) return undefined;
-      const isAccepting = behalf?.type === 'user' && behalf.deed.resource === ACCEPTANCES;
+      const isAccepting = behalf?.type === 'user' && behalf.action.resource === ACCEPTANCES;
       return isAccepting ? undefined : 'only a user may accept the deletion of mirrored objects';
     },
   },
@@ -102,9 +102,9 @@ export function refuseMirroring(
   const { kind } = key;
   const namespace = namespaceOf(key);
   if (!canBeMirrored(kind)) return `each zone has its own ${kind}`;
-  const sharing = sharingOf(records, namespace);
+  const spread = spreadOf(records, namespace);
   const mode = mirrorModeIn(records, kind, namespace);
-  if (mode !== 'own' && sharing?.isHome === false) return undefined;
+  if (mode !== 'own' && spread?.isHome === false) return undefined;
   const isLeft = mode === 'own' && type !== 'create';
   if (isLeft && originOf(records, storeKey(key)) !== undefined) return undefined;
   return `this zone does not mirror the namespace ${namespace}`;
@@ -118,9 +118,9 @@ export function refuseAtMirror(object: ProposedObject, records: Records): string
   const { key, type } = object;
   const { kind } = key;
   const namespace = namespaceOf(key);
-  const sharing = sharingOf(records, namespace);
+  const spread = spreadOf(records, namespace);
   const mode = mirrorModeIn(records, kind, namespace);
-  if (sharing === undefined || sharing.isHome || mode === 'own') return undefined;
+  if (spread === undefined || spread.isHome || mode === 'own') return undefined;
   // This zone's operators may have objects of their own of the optional kinds.
   const isMirror =
     type === 'create'
@@ -129,6 +129,6 @@ export function refuseAtMirror(object: ProposedObject, records: Records): string
   // Each zone writes the status for its own part of a mirrored object.
   const isOwnStatus = mode === 'everywhere' && object.isOfStatus();
   return isMirror && !isOwnStatus
-    ? `the home zone of namespace ${namespace} is ${sharing.home}: send the write to a peer there`
+    ? `the home zone of namespace ${namespace} is ${spread.home}: send the write to a peer there`
     : undefined;
 }

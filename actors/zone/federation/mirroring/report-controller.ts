@@ -5,7 +5,7 @@ import { hasLevelFeature, levelKey, prefixEnd } from '../../../../consensus/inde
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
-import { charterKey, charterOf, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterKey, charterOf, spreadOf } from '../../../objects/federation/charter.ts';
 import { localReport, mayStay, staysHere } from '../../../objects/federation/local-objects.ts';
 import type { LocalObjects } from '../../../objects/federation/local-objects.ts';
 import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
@@ -48,7 +48,7 @@ function localObjectsOf(view: ObjectView, records: StoreView, namespace: string)
 
 /** The reports of a namespace that is no longer spread are deleted with its other records. */
 function reconcile(view: ObjectView, records: StoreView, namespace: string): Plan {
-  const self = sharingOf(records, namespace)?.self;
+  const self = spreadOf(records, namespace)?.self;
   if (self === undefined || !hasLevelFeature(records, 'namespace-reports')) return NO_PLAN;
   const kinds = [kindsReport, supportedKinds(view)] as const;
   // What stays here depends on the reported kinds, so those are written first.
@@ -101,7 +101,7 @@ export const reportController = (store: Pick<Store, 'view' | 'watch'>): Controll
         kind === 'Secret' &&
         `${key.namespace}/${key.name}` === imageSettings(store.view).credentials;
       if (kind === 'CustomResourceDefinition' || isCredentials) return allKeys();
-      const isSpread = sharingOf(store.view, key.namespace) !== undefined;
+      const isSpread = spreadOf(store.view, key.namespace) !== undefined;
       return isSpread && mayAlterReport(change) ? [key.namespace] : [];
     },
     watchRecords: (_view, concerned) => {
@@ -126,7 +126,7 @@ export const reportController = (store: Pick<Store, 'view' | 'watch'>): Controll
         watch(originsPrefix, (at, isDeleted) => {
           const key = parseStoreKey(at.slice(originsPrefix.length));
           if (key === undefined || !mayStay(key.kind)) return undefined;
-          const self = sharingOf(store.view, key.namespace)?.self ?? '';
+          const self = spreadOf(store.view, key.namespace)?.self ?? '';
           const isListed =
             localReport.read(store.view, self, key.namespace)?.[key.kind] !== undefined;
           return isDeleted || isListed ? key.namespace : undefined;

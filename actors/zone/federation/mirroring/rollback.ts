@@ -8,7 +8,7 @@ import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { PENDING_RESTORE } from '../../../objects/storage/pending-restore.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
-import { charterOf, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterOf, spreadOf } from '../../../objects/federation/charter.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { mirrorOf } from './mirrored-object.ts';
 import type { Change } from './change-stream.ts';
@@ -45,7 +45,7 @@ export function altersObject(view: ObjectView, records: StoreView, change: Chang
 /** The zones that wait for an operator's decision on a rollback, as far as this zone knows. */
 export const pendingRollbacks = (records: StoreView) =>
   Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => {
-    const { among = [], home = '' } = sharingOf(records, namespace) ?? {};
+    const { among = [], home = '' } = spreadOf(records, namespace) ?? {};
     return among
       .filter((zone) => conflictOf(records, zone, namespace)?.isRollback === true)
       .map((zone) => ({ namespace, home, zone }));

@@ -15,10 +15,15 @@ import {
 } from '../../../objects/federation/charter.ts';
 import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
-import { WORK_SUPERVISION, workName, type DutyDefinition, type Fence } from '../../duties/duty.ts';
+import {
+  WORK_SUPERVISION,
+  workName,
+  type DutyDefinition,
+  type DutyLock,
+} from '../../duties/duty.ts';
 import { whileFederated } from '../while-federated.ts';
 import type { ChangeStreamHeader } from './change-stream.ts';
-import { droppedBy, spreadIn, spreadOf } from './spreading.ts';
+import { droppedBy, spreadIn, planSpread } from './spreading.ts';
 
 const SPREADING_DUTY = 'spreading';
 /** The retry delay for a change that failed or waits for another zone. */
@@ -33,11 +38,11 @@ export interface SpreadingDependencies {
 }
 
 interface SpreadingArguments extends SpreadingDependencies {
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type SpreadingMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'done'; readonly outcome: Result<boolean> };
 
 interface SpreadingState extends SpreadingArguments {
@@ -49,7 +54,7 @@ interface SpreadingState extends SpreadingArguments {
 
 type SpreadingContext = Context<SpreadingMessage>;
 
-const CHECK: SpreadingMessage = { type: 'look' };
+const CHECK: SpreadingMessage = { type: 'reconcile' };
 
 /** A zone's replica counts determine when it may leave a namespace. */
 const isCount = (key: string): boolean => key.startsWith(`${zonesPrefix}counts/`);
@@ -100,7 +105,7 @@ async function spread(
   ctx: SpreadingContext,
 ): Promise<Result<boolean>> {
   const { store, objects, charter } = deps;
-  const step = spreadOf(objects.view, store.view, namespace);
+  const step = planSpread(objects.view, store.view, namespace);
   if (step.type === 'done') return ok(false);
   if (step.type === 'wait') {
     const mirrors = await Promise.all(
@@ -179,7 +184,7 @@ const spreadingActor: Actor<SpreadingMessage, SpreadingState, SpreadingArguments
       state.isBusy = false;
       const isLeft = !message.outcome.ok || message.outcome.value;
       if (state.isStale) reconcile(state, ctx);
-      else if (isLeft) ctx.after('look', RETRY_MS, CHECK);
+      else if (isLeft) ctx.after('reconcile', RETRY_MS, CHECK);
     } else reconcile(state, ctx);
     return state;
   },
@@ -190,6 +195,6 @@ export const spreadingDuty = (deps: SpreadingDependencies): DutyDefinition => ({
   name: SPREADING_DUTY,
   writes: {},
   need: whileFederated(deps.store),
-  spawn: (spawn, fence) =>
-    spawn(workName(SPREADING_DUTY, fence), spreadingActor, { ...deps, fence }, WORK_SUPERVISION),
+  spawn: (spawn, lock) =>
+    spawn(workName(SPREADING_DUTY, lock), spreadingActor, { ...deps, lock }, WORK_SUPERVISION),
 });

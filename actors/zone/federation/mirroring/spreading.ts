@@ -12,15 +12,15 @@ import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
-import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
-import type { Charter, SharedNamespace } from '../../../objects/federation/charter.ts';
+import { charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
+import type { Charter, SpreadNamespace } from '../../../objects/federation/charter.ts';
 import { chosenZones } from '../../../objects/federation/claim-zones.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { reportsPrefix, type VolumeReport } from '../../../objects/federation/volume-reports.ts';
 import { countsPrefix, type ZoneCounts } from '../../../objects/federation/zone-records.ts';
 
-export type Spread =
+export type SpreadPlan =
   /** The charter is as it should be. */
   | { readonly type: 'done' }
   /** Only these zones should have the namespace; `all` includes zones that join later. */
@@ -34,7 +34,7 @@ export type Spread =
   /** The namespace is deleted, but stays in the charter until these zones have seen the deletion. */
   | { readonly type: 'wait'; readonly for: readonly string[] };
 
-const DONE: Spread = { type: 'done' };
+const DONE: SpreadPlan = { type: 'done' };
 
 /** The zones that the Placement names and the charter knows, plus this zone, which is the home zone. */
 function wantedOf(
@@ -90,10 +90,10 @@ const runsOnceIn = (
     }),
   );
 
-const zonesOf = (charter: Charter, shared: SharedNamespace): readonly string[] =>
+const zonesOf = (charter: Charter, shared: SpreadNamespace): readonly string[] =>
   shared.zones ?? Object.keys(charter.zones);
 
-export function spreadOf(view: ObjectView, records: StoreView, namespace: string): Spread {
+export function planSpread(view: ObjectView, records: StoreView, namespace: string): SpreadPlan {
   const charter = charterOf(records);
   const self = ownZone(records);
   if (charter === undefined || self === undefined) return DONE;
@@ -135,9 +135,9 @@ export function spreadOf(view: ObjectView, records: StoreView, namespace: string
 export function droppedBy(
   records: StoreView,
   namespace: string,
-  spread: Spread,
+  spread: SpreadPlan,
 ): readonly string[] {
-  const { among = [], self } = sharingOf(records, namespace) ?? {};
+  const { among = [], self } = spreadOf(records, namespace) ?? {};
   const stays = (zone: string): boolean =>
     spread.type === 'share' &&
     (spread.zones === 'all' || spread.zones.includes(zone)) &&
@@ -150,12 +150,12 @@ export function spreadIn(
   charter: Charter,
   namespace: string,
   self: string,
-  spread: Spread,
+  spread: SpreadPlan,
 ): Charter {
   const { [namespace]: known, ...others } = charter.namespaces;
   if (spread.type === 'end') return { ...charter, namespaces: others };
   if (spread.type !== 'share') return charter;
-  const { home, term, writers }: SharedNamespace = known ?? {
+  const { home, term, writers }: SpreadNamespace = known ?? {
     home: self,
     term: charter.version + 1,
   };

@@ -4,12 +4,7 @@
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import {
-  charterOf,
-  ownZone,
-  isSharedWith,
-  sharingOf,
-} from '../../../objects/federation/charter.ts';
+import { charterOf, ownZone, isSpreadTo, spreadOf } from '../../../objects/federation/charter.ts';
 import { syncedNamespacesPrefix } from '../../../objects/federation/home-zone.ts';
 import { parseAssignmentKey, wasPassedOn } from '../../../objects/federation/job-assignments.ts';
 import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
@@ -44,10 +39,10 @@ export function staleRecords(view: ObjectView, records: StoreView): readonly Cha
     return workload !== undefined && wasPassedOn(records, about!.kind, workload);
   };
   const stale = [
-    ...BY_NAMESPACE.flatMap(under).filter(({ path }) => sharingOf(records, path[0]!) === undefined),
+    ...BY_NAMESPACE.flatMap(under).filter(({ path }) => spreadOf(records, path[0]!) === undefined),
     ...BY_ZONE.flatMap(under).filter(
       ({ key, path: [zone = '', namespace = ''] }) =>
-        !isSharedWith(records, namespace, zone) &&
+        !isSpreadTo(records, namespace, zone) &&
         !isLastReport(key, zone, namespace) &&
         !isPassedOn(key, zone),
     ),
@@ -55,7 +50,7 @@ export function staleRecords(view: ObjectView, records: StoreView): readonly Cha
   const synced = under(syncedNamespacesPrefix).flatMap(
     ({ key, path: [zone = ''] }): readonly Change[] => {
       const all = Object.entries(syncedNamespacesOf(records, zone));
-      const shared = all.filter(([namespace]) => isSharedWith(records, namespace, zone));
+      const shared = all.filter(([namespace]) => isSpreadTo(records, namespace, zone));
       const value = JSON.stringify(Object.fromEntries(shared));
       return shared.length === all.length ? [] : [{ key, revision: 0, value }];
     },

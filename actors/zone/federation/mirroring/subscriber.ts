@@ -13,7 +13,7 @@ import type { KindId } from '../../../kinds/kinds.ts';
 import { isOptionalKind } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsAgreedBy } from '../../../objects/federation/optional-kinds.ts';
 import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
-import { ownZone, isSharedWith, sharingOf } from '../../../objects/federation/charter.ts';
+import { ownZone, isSpreadTo, spreadOf } from '../../../objects/federation/charter.ts';
 import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
 import { compare, type Comparison, type Listed } from './comparison.ts';
 import {
@@ -61,7 +61,7 @@ type Changes = Extract<PublisherMessage, { type: 'changes' }>;
 export async function mirrorZone(
   deps: SubscriberDependencies,
   zone: string,
-  talk: MessageStream,
+  connection: MessageStream,
 ): Promise<void> {
   const { store, objects, clock, log } = deps;
   const records = store.view;
@@ -77,7 +77,7 @@ export async function mirrorZone(
   const adopting = new Set<string>();
   const timers = new Map<string, Timer>();
 
-  const ask = (request: SubscriberMessage): Promise<void> => talk.say(request);
+  const ask = (request: SubscriberMessage): Promise<void> => connection.send(request);
   const askAgain = (namespace: string, afterMs = RETRY_MS): void => {
     timers.get(namespace)?.cancel();
     // Ignore send errors: a broken stream ends the receive loop below anyway.
@@ -102,7 +102,7 @@ export async function mirrorZone(
   };
 
   const report = async (namespace: string, found: Found): Promise<void> => {
-    const { home } = sharingOf(records, namespace) ?? {};
+    const { home } = spreadOf(records, namespace) ?? {};
     // Only the home zone's list has objects, so a third zone's list resolves no conflict.
     if (home !== zone && home !== self) return;
     const change = conflictChange(self, namespace, found);
@@ -135,7 +135,7 @@ export async function mirrorZone(
 
   /** Whether something is left to do that only another list resumes, although the namespace is in sync. */
   const needsList = (namespace: string): boolean =>
-    sharingOf(records, namespace)?.home === zone &&
+    spreadOf(records, namespace)?.home === zone &&
     (conflictOf(records, self, namespace)?.shadowed !== undefined ||
       openReplays(objects.view, records, namespace, zone).length > 0);
 
@@ -201,9 +201,9 @@ export async function mirrorZone(
     lists.set(namespace, list);
     if (!isLast) return;
     lists.delete(namespace);
-    const sharing = sharingOf(records, namespace);
+    const spread = spreadOf(records, namespace);
     // The zone with the older charter will learn the newer one, and then a new list is sent.
-    if (sharing?.term !== term || !isSharedWith(records, namespace, zone)) return;
+    if (spread?.term !== term || !isSpreadTo(records, namespace, zone)) return;
     if (isAdopting) adopting.add(namespace);
     else adopting.delete(namespace);
     const kinds = kindsAgreedBy(records, namespace, [self]).filter((kind) =>
@@ -213,13 +213,13 @@ export async function mirrorZone(
     const known = synced.get(namespace);
     const isSameLog = known === undefined || known[1] === epoch;
     const mayRollBack =
-      !isSameLog && sharing.home === zone && records.get(acceptedKey(namespace)) === undefined;
+      !isSameLog && spread.home === zone && records.get(acceptedKey(namespace)) === undefined;
     if (mayRollBack) frozen.add(namespace);
     else frozen.delete(namespace);
     const compared = compare(objects.view, records, {
       teller: zone,
       namespace,
-      isHome: sharing.home === zone,
+      isHome: spread.home === zone,
       keys: list,
       kinds,
       isAdopting,
@@ -301,7 +301,7 @@ export async function mirrorZone(
   }
   for (const namespace of synced.keys()) if (needsList(namespace)) askAgain(namespace);
   try {
-    for await (const message of talk.hear<PublisherMessage>(publisherMessage)) {
+    for await (const message of connection.receive<PublisherMessage>(publisherMessage)) {
       await (message.type === 'list' ? listed(message) : changed(message));
     }
   } finally {

@@ -13,7 +13,7 @@ import {
 } from '../../../objects/federation/claim-zones.ts';
 import { isEphemeral } from '../../../objects/federation/volume-reports.ts';
 import { hasGeoClass } from '../../../objects/federation/writer-workloads.ts';
-import { UNREPLICATED_FROM } from '../../../objects/federation/writers.ts';
+import { UNREPLICATED_FROM } from '../../../objects/federation/primary-record.ts';
 import { listed, named } from './mirror-conflict.ts';
 
 type Records = Pick<StoreView, 'get' | 'range'>;

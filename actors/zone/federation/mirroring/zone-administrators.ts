@@ -6,7 +6,7 @@
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { charterKey, charterOf, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterKey, charterOf, spreadOf } from '../../../objects/federation/charter.ts';
 import {
   ADMINISTRATORS_BINDING,
   administratorsOf,
@@ -22,11 +22,11 @@ export function bindZones(
   namespace: string,
 ): Plan {
   const binding = view.get('RoleBinding', namespace, ADMINISTRATORS_BINDING);
-  const sharing = sharingOf(records, namespace);
-  if (binding === undefined || sharing?.isHome !== true) return NO_PLAN;
+  const spread = spreadOf(records, namespace);
+  if (binding === undefined || spread?.isHome !== true) return NO_PLAN;
   const { metadata, subjects = [] } = binding;
   const bound = metadata.annotations?.[BOUND_ZONES]?.split(',').filter((zone) => zone !== '') ?? [];
-  const zones = sharing.among.filter((zone) => !bound.includes(zone));
+  const zones = spread.among.filter((zone) => !bound.includes(zone));
   if (zones.length === 0) return NO_PLAN;
   const added = zones
     .map(administratorsOf)

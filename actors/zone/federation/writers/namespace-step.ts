@@ -6,29 +6,29 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ActorSystem, Clock, Logger, Random } from '../../../../runtime/index.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import { charterKey, charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
-import type { Charter, CharterClient, Writers } from '../../../objects/federation/charter.ts';
+import { charterKey, charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
+import type { Charter, CharterClient, PrimaryRecord } from '../../../objects/federation/charter.ts';
 import { isQuorum } from '../../../objects/federation/quorum.ts';
-import { takeoverText, writersReport } from '../../../objects/federation/writer-status.ts';
-import type { WritersReport } from '../../../objects/federation/writer-status.ts';
+import { takeoverText, replicationReport } from '../../../objects/federation/writer-status.ts';
+import type { ReplicationReport } from '../../../objects/federation/writer-status.ts';
 import {
   standbysOf,
   UNREPLICATED_FROM,
-  withWriters,
-  writersIn,
-  writersOf,
-} from '../../../objects/federation/writers.ts';
+  withPrimary,
+  primaryIn,
+  primaryOf,
+} from '../../../objects/federation/primary-record.ts';
 import { updateRecord } from '../../../objects/federation/zone-records.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { requestVolumeStatuses } from '../../../objects/storage/geo-protocol.ts';
 import { nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import type { Note } from '../../duties/controller.ts';
-import { fenceCompare, type Fence } from '../../duties/duty.ts';
+import { lockCompare, type DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { NOT_FENCED } from '../charter/takeover-rule.ts';
 import { unchanged } from '../charter/vote.ts';
-import { desiredWriters, supportsReplication } from './primary-plan.ts';
-import { needsEvidence, nextWriters, standbyReport } from './takeover-plan.ts';
+import { desiredPrimary, supportsReplication } from './primary-plan.ts';
+import { needsEvidence, nextPrimary, standbyReport } from './takeover-plan.ts';
 import type { FenceEvidence, StandbyObservation } from './takeover-plan.ts';
 import { geoVolumesOf, nextObjectWrites, nodeForStandby } from './volume-plan.ts';
 
@@ -51,33 +51,45 @@ export interface WritersDependencies {
 }
 
 interface StepDependencies extends WritersDependencies {
-  readonly fence: Fence;
+  readonly lock: DutyLock;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
 }
 
 /** The wall clock may have been set since a moment, so the moment is dated by the clock's present reading. */
-export const wallTimeOf = (clock: Clock, monotonicMs: number): number =>
+const wallTimeOf = (clock: Clock, monotonicMs: number): number =>
   clock.wallMs() - (clock.monotonicMs() - monotonicMs);
 
-/** Asks the nodes of this zone about their volumes of the namespace. `askedMs` is on the monotonic clock. */
+interface VolumeObservation extends Pick<StandbyObservation, 'volumes'> {
+  readonly askedMonotonicMs: number;
+}
+
+export const inWallTime = (
+  clock: Clock,
+  { volumes, askedMonotonicMs }: VolumeObservation,
+): StandbyObservation => ({ volumes, askedMs: wallTimeOf(clock, askedMonotonicMs) });
+
+/** Asks the nodes of this zone about their volumes of the namespace. */
 export async function observeVolumes(
   { system, mesh, objects }: Pick<WritersDependencies, 'system' | 'mesh' | 'objects'>,
   clock: Clock,
   namespace: string,
-): Promise<StandbyObservation> {
-  const askedMs = clock.monotonicMs();
+): Promise<VolumeObservation> {
+  const askedMonotonicMs = clock.monotonicMs();
   const volumes = geoVolumesOf(objects.view, namespace);
   const nodes = [...new Set(volumes.map((volume) => nodeOfGeoVolume(volume) ?? ''))];
   const statuses = await Promise.all(
     nodes.map((node) => requestVolumeStatuses(system, mesh, node)),
   );
-  return { askedMs, volumes: new Map(statuses.flat().map((status) => [status.id, status])) };
+  return {
+    askedMonotonicMs,
+    volumes: new Map(statuses.flat().map((status) => [status.id, status])),
+  };
 }
 
 /** Resolves as soon as a majority of voting zones has no writer lease, or when all have responded. */
-function inquire(deps: StepDependencies, charter: Charter, namespace: string) {
+function collectFenceEvidence(deps: StepDependencies, charter: Charter, namespace: string) {
   const freeAt: Record<string, number> = {};
   return new Promise<FenceEvidence['freeAt'] | undefined>((resolve) => {
     const asked = charter.voters.map(async (zone) => {
@@ -92,9 +104,9 @@ function inquire(deps: StepDependencies, charter: Charter, namespace: string) {
 function reportOf(
   { store, objects: { view } }: StepDependencies,
   namespace: string,
-  seen: StandbyObservation,
+  seen: VolumeObservation,
 ) {
-  const writers = writersOf(store.view, namespace);
+  const primary = primaryOf(store.view, namespace);
   const isCopying = (source: string): boolean => {
     const [id = '', term] = source.split('/');
     return (
@@ -106,13 +118,13 @@ function reportOf(
     const source = metadata.annotations?.[UNREPLICATED_FROM];
     return source === undefined || isCopying(source) ? [] : metadata.name;
   });
-  const lacksSpace = Object.values(writers?.claims ?? {}).some(
+  const lacksSpace = Object.values(primary?.claims ?? {}).some(
     (claim) => !view.get('PersistentVolume', '', claim.id) && !nodeForStandby(view, claim),
   );
   const isStandby =
-    writers !== undefined && standbysOf(writers).includes(ownZone(store.view) ?? '');
-  const report: WritersReport = {
-    ...(isStandby && standbyReport(writers, seen)),
+    primary !== undefined && standbysOf(primary).includes(ownZone(store.view) ?? '');
+  const report: ReplicationReport = {
+    ...(isStandby && standbyReport(primary, seen)),
     ...(isStandby &&
       lacksSpace && { problem: 'none of its nodes supports Btrfs and has enough space' }),
     ...(lacksSpace && { lacksSpace }),
@@ -121,8 +133,12 @@ function reportOf(
   return Object.keys(report).length === 0 ? undefined : report;
 }
 
-function takeoverNotes({ view }: Objects, namespace: string, writers: Writers): readonly Note[] {
-  const { takeover, zone, statefulSets } = writers;
+function takeoverNotes(
+  { view }: Objects,
+  namespace: string,
+  primary: PrimaryRecord,
+): readonly Note[] {
+  const { takeover, zone, statefulSets } = primary;
   const about = [
     ['Placement', PLACEMENT_NAME] as const,
     ...statefulSets.map((name) => ['StatefulSet', name] as const),
@@ -150,11 +166,12 @@ export function createNamespaceStep(
   /** Retained across attempts, so that a slow vote does not raise the bound on the data loss. */
   let evidence: { readonly freeAt: FenceEvidence['freeAt']; readonly atMs: number } | undefined;
   let stopped: { readonly at: number; readonly sinceMs: number } | undefined;
-  let restsUntilMs = -Infinity;
+  /** After a move has timed out, no evacuation begins another before this time. */
+  let pausedUntilMs: number | undefined;
   let failure = '';
 
   const write = async (writes: readonly ObjectWrite[], report: ReturnType<typeof updateRecord>) => {
-    const compare = [fenceCompare(deps.fence), unchanged(records, charterKey)];
+    const compare = [lockCompare(deps.lock), unchanged(records, charterKey)];
     const written = await objects.write(
       writes,
       { compare, success: report },
@@ -170,12 +187,12 @@ export function createNamespaceStep(
 
   /** Proposes the record, unless another zone has changed it since the decision. */
   async function propose(
-    known: Writers | undefined,
-    next: (charter: Charter) => Writers | undefined,
+    known: PrimaryRecord | undefined,
+    next: (charter: Charter) => PrimaryRecord | undefined,
   ) {
     const changed = await deps.charter.change((charter) =>
-      Object.hasOwn(charter.namespaces, namespace) && sameJson(writersIn(charter, namespace), known)
-        ? ok(withWriters(charter, namespace, next(charter)))
+      Object.hasOwn(charter.namespaces, namespace) && sameJson(primaryIn(charter, namespace), known)
+        ? ok(withPrimary(charter, namespace, next(charter)))
         : OUTDATED,
     );
     const why = changed.ok ? '' : changed.error.message;
@@ -185,13 +202,14 @@ export function createNamespaceStep(
     return changed;
   }
 
-  async function asPrimary(charter: Charter, known: Writers | undefined): Promise<void> {
+  async function stepAsPrimary(charter: Charter, known: PrimaryRecord | undefined): Promise<void> {
     const monotonicMs = clock.monotonicMs();
     const at = known?.move?.stoppedAt;
     if (at !== stopped?.at) stopped = at === undefined ? undefined : { at, sinceMs: monotonicMs };
-    const isLate = monotonicMs - (stopped?.sinceMs ?? Infinity) > STOP_TIMEOUT_MS;
-    if (isLate) restsUntilMs = monotonicMs + STOP_TIMEOUT_MS;
-    const isMoveStuck = isLate || (known?.move === undefined && monotonicMs < restsUntilMs);
+    const isLate = stopped !== undefined && monotonicMs - stopped.sinceMs > STOP_TIMEOUT_MS;
+    if (isLate) pausedUntilMs = monotonicMs + STOP_TIMEOUT_MS;
+    const isPaused = pausedUntilMs !== undefined && monotonicMs < pausedUntilMs;
+    const isMoveStuck = isLate || (isPaused && known?.move === undefined);
     const facts = {
       view: objects.view,
       records,
@@ -200,43 +218,43 @@ export function createNamespaceStep(
       monotonicMs,
       isMoveStuck,
     };
-    const next = desiredWriters(facts, charter);
+    const next = desiredPrimary(facts, charter);
     if (!sameJson(next, known)) await propose(known, () => next);
   }
 
   /** Resolves with whether the old writers may be about to lose their leases. */
-  async function asStandby(
+  async function stepAsStandby(
     charter: Charter,
-    known: Writers,
-    seen: StandbyObservation,
+    known: PrimaryRecord,
+    seen: VolumeObservation,
   ): Promise<boolean> {
     const self = ownZone(records) ?? '';
     // A zone of an earlier release may have changed the voters without a new version of the fence.
     const isWatching =
       needsEvidence(known, self, seen) &&
-      federation.zones().every((one) => !one.isHeard || supportsReplication(one));
+      federation.zones().every((one) => !one.isReachable || supportsReplication(one));
     if (!isWatching) evidence = undefined;
     else if (evidence === undefined) {
-      const freeAt = await inquire(deps, charter, namespace);
+      const freeAt = await collectFenceEvidence(deps, charter, namespace);
       evidence = freeAt && { freeAt, atMs: clock.monotonicMs() };
     }
     const dated = evidence && {
       freeAt: evidence.freeAt,
       fencedMs: Math.ceil(wallTimeOf(clock, evidence.atMs)),
     };
-    const observed = { ...seen, askedMs: wallTimeOf(clock, seen.askedMs) };
-    const next = (base: Charter): Writers => nextWriters(base, known, self, observed, dated);
+    const observed = inWallTime(clock, seen);
+    const next = (base: Charter): PrimaryRecord => nextPrimary(base, known, self, observed, dated);
     if (next(charter) === known) return isWatching;
     const decided = await propose(known, next);
-    const writers = writersOf(records, namespace);
-    if (decided.ok && writers?.zone === self) {
-      log[writers.takeover?.type === 'move' ? 'info' : 'warn'](
-        takeoverText(self, writers.takeover!),
+    const primary = primaryOf(records, namespace);
+    if (decided.ok && primary?.zone === self) {
+      log[primary.takeover?.type === 'move' ? 'info' : 'warn'](
+        takeoverText(self, primary.takeover!),
         { namespace },
       );
       const moment = { nowMs: clock.wallMs(), random };
       await write(
-        noteWrites(objects.view, takeoverNotes(objects, namespace, writers), WRITERS_DUTY, moment),
+        noteWrites(objects.view, takeoverNotes(objects, namespace, primary), WRITERS_DUTY, moment),
         [],
       );
     }
@@ -250,15 +268,17 @@ export function createNamespaceStep(
     const charter = charterOf(records);
     const self = ownZone(records);
     if (charter === undefined || self === undefined) return CHECK_INTERVAL_MS;
-    const reachable = federation.zones().flatMap(({ name, isHeard }) => (isHeard ? name : []));
+    const reachable = federation
+      .zones()
+      .flatMap(({ name, isReachable }) => (isReachable ? name : []));
     const facts = { view: objects.view, records, namespace, volumes: seen.volumes, reachable };
     const writes = nextObjectWrites(facts, { nowMs: clock.wallMs(), random });
-    const content = sharingOf(records, namespace) && reportOf(deps, namespace, seen);
-    const report = updateRecord(records, writersReport.key(self, namespace), content);
+    const content = spreadOf(records, namespace) && reportOf(deps, namespace, seen);
+    const report = updateRecord(records, replicationReport.key(self, namespace), content);
     if (writes.length + report.length > 0 && (await write(writes, report))) return 0;
-    const known = writersIn(charter, namespace);
-    if (known === undefined || known.zone === self) await asPrimary(charter, known);
-    else if (standbysOf(known).includes(self) && (await asStandby(charter, known, seen)))
+    const known = primaryIn(charter, namespace);
+    if (known === undefined || known.zone === self) await stepAsPrimary(charter, known);
+    else if (standbysOf(known).includes(self) && (await stepAsStandby(charter, known, seen)))
       return WATCH_INTERVAL_MS;
     return known?.move?.to === self ? MOVE_INTERVAL_MS : CHECK_INTERVAL_MS;
   };

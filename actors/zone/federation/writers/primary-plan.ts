@@ -5,18 +5,23 @@ import type { ZoneObservation } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { maxDataLossMs, PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { isActive } from '../../../kinds/skein/placement-confirmation.ts';
-import { sharingOf } from '../../../objects/federation/charter.ts';
-import type { Charter, ReplicatedClaim, Writers } from '../../../objects/federation/charter.ts';
-import { writersReport } from '../../../objects/federation/writer-status.ts';
+import {
+  spreadOf,
+  type Charter,
+  type ReplicatedClaim,
+  type PrimaryRecord,
+} from '../../../objects/federation/charter.ts';
+import { replicationReport } from '../../../objects/federation/writer-status.ts';
 import {
   failoverObstacle,
   geoWorkloads,
   moveObstacle,
 } from '../../../objects/federation/writer-workloads.ts';
-import { REPLACES_VOLUME, writersIn } from '../../../objects/federation/writers.ts';
+import { REPLACES_VOLUME, primaryIn } from '../../../objects/federation/primary-record.ts';
 import { finalizersOf } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { geoVolumesOf, isReleased, isStandby, REPLICATION_FINALIZER } from './volume-plan.ts';
+import { phaseOf, transition, type MoveEvent } from '../../../objects/federation/move-phases.ts';
 
 /** A standby that is unreachable for this long is replaced. Until then, it can catch up by a delta. */
 const STANDBY_TIMEOUT_MS = 600_000;
@@ -34,8 +39,8 @@ export interface PrimaryFacts {
 }
 
 /** A zone of an earlier release would neither keep the record nor respect it. */
-export const supportsReplication = ({ news }: ZoneObservation): boolean =>
-  (news?.level ?? 0) >= levelWith('geo-volumes');
+export const supportsReplication = ({ report }: ZoneObservation): boolean =>
+  (report?.level ?? 0) >= levelWith('geo-volumes');
 
 const describe = ({ metadata, spec }: Stored<'PersistentVolume'>): ReplicatedClaim => ({
   id: metadata.name,
@@ -46,7 +51,10 @@ const describe = ({ metadata, spec }: Stored<'PersistentVolume'>): ReplicatedCla
 });
 
 /** A missing volume stays listed, since its standby may have the only data. Only a released volume is dropped. */
-function claimsOf({ view, namespace }: PrimaryFacts, listed: Writers['claims']): Writers['claims'] {
+function claimsOf(
+  { view, namespace }: PrimaryFacts,
+  listed: PrimaryRecord['claims'],
+): PrimaryRecord['claims'] {
   const claims = new Map(Object.entries(listed));
   const volumes = geoVolumesOf(view, namespace).filter((volume) => !isStandby(volume));
   for (const volume of volumes.toSorted((a, b) => Number(isReleased(b)) - Number(isReleased(a)))) {
@@ -64,7 +72,7 @@ function claimsOf({ view, namespace }: PrimaryFacts, listed: Writers['claims']):
 
 const unreachableMs = ({ zones, monotonicMs }: PrimaryFacts, zone: string): number => {
   const found = zones.find(({ name }) => name === zone);
-  return found?.isHeard === true ? 0 : monotonicMs - (found?.sinceMs ?? -Infinity);
+  return found?.isReachable === true ? 0 : monotonicMs - (found?.sinceMs ?? -Infinity);
 };
 
 /** The zones that may hold the volumes, in the order of the Placement. */
@@ -72,7 +80,7 @@ function allowedZones(
   { view, records, namespace }: PrimaryFacts,
   charter: Charter,
 ): readonly string[] {
-  const { among = [], leaving = [], self } = sharingOf(records, namespace) ?? {};
+  const { among = [], leaving = [], self } = spreadOf(records, namespace) ?? {};
   const order = view.get('Placement', namespace, PLACEMENT_NAME)?.spec?.zones ?? [];
   return among
     .filter((zone) => zone !== self && !leaving.includes(zone) && !charter.zones[zone]?.isDrained)
@@ -83,46 +91,48 @@ function standbyOf(facts: PrimaryFacts, charter: Charter, current: string | unde
   const { records, namespace, zones } = facts;
   const allowed = allowedZones(facts, charter);
   const hasSpace = (zone: string): boolean =>
-    !writersReport.read(records, zone, namespace)?.lacksSpace;
+    !replicationReport.read(records, zone, namespace)?.lacksSpace;
   const isFit = (zone: string): boolean =>
     hasSpace(zone) &&
-    zones.some((one) => one.name === zone && one.isHeard && supportsReplication(one));
+    zones.some((one) => one.name === zone && one.isReachable && supportsReplication(one));
   const kept = allowed.find((zone) => zone === current);
   if (kept !== undefined && hasSpace(kept) && unreachableMs(facts, kept) < STANDBY_TIMEOUT_MS)
     return kept;
   // A standby in a drained zone is better than none.
-  const isMember = sharingOf(records, namespace)?.leaving?.includes(current ?? '') !== true;
+  const isMember = spreadOf(records, namespace)?.leaving?.includes(current ?? '') !== true;
   return allowed.find(isFit) ?? (isMember && charter.zones[current ?? ''] ? current : undefined);
 }
 
-function moveOf(
+/** The primary zone begins a move when it is evacuated, and cancels a move that cannot end. */
+function moveEventOf(
   facts: PrimaryFacts,
   charter: Charter,
-  writers: Writers,
+  primary: PrimaryRecord,
   obstacle: string | undefined,
-) {
-  const { move, standby, zone } = writers;
-  if (move?.isForced === true) return move;
-  if (facts.isMoveStuck || obstacle !== undefined) return undefined;
+): MoveEvent | undefined {
+  const { move, standby, zone } = primary;
+  const phase = phaseOf(primary);
+  // Only an administrator ends a forced move: the target may be about to take over.
+  if (phase === 'forced') return undefined;
+  if (facts.isMoveStuck || obstacle !== undefined) return { type: 'cancel' };
   const allowed = allowedZones(facts, charter);
+  if (phase !== 'replicating') {
+    const canEnd = allowed.includes(move!.to) && unreachableMs(facts, move!.to) < TARGET_TIMEOUT_MS;
+    return canEnd ? undefined : { type: 'cancel' };
+  }
   const isLeaving =
     charter.zones[zone]?.isDrained === true ||
     charter.namespaces[facts.namespace]?.leaving?.includes(zone) === true;
-  if (move === undefined) {
-    const isReady =
-      standby !== undefined && allowed.includes(standby) && unreachableMs(facts, standby) === 0;
-    return isLeaving && isReady ? { to: standby } : undefined;
-  }
-  return allowed.includes(move.to) && unreachableMs(facts, move.to) < TARGET_TIMEOUT_MS
-    ? move
-    : undefined;
+  const isReady =
+    standby !== undefined && allowed.includes(standby) && unreachableMs(facts, standby) === 0;
+  return isLeaving && isReady ? { type: 'move', to: standby } : undefined;
 }
 
 /** The record that this zone wants. It leaves the record of another primary zone as it is. */
-export function desiredWriters(facts: PrimaryFacts, charter: Charter): Writers | undefined {
+export function desiredPrimary(facts: PrimaryFacts, charter: Charter): PrimaryRecord | undefined {
   const { view, records, namespace, zones } = facts;
-  const known = writersIn(charter, namespace);
-  const self = sharingOf(records, namespace)?.self;
+  const known = primaryIn(charter, namespace);
+  const self = spreadOf(records, namespace)?.self;
   if (
     self === undefined ||
     (known === undefined ? !zones.every(supportsReplication) : known.zone !== self)
@@ -154,5 +164,6 @@ export function desiredWriters(facts: PrimaryFacts, charter: Charter): Writers |
       }
     : undefined;
   const next = { ...known, zone: self, standby, claims, statefulSets, fence };
-  return { ...next, move: moveOf(facts, charter, next, moveObstacle(workloads)) };
+  const event = moveEventOf(facts, charter, next, moveObstacle(workloads));
+  return event === undefined ? next : transition(next, event, charter.version + 1);
 }

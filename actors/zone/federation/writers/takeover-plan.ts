@@ -4,16 +4,17 @@ import type {
   Charter,
   ReplicatedClaim,
   Takeover,
-  Writers,
+  PrimaryRecord,
 } from '../../../objects/federation/charter.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import {
   DETECTION_MS,
   protectionKey,
   UNKNOWN_SINCE_MS,
-  type WritersReport,
+  type ReplicationReport,
 } from '../../../objects/federation/writer-status.ts';
 import { takenMsOf, termOf, type VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
+import { phaseOf, transition, type MoveEvent } from '../../../objects/federation/move-phases.ts';
 
 /** The writers are stopped once a pull is this quick, or after so many pulls if they write too fast for that. */
 const QUICK_PULL_MS = 2_000;
@@ -23,7 +24,7 @@ const SILENT_MS = 12_000;
 /** Without automatic failover, an older snapshot counts as lagging. */
 const LAG_LIMIT_MS = 60_000;
 
-/** The status of this zone's volumes, by id. Their ages were measured after `askedMs`. */
+/** The status of this zone's volumes, by id. Their ages were measured after the wall-clock time `askedMs`. */
 export interface StandbyObservation {
   readonly volumes: ReadonlyMap<string, VolumeStatus>;
   readonly askedMs: number;
@@ -35,114 +36,136 @@ export interface FenceEvidence {
   readonly fencedMs: number;
 }
 
-const statusesOf = ({ claims }: Writers, { volumes }: StandbyObservation) =>
+const statusesOf = ({ claims }: PrimaryRecord, { volumes }: Pick<StandbyObservation, 'volumes'>) =>
   Object.values(claims).map(({ id }) => volumes.get(id));
 
 /**
  * All writes before this time are in the snapshots. Undefined if a volume has no snapshot. Only a pull in this run of the
  * peer dates a snapshot: the time in its name is from the primary's clock, and a wall clock may have been set since.
  */
-export function replicatedUntilMs(writers: Writers, seen: StandbyObservation): number | undefined {
-  const statuses = statusesOf(writers, seen);
+export function replicatedUntilMs(
+  primary: PrimaryRecord,
+  seen: StandbyObservation,
+): number | undefined {
+  const statuses = statusesOf(primary, seen);
   if (statuses.some((status) => status?.snapshot === undefined)) return undefined;
   const ages = statuses.flatMap((status) => status?.synced?.ageMs ?? []);
   if (ages.length < statuses.length) return UNKNOWN_SINCE_MS;
   return Math.floor(seen.askedMs - Math.max(0, ...ages));
 }
 
-const isFinal = (status: VolumeStatus | undefined, { move }: Writers): boolean =>
+/** Whether the snapshot was taken after the writers had stopped for this very move, and so has all their writes. */
+const isFinal = (status: VolumeStatus | undefined, { move }: PrimaryRecord): boolean =>
   move?.stoppedAt !== undefined && status?.synced?.finalAt === move.stoppedAt;
 
 const isSilent = (status: VolumeStatus | undefined): boolean =>
   (status?.silentMs ?? 0) >= SILENT_MS;
 
-/** Whether this zone would take over if the old writers turned out to be fenced. */
-export function needsEvidence(writers: Writers, self: string, seen: StandbyObservation): boolean {
-  const statuses = statusesOf(writers, seen);
-  if (writers.move?.isForced === true)
-    return (
-      writers.move.to === self && statuses.every((one) => isFinal(one, writers) || isSilent(one))
-    );
-  const { fence, standby } = writers;
-  return (
-    standby === self &&
-    fence !== undefined &&
-    // The writers have confirmed their deadlines, and the age of each snapshot is known.
-    statuses.every((one) => one?.synced?.fence === fence.version) &&
-    statuses.some((one) => isSilent(one) || one?.synced?.isLeaseHeld === false)
-  );
+function hasCaughtUp(status: VolumeStatus | undefined): boolean {
+  const { moveRounds = 0, synced, problem } = status ?? {};
+  // A pull from before the move says nothing about how long the writers would be stopped.
+  if (moveRounds === 0 || synced === undefined || problem !== undefined) return false;
+  return synced.tookMs < QUICK_PULL_MS || moveRounds >= MOVE_ROUNDS_LIMIT;
 }
 
-function takenOver(
-  charter: Charter,
-  writers: Writers,
+/** Whether this zone would take over if the old writers turned out to be fenced. */
+export function needsEvidence(
+  primary: PrimaryRecord,
   self: string,
-  seen: StandbyObservation,
+  seen: Pick<StandbyObservation, 'volumes'>,
+): boolean {
+  const statuses = statusesOf(primary, seen);
+  if (phaseOf(primary) === 'forced') {
+    // A primary that still sends is given time for its final snapshot, so that no more is lost than necessary.
+    return (
+      primary.move!.to === self && statuses.every((one) => isFinal(one, primary) || isSilent(one))
+    );
+  }
+  const { fence, standby } = primary;
+  if (standby !== self || fence === undefined) return false;
+  // An expired lease proves only that writers with a deadline have stopped. Each node has confirmed its deadlines with
+  // a pull in this run of the peer, which also dates the snapshot.
+  const areDeadlinesConfirmed = statuses.every((one) => one?.synced?.fence === fence.version);
+  const isPrimarySuspect = statuses.some(
+    (one) => isSilent(one) || one?.synced?.isLeaseHeld === false,
+  );
+  return areDeadlinesConfirmed && isPrimarySuspect;
+}
+
+/** What a standby zone knows when it decides. */
+interface StandbyFacts {
+  readonly primary: PrimaryRecord;
+  readonly self: string;
+  readonly seen: StandbyObservation;
+  readonly evidence: FenceEvidence | undefined;
+}
+
+/** Each volume must have a snapshot. */
+function promote(
+  { primary, self, seen }: StandbyFacts,
   takeover: Omit<Takeover, 'version' | 'from'>,
-): Writers {
-  const claims = Object.entries(writers.claims).map(([name, claim]): [string, ReplicatedClaim] => {
+): MoveEvent {
+  const claims = Object.entries(primary.claims).map(([name, claim]): [string, ReplicatedClaim] => {
     const status = seen.volumes.get(claim.id)!;
     const snapshot = status.synced?.snapshot ?? status.snapshot!;
+    // The term exceeds every earlier one, also that of a promoted tree which never sent a snapshot.
     const term = Math.max(claim.promoted?.term ?? 0, termOf(snapshot)) + 1;
-    return [name, { ...claim, promoted: { term, snapshot, isLossless: isFinal(status, writers) } }];
+    return [name, { ...claim, promoted: { term, snapshot, isLossless: isFinal(status, primary) } }];
   });
-  return {
-    ...writers,
-    zone: self,
-    standby: writers.zone,
-    claims: Object.fromEntries(claims),
-    move: undefined,
-    takeover: { ...takeover, version: charter.version + 1, from: writers.zone },
-  };
+  return { type: 'promote', zone: self, claims: Object.fromEntries(claims), takeover };
 }
 
-/** The record that this standby zone proposes next; `writers` itself if there is nothing to do. */
-export function nextWriters(
+/** A failover needs proof that the old writers have stopped, and a snapshot of every volume. */
+function failOverIfFenced(facts: StandbyFacts): MoveEvent | undefined {
+  const { primary, self, seen, evidence } = facts;
+  const lostSinceMs = replicatedUntilMs(primary, seen);
+  if (evidence === undefined || lostSinceMs === undefined) return undefined;
+  if (!needsEvidence(primary, self, seen)) return undefined;
+  // Nothing was written after the writers were fenced, so a later snapshot loses nothing.
+  const loss = { ...evidence, lostSinceMs: Math.min(lostSinceMs, evidence.fencedMs) };
+  if (phaseOf(primary) === 'forced') return promote(facts, { ...loss, type: 'forced' });
+  const { fence } = primary;
+  const isWithinLimit = loss.fencedMs - loss.lostSinceMs <= fence!.maxDataLossMs;
+  return isWithinLimit ? promote(facts, { ...loss, type: 'automatic' }) : undefined;
+}
+
+/** The primary zone can be lost in every phase, so a failover is possible in each. */
+function standbyEventOf(facts: StandbyFacts): MoveEvent | undefined {
+  const { primary, self, seen } = facts;
+  if (primary.move?.to !== self) return failOverIfFenced(facts);
+  const statuses = statusesOf(primary, seen);
+  if (phaseOf(primary) === 'catching-up') {
+    const stop = statuses.every(hasCaughtUp) ? ({ type: 'stop-writers' } as const) : undefined;
+    return failOverIfFenced(facts) ?? stop;
+  }
+  // The final snapshots prove that the writers have stopped, so this takeover needs no leases and loses nothing.
+  return statuses.every((one) => isFinal(one, primary))
+    ? promote(facts, { type: 'move', fencedMs: Math.floor(seen.askedMs) })
+    : failOverIfFenced(facts);
+}
+
+/** The record that this standby zone proposes next; `primary` itself if there is nothing to do. */
+export function nextPrimary(
   charter: Charter,
-  writers: Writers,
+  primary: PrimaryRecord,
   self: string,
   seen: StandbyObservation,
   evidence: FenceEvidence | undefined,
-): Writers {
-  const { move, fence } = writers;
-  const statuses = statusesOf(writers, seen);
-  if (
-    move?.to === self &&
-    move.stoppedAt !== undefined &&
-    statuses.every((one) => isFinal(one, writers))
-  )
-    return takenOver(charter, writers, self, seen, {
-      type: 'move',
-      fencedMs: Math.floor(seen.askedMs),
-    });
-  const lostSinceMs = replicatedUntilMs(writers, seen);
-  if (evidence !== undefined && lostSinceMs !== undefined && needsEvidence(writers, self, seen)) {
-    const loss = { ...evidence, lostSinceMs: Math.min(lostSinceMs, evidence.fencedMs) };
-    if (move?.isForced === true)
-      return takenOver(charter, writers, self, seen, { ...loss, type: 'forced' });
-    if (loss.fencedMs - loss.lostSinceMs <= fence!.maxDataLossMs)
-      return takenOver(charter, writers, self, seen, { ...loss, type: 'automatic' });
-  }
-  const hasCaughtUp = (status: VolumeStatus | undefined): boolean => {
-    const { moveRounds = 0, synced, problem } = status ?? {};
-    if (moveRounds === 0 || synced === undefined || problem !== undefined) return false;
-    return synced.tookMs < QUICK_PULL_MS || moveRounds >= MOVE_ROUNDS_LIMIT;
-  };
-  return move?.to === self && move.stoppedAt === undefined && statuses.every(hasCaughtUp)
-    ? { ...writers, move: { ...move, stoppedAt: charter.version + 1 } }
-    : writers;
+): PrimaryRecord {
+  const event = standbyEventOf({ primary, self, seen, evidence });
+  return event === undefined ? primary : transition(primary, event, charter.version + 1);
 }
 
 /** What a standby reports. The text has no changing numbers, so that the record is written only on a change. */
 export function standbyReport(
-  writers: Writers,
-  { volumes }: StandbyObservation,
-): Pick<WritersReport, 'protects' | 'problem'> {
-  const { fence } = writers;
+  primary: PrimaryRecord,
+  { volumes }: Pick<StandbyObservation, 'volumes'>,
+): Pick<ReplicationReport, 'protects' | 'problem'> {
+  const { fence } = primary;
   const limitMs = fence
     ? Math.max(2 * SILENT_MS, fence.maxDataLossMs - DETECTION_MS)
     : LAG_LIMIT_MS;
-  for (const [name, { id }] of Object.entries(writers.claims)) {
+  for (const [name, { id }] of Object.entries(primary.claims)) {
     const status = volumes.get(id);
     if (status === undefined) return { problem: `no node has responded for the claim ${name}` };
     const { snapshot, synced, problem } = status;
@@ -158,5 +181,5 @@ export function standbyReport(
     if (fence !== undefined && synced.fence !== fence.version)
       return { problem: `the writers of ${name} have not confirmed that they can be fenced` };
   }
-  return { protects: protectionKey(writers) };
+  return { protects: protectionKey(primary) };
 }

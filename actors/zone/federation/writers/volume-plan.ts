@@ -9,8 +9,8 @@ import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
-import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
-import type { ReplicatedClaim, Writers } from '../../../objects/federation/charter.ts';
+import { charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
+import type { ReplicatedClaim, PrimaryRecord } from '../../../objects/federation/charter.ts';
 import {
   isWritingZone,
   replicatedClaim,
@@ -18,8 +18,8 @@ import {
   UNREPLICATED_FROM,
   unreplicatedClaimName,
   unreplicatedTerms,
-  writersOf,
-} from '../../../objects/federation/writers.ts';
+  primaryOf,
+} from '../../../objects/federation/primary-record.ts';
 import {
   deletionOf,
   finalizersOf,
@@ -148,10 +148,10 @@ function isObsoleteStandby(
   isListed: boolean,
 ): boolean {
   const self = ownZone(records) ?? '';
-  const writers = writersOf(records, namespace);
-  if (writers !== undefined && ![self, ...reachable].includes(writers.zone)) return false;
+  const primary = primaryOf(records, namespace);
+  if (primary !== undefined && ![self, ...reachable].includes(primary.zone)) return false;
   if (hasLeftZone(view, records, nodeOfGeoVolume(volume) ?? '')) return true;
-  if (isListed && standbysOf(writers!).includes(self)) return false;
+  if (isListed && standbysOf(primary!).includes(self)) return false;
   // A zone that has left the federation keeps its data, and so does a volume with unreplicated writes.
   const isFederated = Object.hasOwn(charterOf(records)?.zones ?? {}, self);
   return isFederated && volumes.get(volume.metadata.name)?.terms.length === 0;
@@ -165,10 +165,10 @@ function existingVolume(
   const { view, records, namespace } = facts;
   const id = volume.metadata.name;
   const self = ownZone(records) ?? '';
-  const writers = writersOf(records, namespace);
-  const listed = replicatedClaim(writers, volume.spec?.claimRef?.name ?? '');
+  const primary = primaryOf(records, namespace);
+  const listed = replicatedClaim(primary, volume.spec?.claimRef?.name ?? '');
   const claim = listed?.id === id ? listed : undefined;
-  const isPrimary = writers?.zone === self;
+  const isPrimary = primary?.zone === self;
   if (claim !== undefined) {
     const isResized = !isPrimary && volume.spec?.capacity?.['storage'] !== claim.storage;
     if (isStandby(volume) === isPrimary || isResized)
@@ -181,8 +181,8 @@ function existingVolume(
       ? removal(view, volume, moment)
       : [];
   }
-  const isShared = sharingOf(records, namespace) !== undefined;
-  const isWanted = claim !== undefined || (isShared && !isReleased(volume));
+  const isSpread = spreadOf(records, namespace) !== undefined;
+  const isWanted = claim !== undefined || (isSpread && !isReleased(volume));
   if (finalizersOf(volume).includes(REPLICATION_FINALIZER))
     return isWanted ? [] : [withoutFinalizer('PersistentVolume', volume, REPLICATION_FINALIZER)];
   return isWanted && !isEnding(volume)
@@ -192,14 +192,14 @@ function existingVolume(
 
 function forClaim(
   { view, records, namespace, volumes }: VolumeFacts,
-  writers: Writers,
+  primary: PrimaryRecord,
   [name, claim]: readonly [string, ReplicatedClaim],
   moment: Moment,
 ): readonly ObjectWrite[] {
   const volume = view.get('PersistentVolume', '', claim.id);
   if (volume === undefined) {
     const node =
-      standbysOf(writers).includes(ownZone(records) ?? '') && nodeForStandby(view, claim);
+      standbysOf(primary).includes(ownZone(records) ?? '') && nodeForStandby(view, claim);
     if (!node) return [];
     const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name };
     const standby = inRole(geoVolume({ ...claim, node, claimRef }), claim, false);
@@ -226,26 +226,29 @@ function forClaim(
 }
 
 /** The pods that must end because this zone may not write. Other unscheduled pods wait, with the reason. */
-const strayPods = ({ view, namespace }: VolumeFacts, writers: Writers): readonly Stored<'Pod'>[] =>
+const strayPods = (
+  { view, namespace }: VolumeFacts,
+  primary: PrimaryRecord,
+): readonly Stored<'Pod'>[] =>
   view.list('Pod', namespace).filter((pod) => {
     const owner = controllerOf(pod);
     if (isEnding(pod)) return false;
-    if (owner?.kind === 'StatefulSet' && writers.statefulSets.includes(owner.name)) return true;
+    if (owner?.kind === 'StatefulSet' && primary.statefulSets.includes(owner.name)) return true;
     const isRunning = (pod.spec?.nodeName ?? '') !== '' && !isPodTerminal(pod);
-    return isRunning && claimNamesOf(pod).some((name) => replicatedClaim(writers, name));
+    return isRunning && claimNamesOf(pod).some((name) => replicatedClaim(primary, name));
   });
 
 /** The writes that are due next: a group for one volume or pod, since each changes the facts for the others. */
 export function nextObjectWrites(facts: VolumeFacts, moment: Moment): readonly ObjectWrite[] {
   const { view, records, namespace } = facts;
-  const writers = writersOf(records, namespace);
+  const primary = primaryOf(records, namespace);
   const stray =
-    writers === undefined || isWritingZone(records, writers) ? [] : strayPods(facts, writers);
+    primary === undefined || isWritingZone(records, primary) ? [] : strayPods(facts, primary);
   const groups = [
     stray.slice(0, 20).map((pod) => podDeletion(pod, moment.nowMs)),
     ...geoVolumesOf(view, namespace).map((volume) => existingVolume(facts, volume, moment)),
-    ...Object.entries(writers?.claims ?? {}).map((entry) =>
-      forClaim(facts, writers!, entry, moment),
+    ...Object.entries(primary?.claims ?? {}).map((entry) =>
+      forClaim(facts, primary!, entry, moment),
     ),
   ];
   return groups.find((group) => group.length > 0) ?? [];

@@ -7,7 +7,12 @@ import { charterKey, charterOf } from '../../../objects/federation/charter.ts';
 import { isGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
-import { WORK_SUPERVISION, workName, type DutyDefinition, type Fence } from '../../duties/duty.ts';
+import {
+  WORK_SUPERVISION,
+  workName,
+  type DutyDefinition,
+  type DutyLock,
+} from '../../duties/duty.ts';
 import { createNamespaceStep, WRITERS_DUTY, type WritersDependencies } from './namespace-step.ts';
 
 type Sources = { readonly store: Store; readonly objects: Objects };
@@ -38,7 +43,7 @@ function watchNamespaces({ store, objects }: Sources, changed: () => void): () =
   return () => stops.forEach((stop) => stop());
 }
 
-const writersActor: Actor<never, () => void, WritersDependencies & { readonly fence: Fence }> = {
+const writersActor: Actor<never, () => void, WritersDependencies & { readonly lock: DutyLock }> = {
   start: (args, { clock, random, log }) => {
     const loops = new Map<string, ReconcileLoop>();
     const track = (): void => {
@@ -80,6 +85,6 @@ export const writersDuty = (deps: WritersDependencies): DutyDefinition => ({
     exists: () => namespacesOf(deps).size > 0,
     watch: (changed) => watchNamespaces(deps, changed),
   },
-  spawn: (spawn, fence) =>
-    spawn(workName(WRITERS_DUTY, fence), writersActor, { ...deps, fence }, WORK_SUPERVISION),
+  spawn: (spawn, lock) =>
+    spawn(workName(WRITERS_DUTY, lock), writersActor, { ...deps, lock }, WORK_SUPERVISION),
 });

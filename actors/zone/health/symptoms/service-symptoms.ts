@@ -11,7 +11,7 @@ import {
   selectorOfLabels,
 } from '../../../kinds/values/label-selectors.ts';
 import type { Labels, Selector } from '../../../kinds/values/label-selectors.ts';
-import { sharingOf } from '../../../objects/federation/charter.ts';
+import { spreadOf } from '../../../objects/federation/charter.ts';
 import { serviceRecordOf } from '../../../objects/federation/endpoint-reports.ts';
 import type { Subject } from '../../../objects/health/finding.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -283,10 +283,10 @@ function isServedElsewhere(
   { records, outages }: Observations,
   { namespace, name }: Subject,
 ): boolean {
-  const sharing = sharingOf(records, namespace);
-  return (sharing?.among ?? []).some(
+  const spread = spreadOf(records, namespace);
+  return (spread?.among ?? []).some(
     (zone) =>
-      zone !== sharing?.self &&
+      zone !== spread?.self &&
       serviceRecordOf(records, zone, namespace, name).ready > 0 &&
       !outages().some((one) => one.zone === zone),
   );

@@ -23,8 +23,8 @@ import {
 } from '../../../objects/ingress/acme-challenges.ts';
 import type { RouteWatch } from '../../../objects/ingress/route-watch.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
-import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
-import type { DutyDefinition, Fence } from '../../duties/duty.ts';
+import { lockCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import type { AcmeCertificate, AcmeChallenge, AcmeClient, RenewalWindow } from './acme-client.ts';
 import { accessTo, ACME_RETRY, acmeRequests, type AcmeRequest } from './certificate-requests.ts';
@@ -46,12 +46,12 @@ interface AcmeArguments {
   readonly client: AcmeClient;
   readonly routes: RouteWatch;
   readonly zones: CertificateZones;
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type AcmeMessage =
   | { readonly type: 'changed' }
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'noted' }
   | {
       readonly type: 'checked';
@@ -86,7 +86,7 @@ const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
       args.routes.watch({ outdated: () => undefined, problemsChanged: changed }),
     ];
     const stop = (): void => stops.forEach((one) => one());
-    ctx.self.tell({ type: 'look' });
+    ctx.self.tell({ type: 'reconcile' });
     return {
       ...args,
       records: new Map(),
@@ -97,8 +97,8 @@ const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
     };
   },
   receive: (state, message, ctx) => {
-    if (message.type === 'changed') ctx.after('look', SETTLE_MS, { type: 'look' });
-    else if (message.type === 'look') checkCertificates(state, ctx);
+    if (message.type === 'changed') ctx.after('reconcile', SETTLE_MS, { type: 'reconcile' });
+    else if (message.type === 'reconcile') checkCertificates(state, ctx);
     else if (message.type === 'checked') checked(state, message, ctx);
     else if (message.type === 'done') done(state, message, ctx);
     return state;
@@ -134,7 +134,7 @@ function checkCertificates(state: AcmeState, ctx: Ctx): void {
     due[0];
   if (next === undefined) {
     const soonestMs = steps.reduce((ms, { atMs }) => Math.min(ms, atMs - nowMs), CHECK_INTERVAL_MS);
-    ctx.after('look', soonestMs, { type: 'look' });
+    ctx.after('reconcile', soonestMs, { type: 'reconcile' });
     return;
   }
   const { request, action } = next;
@@ -211,7 +211,7 @@ function checked(
   const window = outcome.ok ? outcome.value : undefined;
   const record = afterCheck(recordOf(state, request), request, window, now, ctx.random.float());
   state.records.set(keyOf(request), record);
-  ctx.self.tell({ type: 'look' });
+  ctx.self.tell({ type: 'reconcile' });
 }
 
 function done(
@@ -231,7 +231,7 @@ function done(
     const why = error.message;
     ctx.log.warn('no certificate has come from the ACME server; retrying', { hosts, why });
   }
-  ctx.self.tell({ type: 'look' });
+  ctx.self.tell({ type: 'reconcile' });
 }
 
 interface IssuanceDependencies {
@@ -361,11 +361,11 @@ async function note(
 }
 
 async function write(
-  { objects, fence }: AcmeArguments,
+  { objects, lock }: AcmeArguments,
   writes: readonly ObjectWrite[],
 ): Promise<Result<void>> {
   if (writes.length === 0) return ok(undefined);
-  const also = { compare: [fenceCompare(fence)], success: [] };
+  const also = { compare: [lockCompare(lock)], success: [] };
   const written = await objects.write(writes, also, { type: 'duty', duty: NAME });
   return written.ok ? ok(undefined) : written;
 }
@@ -382,11 +382,11 @@ export const acmeDuty = (
     exists: () => objects.view.list('IngressClass').some((one) => authorityOf(one) !== undefined),
     watch: (changed) => objects.view.watch(['IngressClass'], changed),
   },
-  spawn: (spawn, fence) =>
+  spawn: (spawn, lock) =>
     spawn(
-      workName(NAME, fence),
+      workName(NAME, lock),
       acmeActor,
-      { objects, client, routes, zones, fence },
+      { objects, client, routes, zones, lock },
       WORK_SUPERVISION,
     ),
 });

@@ -3,7 +3,7 @@
 import { prefixEnd, type Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
-import { charterKey, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterKey, spreadOf } from '../../../objects/federation/charter.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { askWhetherMirrored } from '../../../objects/federation/mirror-progress.ts';
 import { canValidateByDns } from '../../../objects/global-dns/dns-challenges.ts';
@@ -34,17 +34,19 @@ export function createCertificateZones(
   const { view: records } = store;
   return {
     orderedBy: ({ namespace, secret, certificate }) => {
-      const sharing = sharingOf(records, namespace);
-      if (sharing === undefined || sharing.isHome) return undefined;
+      const spread = spreadOf(records, namespace);
+      if (spread === undefined || spread.isHome) return undefined;
       // A certificate that this zone has obtained itself is renewed here until the home zone's replaces it.
       const origin = readOrigin(records, storeKey({ kind: 'Secret', namespace, name: secret }));
-      return certificate !== undefined && origin === undefined ? undefined : sharing.home;
+      return certificate !== undefined && origin === undefined ? undefined : spread.home;
     },
     canValidateByDns: (namespace, wildcard) => canValidateByDns(records, namespace, wildcard),
-    isMirrored: (namespace) => sharingOf(records, namespace)?.isHome === true,
+    isMirrored: (namespace) => spreadOf(records, namespace)?.isHome === true,
     mirrored: async (namespace, revision, clock) => {
-      const { among = [] } = sharingOf(records, namespace) ?? {};
-      const zones = links.zones().filter(({ name, isHeard }) => isHeard && among.includes(name));
+      const { among = [] } = spreadOf(records, namespace) ?? {};
+      const zones = links
+        .zones()
+        .filter(({ name, isReachable }) => isReachable && among.includes(name));
       const waits = zones.map(async ({ name }) => {
         for (let left = MIRROR_TRIES; left > 0; left--) {
           if (await askWhetherMirrored(links, clock, name, revision)) return;

@@ -11,8 +11,8 @@ import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { FRONT_PROXY, frontProxySecret } from '../../../objects/routing/services/front-proxy.ts';
-import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
-import type { DutyDefinition, Fence } from '../../duties/duty.ts';
+import { lockCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 
 const NAME = 'front-proxy';
@@ -31,11 +31,11 @@ export type MakeFrontProxyKeys = (
 interface FrontProxyArguments {
   readonly objects: Objects;
   readonly make: MakeFrontProxyKeys;
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 async function ensureSecret(
-  { objects, make, fence }: FrontProxyArguments,
+  { objects, make, lock }: FrontProxyArguments,
   ctx: Pick<Context<never>, 'clock' | 'random'>,
 ): Promise<Result<unknown>> {
   const { namespace, name } = FRONT_PROXY;
@@ -54,7 +54,7 @@ async function ensureSecret(
     if (!made.ok) throw new Error(`the front-proxy Secret is not valid: ${made.message}`);
     return { type: 'create', kind: 'Secret', object: made.object };
   })();
-  const also = { compare: [fenceCompare(fence)], success: [] };
+  const also = { compare: [lockCompare(lock)], success: [] };
   return objects.write([write], also, { type: 'duty', duty: NAME });
 }
 
@@ -89,6 +89,6 @@ export const frontProxyDuty = (objects: Objects, make: MakeFrontProxyKeys): Duty
     kind !== 'Secret' || (namespace === FRONT_PROXY.namespace && name === FRONT_PROXY.name)
       ? undefined
       : `the duty ${NAME} may not write any other Secret`,
-  spawn: (spawn, fence) =>
-    spawn(workName(NAME, fence), frontProxyActor, { objects, make, fence }, WORK_SUPERVISION),
+  spawn: (spawn, lock) =>
+    spawn(workName(NAME, lock), frontProxyActor, { objects, make, lock }, WORK_SUPERVISION),
 });

@@ -4,8 +4,8 @@
 
 import { ok, type Actor, type Context, type Result } from '../../../../runtime/index.ts';
 import type { CertificateSigningRequest } from 'kubernetes-types/certificates/v1.d.ts';
-import type { DutyDefinition, Fence } from '../../duties/duty.ts';
-import { WORK_SUPERVISION, fenceCompare, workName } from '../../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
+import { WORK_SUPERVISION, lockCompare, workName } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Objects } from '../../../objects/objects.ts';
@@ -33,13 +33,13 @@ export interface CertificateSigner {
 interface SigningArguments {
   readonly objects: Objects;
   readonly signer: CertificateSigner;
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type Request = Stored<'CertificateSigningRequest'>;
 
 type SigningMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'done'; readonly name: string; readonly outcome: Result<unknown> };
 
 interface SigningState extends SigningArguments {
@@ -82,13 +82,13 @@ async function answerTo(
 }
 
 function settle(state: SigningState, request: Request, ctx: SigningContext): void {
-  const { objects, signer, fence } = state;
+  const { objects, signer, lock } = state;
   const name = nameOf(request);
   state.underWay.add(name);
   const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
   const write = async (): Promise<Result<unknown>> => {
     const result = await answerTo(request, signer, timestamp(moment.nowMs));
-    const also = { compare: [fenceCompare(fence)], success: [] };
+    const also = { compare: [lockCompare(lock)], success: [] };
     const behalf = { type: 'duty', duty: NAME } as const;
     if (result.ok) {
       if (result.value === undefined) return result;
@@ -117,13 +117,13 @@ function signPending(state: SigningState, ctx: SigningContext): SigningState {
 
 const signingActor: Actor<SigningMessage, SigningState, SigningArguments> = {
   start: (args, ctx) => {
-    const wake = (): void => ctx.self.tell({ type: 'look' });
+    const wake = (): void => ctx.self.tell({ type: 'reconcile' });
     const stop = args.objects.view.watch(['CertificateSigningRequest'], wake);
     wake();
     return { ...args, underWay: new Set(), stop };
   },
   receive: (state, message, ctx) => {
-    if (message.type === 'look') return signPending(state, ctx);
+    if (message.type === 'reconcile') return signPending(state, ctx);
     const { outcome } = message;
     if (outcome.ok) {
       state.underWay.delete(message.name);
@@ -143,6 +143,6 @@ const signingActor: Actor<SigningMessage, SigningState, SigningArguments> = {
 export const signingDuty = (objects: Objects, signer: CertificateSigner): DutyDefinition => ({
   name: NAME,
   writes: { CertificateSigningRequest: ['update-status'] },
-  spawn: (spawn, fence) =>
-    spawn(workName(NAME, fence), signingActor, { objects, signer, fence }, WORK_SUPERVISION),
+  spawn: (spawn, lock) =>
+    spawn(workName(NAME, lock), signingActor, { objects, signer, lock }, WORK_SUPERVISION),
 });

@@ -13,8 +13,8 @@ import { ACCOUNT_NAME_KEY, isTokenSecret } from '../../../objects/pki/token-secr
 import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 import { deletionOf, isEnding } from '../../../objects/finalizers.ts';
 import { parseWorkKey, workKey, type Moment } from '../../duties/controller.ts';
-import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
-import type { DutyDefinition, DutyNeed, Fence } from '../../duties/duty.ts';
+import { lockCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import type { DutyDefinition, DutyNeed, DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { clusterKey } from '../records.ts';
 import { filledSecret, stepFor } from './token-secret-step.ts';
@@ -31,7 +31,7 @@ export interface TokenSecretDependencies {
 }
 
 interface TokenSecretOptions extends TokenSecretDependencies {
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type TokenSecretMessage =
@@ -93,7 +93,7 @@ async function reconcile(
   key: string,
   moment: Moment,
 ): Promise<Result<unknown>> {
-  const { objects, fence } = options;
+  const { objects, lock } = options;
   const { namespace, name } = parseWorkKey(key);
   const secret = objects.view.get('Secret', namespace, name);
   if (secret === undefined || isEnding(secret)) return ok(undefined);
@@ -101,7 +101,7 @@ async function reconcile(
   if (!isTokenSecret(secret)) return ok(undefined);
   const writes = await writesFor(secret, options, moment);
   if (!writes.ok || writes.value.length === 0) return writes;
-  const also = { compare: [fenceCompare(fence)], success: [] };
+  const also = { compare: [lockCompare(lock)], success: [] };
   return objects.write(writes.value, also, { type: 'duty', duty: NAME });
 }
 
@@ -181,6 +181,6 @@ export const tokenSecretDuty = (deps: TokenSecretDependencies): DutyDefinition =
       : `the duty ${NAME} writes only Secrets that hold a ServiceAccount's token`,
   levelFeature: 'token-secrets',
   need: needOf(deps.objects.view),
-  spawn: (spawn, fence) =>
-    spawn(workName(NAME, fence), tokenSecretActor, { ...deps, fence }, WORK_SUPERVISION),
+  spawn: (spawn, lock) =>
+    spawn(workName(NAME, lock), tokenSecretActor, { ...deps, lock }, WORK_SUPERVISION),
 });

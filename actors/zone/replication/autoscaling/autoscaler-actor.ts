@@ -10,28 +10,28 @@ import type { ObjectChange, Objects } from '../../../objects/objects.ts';
 import { runsElsewhere } from '../../../objects/federation/mirror-origins.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { parseWorkKey, workKey } from '../../duties/controller.ts';
-import type { DutyDefinition, Fence } from '../../duties/duty.ts';
-import { WORK_SUPERVISION, fenceCompare, workName } from '../../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
+import { WORK_SUPERVISION, lockCompare, workName } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { decideScale } from './autoscaling-decision.ts';
 import type { Measured } from './remote-metrics.ts';
 import type { ScalingHistory } from './scaling-behavior.ts';
 import { measureTarget, NOT_MEASURED } from './target-measurement.ts';
-import type { MeasurementPorts, MetricSources } from './target-measurement.ts';
+import type { MeasurementDependencies, MetricSourceDependencies } from './target-measurement.ts';
 
 const NAME = 'autoscaler';
 const SYNC_INTERVAL_MS = 15_000;
 const CONFLICT_RETRY_MS = 500;
 
-interface AutoscalerArguments extends MeasurementPorts {
+interface AutoscalerArguments extends MeasurementDependencies {
   readonly objects: Objects;
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type AutoscalerMessage =
   | { readonly type: 'changed' }
-  | { readonly type: 'look'; readonly key: string }
+  | { readonly type: 'reconcile'; readonly key: string }
   | { readonly type: 'measured'; readonly key: string; readonly measured: Measured }
   | {
       readonly type: 'written';
@@ -76,7 +76,7 @@ function start(args: AutoscalerArguments, ctx: AutoscalerContext): AutoscalerSta
 }
 
 const scheduleSync = (key: string, delayMs: number, ctx: AutoscalerContext): void =>
-  ctx.after(`look ${key}`, delayMs, { type: 'look', key });
+  ctx.after(`reconcile ${key}`, delayMs, { type: 'reconcile', key });
 
 const read = ({ objects }: AutoscalerState, key: string) => {
   const { namespace, name } = parseWorkKey(key);
@@ -87,7 +87,7 @@ function startSync(state: AutoscalerState, key: string, ctx: AutoscalerContext):
   const autoscaler = read(state, key);
   if (autoscaler === undefined) {
     state.histories.delete(key);
-    ctx.cancel(`look ${key}`);
+    ctx.cancel(`reconcile ${key}`);
     return;
   }
   const { namespace, name } = parseWorkKey(key);
@@ -112,7 +112,7 @@ function decide(
   measured: Measured,
   ctx: AutoscalerContext,
 ): void {
-  const { objects, fence, histories } = state;
+  const { objects, lock, histories } = state;
   const autoscaler = read(state, key);
   if (autoscaler === undefined) {
     state.busy.delete(key);
@@ -124,7 +124,7 @@ function decide(
   const { writes, notes, history } = decideScale(facts, autoscaler);
   const eventWrites = noteWrites(objects.view, notes, NAME, { nowMs, random: ctx.random });
   const all = [...writes, ...eventWrites];
-  const fenced = { compare: [fenceCompare(fence)], success: [] };
+  const fenced = { compare: [lockCompare(lock)], success: [] };
   ctx.run(
     () =>
       all.length === 0
@@ -162,7 +162,7 @@ const autoscalerActor: Actor<AutoscalerMessage, AutoscalerState, AutoscalerArgum
         for (const key of keys) startSync(state, key, ctx);
         return state;
       }
-      case 'look':
+      case 'reconcile':
         startSync(state, message.key, ctx);
         return state;
       case 'measured':
@@ -183,7 +183,7 @@ export const autoscalerDuty = (
   objects: Objects,
   usage: UsageCollection,
   records: Pick<StoreView, 'get'>,
-  sources: MetricSources,
+  sources: MetricSourceDependencies,
 ): DutyDefinition => ({
   name: NAME,
   writes: {
@@ -201,11 +201,11 @@ export const autoscalerDuty = (
         if (previous === undefined) changed();
       }),
   },
-  spawn: (spawn, fence) =>
+  spawn: (spawn, lock) =>
     spawn(
-      workName(NAME, fence),
+      workName(NAME, lock),
       autoscalerActor,
-      { objects, usage, sources, records, fence },
+      { objects, usage, sources, records, lock },
       WORK_SUPERVISION,
     ),
 });

@@ -1,11 +1,14 @@
-// Measures the pods of an autoscaler's target: in this zone, and in all zones of a shared namespace.
+// Measures the pods of an autoscaler's target: in this zone, and in all zones of a spread namespace.
 
 import type { MetricSpec } from 'kubernetes-types/autoscaling/v2.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
-import { queryZones, type ZoneQueryPorts } from '../../../objects/federation/zone-queries.ts';
+import {
+  queryZones,
+  type ZoneQueryDependencies,
+} from '../../../objects/federation/zone-queries.ts';
 import type { UsageCollection } from '../../../objects/metrics/node-usage.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { otherZonesOf } from '../../../objects/replication/spread-budget.ts';
@@ -23,18 +26,18 @@ type Autoscaler = Stored<'HorizontalPodAutoscaler'>;
 export const NOT_MEASURED: Measured = { usages: new Map(), exported: new Map() };
 
 /** The sources of metrics other than the CPU and memory of this zone's pods. */
-export interface MetricSources {
+export interface MetricSourceDependencies {
   /** The series that pods export. */
   readonly series?: () => LeafSource | undefined;
   /** Reaches the servers of APIServices. */
   readonly ask?: CallService;
-  readonly federation?: ZoneQueryPorts['federation'];
+  readonly federation?: ZoneQueryDependencies['federation'];
 }
 
-export interface MeasurementPorts {
+export interface MeasurementDependencies {
   readonly objects: Pick<Objects, 'view'>;
   readonly usage: UsageCollection;
-  readonly sources: MetricSources;
+  readonly sources: MetricSourceDependencies;
   readonly records: Pick<StoreView, 'get'>;
 }
 
@@ -43,7 +46,7 @@ export interface MeasurementPorts {
  * not provide may be exported by pods. `served` are the keys of the metrics that a server provided.
  */
 async function measureHere(
-  { objects: { view }, usage, sources: { series, ask } }: MeasurementPorts,
+  { objects: { view }, usage, sources: { series, ask } }: MeasurementDependencies,
   { metadata, spec }: Autoscaler,
   { pods, selector }: ScaleTarget,
   fromServers: readonly MetricSpec[],
@@ -61,12 +64,12 @@ async function measureHere(
   return { usages, exported: new Map([...read, ...own]), served };
 }
 
-const targetOf = ({ objects }: MeasurementPorts, { metadata, spec }: Autoscaler) =>
+const targetOf = ({ objects }: MeasurementDependencies, { metadata, spec }: Autoscaler) =>
   scaleTargetOf(objects.view, metadata.namespace, spec!.scaleTargetRef);
 
 /** Measures all zones. The pods of a zone that has failed over are left out, because they have been replaced. */
 export async function measureTarget(
-  ports: MeasurementPorts,
+  ports: MeasurementDependencies,
   autoscaler: Autoscaler,
   clock: Clock,
 ): Promise<Measured> {
@@ -95,7 +98,7 @@ export async function measureTarget(
 
 /** This zone's response to the query `metrics`; undefined until it has mirrored the autoscaler. */
 export async function answerMetrics(
-  ports: MeasurementPorts,
+  ports: MeasurementDependencies,
   { namespace, name }: { readonly namespace: string; readonly name: string },
   nowMs: number,
 ): Promise<MetricsReport | undefined> {

@@ -7,8 +7,8 @@ import { ok, type Actor, type Context, type Result } from '../../../../runtime/i
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Convert } from '../../../objects/conversion/conversion.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
-import type { DutyDefinition, Fence } from '../../duties/duty.ts';
-import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
+import { lockCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import {
   forgetVersions,
   nextBatch,
@@ -25,11 +25,11 @@ const RETRY_MS = 5_000;
 interface MigrationArguments {
   readonly objects: Objects;
   readonly convert: Convert;
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type Message =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'done'; readonly outcome: Result<unknown> };
 
 interface State extends MigrationArguments {
@@ -41,12 +41,12 @@ type MigrationContext = Context<Message>;
 type Migration = Stored<typeof KIND>;
 
 /** Writes one transaction in the name of the duty. */
-const writeAll = ({ objects, fence }: State, writes: readonly ObjectWrite[]) =>
+const writeAll = ({ objects, lock }: State, writes: readonly ObjectWrite[]) =>
   writes.length === 0
     ? Promise.resolve(ok(undefined))
     : objects.write(
         writes,
-        { compare: [fenceCompare(fence)], success: [] },
+        { compare: [lockCompare(lock)], success: [] },
         { type: 'duty', duty: NAME },
       );
 
@@ -92,18 +92,18 @@ function startNextStep(state: State, ctx: MigrationContext): State {
 
 const migrationActor: Actor<Message, State, MigrationArguments> = {
   start: (args, ctx) => {
-    ctx.self.tell({ type: 'look' });
-    const unsubscribe = args.objects.view.watch([KIND], () => ctx.self.tell({ type: 'look' }));
+    ctx.self.tell({ type: 'reconcile' });
+    const unsubscribe = args.objects.view.watch([KIND], () => ctx.self.tell({ type: 'reconcile' }));
     return { ...args, isBusy: false, unsubscribe };
   },
   receive: (state, message, ctx) => {
-    if (message.type === 'look') return startNextStep(state, ctx);
+    if (message.type === 'reconcile') return startNextStep(state, ctx);
     const { outcome } = message;
     if (outcome.ok) return startNextStep({ ...state, isBusy: false }, ctx);
     ctx.log.warn('a storage version migration step failed; retrying', {
       why: outcome.error.message,
     });
-    ctx.after('again', RETRY_MS, { type: 'look' });
+    ctx.after('again', RETRY_MS, { type: 'reconcile' });
     return { ...state, isBusy: false };
   },
   stopped: ({ unsubscribe }) => unsubscribe(),
@@ -120,6 +120,6 @@ export const storageMigrationDuty = (objects: Objects, convert: Convert): DutyDe
     exists: () => objects.view.list(KIND).length > 0,
     watch: (changed) => objects.view.watch([KIND], changed),
   },
-  spawn: (spawn, fence) =>
-    spawn(workName(NAME, fence), migrationActor, { objects, convert, fence }, WORK_SUPERVISION),
+  spawn: (spawn, lock) =>
+    spawn(workName(NAME, lock), migrationActor, { objects, convert, lock }, WORK_SUPERVISION),
 });

@@ -31,7 +31,7 @@ import {
   sizedFor,
 } from './revisions.ts';
 import { rollingStep, type NextSizes, type SetSize } from './rolling-update.ts';
-import { partOf, sharedName, watchDistribution, type ZonePart } from './shared-deployment.ts';
+import { partOf, spreadName, watchDistribution, type ZonePart } from './spread-deployment.ts';
 import { templateHash } from './template-hash.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 
@@ -110,9 +110,9 @@ function createCurrent(rollout: Rollout): Stored<'ReplicaSet'> | 'name-taken' | 
   const annotations = sizeAnnotations(currentAnnotations(deployment, undefined, old), budget);
   const empty = newReplicaSet(deployment, hash, 0, annotations, moment);
   const { namespace, name } = empty.metadata;
-  if (view.get('ReplicaSet', namespace!, name!) !== undefined) return 'name-taken';
+  if (view.get('ReplicaSet', namespace, name) !== undefined) return 'name-taken';
   const step = rollingStep(budget, sizeOf(empty), old.map(sizeOf));
-  const replicas = isRecreate ? budget.desired : (step.get(name!) ?? 0);
+  const replicas = isRecreate ? budget.desired : (step.get(name) ?? 0);
   return { ...empty, spec: { ...empty.spec!, replicas } };
 }
 
@@ -270,7 +270,7 @@ function plan(rollout: Rollout, records: Records): Plan {
   return {
     writes,
     notes,
-    also: { compare: [], success: updateOwnCounts(records, sharedName(namespace, name), counts) },
+    also: { compare: [], success: updateOwnCounts(records, spreadName(namespace, name), counts) },
     requeueAfterMs: deadlineInMs(deployment, status, moment.nowMs),
   };
 }
@@ -287,7 +287,7 @@ function reconcileDeployment(
   const { namespace, name } = parseWorkKey(key);
   const deployment = view.get('Deployment', namespace, name);
   if (deployment === undefined) {
-    const success = updateOwnCounts(records, sharedName(namespace, name), undefined);
+    const success = updateOwnCounts(records, spreadName(namespace, name), undefined);
     return { writes: [], also: { compare: [], success } };
   }
   if (deployment.metadata.deletionTimestamp !== undefined) return NO_PLAN;

@@ -16,7 +16,7 @@ import {
   zoneUnreachableCondition,
 } from '../../../objects/federation/run-once-zones.ts';
 import type { Budget } from './budget.ts';
-import { plus } from './shared-deployment.ts';
+import { plus } from './spread-deployment.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 
 /** A Deployment with this value has no deadline. */

@@ -1,4 +1,4 @@
-// The records in which each zone reports its part of a PodDisruptionBudget of a shared namespace, and their sum.
+// The records in which each zone reports its part of a PodDisruptionBudget of a spread namespace, and their sum.
 //
 //   /skein/zones/counts/paris/shop/budgets/web    {"healthy":2,"pods":2,"scales":{"Deployment/web":3}}
 

@@ -111,7 +111,7 @@ export function backendOf(
     ...(pod.spec?.nodeName === undefined ? {} : { nodeName: pod.spec.nodeName }),
     ...(zone === undefined ? {} : { zone }),
     ...hintsOf(service, pod.spec?.nodeName, zone),
-    ...(hasName ? { hostname: pod.spec!.hostname! } : {}),
+    ...(hasName ? { hostname: pod.spec.hostname! } : {}),
   };
   return { endpoint, ports: portsOf(service, pod) };
 }

@@ -31,7 +31,7 @@ export interface NodeLifecycleArguments {
 }
 
 export type NodeLifecycleMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'written'; readonly node: string; readonly outcome: Result<unknown> };
 
 interface NodeLifecycleState {
@@ -125,12 +125,12 @@ function checkNodes(state: NodeLifecycleState, ctx: NodeLifecycleContext): NodeL
   const nowMs = ctx.clock.monotonicMs();
   const leadsSinceMs = state.leadsSinceMs ?? nowMs;
   if (status.staleMs > STALE_LIMIT_MS) {
-    ctx.after('retry', RETRY_MS, { type: 'look' });
+    ctx.after('retry', RETRY_MS, { type: 'reconcile' });
     return { ...state, leadsSinceMs };
   }
   const isSettled = nowMs - leadsSinceMs >= UNKNOWN_GRACE_MS;
   if (!isSettled) {
-    ctx.after('settled', UNKNOWN_GRACE_MS - (nowMs - leadsSinceMs), { type: 'look' });
+    ctx.after('settled', UNKNOWN_GRACE_MS - (nowMs - leadsSinceMs), { type: 'reconcile' });
   }
   return evaluateAll({ ...state, leadsSinceMs }, isSettled, ctx);
 }
@@ -153,7 +153,7 @@ function evaluateAll(
     return { node, status, returnsWithinMs, onItsWay: state.writing.get(name) };
   });
   const { verdicts, held, retryAfterMs } = evaluateNodes(cases, ctx.clock.wallMs());
-  if (retryAfterMs !== undefined) ctx.after('turn', retryAfterMs, { type: 'look' });
+  if (retryAfterMs !== undefined) ctx.after('turn', retryAfterMs, { type: 'reconcile' });
   const writing = new Map(state.writing);
   for (const { node, verdict } of verdicts.slice(0, WRITING_LIMIT - writing.size)) {
     const name = node.metadata.name;
@@ -183,7 +183,7 @@ export const nodeLifecycleActor: Actor<
   start: (args, ctx) => {
     let isAwake = false;
     const wake = (): void => {
-      if (!isAwake) ctx.self.tell({ type: 'look' });
+      if (!isAwake) ctx.self.tell({ type: 'reconcile' });
       isAwake = true;
     };
     const stops = [
@@ -209,7 +209,7 @@ export const nodeLifecycleActor: Actor<
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
-      case 'look':
+      case 'reconcile':
         state.awake();
         ctx.endTurn();
         return checkNodes(state, ctx);
@@ -228,7 +228,7 @@ export const nodeLifecycleActor: Actor<
           code,
           why: error,
         });
-        ctx.after('retry', RETRY_MS, { type: 'look' });
+        ctx.after('retry', RETRY_MS, { type: 'reconcile' });
         return next;
       }
       default:

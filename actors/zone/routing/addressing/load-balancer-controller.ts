@@ -19,7 +19,7 @@ import type {
 import type { Stored } from '../../../kinds/kinds.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import { charterKey, sharingOf } from '../../../objects/federation/charter.ts';
+import { charterKey, spreadOf } from '../../../objects/federation/charter.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import {
   firstFreePoolAddress,
@@ -120,9 +120,9 @@ function shareOf(
   const taken = takenByMachines(view);
   const own = [...held.keys()].filter((address) => held.get(address)!.includes(key));
   const requested = service === undefined ? [] : wantedAddresses(service);
-  // The zones of a shared namespace have different pools, so each takes only the requested addresses of its own.
-  const isShared = sharingOf(records, parseWorkKey(key).namespace) !== undefined;
-  const wanted = requested.filter((address) => !isShared || isInPool(pool, address));
+  // The zones of a spread namespace have different pools, so each takes only the requested addresses of its own.
+  const isSpread = spreadOf(records, parseWorkKey(key).namespace) !== undefined;
+  const wanted = requested.filter((address) => !isSpread || isInPool(pool, address));
   const notes: Note[] = [];
   const isTaken = (address: string): boolean => held.has(address) || taken.has(address);
   /** Only the Services that had the address earlier can object. */

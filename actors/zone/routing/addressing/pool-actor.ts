@@ -45,7 +45,7 @@ interface PoolState extends PoolOptions {
 }
 
 export type PoolMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'unable'; readonly address: string; readonly why: string }
   | { readonly type: 'try-again'; readonly address: string };
 
@@ -119,9 +119,9 @@ function dutyOf(
       exists: () => announcer.canHold(address) && mayServe(),
       watch: follow,
     },
-    spawn: (spawn, fence) =>
+    spawn: (spawn, lock) =>
       spawn(
-        workName(name, fence),
+        workName(name, lock),
         poolAddressActor,
         { address, announcer, mayServe, giveUp, onChange: follow },
         WORK_SUPERVISION,
@@ -150,7 +150,7 @@ function reconcileAddresses(state: PoolState, ctx: Context<PoolMessage>): void {
 
 export const poolActor: Actor<PoolMessage, PoolState, PoolOptions> = {
   start: (options, ctx) => {
-    const changed = (): void => ctx.self.tell({ type: 'look' });
+    const changed = (): void => ctx.self.tell({ type: 'reconcile' });
     const watcher = { events: changed, skipped: changed };
     const unsubscribe = watchAlways(options.store, poolPrefix, prefixEnd(poolPrefix), watcher);
     changed();
@@ -167,7 +167,7 @@ export const poolActor: Actor<PoolMessage, PoolState, PoolOptions> = {
   receive: (state, message, ctx) => {
     const { refusals, unable, listeners } = state;
     switch (message.type) {
-      case 'look':
+      case 'reconcile':
         reconcileAddresses(state, ctx);
         return state;
       case 'unable': {

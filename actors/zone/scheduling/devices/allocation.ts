@@ -33,7 +33,7 @@ interface Option {
   /** REQUEST, or REQUEST/ALTERNATIVE. */
   readonly name: string;
   readonly request: string;
-  readonly wish: DeviceRequestOption;
+  readonly spec: DeviceRequestOption;
   readonly deviceClass: Stored<'DeviceClass'>;
   readonly isAdmin: boolean;
   readonly isAll: boolean;
@@ -108,7 +108,7 @@ function optionsOf(
     return {
       name: full,
       request: name,
-      wish: option,
+      spec: option,
       deviceClass,
       isAdmin,
       isAll,
@@ -185,11 +185,11 @@ function constrainedValue(
 
 /** Why a request cannot be met even on its own; undefined if only the combination of requests is impossible. */
 function lackOf({ claim, options }: Wanted, { isInUse }: Sources): string | undefined {
-  const lacks = options.map(({ name, wish, count, isAll, isAdmin, candidates }) => {
+  const lacks = options.map(({ name, spec, count, isAll, isAdmin, candidates }) => {
     const free = candidates.filter(({ key }) => isAdmin || !isInUse(key)).length;
     if (free >= count && count > 0) return undefined;
     const wanted = isAll ? 'all' : String(count);
-    const there = `${candidates.length} of class ${wish.deviceClassName} match, ${free} free`;
+    const there = `${candidates.length} of class ${spec.deviceClassName} match, ${free} free`;
     return `request ${name} needs ${wanted}: ${there}`;
   });
   return lacks.includes(undefined) ? undefined : `${nameOf(claim)}: ${lacks.join('; ')}`;
@@ -231,8 +231,8 @@ function resultsOf(
         pool,
         device: device.name,
         ...(option.isAdmin && { adminAccess: true }),
-        ...((option.wish.tolerations ?? []).length > 0 && {
-          tolerations: option.wish.tolerations!,
+        ...((option.spec.tolerations ?? []).length > 0 && {
+          tolerations: option.spec.tolerations!,
         }),
       }));
       const config = settingsOf(claim, [...new Set(own.map(({ option }) => option))]);

@@ -9,14 +9,14 @@ import type { Mesh } from '../../../../mesh/index.ts';
 import { failed, shuffled, SkeinError } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { disrupted } from '../../../kinds/pod/disruption.ts';
-import type { ZoneQueryPorts } from '../../../objects/federation/zone-queries.ts';
+import type { ZoneQueryDependencies } from '../../../objects/federation/zone-queries.ts';
 import { checkBudget, type BudgetVerdict } from '../../../objects/replication/disruption-budget.ts';
 import { needsReservation, reserveEviction } from '../../../objects/replication/spread-budget.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import type { Note } from '../../duties/controller.ts';
-import type { DutyDefinition, Fence } from '../../duties/duty.ts';
-import { WORK_SUPERVISION, fenceCompare, workName } from '../../duties/duty.ts';
+import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
+import { WORK_SUPERVISION, lockCompare, workName } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { movablePods } from './candidates.ts';
 import { isCalm, ownerOf, SETTLED_SECONDS, type Owner } from './movable.ts';
@@ -45,15 +45,15 @@ export interface RebalanceDependencies {
   readonly store: Store;
   readonly objects: Objects;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
-  readonly federation: ZoneQueryPorts['federation'];
+  readonly federation: ZoneQueryDependencies['federation'];
 }
 
 interface RebalanceArguments extends RebalanceDependencies {
-  readonly fence: Fence;
+  readonly lock: DutyLock;
 }
 
 type RebalanceMessage =
-  | { readonly type: 'look' }
+  | { readonly type: 'reconcile' }
   | { readonly type: 'written'; readonly move: Move; readonly outcome: Result<unknown> };
 
 interface RebalanceState extends RebalanceArguments {
@@ -68,7 +68,7 @@ interface RebalanceState extends RebalanceArguments {
 
 type RebalanceContext = Context<RebalanceMessage>;
 
-const CHECK: RebalanceMessage = { type: 'look' };
+const CHECK: RebalanceMessage = { type: 'reconcile' };
 
 /** Whether the successor of the last pod is still awaited. */
 function isMoving({ store, objects }: RebalanceArguments, nowMs: number): boolean {
@@ -82,7 +82,7 @@ function isMoving({ store, objects }: RebalanceArguments, nowMs: number): boolea
 function checkForMove(state: RebalanceState, ctx: RebalanceContext): RebalanceState {
   const { objects, store } = state;
   if (state.isBusy) return state;
-  ctx.after('look', CHECK_INTERVAL_MS, CHECK);
+  ctx.after('reconcile', CHECK_INTERVAL_MS, CHECK);
   const revision = store.view.revision();
   const monotonicMs = ctx.clock.monotonicMs();
   const isNew = revision !== state.revision;
@@ -114,7 +114,7 @@ function checkForMove(state: RebalanceState, ctx: RebalanceContext): RebalanceSt
   return { ...next, isBusy: true };
 }
 
-/** In a shared namespace, the other zones must confirm the budget first. A reservation that is not used expires. */
+/** In a spread namespace, the other zones must confirm the budget first. A reservation that is not used expires. */
 async function evictWithinBudget(
   state: RebalanceArguments,
   move: Move,
@@ -122,11 +122,11 @@ async function evictWithinBudget(
   { writes, counted }: Extract<BudgetVerdict, { type: 'allowed' }>,
   ctx: RebalanceContext,
 ): Promise<Result<unknown>> {
-  const { objects, store, federation, fence } = state;
+  const { objects, store, federation, lock } = state;
   const { namespace, name } = move.pod.metadata;
   if (counted === undefined || !needsReservation(store.view, namespace))
     return evict(state, move, owner, writes, ctx);
-  const fenced = { compare: [fenceCompare(fence)], success: [] };
+  const fenced = { compare: [lockCompare(lock)], success: [] };
   const write = async (one: ObjectWrite): Promise<boolean> =>
     (await objects.write([one], fenced, { type: 'duty', duty: REBALANCE_DUTY })).ok;
   const ports = { federation, clock: ctx.clock, view: objects.view, records: store.view, write };
@@ -139,7 +139,7 @@ async function evictWithinBudget(
  * Evicts as the API does: the pod gets its grace period, and its disruption budget is decremented in the same write.
  */
 function evict(
-  { objects, store, fence }: RebalanceArguments,
+  { objects, store, lock }: RebalanceArguments,
   { pod, from, to, why }: Move,
   owner: Owner,
   budget: readonly ObjectWrite[],
@@ -172,10 +172,7 @@ function evict(
   const report = JSON.stringify(withMove(pastMoves(store.view), move));
   const wanted = store.view.get(settingKey)?.modRevision ?? -1;
   const also = {
-    compare: [
-      fenceCompare(fence),
-      { target: 'mod', key: settingKey, is: '=', to: wanted } as const,
-    ],
+    compare: [lockCompare(lock), { target: 'mod', key: settingKey, is: '=', to: wanted } as const],
     success: [{ type: 'put', key: reportKey, value: report } as const],
   };
   return objects.write(writes, also, { type: 'duty', duty: REBALANCE_DUTY });
@@ -193,7 +190,7 @@ function written(
   else if (outcome.error.code !== 'conflict') {
     ctx.log.warn('failed to move a pod', { ...fields, why: outcome.error.message });
   }
-  ctx.after('look', CHECK_INTERVAL_MS, CHECK);
+  ctx.after('reconcile', CHECK_INTERVAL_MS, CHECK);
   return { ...state, isBusy: false };
 }
 
@@ -223,6 +220,6 @@ export const rebalanceDuty = (deps: RebalanceDependencies): DutyDefinition => ({
     exists: () => isRebalanced(deps.store.view),
     watch: (changed) => watchSetting(deps.store, changed),
   },
-  spawn: (spawn, fence) =>
-    spawn(workName(REBALANCE_DUTY, fence), rebalanceActor, { ...deps, fence }, WORK_SUPERVISION),
+  spawn: (spawn, lock) =>
+    spawn(workName(REBALANCE_DUTY, lock), rebalanceActor, { ...deps, lock }, WORK_SUPERVISION),
 });

@@ -45,7 +45,7 @@ export const rebalanceRule: RecordRule = {
   prefix: PREFIX,
   refuse: ({ key }, { behalf }) => {
     const isSetting =
-      behalf?.type === 'user' && behalf.deed.resource === REBALANCES && key === settingKey;
+      behalf?.type === 'user' && behalf.action.resource === REBALANCES && key === settingKey;
     const isReport = behalf?.type === 'duty' && behalf.duty === REBALANCE_DUTY && key === reportKey;
     return isSetting || isReport
       ? undefined

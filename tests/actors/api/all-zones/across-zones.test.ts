@@ -227,7 +227,7 @@ describe('the API across zones', () => {
       const read = events[0]!.object as Shown;
       const changed = { ...read, metadata: { ...read.metadata, labels: { a: 'b' } } };
       assert.equal((await ask(`${PODS}/web-office`, {}, 'PUT', changed)).status, 200);
-      const stored = zones.office.options.objects.view.get('Pod', 'shop', 'web-office')!.metadata!;
+      const stored = zones.office.options.objects.view.get('Pod', 'shop', 'web-office')!.metadata;
       assert.deepEqual(stored.labels, { a: 'b' });
       assert.equal(stored.annotations?.['skein.dev/zone'], undefined);
       assert.equal((await ask(`${PODS}/web-office`, {}, 'PUT', changed)).status, 409);

@@ -108,7 +108,7 @@ async function startZone(
   });
   for (const name of ['default', 'shop']) {
     await create(fixture, '/api/v1/namespaces', { metadata: { name } });
-    const uid = fixture.options.objects.view.get('Namespace', '', name)!.metadata!.uid!;
+    const uid = fixture.options.objects.view.get('Namespace', '', name)!.metadata.uid;
     const labels = { __name__: 'used', namespace: name, [NAMESPACE_UID]: uid };
     const seconds = [fixture.clock.wallMs() / 1_000 - 1];
     stored.push(

@@ -31,7 +31,7 @@ const bind = async (objects: Objects, role: string, group: string): Promise<void
   assert.ok(written.ok);
 };
 
-function deed(words: string): Attributes {
+function action(words: string): Attributes {
   const [verb = '', what = '', namespace = ''] = words.split(' ');
   if (what.startsWith('/')) return { type: 'path', verb, path: what };
   const [whole = '', ...group] = what.split('.');
@@ -115,14 +115,14 @@ describe('the default roles', () => {
     it(`${expected ? 'let' : 'do not let'} ${groups} ${words}`, () => {
       const { authorize } = createAuthorization(objects.view);
       const user = { name: 'somebody', groups: groups.split(',') };
-      assert.equal(authorize(user, deed(words)).allowed, expected);
+      assert.equal(authorize(user, action(words)).allowed, expected);
     });
   }
 
   it('say by which binding', () => {
     const { authorize } = createAuthorization(objects.view);
     assert.equal(
-      authorize({ name: 'v', groups: ['view'] }, deed('list pods web')).reason,
+      authorize({ name: 'v', groups: ['view'] }, action('list pods web')).reason,
       'RBAC: allowed by RoleBinding "view/web" of ClusterRole "view" to Group "view"',
     );
   });
@@ -135,7 +135,7 @@ describe('authorization by RBAC', () => {
   it('follows bindings and roles as they come, change and go', async () => {
     const objects = await zone();
     const { authorize } = createAuthorization(objects.view);
-    const may = (): boolean => authorize(bob, deed('list pods web')).allowed;
+    const may = (): boolean => authorize(bob, action('list pods web')).allowed;
     const binding = {
       metadata: { name: 'b', namespace: 'web', uid: 'b' },
       roleRef: { apiGroup: GROUP, kind: 'Role', name: 'r' },
@@ -172,15 +172,15 @@ describe('authorization by RBAC', () => {
       const object = { metadata, roleRef, subjects };
       await objects.write([{ type: 'create', kind: 'RoleBinding', object }]);
     }
-    assert.equal(authorize(account, deed('list pods web')).allowed, true);
-    assert.equal(authorize(account, deed('list pods other')).allowed, false);
+    assert.equal(authorize(account, action('list pods web')).allowed, true);
+    assert.equal(authorize(account, action('list pods other')).allowed, false);
   });
 });
 
 describe('a node as itself', () => {
   const node = { name: 'system:node:n1', groups: ['system:nodes', 'system:authenticated'] };
   const on = (words: string, name: string, more = {}): Attributes =>
-    ({ ...deed(words), name, ...more }) as Attributes;
+    ({ ...action(words), name, ...more }) as Attributes;
 
   async function withPods() {
     const objects = await zone();

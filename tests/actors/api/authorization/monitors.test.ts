@@ -80,7 +80,7 @@ for (const kind of ['PodMonitor', 'ServiceMonitor']) {
       const { authorization, objects } = (await world()).options;
       const { refuseWrite } = createUserWriteGuard(authorization, objects.view.kinds);
       const place = { namespace: 'default', name: 'all' };
-      const deed = { verb: 'create', group: GROUP, resource: plural, subresource: '', ...place };
+      const action = { verb: 'create', group: GROUP, resource: plural, subresource: '', ...place };
       const written: ProposedObject = {
         type: 'create',
         key: { kind: `${plural}.${GROUP}`, ...place },
@@ -88,7 +88,7 @@ for (const kind of ['PodMonitor', 'ServiceMonitor']) {
         before: () => undefined,
         after: () => monitor('all', { any: true }),
       };
-      const why = refuseWrite({ name: 'carol', groups: [] }, deed, written);
+      const why = refuseWrite({ name: 'carol', groups: [] }, action, written);
       assert.match(why ?? '', /selects all namespaces/);
     });
   });

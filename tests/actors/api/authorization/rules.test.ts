@@ -7,7 +7,7 @@ import { ruleText, uncovered } from '../../../../actors/api/authorization/rule-c
 import { ruleAllows } from '../../../../actors/api/authorization/rule-matching.ts';
 
 /** `get apps/deployments/scale web`, with '-' for an empty part. */
-function deed(verb: string, what: string, name = ''): Attributes {
+function action(verb: string, what: string, name = ''): Attributes {
   if (what.startsWith('/')) return { type: 'path', verb, path: what };
   const [group = '', resource = '', subresource = ''] = what.split('/');
   const place = { namespace: 'default', name };
@@ -41,43 +41,53 @@ const paths = (verbs: string[], ...nonResourceURLs: string[]): PolicyRule => ({
 describe('a rule matches', () => {
   const readPods = rule(['get', 'list'], [''], ['pods']);
   const cases: readonly (readonly [string, PolicyRule, Attributes, boolean])[] = [
-    ['its verb, group and resource', readPods, deed('get', '-/pods', 'a'), true],
-    ['no other verb', readPods, deed('delete', '-/pods', 'a'), false],
-    ['no other group', readPods, deed('get', 'metrics.k8s.io/pods', 'a'), false],
-    ['no other resource', readPods, deed('get', '-/secrets', 'a'), false],
-    ['no subresource it does not name', readPods, deed('get', '-/pods/log', 'a'), false],
-    ['a subresource it names', rule(['get'], [''], ['pods/log']), deed('get', '-/pods/log'), true],
+    ['its verb, group and resource', readPods, action('get', '-/pods', 'a'), true],
+    ['no other verb', readPods, action('delete', '-/pods', 'a'), false],
+    ['no other group', readPods, action('get', 'metrics.k8s.io/pods', 'a'), false],
+    ['no other resource', readPods, action('get', '-/secrets', 'a'), false],
+    ['no subresource it does not name', readPods, action('get', '-/pods/log', 'a'), false],
+    [
+      'a subresource it names',
+      rule(['get'], [''], ['pods/log']),
+      action('get', '-/pods/log'),
+      true,
+    ],
     [
       'not the object of a subresource',
       rule(['get'], [''], ['pods/log']),
-      deed('get', '-/pods'),
+      action('get', '-/pods'),
       false,
     ],
     [
       'a subresource of anything',
       rule(['update'], ['*'], ['*/scale']),
-      deed('update', 'apps/deployments/scale'),
+      action('update', 'apps/deployments/scale'),
       true,
     ],
     [
       'and of nothing else by that',
       rule(['update'], ['*'], ['*/scale']),
-      deed('update', 'apps/deployments'),
+      action('update', 'apps/deployments'),
       false,
     ],
-    ['all verbs', rule(['*'], [''], ['pods']), deed('anything', '-/pods'), true],
-    ['all groups', rule(['get'], ['*'], ['pods']), deed('get', 'metrics.k8s.io/pods'), true],
-    ['all resources', rule(['get'], [''], ['*']), deed('get', '-/pods/log'), true],
-    ['the names it lists', rule(['get'], [''], ['pods'], ['a']), deed('get', '-/pods', 'a'), true],
-    ['no other name', rule(['get'], [''], ['pods'], ['a']), deed('get', '-/pods', 'b'), false],
-    ['no list by a name', rule(['list'], [''], ['pods'], ['a']), deed('list', '-/pods'), false],
-    ['no path, though all resources', rule(['*'], ['*'], ['*']), deed('get', '/metrics'), false],
-    ['a path', paths(['get'], '/metrics'), deed('get', '/metrics'), true],
-    ['nothing below it', paths(['get'], '/metrics'), deed('get', '/metrics/slis'), false],
-    ['what begins so', paths(['get'], '/apis/*'), deed('get', '/apis/apps/v1'), true],
-    ['not what only looks so', paths(['get'], '/apis/*'), deed('get', '/apisx'), false],
-    ['every path', paths(['*'], '*'), deed('post', '/anything'), true],
-    ['no resource, though all paths', paths(['*'], '*'), deed('get', '-/pods'), false],
+    ['all verbs', rule(['*'], [''], ['pods']), action('anything', '-/pods'), true],
+    ['all groups', rule(['get'], ['*'], ['pods']), action('get', 'metrics.k8s.io/pods'), true],
+    ['all resources', rule(['get'], [''], ['*']), action('get', '-/pods/log'), true],
+    [
+      'the names it lists',
+      rule(['get'], [''], ['pods'], ['a']),
+      action('get', '-/pods', 'a'),
+      true,
+    ],
+    ['no other name', rule(['get'], [''], ['pods'], ['a']), action('get', '-/pods', 'b'), false],
+    ['no list by a name', rule(['list'], [''], ['pods'], ['a']), action('list', '-/pods'), false],
+    ['no path, though all resources', rule(['*'], ['*'], ['*']), action('get', '/metrics'), false],
+    ['a path', paths(['get'], '/metrics'), action('get', '/metrics'), true],
+    ['nothing below it', paths(['get'], '/metrics'), action('get', '/metrics/slis'), false],
+    ['what begins so', paths(['get'], '/apis/*'), action('get', '/apis/apps/v1'), true],
+    ['not what only looks so', paths(['get'], '/apis/*'), action('get', '/apisx'), false],
+    ['every path', paths(['*'], '*'), action('post', '/anything'), true],
+    ['no resource, though all paths', paths(['*'], '*'), action('get', '-/pods'), false],
   ];
   for (const [what, given, asked, expected] of cases) {
     it(what, () => assert.equal(ruleAllows(given, asked), expected));

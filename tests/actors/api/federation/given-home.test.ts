@@ -1,4 +1,4 @@
-// A zone that hands over a shared namespace stops writing to it, including writes that were in flight.
+// A zone that hands over a spread namespace stops writing to it, including writes that were in flight.
 
 import assert from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';

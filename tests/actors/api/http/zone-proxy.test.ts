@@ -238,7 +238,7 @@ describe('the API of every zone at one address', () => {
     assert.equal(await ask({ zone: 'office', path: '/healthz' }), 'ok');
   });
 
-  it('looks at no connection while there are no other zones', async () => {
+  it('inspects no connection while there are no other zones', async () => {
     const before = others.get('paris')!;
     others.set('paris', []);
     assert.equal(await ask({ path: '/healthz' }), 'ok');

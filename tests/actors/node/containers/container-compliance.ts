@@ -1,4 +1,5 @@
-// What a driver that runs images must make of a container's configuration: mounts, users, rights, limits, shared namespaces.
+// What a driver that runs images must make of a container's configuration: mounts, users, rights, limits, spread
+// namespaces.
 
 import assert from 'node:assert/strict';
 import {

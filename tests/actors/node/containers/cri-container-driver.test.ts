@@ -17,7 +17,9 @@ describe('with containerd', function () {
   after(() => machine?.close());
 
   describeDriver('cri', () => makeCriHarness(machine), { losesSandboxes: true });
-  describeContainers('cri', () => makeCriHarness(machine, { logFileBytes: 4_000, logLookMs: 100 }));
+  describeContainers('cri', () =>
+    makeCriHarness(machine, { logFileBytes: 4_000, logCheckIntervalMs: 100 }),
+  );
   for (const via of ['on this peer', 'through another peer'] as const) {
     describePodStreams(via, 'containers', () => makeCriHarness(machine));
   }

@@ -177,7 +177,7 @@ describe('pods on containerd', function () {
   });
 
   const isReady = (name: string): boolean => conditionOf(peer.find(name), 'Ready') === 'True';
-  const uidOf = (name: string): string => peer.find(name)!.metadata!.uid!;
+  const uidOf = (name: string): string => peer.find(name)!.metadata.uid;
   const waysToLose = [
     ['is killed', killSandbox],
     ['is removed behind their peer', removeSandbox],

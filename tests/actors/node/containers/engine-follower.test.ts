@@ -28,9 +28,10 @@ describe('an engine that sends an exit event', () => {
           return ok({ status: { state } });
         },
       } as unknown as EngineTable;
-      const listen = ({ path, heard, ended }: EngineListening): (() => void) => {
+      const listen = ({ path, onMessage, ended }: EngineListening): (() => void) => {
         queueMicrotask(() => {
-          if (path.startsWith('/runtime.v1.')) heard(encodeCri('ContainerEventResponse', STOPPED));
+          if (path.startsWith('/runtime.v1.'))
+            onMessage(encodeCri('ContainerEventResponse', STOPPED));
           else ended(new SkeinError('unsupported', 'no such call'));
         });
         return () => undefined;

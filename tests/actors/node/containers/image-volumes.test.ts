@@ -25,15 +25,15 @@ const mounting = (...volumes: Volume[]): PodSpec => ({
 });
 
 describe('the image of a volume', () => {
-  const pulls = (news: readonly string[]): readonly string[] =>
-    news.flatMap((line) => /^Pulling: Pulling image "(.*)"/.exec(line)?.[1] ?? []);
+  const pulls = (events: readonly string[]): readonly string[] =>
+    events.flatMap((line) => /^Pulling: Pulling image "(.*)"/.exec(line)?.[1] ?? []);
 
   it('is pulled for the containers that mount it, before their own', () => {
     const pod = scriptedPod(mounting(volume('a', 'model:1'), volume('b', 'rules:1')), {
       other: { isHeld: true },
     });
-    assert.deepEqual(pulls(pod.news()), ['model:1', 'rules:1', 'busybox:1']);
-    assert.ok(pod.news().some((line) => line.includes('Successfully pulled image "rules:1"')));
+    assert.deepEqual(pulls(pod.events()), ['model:1', 'rules:1', 'busybox:1']);
+    assert.ok(pod.events().some((line) => line.includes('Successfully pulled image "rules:1"')));
     assert.equal(pod.pod().status?.phase, 'Running');
   });
 
@@ -41,8 +41,10 @@ describe('the image of a volume', () => {
     const spec = mounting(volume('a', 'model:1', 'Always'), volume('b', 'rules:1'));
     const pod = scriptedPod(spec, { main: { isHeld: true }, other: { isHeld: true } });
     pod.crash('main');
-    assert.deepEqual(pulls(pod.news()), ['model:1', 'model:1']);
-    assert.ok(pod.news().includes('Pulled: Container image "rules:1" already present on machine'));
+    assert.deepEqual(pulls(pod.events()), ['model:1', 'model:1']);
+    assert.ok(
+      pod.events().includes('Pulled: Container image "rules:1" already present on machine'),
+    );
   });
 
   it('holds back only these containers while it is missing, and is named as the reason', () => {

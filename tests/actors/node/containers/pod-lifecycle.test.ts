@@ -173,8 +173,8 @@ function live(
         if (status !== undefined) exit(status, 143);
         return;
       }
-      case 'look':
-        return proceed({ ...action, type: 'looked', outcome: LOOKS[choice % LOOKS.length] });
+      case 'probe':
+        return proceed({ ...action, type: 'probed', outcome: LOOKS[choice % LOOKS.length] });
       case 'stop-sandbox':
         assert.equal(running.size, 0);
         isSandboxReady = isSandboxLost = false;

@@ -77,10 +77,10 @@ describe('the containers of a pod', () => {
     pod.tell({ type: 'end', graceMs: 30_000 });
     const before = pod.asked().length;
     pod.pass(2_500);
-    assert.deepEqual(pod.asked().slice(before), ['look readiness main', 'look readiness main']);
+    assert.deepEqual(pod.asked().slice(before), ['probe readiness main', 'probe readiness main']);
     const ready = (): boolean | undefined => pod.pod().status?.containerStatuses?.[0]?.ready;
     assert.equal(ready(), true);
-    const failed = { type: 'looked', outcome: 'it drains' } as const;
+    const failed = { type: 'probed', outcome: 'it drains' } as const;
     pod.tell({ ...failed, name: 'main', kind: 'readiness', id: 'main-0' });
     assert.equal(ready(), false);
   });
@@ -88,10 +88,10 @@ describe('the containers of a pod', () => {
   it('are ready after a probe that only warns, and an Event reports the warning', () => {
     const readinessProbe = { exec: { command: ['x'] }, periodSeconds: 1 };
     const pod = scriptedPod({ containers: [named('main', { readinessProbe })] }, {}, false);
-    const look = { type: 'looked', name: 'main', kind: 'readiness', id: 'main-0' } as const;
+    const look = { type: 'probed', name: 'main', kind: 'readiness', id: 'main-0' } as const;
     pod.tell({ ...look, outcome: { warning: 'it moved' } });
     assert.equal(pod.pod().status?.containerStatuses?.[0]?.ready, true);
-    assert.ok(pod.news().includes('ProbeWarning: Readiness probe warning: it moved'));
+    assert.ok(pod.events().includes('ProbeWarning: Readiness probe warning: it moved'));
   });
 
   it('restart when their image changes, whatever the restart policy, and the others do not', () => {
@@ -115,8 +115,8 @@ describe('the containers of a pod', () => {
       // An init container has done its work already.
       assert.deepEqual(asked, name === 'first' ? [] : [`stop ${name}`, `start ${name}`]);
     }
-    const news = 'Killing: Container main definition changed, will be restarted';
-    assert.ok(pod.news().includes(news));
+    const events = 'Killing: Container main definition changed, will be restarted';
+    assert.ok(pod.events().includes(events));
     assert.equal(pod.pod().status?.phase, 'Running');
     assert.equal(pod.pod().status?.containerStatuses?.[0]?.restartCount, 1);
   });
@@ -160,7 +160,7 @@ describe('the containers of a pod', () => {
     const done = { name: 'proxy', id, kind: 'postStart', problem: undefined } as const;
     const warning = 'retry with HTTP succeeded';
     pod.tell({ type: 'hook-ended', ...done, warning });
-    assert.ok(pod.news().includes(`LifecycleHTTPFallback: ${warning}`));
+    assert.ok(pod.events().includes(`LifecycleHTTPFallback: ${warning}`));
     assert.equal(pod.asked().at(-1), 'start main');
   });
 
@@ -175,7 +175,7 @@ describe('the containers of a pod', () => {
       'start main',
       'run-hook postStart main',
     ]);
-    assert.ok(pod.news().includes('FailedPostStartHook: PostStartHook failed: no'));
+    assert.ok(pod.events().includes('FailedPostStartHook: PostStartHook failed: no'));
   });
 
   it('run an ephemeral container once, and do not wait for it', () => {
@@ -220,10 +220,10 @@ describe('the containers of a pod', () => {
       'start proxy',
       'start main',
     ]);
-    const news = 'SandboxChanged: Pod sandbox changed, it will be killed and re-created.';
+    const events = 'SandboxChanged: Pod sandbox changed, it will be killed and re-created.';
     assert.deepEqual(
-      pod.news().filter((word) => word.startsWith('Sandbox')),
-      [news],
+      pod.events().filter((word) => word.startsWith('Sandbox')),
+      [events],
     );
     const [status] = pod.pod().status?.containerStatuses ?? [];
     assert.deepEqual([status?.restartCount, status?.ready], [1, true]);
@@ -253,7 +253,7 @@ describe('the containers of a pod', () => {
     pod.tell({ type: 'hook-ended', name: 'main', id: 'main-0', kind: 'preStop', problem: 'no' });
     assert.deepEqual(pod.asked().slice(-2), ['stop main', 'stop-sandbox']);
     assert.equal(pod.life().sandbox.type, 'stopped');
-    assert.ok(!pod.news().some((word) => word.startsWith('SandboxChanged')));
+    assert.ok(!pod.events().some((word) => word.startsWith('SandboxChanged')));
   });
 
   it('end a pod at its deadline, with the reason', () => {
@@ -311,7 +311,7 @@ describe('images of containers', () => {
   it('are pulled if missing or if the policy is Always, and the status names them by digest', () => {
     const missing = scriptedPod({});
     assert.ok(missing.asked().includes('pull-image main'));
-    assert.deepEqual(missing.news(), [
+    assert.deepEqual(missing.events(), [
       'Pulling: Pulling image "busybox:1"',
       'Pulled: Successfully pulled image "busybox:1" in 1.500s. Image size: 100 bytes.',
       'Created: Created container: main',
@@ -338,9 +338,9 @@ describe('images of containers', () => {
       },
     );
     assert.deepEqual(counts, [1, 2, 2, 3, 4, 5, 6, 7, 8]);
-    assert.ok(pod.news().includes('Failed: Failed to pull image "busybox:1": no route'));
-    assert.ok(pod.news().includes('Failed: Error: ErrImagePull'));
-    assert.ok(pod.news().includes('BackOff: Back-off pulling image "busybox:1"'));
+    assert.ok(pod.events().includes('Failed: Failed to pull image "busybox:1": no route'));
+    assert.ok(pod.events().includes('Failed: Error: ErrImagePull'));
+    assert.ok(pod.events().includes('BackOff: Back-off pulling image "busybox:1"'));
   });
 
   it('are pulled at once when the name changes', () => {
@@ -350,7 +350,7 @@ describe('images of containers', () => {
     });
     assert.equal(
       pod
-        .news()
+        .events()
         .filter((word) => word.startsWith('Pulling'))
         .at(-1),
       'Pulling: Pulling image "busybox:2"',

@@ -137,7 +137,7 @@ describe('a probe', () => {
           if (lastOf(2).length === 2 && lastOf(2).every(Boolean)) verdict = 'success';
           if (lastOf(3).length === 3 && !lastOf(3).some(Boolean)) verdict = 'failure';
           assert.equal(state.verdict, verdict);
-          assert.equal(state.isLooking, false);
+          assert.equal(state.isProbing, false);
           assert.ok(state.successes === 0 || state.failures === 0);
         });
       }),

@@ -37,7 +37,7 @@ export interface ScriptedPod {
   readonly pod: () => Pod;
   readonly life: () => PodLifecycle;
   /** Reasons and messages of its Events, oldest first. */
-  readonly news: () => readonly string[];
+  readonly events: () => readonly string[];
   /** What was asked of the driver, in short words. */
   readonly asked: () => readonly string[];
   readonly tell: (event: PodEvent) => void;
@@ -73,13 +73,13 @@ export function scriptedPod(
   let nowMs = BEGIN_MS;
   let wakeAtMs: number | undefined;
   const running = new Map<string, ContainerStatus>();
-  const news: string[] = [];
+  const messages: string[] = [];
   const asked: string[] = [];
   const events: PodEvent[] = [];
   let life = initialLifecycle(pod, { sandbox: undefined, containers: [] }, hasImages, nowMs);
 
   const say = (said: ReturnType<typeof messagesOfEvent>): void =>
-    void news.push(...said.map(({ reason, message }) => `${reason}: ${message}`));
+    void messages.push(...said.map(({ reason, message }) => `${reason}: ${message}`));
   const exited = (status: ContainerStatus, exitCode: number, reason: string): PodEvent => {
     running.delete(status.id);
     const { startedAtMs } = status;
@@ -126,9 +126,9 @@ export function scriptedPod(
         return script.hangs === 'hook' || script.hangs === action.kind
           ? []
           : [{ ...action, type: 'hook-ended', problem: undefined }];
-      case 'look': {
+      case 'probe': {
         const isSuccess = !(script.isUnready === true && action.kind !== 'liveness');
-        return [{ ...action, type: 'looked', outcome: isSuccess ? undefined : 'no' }];
+        return [{ ...action, type: 'probed', outcome: isSuccess ? undefined : 'no' }];
       }
       case 'stop': {
         const status = running.get(action.id);
@@ -166,7 +166,7 @@ export function scriptedPod(
   return {
     pod: () => pod,
     life: () => life,
-    news: () => news,
+    events: () => messages,
     asked: () => asked,
     tell: (event) => {
       events.push(event);

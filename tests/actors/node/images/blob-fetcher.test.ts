@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createBlobFetcher } from '../../../../actors/node/images/blob-fetcher.ts';
 import { createDiskLoadedBlobs } from '../../../../actors/node/images/disk-loaded-blobs.ts';
 import type { OpenBlob } from '../../../../actors/objects/images/engine-content.ts';
 import { ok, type Result } from '../../../../runtime/index.ts';
-import { temporaryDirectory } from '../../../e2e/cluster.ts';
 
 const KIB = 1 << 10;
 const CONTENT = randomBytes(2_560 * KIB);
@@ -24,7 +26,7 @@ const sourceUpTo =
 
 describe('the blob fetcher', () => {
   it('writes a mebibyte at a time, and continues after the last byte of a source that failed', async () => {
-    const { path, remove } = temporaryDirectory();
+    const path = mkdtempSync(join(tmpdir(), 'skein-blobs-'));
     const disk = createDiskLoadedBlobs(path);
     const writtenKib: number[] = [];
     const add: typeof disk.add = (name, offset, bytes) => {
@@ -37,7 +39,7 @@ describe('the blob fetcher', () => {
       assert.deepEqual(await fetchBlob({ digest, sizeBytes: CONTENT.length }), ok(undefined));
       assert.deepEqual(writtenKib, [1_024, 32, 1_024, 480]);
     } finally {
-      remove();
+      rmSync(path, { recursive: true });
     }
   });
 });

@@ -318,11 +318,7 @@ describe('the routes of a peer', () => {
             const expected = view
               .list('Service')
               .flatMap((service) =>
-                routesOf(
-                  service,
-                  slicesOfService(view, 'default', service.metadata!.name!),
-                  outlook,
-                ),
+                routesOf(service, slicesOfService(view, 'default', service.metadata.name), outlook),
               )
               .sort((a, b) => (a.key < b.key ? -1 : 1));
             assert.deepEqual(routes(), expected);

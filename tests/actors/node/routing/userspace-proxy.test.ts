@@ -87,7 +87,7 @@ function scene(remoteZones: typeof nowhereElse) {
 }
 
 it('closes a proxy listener only after the rules route elsewhere', async () => {
-  const { put, events, settle } = scene({ ...nowhereElse, isShared: () => true });
+  const { put, events, settle } = scene({ ...nowhereElse, isSpread: () => true });
   await settle();
   events.length = 0;
   put('EndpointSlice', slice);

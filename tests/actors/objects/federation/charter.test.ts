@@ -2,7 +2,7 @@ import { deepEqual, equal } from 'node:assert/strict';
 import {
   charterKey,
   ownZoneKey,
-  sharingOf,
+  spreadOf,
   type Charter,
 } from '../../../../actors/objects/federation/charter.ts';
 
@@ -36,15 +36,15 @@ const logOf = (self: string) => {
 
 describe('shared namespaces in the charter', () => {
   it('are run by all zones but witnesses, and written by one', () => {
-    const sharing = sharingOf(logOf('office'), 'shop');
-    equal(sharing?.isHome, false);
-    deepEqual(sharing?.among, ['aws', 'office', 'paris']);
-    equal(sharingOf(logOf('paris'), 'shop')?.isHome, true);
+    const spread = spreadOf(logOf('office'), 'shop');
+    equal(spread?.isHome, false);
+    deepEqual(spread?.among, ['aws', 'office', 'paris']);
+    equal(spreadOf(logOf('paris'), 'shop')?.isHome, true);
   });
 
   it('do not concern zones that are not among theirs', () => {
-    deepEqual(sharingOf(logOf('office'), 'blog')?.among, ['aws', 'office']);
-    equal(sharingOf(logOf('paris'), 'blog'), undefined);
-    equal(sharingOf(logOf('paris'), 'default'), undefined);
+    deepEqual(spreadOf(logOf('office'), 'blog')?.among, ['aws', 'office']);
+    equal(spreadOf(logOf('paris'), 'blog'), undefined);
+    equal(spreadOf(logOf('paris'), 'default'), undefined);
   });
 });

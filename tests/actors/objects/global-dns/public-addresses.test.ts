@@ -68,9 +68,9 @@ describe('public addresses', () => {
     const remote = (lost: string, drained: string): unknown => {
       const zones = ['london', 'oslo'].map((name) => ({
         name,
-        isHeard: name !== lost,
+        isReachable: name !== lost,
         sinceMs: 0,
-        news: undefined,
+        report: undefined,
         roundTripMs: 1,
       }));
       const links = { zones: () => zones, onZones: () => () => undefined };

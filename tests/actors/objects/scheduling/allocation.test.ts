@@ -194,7 +194,7 @@ describe('the allocation record', () => {
           assert.ok(allocated(allocation).cpuMillis <= 1_000);
           assert.deepEqual(
             Object.keys(allocation).sort(),
-            objects.view.podsOnNode('n1').map(({ metadata }) => metadata!.uid!),
+            objects.view.podsOnNode('n1').map(({ metadata }) => metadata.uid),
           );
         }
       }),

@@ -62,9 +62,9 @@ function stored(store: MemoryStore): Map<string, string> {
 
 function viewed(view: ObjectView): Map<string, string> {
   const pods = view.list('Pod').map((pod) => {
-    const { resourceVersion, ...metadata } = pod.metadata!;
+    const { resourceVersion, ...metadata } = pod.metadata;
     return [
-      podKey(metadata.name!),
+      podKey(metadata.name),
       `${resourceVersion} ${JSON.stringify({ ...pod, metadata })}`,
     ] as const;
   });
@@ -119,8 +119,8 @@ describe('the view of the objects', () => {
             );
           }
           for (const pod of view.list('Pod')) {
-            assert.equal(view.getByUid('Pod', pod.metadata!.uid!), pod);
-            assert.equal(told.get(podKey(pod.metadata!.name!)), pod.metadata!.resourceVersion);
+            assert.equal(view.getByUid('Pod', pod.metadata.uid), pod);
+            assert.equal(told.get(podKey(pod.metadata.name)), pod.metadata.resourceVersion);
           }
         }
       }),

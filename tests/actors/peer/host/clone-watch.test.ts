@@ -61,13 +61,13 @@ describe('two machines with one identity', () => {
     const [address = ''] = twin.transport.addresses();
 
     const earlier = watchOf(1_000);
-    earlier.watch.heard([address]);
+    earlier.watch.checkAddresses([address]);
     const told = (): boolean => earlier.log.lines().some(({ level }) => level === 'error');
     await eventually(told, 'a word at the earlier one');
     equal(earlier.ends.length, 0);
 
     const later = watchOf(3_000);
-    later.watch.heard([address]);
+    later.watch.checkAddresses([address]);
     await eventually(() => later.ends.length > 0, 'the end of the later one');
     const [why] = later.ends;
     match(why!.message, /identity of peer ada, at 127\.0\.0\.1:1 and at 127\.0\.0\.1:\d+/);
@@ -98,7 +98,7 @@ describe('two machines with one identity', () => {
     const other = await startPeer(authority);
     peers.push(other);
     const { watch, ends, log } = watchOf(3_000);
-    watch.heard(['127.0.0.1:9', ...other.transport.addresses()]);
+    watch.checkAddresses(['127.0.0.1:9', ...other.transport.addresses()]);
     await watch.settled();
     equal(ends.length, 0);
     ok(log.lines().every(({ level }) => level !== 'error'));

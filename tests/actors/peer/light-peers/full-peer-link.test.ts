@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { Duplex } from 'node:stream';
 import { followFullPeers } from '../../../../actors/peer/light-peers/full-peer-link.ts';
-import { createSlice } from '../../../../consensus/index.ts';
+import { createPartialReplica } from '../../../../consensus/index.ts';
 import type { Member } from '../../../../mesh/index.ts';
 import { createRingLogger, ok, wait } from '../../../../runtime/index.ts';
 import { createVirtualTime } from '../../../consensus/log/virtual-time.ts';
@@ -28,7 +28,7 @@ describe("a light peer's link", () => {
         },
       },
       node: 'light',
-      slice: createSlice(),
+      slice: createPartialReplica(),
       clock,
       log: createRingLogger(clock, 10),
       updated: () => undefined,

@@ -1,25 +1,32 @@
 // A store, and the feed and slice of one light peer, without a network.
 
-import { createSlice, type Slice, type SliceRow } from '../../../../consensus/index.ts';
+import {
+  createPartialReplica,
+  type PartialReplica,
+  type UpdateRow,
+} from '../../../../consensus/index.ts';
 import type { KindId } from '../../../../actors/kinds/kinds.ts';
 import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import { createSliceChanges } from '../../../../actors/peer/light-peers/slice-changes.ts';
-import { createSliceFeed, type SliceFeed } from '../../../../actors/peer/light-peers/slice-feed.ts';
+import { createPartialReplicaChanges } from '../../../../actors/peer/light-peers/partial-replica-changes.ts';
+import {
+  createPartialReplicaFeed,
+  type PartialReplicaFeed,
+} from '../../../../actors/peer/light-peers/partial-replica-feed.ts';
 import { createMemoryStore, type MemoryStore } from '../../objects/memory-store.ts';
-import { sliceDifferences } from './slice-oracle.ts';
+import { sliceDifferences } from './partial-replica-oracle.ts';
 
 export const NODE = 'here';
 
 export interface SlicedZone {
   readonly store: MemoryStore;
-  readonly slice: Slice;
+  readonly slice: PartialReplica;
   /** `path` is NAMESPACE/NAME or NAME. The uid is the kind and the path. Without fields, the object is deleted. */
   readonly put: (kind: KindId, path: string, fields: Fields | undefined) => void;
   /** Takes one step of the feed, and returns whether it finished an update. */
   readonly step: () => boolean;
   /** Finishes an update, and returns its rows. */
-  readonly update: () => readonly SliceRow[];
+  readonly update: () => readonly UpdateRow[];
   readonly disconnect: () => void;
   /** Adds another light peer, for whose sake the full peer keeps following the store. */
   readonly addNeighbour: () => void;
@@ -44,20 +51,27 @@ export function createSlicedZone(node = NODE): SlicedZone {
   const { view } = createObjects(store);
   let keysRead = 0;
   const get: MemoryStore['view']['get'] = (key) => (keysRead++, store.view.get(key));
-  const changes = createSliceChanges({ ...store, view: { ...store.view, get } }, view);
-  const slice = createSlice();
-  let feed: SliceFeed | undefined;
+  const changes = createPartialReplicaChanges({ ...store, view: { ...store.view, get } }, view);
+  const slice = createPartialReplica();
+  let feed: PartialReplicaFeed | undefined;
   let isComplete = false;
-  let rows: SliceRow[] = [];
+  let rows: UpdateRow[] = [];
 
-  const connect = (): SliceFeed => {
+  const connect = (): PartialReplicaFeed => {
     const keys = [...slice.entries()].filter(({ isCommon }) => !isCommon).map(({ kv }) => kv.key);
     const held = slice.position() && { revision: slice.view.revision(), keys };
-    const opened = createSliceFeed({ store, changes, node, held, due: () => {}, ended: () => {} });
+    const opened = createPartialReplicaFeed({
+      store,
+      changes,
+      node,
+      held,
+      due: () => {},
+      ended: () => {},
+    });
     [rows, isComplete] = [[], opened.isComplete];
     return opened;
   };
-  const step = (): readonly SliceRow[] | undefined => {
+  const step = (): readonly UpdateRow[] | undefined => {
     const stepped = (feed ??= connect()).step();
     rows.push(...stepped.rows);
     if (!stepped.isDone) return undefined;

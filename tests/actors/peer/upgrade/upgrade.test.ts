@@ -46,12 +46,12 @@ describe('the end of an upgrade', () => {
   });
 
   it('is for a user who may finish upgrades, and only ever raises the level', () => {
-    const deed = { group: 'skein.dev', subresource: '', namespace: '', name: '' };
+    const action = { group: 'skein.dev', subresource: '', namespace: '', name: '' };
     const user = { name: 'admin', groups: [] };
     const asked = (verb: string, resource: string): Behalf => ({
       type: 'user',
       user,
-      deed: { ...deed, verb, resource },
+      action: { ...action, verb, resource },
     });
     const refuse = (behalf: Behalf | undefined, value: string | undefined, old?: string) => {
       const before = old === undefined ? undefined : { ...UNWRITTEN, key: levelKey, value: old };

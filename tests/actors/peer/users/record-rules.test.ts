@@ -28,14 +28,14 @@ describe('the write rules for users', () => {
   function refusalOf(name: string, next: UserRecord | undefined, user?: Requester): string {
     const key = userKey(name);
     const [verb, resource] = next ? ['create', 'invitations'] : ['delete', 'users'];
-    const deed = { verb, resource, group: 'skein.dev', subresource: '', namespace: '', name: '' };
+    const action = { verb, resource, group: 'skein.dev', subresource: '', namespace: '', name: '' };
     const refusal = judgeOf(
       paris.store,
       paris.options.clock,
     )({
       peer: 'here',
       isOwn: false,
-      onBehalfOf: user && formatBehalf({ type: 'user', user, deed }),
+      onBehalfOf: user && formatBehalf({ type: 'user', user, action }),
       transaction: {
         compare: [{ target: 'mod', key, is: '=', to: paris.store.view.get(key)?.modRevision ?? 0 }],
         success: [

@@ -6,7 +6,10 @@ import { withRelayedUsers } from '../../../../actors/api/all-zones/relayed-user.
 import { bodyOf, type ApiRequest } from '../../../../actors/api/request/api-request.ts';
 import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';
 import type { RunningPeer } from '../../../../actors/peer/feature.ts';
-import { bearerTokens, type TokenPorts } from '../../../../actors/peer/pki/token-resource.ts';
+import {
+  bearerTokens,
+  type TokenDependencies,
+} from '../../../../actors/peer/pki/token-resource.ts';
 import { userAuthentication, usersFeature } from '../../../../actors/peer/users/feature.ts';
 import { issueBearerToken, readBearerToken } from '../../../../actors/zone/pki/bearer-token.ts';
 import { raiseLevel } from '../../../../consensus/index.ts';
@@ -44,7 +47,7 @@ export interface UserZone extends Pick<Fixture, 'store' | 'options'> {
   readonly join: (spec: object, inviter?: string) => Promise<string>;
 }
 
-function signingPorts(clock: TestClock): Pick<TokenPorts, 'createBearer'> {
+function signingPorts(clock: TestClock): Pick<TokenDependencies, 'createBearer'> {
   return {
     createBearer: ({ user, groups, ttlMs }) => {
       const expiresAtMs = clock.wallMs() + ttlMs;
@@ -76,7 +79,7 @@ async function startZone(
     parts: { ...parts, mesh: { members: () => [] } },
     authorization: options.authorization,
   } as unknown as RunningPeer;
-  const tokens = bearerTokens(signingPorts(clock) as TokenPorts, { ...parts, clock });
+  const tokens = bearerTokens(signingPorts(clock) as TokenDependencies, { ...parts, clock });
   const api = {
     ...options,
     ...userAuthentication(peer),

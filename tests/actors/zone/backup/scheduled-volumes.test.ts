@@ -29,7 +29,7 @@ async function check(destination: BackupDestination): Promise<void> {
       destination,
       view: { list: () => claims } as VolumeBackup['view'],
       readClaim: async function* ({ claim: { metadata } }) {
-        read.push(metadata!.name!);
+        read.push(metadata.name);
         yield Buffer.from('files');
         if (metadata?.name === broken) throw new Error('its node is down');
       },

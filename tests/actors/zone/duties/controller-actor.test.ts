@@ -6,7 +6,7 @@ import {
   controllerActor,
   controllerDuty,
 } from '../../../../actors/zone/duties/controller-actor.ts';
-import { dutyKey, type Fence } from '../../../../actors/zone/duties/duty.ts';
+import { dutyKey, type DutyLock } from '../../../../actors/zone/duties/duty.ts';
 import { schedulerActor } from '../../../../actors/zone/scheduling/scheduler-actor.ts';
 import { SkeinError } from '../../../../runtime/index.ts';
 import { testNode } from '../replication/cluster.ts';
@@ -33,7 +33,7 @@ function labeller(looked: string[]): Controller {
 }
 
 /** Puts a lock in the store and returns the fence of who took it. */
-function takeLock(zone: Zone): Fence {
+function takeLock(zone: Zone): DutyLock {
   const key = dutyKey('labeller');
   zone.memory.apply({ compare: [], success: [{ type: 'put', key, value: '{}' }] });
   return { key, createRevision: zone.memory.view.get(key)!.createRevision };
@@ -56,7 +56,7 @@ describe('duties/controller-actor', () => {
     const { system, objects } = zone.peers[0]!;
     await createNamespace(zone, 'before');
     const looked: string[] = [];
-    const args = { controller: labeller(looked), objects, fence: takeLock(zone) };
+    const args = { controller: labeller(looked), objects, lock: takeLock(zone) };
     system.spawn('labeller', controllerActor, args);
     await zone.until('the old one', () => labelled(zone, 'before'));
     await createNamespace(zone, 'after');
@@ -76,7 +76,7 @@ describe('duties/controller-actor', () => {
       return NO_PLAN;
     };
     const controller = { ...labeller([]), keysOf: () => ['all'], allKeys: () => [], reconcile };
-    system.spawn('labeller', controllerActor, { controller, objects, fence: takeLock(zone) });
+    system.spawn('labeller', controllerActor, { controller, objects, lock: takeLock(zone) });
     await zone.run(5);
     for (let i = 0; i < 40; i++) await createNamespace(zone, `n-${i}`);
     await zone.run(2_000);
@@ -93,7 +93,7 @@ describe('duties/controller-actor', () => {
       return working.reconcile(view, key, moment);
     };
     await createNamespace(zone, 'bad');
-    const args = { controller: { ...working, reconcile }, objects, fence: takeLock(zone) };
+    const args = { controller: { ...working, reconcile }, objects, lock: takeLock(zone) };
     system.spawn('labeller', controllerActor, args);
     await zone.run(120_000);
     await createNamespace(zone, 'good');
@@ -123,7 +123,7 @@ describe('duties/controller-actor', () => {
     const old = takeLock(zone);
     zone.memory.apply({ compare: [], success: [{ type: 'delete', key: old.key }] });
     takeLock(zone);
-    const args = { controller: labeller([]), objects, fence: old };
+    const args = { controller: labeller([]), objects, lock: old };
     system.spawn('labeller', controllerActor, args);
     await zone.run(5_000);
     assert.equal(labelled(zone, 'target'), false);
@@ -139,13 +139,13 @@ describe('duties/controller-actor', () => {
       { type: 'create', kind: 'Pod', object: pod },
     ]);
     await zone.run(5);
-    const fence = takeLock(zone);
-    const stale = { ...fence, createRevision: fence.createRevision - 1 };
-    system.spawn('stale', schedulerActor, { objects, store, mesh, fence: stale });
+    const lock = takeLock(zone);
+    const stale = { ...lock, createRevision: lock.createRevision - 1 };
+    system.spawn('stale', schedulerActor, { objects, store, mesh, lock: stale });
     await zone.run(2_000);
     const bound = () => objects.view.get('Pod', 'default', 'pod')?.spec?.nodeName;
     assert.equal(bound(), undefined);
-    system.spawn('true', schedulerActor, { objects, store, mesh, fence });
+    system.spawn('true', schedulerActor, { objects, store, mesh, lock });
     await zone.until('it is bound', () => bound() === 'one');
   });
 
@@ -153,7 +153,7 @@ describe('duties/controller-actor', () => {
     const zone = createZone(4, ['one']);
     const { system, objects } = zone.peers[0]!;
     await createNamespace(zone, 'target');
-    const args = { controller: labeller([]), objects, fence: takeLock(zone) };
+    const args = { controller: labeller([]), objects, lock: takeLock(zone) };
     zone.memory.failNext(new SkeinError('unavailable', 'no leader'));
     system.spawn('labeller', controllerActor, args);
     await zone.run(1);

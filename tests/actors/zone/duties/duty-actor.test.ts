@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import {
   dutyKey,
-  fenceCompare,
+  lockCompare,
   parseHolder,
   workName,
   type DutyDefinition,
@@ -27,8 +27,8 @@ function witness(peer: string, working: Set<Working>): DutyDefinition {
   return {
     name: 'test',
     writes: {},
-    spawn: (spawn, fence) => {
-      const me: Working = { peer, createRevision: fence.createRevision };
+    spawn: (spawn, lock) => {
+      const me: Working = { peer, createRevision: lock.createRevision };
       const actor: Actor<'crash', null> = {
         start: () => {
           working.add(me);
@@ -39,7 +39,7 @@ function witness(peer: string, working: Set<Working>): DutyDefinition {
         },
         stopped: () => void working.delete(me),
       };
-      return spawn(workName('test', fence), actor, undefined);
+      return spawn(workName('test', lock), actor, undefined);
     },
   };
 }
@@ -153,14 +153,14 @@ describe('duties/duty-actor', () => {
     const { zone, peer, working } = createScene();
     await zone.run(500);
     const [old] = working;
-    const fence = { key: dutyKey('test'), createRevision: old!.createRevision };
+    const lock = { key: dutyKey('test'), createRevision: old!.createRevision };
     const write = async () =>
       peer(ORDER[1]!).objects.write(
         [{ type: 'create', kind: 'Namespace', object: { metadata: { name: 'late' } } }],
-        { compare: [fenceCompare(fence)], success: [] },
+        { compare: [lockCompare(lock)], success: [] },
       );
     peer(ORDER[0]!).simulated.freeze();
-    zone.memory.apply({ compare: [], success: [{ type: 'delete', key: fence.key }] });
+    zone.memory.apply({ compare: [], success: [{ type: 'delete', key: lock.key }] });
     await zone.until('another holds it', () => working.size === 2);
     const outcome = write();
     await zone.run(10);
@@ -196,16 +196,16 @@ describe('duties/duty-actor', () => {
     const definition: DutyDefinition = {
       name: 'test',
       writes: {},
-      spawn: (spawn, fence) => {
+      spawn: (spawn, lock) => {
         const actor: Actor<never, null> = {
           start: (_args, ctx) => {
-            starts.push(fence.createRevision);
+            starts.push(lock.createRevision);
             if (starts.length < 3) ctx.stop(ctx.self);
             return null;
           },
           receive: (state) => state,
         };
-        return spawn(workName('test', fence), actor, undefined);
+        return spawn(workName('test', lock), actor, undefined);
       },
     };
     zone.peers[0]!.sit([definition]);

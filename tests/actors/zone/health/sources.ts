@@ -3,7 +3,7 @@
 import { Readable } from 'node:stream';
 import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
 import type { ObjectView } from '../../../../actors/objects/objects.ts';
-import type { DiagnoserSources } from '../../../../actors/zone/health/diagnoser.ts';
+import type { DiagnoserDependencies } from '../../../../actors/zone/health/diagnoser.ts';
 import { createPortChecks } from '../../../../actors/zone/health/port-checks.ts';
 import type { Store } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Clock } from '../../../../runtime/index.ts';
@@ -12,7 +12,7 @@ export const testSources = (
   store: Pick<Store, 'view' | 'watch'>,
   view: ObjectView,
   clock: Clock,
-): DiagnoserSources => ({
+): DiagnoserDependencies => ({
   view,
   records: store.view,
   clock,

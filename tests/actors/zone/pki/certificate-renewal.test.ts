@@ -99,7 +99,14 @@ describe('a certificate', () => {
 const byAda = (verb: string, name: string): Behalf => ({
   type: 'user',
   user: { name: 'ada', groups: [] },
-  deed: { verb, group: 'skein.dev', resource: 'jointokens', subresource: '', namespace: '', name },
+  action: {
+    verb,
+    group: 'skein.dev',
+    resource: 'jointokens',
+    subresource: '',
+    namespace: '',
+    name,
+  },
 });
 
 describe('join tokens in the log', () => {

@@ -142,19 +142,19 @@ describe('a refused link', () => {
 
   it('does not stop a peer at once, nor while any other link exists', () => {
     const watch = createRefusalWatch();
-    assert.equal(watch.heard(ended, false, 0), undefined);
-    assert.equal(watch.heard(ended, true, 5_000), undefined);
-    assert.equal(watch.heard(ended, false, 6_000), undefined);
-    assert.equal(watch.heard('admitted', false, 7_000), undefined);
-    assert.equal(watch.heard(ended, false, 9_500), undefined);
+    assert.equal(watch.onVerdict(ended, false, 0), undefined);
+    assert.equal(watch.onVerdict(ended, true, 5_000), undefined);
+    assert.equal(watch.onVerdict(ended, false, 6_000), undefined);
+    assert.equal(watch.onVerdict('admitted', false, 7_000), undefined);
+    assert.equal(watch.onVerdict(ended, false, 9_500), undefined);
   });
 
   it('is believed if it lasts and no other link exists', () => {
     const watch = createRefusalWatch();
-    watch.heard(ended, false, 0);
-    assert.equal(watch.heard(ended, false, 3_000), 'ended');
+    watch.onVerdict(ended, false, 0);
+    assert.equal(watch.onVerdict(ended, false, 3_000), 'ended');
     const stranger = new SkeinError('unavailable', 'not on the list');
-    watch.heard(stranger, false, 4_000);
-    assert.equal(watch.heard(stranger, false, 7_000), 'stranger');
+    watch.onVerdict(stranger, false, 4_000);
+    assert.equal(watch.onVerdict(stranger, false, 7_000), 'stranger');
   });
 });

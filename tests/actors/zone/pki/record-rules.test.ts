@@ -32,7 +32,7 @@ describe('the leader', () => {
     const by = (name: string): Behalf => ({
       type: 'user',
       user: { name, groups: [] },
-      deed: {
+      action: {
         verb: 'create',
         group: 'skein.dev',
         resource: 'jointokens',

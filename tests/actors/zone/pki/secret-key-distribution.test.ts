@@ -34,7 +34,7 @@ function world() {
   for (const peer of own.keys()) record(peer);
   const keepings = new Map<string, SecretKeyring>();
   /** Starts a peer, with nothing but its own key and the log. */
-  const start = (self: string, isHeard = true, from = 'a') => {
+  const start = (self: string, isReachable = true, from = 'a') => {
     const heard = { from };
     const { clock, random } = simulation.peer(`${self} ${keepings.size}`);
     const roleNow = () => (memory.status().leader === self ? 'leader' : 'follower');
@@ -52,7 +52,8 @@ function world() {
       log,
     });
     const objects = createObjects(createSealingStore(store, keeping));
-    if (isHeard) keeping.begin(() => Promise.resolve(ok(keepings.get(heard.from)?.all() ?? [])));
+    if (isReachable)
+      keeping.begin(() => Promise.resolve(ok(keepings.get(heard.from)?.all() ?? [])));
     keepings.set(self, keeping);
     return { keeping, heard, objects, read: () => objects.view.get('Secret', 'web', 'door')?.data };
   };

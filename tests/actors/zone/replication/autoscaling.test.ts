@@ -179,7 +179,7 @@ describe('replication/autoscaling', () => {
       replicas: 6,
       pods,
       remoteReplicas: 4,
-      metrics: new Map(pods.map(({ metadata }) => [metadata!.uid!, metric])),
+      metrics: new Map(pods.map(({ metadata }) => [metadata.uid, metric])),
       nowMs: NOW_MS,
     });
     assert.equal(typeof answer === 'string' ? answer : answer.replicas, 9);
@@ -424,7 +424,7 @@ describe('replication/autoscaling', () => {
       // Ten for each second in all, whoever sends them.
       const sent = (pods: readonly Stored<'Pod'>[]): readonly LeafSeries[] =>
         pods.map(({ metadata }) => ({
-          labels: ['pod', metadata!.name!],
+          labels: ['pod', metadata.name],
           values: Float64Array.of(10 / pods.length),
         }));
       for (const wish of [

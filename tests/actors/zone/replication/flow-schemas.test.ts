@@ -44,7 +44,7 @@ describe('built-in FlowSchemas and levels', () => {
   it('are restored when they are deleted or changed, except those that opt out', async () => {
     await write({ type: 'delete', kind: 'FlowSchema', object: schema('probes') });
     const spec = (name: string) => ({ ...schema(name).spec!, matchingPrecedence: 7 });
-    const change = (name: string, metadata = schema(name).metadata!) =>
+    const change = (name: string, metadata = schema(name).metadata) =>
       write({
         type: 'update',
         kind: 'FlowSchema',

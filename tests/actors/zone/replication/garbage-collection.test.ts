@@ -85,7 +85,7 @@ describe('replication/garbage-collection', () => {
   it('deletes settings with the last of their owners, whoever controls them', async () => {
     const cluster = await withWeb(6);
     const { view } = cluster.eye().objects;
-    const uid = view.get('Deployment', 'default', 'web')!.metadata!.uid!;
+    const uid = view.get('Deployment', 'default', 'web')!.metadata.uid;
     const owner = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid };
     // Of a kind that only shares its name with one known here.
     const unknown = { apiVersion: 'example.com/v1', kind: 'Service', name: 'tom', uid: 'cat-1' };

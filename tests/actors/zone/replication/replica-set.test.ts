@@ -247,7 +247,7 @@ describe('replication/replica-set', () => {
     const pods = objects.view.listOwnedBy('Pod', 'set-1');
     assert.deepEqual(
       pods.map((pod) => {
-        const { apiVersion, kind } = pod.metadata!.ownerReferences![0]!;
+        const { apiVersion, kind } = pod.metadata.ownerReferences![0]!;
         return `${apiVersion} ${kind}`;
       }),
       ['v1 ReplicationController', 'v1 ReplicationController'],

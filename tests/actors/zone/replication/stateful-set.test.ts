@@ -52,12 +52,12 @@ class Stage {
     return this.objects.view.get('Pod', 'default', `web-${ordinal}`);
   }
   names(): readonly string[] {
-    return this.objects.view.list('Pod').map(({ metadata }) => metadata!.name!);
+    return this.objects.view.list('Pod').map(({ metadata }) => metadata.name);
   }
   claims(): readonly string[] {
     return this.objects.view
       .list('PersistentVolumeClaim')
-      .map(({ metadata }) => `${metadata!.name} ${metadata!.ownerReferences?.[0]?.kind ?? 'free'}`);
+      .map(({ metadata }) => `${metadata.name} ${metadata.ownerReferences?.[0]?.kind ?? 'free'}`);
   }
   async change(spec: Partial<StatefulSetSpec>): Promise<void> {
     const { set } = this;
@@ -107,10 +107,10 @@ class Stage {
       const going = pods.find(({ metadata }) => metadata?.deletionTimestamp !== undefined);
       const fresh = pods.find(({ status }) => status?.phase === 'Pending');
       if (going !== undefined) {
-        ended.push(going.metadata!.name!);
+        ended.push(going.metadata.name);
         await this.write({ type: 'delete', kind: 'Pod', object: going });
       } else if (fresh === undefined) return ended;
-      else await this.setReady(Number(fresh.metadata!.name!.split('-')[1]));
+      else await this.setReady(Number(fresh.metadata.name.split('-')[1]));
     }
     throw new Error('never rests');
   }

@@ -56,7 +56,7 @@ const outcomeOf = (decision: Decision): string => {
   if (decision.type === 'placed') return decision.node;
   const { rescue } = decision;
   if (rescue === undefined) return 'waits';
-  const names = rescue.victims.map(({ metadata }) => metadata!.name!).sort();
+  const names = rescue.victims.map(({ metadata }) => metadata.name).sort();
   return `${rescue.nodeState.node.traits.name}: ${names.join(' ')}`;
 };
 

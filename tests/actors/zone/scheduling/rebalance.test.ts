@@ -30,7 +30,7 @@ function zoneOf(running: readonly Stored<'Pod'>[], shapes: Readonly<Record<strin
   const nodes = Object.entries(shapes).map(([name, shape]) => {
     const held = running
       .filter(({ spec }) => spec?.nodeName === name)
-      .map((one) => [one.metadata!.uid!, podRequests(one)] as const);
+      .map((one) => [one.metadata.uid, podRequests(one)] as const);
     return nodeView(name, { held: Object.fromEntries(held), ...shape });
   });
   return clusterView(nodes, running);
@@ -173,10 +173,10 @@ describe('scheduling/rebalance', () => {
       assert.ok(moves.length > 0);
       // Nobody moves twice without another's move in between that explains it.
       assert.ok(moves.length <= 2 * running.length, `${moves.length} moves`);
-      const places = new Map(moves.map((move) => [move.pod.metadata!.name!, move.to]));
+      const places = new Map(moves.map((move) => [move.pod.metadata.name, move.to]));
       const after = running.map((one) => ({
         ...one,
-        spec: { ...one.spec!, nodeName: places.get(one.metadata!.name!) ?? one.spec!.nodeName! },
+        spec: { ...one.spec!, nodeName: places.get(one.metadata.name) ?? one.spec!.nodeName! },
       }));
       assert.deepEqual(moved(after, shapes), []);
     });
@@ -185,10 +185,10 @@ describe('scheduling/rebalance', () => {
   it('names the node that the scheduler then takes', () => {
     const running = [...many(4, 'a'), ...many(3, 'b')];
     const [move] = plan(running, { a, b, c }).moves;
-    const name = move!.pod.metadata!.name!;
+    const name = move!.pod.metadata.name;
     // The old pod ends, and still has its room.
     const ending = running.map((one) =>
-      one.metadata!.name === name
+      one.metadata.name === name
         ? { ...one, metadata: { ...one.metadata, deletionTimestamp: '2026-01-01T00:00:30Z' } }
         : one,
     );

@@ -225,7 +225,7 @@ describe('scheduling/scheduler-actor', () => {
       objects: createObjects(store),
       store,
       mesh: { member: () => undefined, memberNamed },
-      fence: { key: 'fence', createRevision: 0 },
+      lock: { key: 'fence', createRevision: 0 },
     });
     const pass = () => simulation.run({ untilMs: simulation.nowMs() + 60_000 });
     await pass();

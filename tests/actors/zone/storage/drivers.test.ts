@@ -153,7 +153,7 @@ describe('volumes of storage drivers in a zone', () => {
     await cluster.until('it moves', () => attachments(cluster)[0] === `pvc-claim-data ${node()}`);
     assert.notEqual(node(), 'three');
     // What was said counts, though the Node may be deleted now.
-    const { annotations = {} } = cluster.volumeOf('data')!.metadata!;
+    const { annotations = {} } = cluster.volumeOf('data')!.metadata;
     assert.equal(annotations[MOUNTED_ON], undefined);
   });
 

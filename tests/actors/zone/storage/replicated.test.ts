@@ -97,10 +97,10 @@ async function createReplicatedCluster(
     copies,
     full,
     wish: async (node, desired) => {
-      const volume = cluster.volumeOf('data')!.metadata!.name!;
+      const volume = cluster.volumeOf('data')!.metadata.name;
       let isDone = false;
       keepers.get(node)!.tell({
-        type: 'wish',
+        type: 'set-desired',
         volume,
         desired,
         settle: (done) => {

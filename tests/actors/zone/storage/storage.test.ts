@@ -68,7 +68,7 @@ describe('storage', () => {
     await cluster.until('it is bound', () => isBound(cluster, 'data'));
     const { nodeName = '' } = cluster.pod('user')!.spec!;
     const host = cluster.host(nodeName);
-    const volume = cluster.volumeOf('data')!.metadata!.name!;
+    const volume = cluster.volumeOf('data')!.metadata.name;
     // The node has it open, and hears of its end only after the zone.
     await cluster.volumes(nodeName).prepare(cluster.pod('user')!);
     await cluster.erase('PersistentVolume', volume);
@@ -134,7 +134,7 @@ describe('storage', () => {
     assert.equal(cluster.claim('data'), undefined);
   });
 
-  it('looks at selector, modes and class, and binds at once where no class says to wait', async () => {
+  it('checks selector, modes and class, and binds at once where no class says to wait', async () => {
     const cluster = await createStorageCluster(4, NODES);
     const fast = { labels: { speed: 'fast' } };
     const none = { storageClassName: '' };

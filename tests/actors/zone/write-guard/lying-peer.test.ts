@@ -52,7 +52,7 @@ describe('a peer that lies to the leader', () => {
         },
         behalf === undefined ? {} : { onBehalfOf: formatBehalf(behalf) },
       );
-    const deed = {
+    const action = {
       verb: 'create',
       group: '',
       resource: 'secrets',
@@ -64,7 +64,7 @@ describe('a peer that lies to the leader', () => {
     const theirs = leader.name;
     const lies: readonly Promise<Result<unknown>>[] = [
       put(secret),
-      put(secret, { type: 'user', user: { name: 'bob', groups: [] }, deed }),
+      put(secret, { type: 'user', user: { name: 'bob', groups: [] }, action }),
       put(secret, { type: 'duty', duty: 'scheduler' }),
       put(secret, { type: 'leader' }),
       put(secret, { type: 'authority' }),

@@ -141,13 +141,13 @@ async function createWorld() {
     })?.message;
   const found = <K extends KindName>(kind: K, name: string) =>
     objects.view.get(kind, /Node|Volume$/.test(kind) ? '' : 'default', name)!;
-  const fence = (duty: string) => ({
+  const lockOf = (duty: string) => ({
     target: 'create' as const,
     key: dutyKey(duty),
     is: '=' as const,
     to: memory.view.get(dutyKey(duty))!.createRevision,
   });
-  return { memory, objects, transactionOf, refusal, found, fence, create };
+  return { memory, objects, transactionOf, refusal, found, lockOf, create };
 }
 
 type World = Awaited<ReturnType<typeof createWorld>>;
@@ -155,11 +155,11 @@ type World = Awaited<ReturnType<typeof createWorld>>;
 const bob = (verb: string, resource: string, more: Partial<UserAction> = {}): Behalf => ({
   type: 'user',
   user: { name: 'bob', groups: [] },
-  deed: { verb, group: '', resource, subresource: '', namespace: 'default', name: '', ...more },
+  action: { verb, group: '', resource, subresource: '', namespace: 'default', name: '', ...more },
 });
 
 /** One valid write of each kind that Skein makes, by writer. */
-async function lawful({ transactionOf, found, fence, create, memory, objects }: World) {
+async function lawful({ transactionOf, found, lockOf, create, memory, objects }: World) {
   const [node, a, waiting] = [found('Node', 'n1'), found('Pod', 'a'), found('Pod', 'waiting')];
   const running = { ...a, status: { phase: 'Running' as const } };
   const record = memory.view.get(allocationKey('n1'));
@@ -211,7 +211,7 @@ async function lawful({ transactionOf, found, fence, create, memory, objects }: 
       peer: 'n1',
       behalf: { type: 'duty', duty: 'namespace-collector' },
       transaction: await transactionOf([{ type: 'update', kind: 'Pod', object: marked }], {
-        compare: [fence('namespace-collector')],
+        compare: [lockOf('namespace-collector')],
         success: [],
       }),
     },
@@ -253,7 +253,7 @@ async function lawful({ transactionOf, found, fence, create, memory, objects }: 
       behalf: scheduler,
       transaction: await transactionOf(writes, {
         ...also,
-        compare: [fence('scheduler'), ...also.compare],
+        compare: [lockOf('scheduler'), ...also.compare],
       }),
     },
     'a pod of a user': {
@@ -413,8 +413,8 @@ describe('the write guard on the leader', () => {
   });
 
   it("lets a duty's holder write only what the duty declares, and no other peer", async () => {
-    const { transactionOf, found, refusal, fence } = await createWorld();
-    const compare = [fence('scheduler')];
+    const { transactionOf, found, refusal, lockOf } = await createWorld();
+    const compare = [lockOf('scheduler')];
     const behalf = { type: 'duty', duty: 'scheduler' } as const;
     const removed = await transactionOf(
       [{ type: 'delete', kind: 'Node', object: found('Node', 'n1') }],

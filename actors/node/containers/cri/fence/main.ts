@@ -3,14 +3,15 @@
 //   each pod:   deadline set --renewed--> later deadline --near--> preStop hooks, stop signals
 //                --passed--> containers killed, also new ones, until it is renewed
 //
-// It is started in the directory of its files, and ends when no pod is left to guard. If it is killed, its standby starts another.
+// It is started in the directory of its files, and ends when no pod is left to guard. If it is killed, its guard shell
+// starts another.
 
 import { existsSync, rmSync, watch } from 'node:fs';
 import { createSingleFlight } from '../../../../../runtime/index.ts';
 import { sinceBootMs } from '../../keeper/deadline.ts';
 import { identityOf } from '../../keeper/process-identity.ts';
 import { writeRecord } from '../../keeper/record-file.ts';
-import { startStandby } from '../../keeper/standby.ts';
+import { startGuardShell } from '../../keeper/guard-shell.ts';
 import { logUncaughtErrors, logToStandardError } from '../../keeper/stray-errors.ts';
 import { stopGracefully } from './engine-stop.ts';
 import { CLAIM, fencedPods, readFencedPod, stopsAtMs, writeFired } from './fence-files.ts';
@@ -104,8 +105,8 @@ function mayEnd(): boolean {
 }
 
 function end(): void {
-  standby.dismiss();
-  // Gives the standby shell time to read the message that dismisses it.
+  guardShell.dismiss();
+  // Gives the guard shell time to read the message that dismisses it.
   setTimeout(() => process.exit(0), CHECK_INTERVAL_MS);
 }
 
@@ -113,7 +114,7 @@ const claim = (): void => writeRecord(CLAIM, identityOf(process.pid));
 
 claim();
 logUncaughtErrors(logToStandardError);
-const standby = startStandby({ script: 'exec "$@"', words: [] });
+const guardShell = startGuardShell({ script: 'exec "$@"', words: [] });
 watch(directory, checkDeadlines).on('error', () => undefined);
 checkDeadlines();
 process.stdout.on('error', () => undefined);

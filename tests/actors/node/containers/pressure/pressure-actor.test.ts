@@ -58,15 +58,15 @@ function world(
   const done: string[] = [];
   const gone = new Set<string>();
   const left = (): readonly Stored<'Pod'>[] =>
-    pods.filter(({ metadata }) => !gone.has(metadata!.uid!));
+    pods.filter(({ metadata }) => !gone.has(metadata.uid));
   const machine = { availableBytes: 100 * GIB, imageBytes: 100 * GIB, hasOwnImageDisk: false };
   const images = [image('web'), image('unused')];
   const containers = (uid?: string): readonly ContainerStatus[] =>
     left()
-      .filter(({ metadata }) => uid === undefined || metadata!.uid === uid)
+      .filter(({ metadata }) => uid === undefined || metadata.uid === uid)
       .map(({ metadata, status }) => ({
-        id: `${metadata!.uid}/main_0`,
-        podUid: metadata!.uid!,
+        id: `${metadata.uid}/main_0`,
+        podUid: metadata.uid,
         name: 'main',
         attempt: 0,
         state: status!.phase === 'Running' ? 'running' : 'exited',
@@ -112,7 +112,7 @@ function world(
     shrinkLogs,
     readDisk: async ({ metadata, spec }): Promise<PodDisk> => {
       const limit = spec?.volumes?.[0]?.emptyDir?.sizeLimit;
-      const bytes = caches[metadata!.uid!] ?? 0;
+      const bytes = caches[metadata.uid] ?? 0;
       const cache = { name: 'cache', bytes, sizeLimitBytes: limit === undefined ? undefined : GIB };
       return { volumes: [cache], otherBytes: 0 };
     },

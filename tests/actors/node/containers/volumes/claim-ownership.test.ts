@@ -63,7 +63,7 @@ describe('a claim with fsGroup', () => {
       spec: { volumeName: 'pv' },
       status: { phase: 'Bound' },
     });
-    const { uid = '' } = objects.view.get('PersistentVolumeClaim', 'default', 'data')!.metadata!;
+    const { uid } = objects.view.get('PersistentVolumeClaim', 'default', 'data')!.metadata;
     await objects.put('PersistentVolume', {
       metadata: { name: 'pv', namespace: '' },
       spec: { local: { path: root }, claimRef: { namespace: 'default', name: 'data', uid } },

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { PodSecurityContext } from 'kubernetes-types/core/v1.d.ts';
 import { containerMounts } from '../../../../../actors/node/containers/volumes/container-mounts.ts';
-import type { MountSources } from '../../../../../actors/node/containers/volumes/container-mounts.ts';
+import type { MountDependencies } from '../../../../../actors/node/containers/volumes/container-mounts.ts';
 import type {
   PodUser,
   VolumeDisk,
@@ -34,7 +34,7 @@ async function ownerOf(
   };
   const claim = { type: 'claim', path: '/claim', isReadOnly: false, isOwned: true } as const;
   const volumes = new Map([['data', { ...claim, claim }]]);
-  const sources = { disk: { openClaim }, volumes, user: OWN } as unknown as MountSources;
+  const sources = { disk: { openClaim }, volumes, user: OWN } as unknown as MountDependencies;
   valueOf(await containerMounts(pod, containers[0]!, sources));
   return owner;
 }
@@ -55,7 +55,7 @@ describe('container mounts', () => {
     const container = { name: 'main', volumeMounts: [{ name: 'data', mountPath: '/data' }] };
     const mount = (user: PodUser | undefined) => {
       const volumes = new Map([['data', { ...claim, claim }]]);
-      const sources = { disk, volumes, user } as unknown as MountSources;
+      const sources = { disk, volumes, user } as unknown as MountDependencies;
       return containerMounts(asStored({ spec: { containers: [container] } }), container, sources);
     };
     assert.equal(valueOf(await mount(undefined))[0]?.hostPath, path);

@@ -49,7 +49,7 @@ function createZone() {
 describe('custom names', () => {
   it('are stored only for a user who may change the DNS settings', () => {
     const isAllowed = (resource: string): boolean => {
-      const behalf = { type: 'user', deed: { verb: 'create', resource } };
+      const behalf = { type: 'user', action: { verb: 'create', resource } };
       return dnsSettingsRule.refuse({} as never, { behalf } as never) === undefined;
     };
     assert.deepEqual([DNS_SETTINGS, 'configmaps'].map(isAllowed), [true, false]);

@@ -124,7 +124,7 @@ describe('names of the cluster', () => {
 });
 
 describe('names from outside below the cluster’s domain', () => {
-  it('are refused after a look at the index of aliases alone, as resolvers try them before the right one', async () => {
+  it('are refused after a lookup in the index of aliases alone, as resolvers try them before the right one', async () => {
     const untouched = new Proxy({} as ObjectView, {
       get: (_, what) =>
         what === 'listLeadingTo' ? () => [] : assert.fail(`asked for ${String(what)}`),

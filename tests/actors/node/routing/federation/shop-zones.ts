@@ -8,8 +8,8 @@ import { remoteConnectionHandlers } from '../../../../../actors/node/routing/fed
 import { createRemoteZones } from '../../../../../actors/node/routing/federation/remote-zones.ts';
 import {
   aliasRoutes,
-  sharedRoutes,
-} from '../../../../../actors/node/routing/federation/shared-routes.ts';
+  spreadRoutes,
+} from '../../../../../actors/node/routing/federation/spread-routes.ts';
 import { createZoneDialer } from '../../../../../actors/node/routing/federation/zone-dialer.ts';
 import { createForwarder } from '../../../../../actors/node/routing/forwarder.ts';
 import type { Route } from '../../../../../actors/node/routing/route-table.ts';
@@ -68,7 +68,7 @@ function routingIn(clusters: TiedClusters, name: string) {
     const proxied = proxiedService(view, SHOP, service)!;
     const aliases = aliasRoutes(proxied.service, remoteZones.aliases(proxied.service));
     return [
-      ...sharedRoutes(view, remoteZones, proxied, health),
+      ...spreadRoutes(view, remoteZones, proxied, health),
       ...aliases,
       ...virtualIpRoutes(view, remoteZones, proxied, health),
     ];

@@ -156,7 +156,7 @@ describe('a Service of a shared namespace', () => {
     assert.equal(await office.ask(routeTo(first, 8080)), 'db-0:8080/TCP');
     assert.equal(await office.ask(routeTo(second, 9000)), 'db-1:9000/TCP');
     assert.equal(await office.ask({ ...routeTo(second, 9000)!, port: 22 }), 'refused');
-    const outsider = { zone: 'paris', name: paris.pod('outsider', {}).metadata!.name! };
+    const outsider = { zone: 'paris', name: paris.pod('outsider', {}).metadata.name };
     assert.equal(await office.ask({ ...routeTo(second, 9000)!, remotePod: outsider }), 'refused');
 
     const client = office.get('Pod', 'db-2')!;

@@ -29,9 +29,9 @@ describe('the nft process', function () {
     for (const family of ['ip', 'ip6'] as const) {
       const table = createTableState(family, ruleSections);
       table.change([{ type: 'set', name: 'some', holds: 'type inet_service;' }]);
-      assert.match(await refused(table.look), /^Error: No such file or directory/);
+      assert.match(await refused(table.poll), /^Error: No such file or directory/);
       assert.equal(await refused(table.whole()), '');
-      assert.equal(await refused(table.look), '');
+      assert.equal(await refused(table.poll), '');
       const [one, other] = [80, 81].map((port) => `add element ${family} skein some { ${port} }`);
       assert.match(
         await refused(`${one}; add chain ${family} skein a { nonsense }`),

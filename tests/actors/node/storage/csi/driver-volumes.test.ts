@@ -172,7 +172,7 @@ describe('volumes of storage drivers', () => {
       [told!.name, told!.nodeID, told!.topologyKeys, told!.allocatable],
       [DRIVER, 'machine-1', ['example.com/rack'], { count: 7 }],
     );
-    assert.equal(objects.view.get('Node', '', NODE)!.metadata!.labels!['example.com/rack'], 'r1');
+    assert.equal(objects.view.get('Node', '', NODE)!.metadata.labels!['example.com/rack'], 'r1');
 
     await claimed();
     assert.match(await refusal(claiming('a')), /not attached to node n1 yet/);
@@ -180,7 +180,7 @@ describe('volumes of storage drivers', () => {
     const [one, two] = [await use(claiming('a')), await use(claiming('b'))].map(valueOf);
     writeFileSync(join(one!, 'file'), 'shared');
     assert.equal(readFileSync(join(two!, 'file'), 'utf8'), 'shared');
-    assert.equal(volume().metadata!.annotations!['skein.dev/mounted-on'], NODE);
+    assert.equal(volume().metadata.annotations!['skein.dev/mounted-on'], NODE);
     const { publishContext } = driver.requests.get('NodePublishVolume') as {
       readonly publishContext: object;
     };
@@ -199,7 +199,7 @@ describe('volumes of storage drivers', () => {
         'NodeUnstageVolume',
       ],
     );
-    assert.equal(volume().metadata!.annotations!['skein.dev/mounted-on'], undefined);
+    assert.equal(volume().metadata.annotations!['skein.dev/mounted-on'], undefined);
     // A driver has these mounted, and would not see others in their place.
     for (const place of ['pods', 'plugins/kubernetes.io/csi']) {
       assert.deepEqual(readdirSync(join(directory, place)), []);
@@ -249,7 +249,7 @@ describe('volumes of storage drivers', () => {
     await describeDriver({ attachRequired: false });
     await claimed();
     await registered();
-    const annotations = { ...volume().metadata!.annotations, 'skein.dev/mounted-on': 'n2' };
+    const annotations = { ...volume().metadata.annotations, 'skein.dev/mounted-on': 'n2' };
     await change('PersistentVolume', {
       ...volume(),
       metadata: { ...volume().metadata, annotations },
@@ -268,7 +268,7 @@ describe('volumes of storage drivers', () => {
     const taints = [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }];
     await change('Node', { ...node, spec: { taints } });
     valueOf(await use(claiming('a')));
-    assert.equal(volume().metadata!.annotations!['skein.dev/mounted-on'], NODE);
+    assert.equal(volume().metadata.annotations!['skein.dev/mounted-on'], NODE);
     valueOf(await brought.release('uid-a'));
   });
 

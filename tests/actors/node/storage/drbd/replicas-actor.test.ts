@@ -122,7 +122,7 @@ describe('the volume replica actor', () => {
     for (const desired of ['here', 'away'] as const) {
       let outcome: Result<void> | undefined;
       const settle = (done: Result<void>): void => void (outcome = done);
-      keeper.tell({ type: 'wish', volume: 'pvc-1', desired, settle });
+      keeper.tell({ type: 'set-desired', volume: 'pvc-1', desired, settle });
       await pass();
       assert.deepEqual([desired, outcome], [desired, ok(undefined)]);
       assert.equal(mounted.size, desired === 'here' ? 1 : 0);

@@ -2,7 +2,7 @@
 
 import { deepEqual } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
-import type { Charter, Writers } from '../../../../../actors/objects/federation/charter.ts';
+import type { Charter, PrimaryRecord } from '../../../../../actors/objects/federation/charter.ts';
 import { unreachableKey } from '../../../../../actors/objects/federation/home-zone.ts';
 import {
   isNotFenced,
@@ -13,13 +13,13 @@ import {
 import { decideVote } from '../../../../../actors/zone/federation/charter/vote.ts';
 import { recordsOf } from '../../../objects/view-of.ts';
 
-const charterWith = (writers: Pick<Writers, 'zone' | 'takeover'>): Charter => ({
+const charterWith = (primary: Pick<PrimaryRecord, 'zone' | 'takeover'>): Charter => ({
   epoch: 1,
   version: 1,
   voters: ['a', 'b', 'c'],
   zones: {},
   namespaces: {
-    shop: { home: 'a', term: 1, writers: { claims: {}, statefulSets: [], ...writers } },
+    shop: { home: 'a', term: 1, writers: { claims: {}, statefulSets: [], ...primary } },
   },
 });
 

@@ -28,7 +28,7 @@ const charter: Charter = {
 /** Paris, which may or may not reach the office. */
 async function openParis(seed: number) {
   const cluster = await createCluster(seed, ['one', 'two']);
-  const office = { isHeard: true, sinceMs: 0 };
+  const office = { isReachable: true, sinceMs: 0 };
   const listeners = new Set<() => void>();
   const tied = createTiedZones(['office', 'paris']);
   const offerHere = ({ count }: OfferRequest) => ({
@@ -39,7 +39,7 @@ async function openParis(seed: number) {
   answerOffers({ offerHere, federation: tied.of('office') });
   const federation = {
     ...tied.of('paris'),
-    zones: () => [{ name: 'office', news: undefined, roundTripMs: 1, ...office }],
+    zones: () => [{ name: 'office', report: undefined, roundTripMs: 1, ...office }],
     onZones: (changed: () => void) => {
       listeners.add(changed);
       return () => listeners.delete(changed);
@@ -47,8 +47,8 @@ async function openParis(seed: number) {
   };
   for (const peer of cluster.peers)
     peer.sit(distributionDuties({ ...peer, federation, clock: peer.simulated.clock, offerHere }));
-  const hear = (isHeard: boolean): void => {
-    Object.assign(office, { isHeard, sinceMs: cluster.eye().simulated.clock.monotonicMs() });
+  const hear = (isReachable: boolean): void => {
+    Object.assign(office, { isReachable, sinceMs: cluster.eye().simulated.clock.monotonicMs() });
     listeners.forEach((changed) => changed());
   };
   const tie = () =>

@@ -8,14 +8,18 @@ const HOUR_MS = 60 * MINUTE_MS;
 /** Another zone as this one sees it, in virtual time. */
 function createWatch() {
   let nowMs = 1_000_000_000_000;
-  let isHeard = true;
+  let isReachable = true;
   let sinceMs = 0;
   let brokenMs: number | undefined;
   let standing: FailoverState | undefined;
   let writes = 0;
   const look = (): number => {
-    if (!isHeard) brokenMs = nowMs;
-    const next = nextFailoverState(standing, { isHeard, forMs: nowMs - sinceMs, brokenMs }, nowMs);
+    if (!isReachable) brokenMs = nowMs;
+    const next = nextFailoverState(
+      standing,
+      { isReachable, forMs: nowMs - sinceMs, brokenMs },
+      nowMs,
+    );
     if (next.state !== standing) writes += 1;
     standing = next.state;
     return next.recheckInMs ?? Infinity;
@@ -25,7 +29,7 @@ function createWatch() {
     standing: () => standing,
     writes: () => writes,
     hear: (next: boolean) => {
-      isHeard = next;
+      isReachable = next;
       sinceMs = nowMs;
       look();
     },

@@ -20,7 +20,13 @@ async function said(
       { type: 'put', key: ownZoneKey, value: 'office' },
     ],
   });
-  const unheard = { name: '', isHeard: false, sinceMs: 0, news: undefined, roundTripMs: undefined };
+  const unheard = {
+    name: '',
+    isReachable: false,
+    sinceMs: 0,
+    report: undefined,
+    roundTripMs: undefined,
+  };
   const observed = zones.map((zone) => ({ ...unheard, ...zone }));
   return JSON.stringify(
     federationFindings(createObjects(store).view, store.view, observed, 20_000, 0),
@@ -41,7 +47,7 @@ describe('a zone that other zones refuse', () => {
 
   it('suspects a reinstallation while a third zone accepts it', async () => {
     match(
-      await said(members, [{ name: 'aws', isHeard: true }, paris]),
+      await said(members, [{ name: 'aws', isReachable: true }, paris]),
       /reinstalled, run `skein zones remove paris`/,
     );
   });

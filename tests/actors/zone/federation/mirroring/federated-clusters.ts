@@ -9,7 +9,7 @@ import type { KindName, KubernetesObject, ObjectTypes } from '../../../../../act
 import { prepareCreate, prepareUpdate } from '../../../../../actors/kinds/write-preparation.ts';
 import type { Objects, ObjectWrite } from '../../../../../actors/objects/objects.ts';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
-import type { Charter, SharedNamespace } from '../../../../../actors/objects/federation/charter.ts';
+import type { Charter, SpreadNamespace } from '../../../../../actors/objects/federation/charter.ts';
 import type { DutyDefinition } from '../../../../../actors/zone/duties/duty.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
 import type { ReplayWrite } from '../../../../../actors/zone/federation/mirroring/write-replay.ts';
@@ -34,7 +34,7 @@ export interface TiedClusters {
   readonly at: (name: string) => TiedCluster;
   /** All zones learn that `shop` is shared, or these namespaces, among all that are tied, or these. */
   readonly share: (
-    sharing?: Partial<SharedNamespace>,
+    sharing?: Partial<SpreadNamespace>,
     namespaces?: readonly string[],
     tied?: readonly string[],
   ) => void;

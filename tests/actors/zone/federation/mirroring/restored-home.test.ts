@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { PLACEMENT_NAME } from '../../../../../actors/kinds/skein/placement.ts';
-import { sharingOf } from '../../../../../actors/objects/federation/charter.ts';
+import { spreadOf } from '../../../../../actors/objects/federation/charter.ts';
 import { cursorsPrefix } from '../../../../../actors/objects/federation/home-zone.ts';
 import {
   acceptedKey,
@@ -104,7 +104,7 @@ describe('a restored home zone', () => {
   it('does not take the namespace from other zones because its backup has no Placement', async () => {
     await restore(() => paris.remove('Placement', PLACEMENT_NAME));
     await zones.run(60_000);
-    assert.deepEqual(sharingOf(paris.zone.memory.view, SHOP)?.among, ['office', 'paris']);
+    assert.deepEqual(spreadOf(paris.zone.memory.view, SHOP)?.among, ['office', 'paris']);
     assert.equal(stateOf(office), NEW);
   });
 });

@@ -27,7 +27,7 @@ const FOLLOWING: Behalf = { type: 'duty', duty: 'following' };
 const admin = (verb: string, resource: string, group = ''): Behalf => ({
   type: 'user',
   user: { name: 'admin', groups: ['system:masters'] },
-  deed: { verb, group, resource, subresource: '', namespace: 'shop', name: '' },
+  action: { verb, group, resource, subresource: '', namespace: 'shop', name: '' },
 });
 
 /** The office, which mirrors `shop` from paris. */
@@ -94,11 +94,11 @@ describe('in a zone that mirrors another', () => {
       /home zone of namespace \w+ is paris/,
     );
     const status = { ...copy, status: { loadBalancer: {} } } as KubernetesObject;
-    const deed = {
+    const action = {
       ...update,
-      deed: { ...(update as { deed: object }).deed, subresource: 'status' },
+      action: { ...(update as { action: object }).action, subresource: 'status' },
     };
-    assert.equal(await write(deed as Behalf, 'Service', 'shop', status, 'update'), undefined);
+    assert.equal(await write(action as Behalf, 'Service', 'shop', status, 'update'), undefined);
   });
 
   it('the duty writes in no other namespace, and no pods', async () => {

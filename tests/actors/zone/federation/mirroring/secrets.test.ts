@@ -53,9 +53,9 @@ describe('a Secret of a shared namespace', () => {
     });
     const opened = await ties.of('office').open('paris', 'follow', { type: 'follow', covered: {} });
     assert.ok(opened.ok);
-    const fence = { key: 'no duty', createRevision: 0 };
+    const lock = { key: 'no duty', createRevision: 0 };
     const following = mirrorZone(
-      { ...office, fence, writeLate: noLateWrites },
+      { ...office, lock, writeLate: noLateWrites },
       'paris',
       openMessageStream(opened.value),
     );

@@ -1,16 +1,16 @@
 // When a standby takes over, what it reports as lost, and when a change of the charter voids the writers' confirmation.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import type { Charter, Writers } from '../../../../../actors/objects/federation/charter.ts';
+import type { Charter, PrimaryRecord } from '../../../../../actors/objects/federation/charter.ts';
 import { UNKNOWN_SINCE_MS } from '../../../../../actors/objects/federation/writer-status.ts';
 import {
   unreplicatedTerms,
-  withWriters,
-} from '../../../../../actors/objects/federation/writers.ts';
+  withPrimary,
+} from '../../../../../actors/objects/federation/primary-record.ts';
 import { snapshotName } from '../../../../../actors/objects/storage/geo-protocol.ts';
 import type { VolumeStatus } from '../../../../../actors/objects/storage/geo-protocol.ts';
 import { nextCharter } from '../../../../../actors/zone/federation/charter/next-charter.ts';
-import { nextWriters } from '../../../../../actors/zone/federation/writers/takeover-plan.ts';
+import { nextPrimary } from '../../../../../actors/zone/federation/writers/takeover-plan.ts';
 import { ok, unwrap } from '../../../../../runtime/index.ts';
 
 const claim = (id: string) => ({
@@ -20,7 +20,7 @@ const claim = (id: string) => ({
   accessModes: [],
   reclaimPolicy: 'Delete',
 });
-const writers: Writers = {
+const primary: PrimaryRecord = {
   zone: 'a',
   standby: 'b',
   claims: { one: claim('one'), two: claim('two') },
@@ -33,7 +33,7 @@ const charter: Charter = {
   version: 9,
   voters: ['a', 'b', 'c'],
   zones: { a: entry, b: entry, c: entry, d: entry },
-  namespaces: { shop: { home: 'c', term: 1, writers } },
+  namespaces: { shop: { home: 'c', term: 1, writers: primary } },
 };
 
 const NOW_MS = 1_000_000;
@@ -48,8 +48,8 @@ const status = (id: string, ageMs: number, more: object = {}): VolumeStatus => (
   synced: { snapshot, isDelta: true, isLeaseHeld: true, fence: 5, tookMs: 100, ageMs, ...more },
 });
 
-const next = (known: Writers, ...statuses: readonly VolumeStatus[]): Writers =>
-  nextWriters(
+const next = (known: PrimaryRecord, ...statuses: readonly VolumeStatus[]): PrimaryRecord =>
+  nextPrimary(
     charter,
     known,
     'b',
@@ -59,7 +59,7 @@ const next = (known: Writers, ...statuses: readonly VolumeStatus[]): Writers =>
 
 describe('a standby whose primary is fenced', () => {
   it('takes over, and reports the loss of its oldest volume', () => {
-    const { zone, standby, takeover } = next(writers, status('one', 35_000), status('two', 60_000));
+    const { zone, standby, takeover } = next(primary, status('one', 35_000), status('two', 60_000));
     deepEqual([zone, standby, takeover?.lostSinceMs], ['b', 'a', NOW_MS - 60_000]);
   });
 
@@ -71,11 +71,11 @@ describe('a standby whose primary is fenced', () => {
       [unknown],
       [],
     ])
-      equal(next(writers, status('one', 35_000), ...other), writers);
+      equal(next(primary, status('one', 35_000), ...other), primary);
   });
 
   it('keeps as unreplicated only the volumes whose final snapshot is missing', () => {
-    const forced: Writers = { ...writers, move: { to: 'b', stoppedAt: 8, isForced: true } };
+    const forced: PrimaryRecord = { ...primary, move: { to: 'b', stoppedAt: 8, isForced: true } };
     const unknown = { ...status('two', 90_000), synced: undefined };
     const { claims, takeover } = next(forced, status('one', 100, { finalAt: 8 }), unknown);
     deepEqual([takeover?.type, takeover?.lostSinceMs], ['forced', UNKNOWN_SINCE_MS]);
@@ -86,14 +86,14 @@ describe('a standby whose primary is fenced', () => {
   });
 
   it("takes no bound from the primary's clock after its own restart, which may be ahead", () => {
-    const forced: Writers = { ...writers, move: { to: 'b', stoppedAt: 8, isForced: true } };
+    const forced: PrimaryRecord = { ...primary, move: { to: 'b', stoppedAt: 8, isForced: true } };
     const ahead = snapshotName(0, NOW_MS + 3_600_000);
     const restarted = { ...status('two', 90_000), snapshot: ahead, synced: undefined };
     equal(next(forced, status('one', 35_000), restarted).takeover?.lostSinceMs, UNKNOWN_SINCE_MS);
   });
 
   it('does not take the final snapshot of a cancelled move for that of the current one', () => {
-    const moving: Writers = { ...writers, move: { to: 'b', stoppedAt: 8 } };
+    const moving: PrimaryRecord = { ...primary, move: { to: 'b', stoppedAt: 8 } };
     equal(
       next(moving, status('one', 100, { finalAt: 8 }), status('two', 100, { finalAt: 6 })),
       moving,
@@ -107,8 +107,8 @@ describe("the version of a namespace's fence", () => {
       ?.version;
 
   it('changes with the voters and with the primary zone, and with nothing else', () => {
-    equal(versionAfter(withWriters(charter, 'shop', { ...writers, standby: 'c' })), 5);
+    equal(versionAfter(withPrimary(charter, 'shop', { ...primary, standby: 'c' })), 5);
     equal(versionAfter({ ...charter, voters: ['a', 'b', 'd'] }), 10);
-    equal(versionAfter(withWriters(charter, 'shop', { ...writers, zone: 'b' })), 10);
+    equal(versionAfter(withPrimary(charter, 'shop', { ...primary, zone: 'b' })), 10);
   });
 });

@@ -2,7 +2,7 @@
 
 import { deepEqual } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
-import type { Writers } from '../../../../../actors/objects/federation/charter.ts';
+import type { PrimaryRecord } from '../../../../../actors/objects/federation/charter.ts';
 import { nameKey } from '../../../../../actors/objects/node-member.ts';
 import { geoVolume } from '../../../../../actors/objects/storage/geo-volumes.ts';
 import { nextObjectWrites } from '../../../../../actors/zone/federation/writers/volume-plan.ts';
@@ -11,12 +11,17 @@ import { recordsOf, viewOf } from '../../../objects/view-of.ts';
 import type { TestObject } from '../../../../stored-objects.ts';
 
 const claim = { id: 'v', storage: '1Gi', className: '', accessModes: [], reclaimPolicy: 'Delete' };
-const WRITERS: Writers = { zone: 'a', standby: 'b', claims: { data: claim }, statefulSets: ['db'] };
+const WRITERS: PrimaryRecord = {
+  zone: 'a',
+  standby: 'b',
+  claims: { data: claim },
+  statefulSets: ['db'],
+};
 const volume = geoVolume({ ...claim, node: 'one', claimRef: { namespace: 'shop', name: 'data' } });
 const NODE: TestObject = { kind: 'Node', object: { metadata: { name: 'one' } } };
 
 interface Situation {
-  readonly writers?: Partial<Writers>;
+  readonly writers?: Partial<PrimaryRecord>;
   readonly objects?: readonly TestObject[];
   readonly isMember?: boolean;
   readonly reachable?: readonly string[];

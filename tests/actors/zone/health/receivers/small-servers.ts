@@ -60,7 +60,7 @@ export async function webEar(
 /** A mail server that accepts every message. `heard` has each line that it was sent. */
 export async function mailEar(identity?: Issued): Promise<Ear<string>> {
   const heard: string[] = [];
-  const talk = (socket: Socket): void => {
+  const connection = (socket: Socket): void => {
     let rest = '';
     let isLetter = false;
     const say = (line: string): void => void socket.write(`${line}\r\n`);
@@ -93,7 +93,7 @@ export async function mailEar(identity?: Issued): Promise<Ear<string>> {
   };
   const server =
     identity === undefined
-      ? createNetServer(talk)
-      : createTlsServer({ key: identity.key, cert: identity.certificate }, talk);
+      ? createNetServer(connection)
+      : createTlsServer({ key: identity.key, cert: identity.certificate }, connection);
   return { address: await listening(server), heard, close: () => void server.close() };
 }

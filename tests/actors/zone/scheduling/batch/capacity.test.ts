@@ -70,7 +70,7 @@ function viewOf(
   const nodes = names.split('').map((name) => {
     const held = running
       .filter(({ spec }) => spec?.nodeName === name)
-      .map((one) => [one.metadata!.uid!, podRequests(one)] as const);
+      .map((one) => [one.metadata.uid, podRequests(one)] as const);
     return nodeView(name, { held: Object.fromEntries(held) });
   });
   return clusterView(nodes, [...running, ...nominated], {}, { nominated: nominated.map(waiting) });
@@ -81,7 +81,7 @@ const outcomeOf = (decision: Decision): string => {
   if (decision.type === 'placed') return decision.node;
   const { rescue } = decision;
   if (rescue === undefined) return 'waits';
-  const names = rescue.victims.map(({ metadata }) => metadata!.name!).sort();
+  const names = rescue.victims.map(({ metadata }) => metadata.name).sort();
   return [`${rescue.nodeState.node.traits.name}!`, ...names].join(' ');
 };
 const outcomes = (

@@ -43,7 +43,7 @@ const podOf = (
 
 function explain(about: Stored<'Job'>, pods: readonly Stored<'Pod'>[] = []): Explanation {
   const view = clusterView([nodeView('one')], pods);
-  const jobs = new Map([[about.metadata!.uid!, about]]);
+  const jobs = new Map([[about.metadata.uid, about]]);
   return explainJob(
     {
       view: { ...view, job: (uid) => jobs.get(uid) },

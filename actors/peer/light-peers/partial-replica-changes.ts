@@ -11,11 +11,11 @@ import { servicesOfChange, slicesOfService } from '../../objects/routing/service
 import { networkKey } from '../../objects/routing/zone-network.ts';
 import { objectKey, parseStoreKey, storeKey } from '../../objects/store/object-keys.ts';
 import { divisorOf } from './endpoint-subsets.ts';
-import type { KeyChange, SliceRules } from './slice-content.ts';
-import { holdingOf } from './slice-kinds.ts';
-import { isHandWritten, zoneNeeds, type ZoneNeeds } from './slice-needs.ts';
+import type { KeyChange, PartialReplicaRules } from './partial-replica-content.ts';
+import { holdingOf } from './partial-replica-kinds.ts';
+import { isHandWritten, zoneNeeds, type ZoneNeeds } from './zone-needs.ts';
 
-export interface SliceListener {
+export interface PartialReplicaListener {
   readonly node: string;
   readonly keyChanged: (change: KeyChange) => void;
   /** A pod of the node has changed, or a network policy or a namespace. */
@@ -24,13 +24,13 @@ export interface SliceListener {
   readonly ended: () => void;
 }
 
-export interface SliceChanges {
+export interface PartialReplicaChanges {
   /** The rules at the store's present revision. Reports the keys that they have changed, so call it first. */
-  readonly rules: () => Omit<SliceRules, 'own'>;
+  readonly rules: () => Omit<PartialReplicaRules, 'own'>;
   /** A walk that meets every EndpointSlice of which light peers hold a subset. Call `rules` before each step. */
   readonly subsetCandidates: () => Iterable<string>;
   /** The store is followed only while there is a listener. Returns a function that removes it. */
-  readonly listen: (listener: SliceListener) => () => void;
+  readonly listen: (listener: PartialReplicaListener) => () => void;
 }
 
 const ADMISSION_KINDS = [
@@ -39,13 +39,13 @@ const ADMISSION_KINDS = [
   'CustomResourceDefinition',
 ] as const;
 
-export function createSliceChanges(
+export function createPartialReplicaChanges(
   store: Pick<Store, 'view' | 'watch'>,
   view: ObjectView,
-): SliceChanges {
+): PartialReplicaChanges {
   const source = { records: store.view, view };
-  const listeners = new Set<SliceListener>();
-  /** The divisors that were used for a slice, and the Services whose divisor may have changed since. */
+  const listeners = new Set<PartialReplicaListener>();
+  /** The divisors that were used for a partial replica, and the Services whose divisor may have changed since. */
   const divisors = new Map<string, number>();
   const changedServices = new Set<string>();
   /** The Services whose divisor may not be known yet. All listeners share this walk. */

@@ -60,12 +60,12 @@ async function openShop(zones: TiedZones, replicas: number) {
     kind: 'Placement',
     metadata: { name: 'placement' },
   });
-  const isShared = (): boolean =>
+  const isSpread = (): boolean =>
     [...zones.zones.values()].every((zone) => {
       const { store } = zone.up()[0]!.life.peer;
       return charterOf(store.view)?.namespaces['shop'] !== undefined;
     });
-  await zones.until('all zones share the shop', isShared, 20_000);
+  await zones.until('all zones share the shop', isSpread, 20_000);
   await post(SHOP, deployment(replicas));
 }
 
@@ -102,11 +102,11 @@ describe('zones that share an application', function () {
     for (const member of office.members()) office.start(member);
     await zones.until('too many run', () => ready() === '6,3', 60_000);
     let fewest = Infinity;
-    const isShared = (): boolean => {
+    const isSpread = (): boolean => {
       fewest = Math.min(fewest, readyIn(zones, 'paris') + readyIn(zones, 'office'));
       return ready() === '3,3';
     };
-    await zones.until('each runs half again', isShared, 600_000);
+    await zones.until('each runs half again', isSpread, 600_000);
     equal(fewest, 6, 'one was given up before its replacement was ready');
     await zones.pass(60_000);
     equal(ready(), '3,3');

@@ -3,13 +3,16 @@
 import { endOfKeys, type KeyValue, type StoreView } from '../../../../consensus/index.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { divisorOf } from '../../../../actors/peer/light-peers/endpoint-subsets.ts';
-import { sliceEntry } from '../../../../actors/peer/light-peers/slice-content.ts';
+import { partialReplicaEntry } from '../../../../actors/peer/light-peers/partial-replica-content.ts';
 import { nodeNeeds } from '../../../../actors/peer/light-peers/node-needs.ts';
-import { zoneNeeds, type SliceSource } from '../../../../actors/peer/light-peers/slice-needs.ts';
+import {
+  zoneNeeds,
+  type PartialReplicaSource,
+} from '../../../../actors/peer/light-peers/zone-needs.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
 /** Takes on the given state. It parses only the objects that differ from those of the last call. */
-type StateCopy = (state: readonly KeyValue[]) => SliceSource;
+type StateCopy = (state: readonly KeyValue[]) => PartialReplicaSource;
 
 function createStateCopy(): StateCopy {
   const store = createMemoryStore();
@@ -47,7 +50,7 @@ export function sliceDifferences(
     divisorOf: (one: string) => divisorOf(source.view, one, zone.backends),
   };
   const differenceOf = (stored: KeyValue): string | undefined => {
-    const [wanted, kv] = [sliceEntry(rules, stored.key)?.kv, held.get(stored.key)];
+    const [wanted, kv] = [partialReplicaEntry(rules, stored.key)?.kv, held.get(stored.key)];
     if (wanted === undefined || kv === undefined)
       return wanted === kv ? undefined : kv ? 'is superfluous' : 'is missing';
     if (kv.value !== wanted.value) return `is ${kv.value}, not ${wanted.value}`;

@@ -1,6 +1,6 @@
-// The slice of a light peer: what it holds of each key, and where those keys can be found. Pure.
+// The partial replica of a light peer: what it holds of each key, and where those keys can be found. Pure.
 
-import { prefixEnd, type KeyValue, type SliceEntry } from '../../../consensus/index.ts';
+import { prefixEnd, type KeyValue, type PartialReplicaEntry } from '../../../consensus/index.ts';
 import type { ObjectKey, Stored } from '../../kinds/kinds.ts';
 import { matchesLabels } from '../../kinds/values/label-selectors.ts';
 import { addressesOfPod, labelsOfNamespace } from '../../node/routing/policies/policies-in-view.ts';
@@ -12,12 +12,12 @@ import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import { objectKey, parseStoreKey, storeKey } from '../../objects/store/object-keys.ts';
 import { subsetOf } from './endpoint-subsets.ts';
 import { hasIscsi, type NodeNeeds } from './node-needs.ts';
-import { holdingOf, SCANNED_PREFIXES, type Holding } from './slice-kinds.ts';
-import type { SliceSource, ZoneNeeds } from './slice-needs.ts';
+import { holdingOf, SCANNED_PREFIXES, type Holding } from './partial-replica-kinds.ts';
+import type { PartialReplicaSource, ZoneNeeds } from './zone-needs.ts';
 
 const PAGE_KEYS = 500;
 
-export interface SliceRules extends SliceSource {
+export interface PartialReplicaRules extends PartialReplicaSource {
   readonly zone: ZoneNeeds;
   readonly own: NodeNeeds;
   /** `divisorOf` for a Service, as NAMESPACE/NAME. */
@@ -25,7 +25,10 @@ export interface SliceRules extends SliceSource {
 }
 
 /** What the light peer holds of a key; undefined for nothing. */
-export function sliceEntry(rules: SliceRules, key: string): SliceEntry | undefined {
+export function partialReplicaEntry(
+  rules: PartialReplicaRules,
+  key: string,
+): PartialReplicaEntry | undefined {
   const { records, view } = rules;
   const kv = records.get(key);
   if (kv === undefined) return undefined;
@@ -48,14 +51,20 @@ export interface KeyChange {
   readonly holding: Holding;
 }
 
-const isNeeded = ({ zone, own }: SliceRules, { key, value, holding }: KeyChange): boolean =>
+const isNeeded = (
+  { zone, own }: PartialReplicaRules,
+  { key, value, holding }: KeyChange,
+): boolean =>
   own.keys.has(key) ||
   zone.keys.has(key) ||
   zone.prefixes.some((prefix) => key.startsWith(prefix)) ||
   (holding === 'naming' && value.includes(`"${own.node}"`));
 
-/** False only if `sliceEntry` has nothing for the key. It reads nothing, since each write is checked for each light peer. */
-export function mayHold(rules: SliceRules, change: KeyChange): boolean {
+/**
+ * False only if `partialReplicaEntry` has nothing for the key. It reads nothing, since each write is checked for each
+ * light peer.
+ */
+export function mayHold(rules: PartialReplicaRules, change: KeyChange): boolean {
   const { zone, own } = rules;
   if (change.holding === 'common' || isNeeded(rules, change)) return true;
   if (change.object?.kind !== 'Pod') return false;
@@ -66,7 +75,10 @@ export function mayHold(rules: SliceRules, change: KeyChange): boolean {
 /** The Service of each stored EndpointSlice, so that it is not parsed for each light peer. */
 const services = new WeakMap<KeyValue, readonly string[]>();
 
-function endpointsEntry({ view, own, divisorOf }: SliceRules, kv: KeyValue): SliceEntry {
+function endpointsEntry(
+  { view, own, divisorOf }: PartialReplicaRules,
+  kv: KeyValue,
+): PartialReplicaEntry {
   if (!services.has(kv)) services.set(kv, serviceOfSlice(view.parsed<'EndpointSlice'>(kv)));
   const [service] = services.get(kv)!;
   const divisor = service === undefined ? 1 : divisorOf(service);
@@ -76,7 +88,10 @@ function endpointsEntry({ view, own, divisorOf }: SliceRules, kv: KeyValue): Sli
 }
 
 /** Whether the light peer must know a pod of another node. */
-function isOfInterest({ view, records, zone, own }: SliceRules, pod: Stored<'Pod'>): boolean {
+function isOfInterest(
+  { view, records, zone, own }: PartialReplicaRules,
+  pod: Stored<'Pod'>,
+): boolean {
   const { namespace, uid, labels } = pod.metadata;
   if ((pod.spec?.nodeName ?? '') === '') return false;
   const isSelected = [...own.selections, ...(zone.selections.get(namespace) ?? [])].some(
@@ -138,7 +153,10 @@ function outlined(kv: KeyValue, { metadata, spec, status }: Stored<'Pod'>): KeyV
 }
 
 /** The keys under the prefixes. Each page is read when it is needed, so the store may change meanwhile. */
-function* keysUnder({ records }: SliceSource, prefixes: readonly string[]): Generator<string> {
+function* keysUnder(
+  { records }: PartialReplicaSource,
+  prefixes: readonly string[],
+): Generator<string> {
   for (const prefix of prefixes) {
     for (let from: string | undefined = prefix; from !== undefined;) {
       const { kvs, more } = records.range(from, prefixEnd(prefix), { limit: PAGE_KEYS });
@@ -150,11 +168,11 @@ function* keysUnder({ records }: SliceSource, prefixes: readonly string[]): Gene
 
 const podKey = (pod: Stored<'Pod'>): string => storeKey(objectKey('Pod', pod));
 
-/** The keys that may be in any slice, whatever the needs are. */
-export const commonCandidates = (source: SliceSource): Iterable<string> =>
+/** The keys that may be in any partial replica, whatever the needs are. */
+export const commonCandidates = (source: PartialReplicaSource): Iterable<string> =>
   keysUnder(source, SCANNED_PREFIXES);
 
-export function* zoneCandidates(source: SliceSource, zone: ZoneNeeds): Generator<string> {
+export function* zoneCandidates(source: PartialReplicaSource, zone: ZoneNeeds): Generator<string> {
   const { view, records } = source;
   yield* zone.keys;
   yield* keysUnder(source, zone.prefixes);
@@ -168,7 +186,7 @@ export function* zoneCandidates(source: SliceSource, zone: ZoneNeeds): Generator
 }
 
 /** The pods of other nodes that a node may need. */
-export function* podCandidates({ view }: SliceSource, own: NodeNeeds): Generator<string> {
+export function* podCandidates({ view }: PartialReplicaSource, own: NodeNeeds): Generator<string> {
   for (const selection of own.selections) yield* podsChosen(view, selection).map(podKey);
   for (const claim of own.claims) {
     const [namespace, name] = claim.split('/');

@@ -1,11 +1,11 @@
-// Decides which writes belong to another zone: those of objects in a shared namespace with a remote home zone.
+// Decides which writes belong to another zone: those of objects in a spread namespace with a remote home zone.
 
 import { isObject } from '../../../runtime/index.ts';
 import type { Compare, Operation } from '../../../consensus/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { objectKey, storeKey } from '../../objects/store/object-keys.ts';
 import { isOptionalKind, RUNS_ONCE } from '../../objects/federation/mirrored-kinds.ts';
-import { charterKey, sharingOf, type Sharing } from '../../objects/federation/charter.ts';
+import { charterKey, spreadOf, type Spread } from '../../objects/federation/charter.ts';
 import { handoverKey, holdsHome } from '../../objects/federation/home-zone.ts';
 import { isRunOfFollowingCronJob } from '../../objects/federation/job-assignments.ts';
 import { formatOrigin, originKey, originOf } from '../../objects/federation/mirror-origins.ts';
@@ -25,38 +25,38 @@ const READS: ReadonlySet<Verb> = new Set<Verb>(['get', 'list', 'watch']);
  * How this zone shares what the request writes; undefined for reads, and for objects that are local to each zone.
  * Throws 503 while the namespace is being handed over to another zone.
  */
-function sharingOfWrite(
+function spreadOfWrite(
   { store, objects }: Pick<ApiOptions, 'objects' | 'store'>,
   { verb, group, version, plural, namespace, name, subresource }: ResourceRoute,
-): Sharing | undefined {
+): Spread | undefined {
   if (READS.has(verb)) return undefined;
   const kind = objects.view.kinds().at(group, version, plural)?.id;
   const shared = kind === 'Namespace' ? name : namespace;
   if (kind === undefined || mirrorModeIn(store.view, kind, shared) === 'own') return undefined;
   // Each zone has a status of its own, and signs its own tokens.
   if (subresource !== '' && subresource !== 'scale') return undefined;
-  const sharing = sharingOf(store.view, shared);
-  if (sharing?.isHome === true && holdsHome(store.view, shared) === 'no') {
+  const spread = spreadOf(store.view, shared);
+  if (spread?.isHome === true && holdsHome(store.view, shared) === 'no') {
     throw unavailable(
       `namespace ${shared} is moving to another zone: nothing was changed, try again`,
     );
   }
-  return sharing;
+  return spread;
 }
 
 /** The remote home zone that must perform this write; undefined if the local zone performs it. */
 export function homeOfWrite(exchange: Exchange): string | undefined {
   const { gateway, route, request } = exchange;
   if (gateway.federation === undefined || request.remoteOrigin !== undefined) return undefined;
-  const sharing = sharingOfWrite(gateway, route);
-  if (sharing === undefined || sharing.isHome) return undefined;
-  return isOwn(exchange) ? undefined : sharing.home;
+  const spread = spreadOfWrite(gateway, route);
+  if (spread === undefined || spread.isHome) return undefined;
+  return isOwn(exchange) ? undefined : spread.home;
 }
 
 /** Refuses forwarded writes, except those of shared objects whose home zone is this zone. Throws 403. */
 export function checkRemoteWrite(gateway: ApiOptions, route: Route, { zone }: RemoteOrigin): void {
-  const sharing = route.type === 'resource' ? sharingOfWrite(gateway, route) : undefined;
-  if (sharing?.isHome === true && sharing.among.includes(zone)) return;
+  const spread = route.type === 'resource' ? spreadOfWrite(gateway, route) : undefined;
+  if (spread?.isHome === true && spread.among.includes(zone)) return;
   const why = `this zone does not accept this write from zone ${zone}: the namespace has another home zone now, or is not spread to that zone`;
   throw new StatusError(403, 'Forbidden', why, {});
 }
@@ -67,11 +67,11 @@ export function checkRemoteWrite(gateway: ApiOptions, route: Route, { zone }: Re
  */
 export function heldHome(exchange: Exchange): readonly Compare[] {
   const { view } = exchange.gateway.store;
-  const sharing = sharingOfWrite(exchange.gateway, exchange.route);
-  if (sharing === undefined) return [];
-  if (!sharing.isHome) {
+  const spread = spreadOfWrite(exchange.gateway, exchange.route);
+  if (spread === undefined) return [];
+  if (!spread.isHome) {
     if (isOwn(exchange)) return [];
-    throw unavailable(`the home zone is now ${sharing.home}: nothing was changed, try again`);
+    throw unavailable(`the home zone is now ${spread.home}: nothing was changed, try again`);
   }
   return [charterKey, handoverKey].map((key) => {
     const to = view.get(key)?.modRevision ?? 0;

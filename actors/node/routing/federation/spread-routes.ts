@@ -1,4 +1,4 @@
-// The routes and DNS endpoints of a Service in a shared namespace, including the aliases of remote pods. Pure.
+// The routes and DNS endpoints of a Service in a spread namespace, including the aliases of remote pods. Pure.
 
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -12,7 +12,7 @@ import type { ProxiedService } from '../services/proxied-services.ts';
 import type { RemoteZones } from './remote-zones.ts';
 
 /** Like `routesOf`. Ready pods of other zones are preferred to terminating pods of this zone. */
-export function sharedRoutes(
+export function spreadRoutes(
   view: Pick<ObjectView, 'get' | 'getByUid'>,
   remoteZones: RemoteZones,
   { service, slices: all }: ProxiedService,
@@ -25,7 +25,7 @@ export function sharedRoutes(
     return routes.map((route) => ({ ...route, isNodeLocal: true }));
   }
   if (remoteZones.zones({ namespace, service: name }).length === 0) {
-    return routes.map((route) => ({ ...route, isShared: true }));
+    return routes.map((route) => ({ ...route, isSpread: true }));
   }
   const ready = slices.map((slice) => ({
     ...slice,
@@ -34,7 +34,7 @@ export function sharedRoutes(
   return routesOf(service, ready, health).map((route, index) => ({
     ...route,
     ...(route.outside.isLocal && { outside: routes[index]!.outside }),
-    isShared: true,
+    isSpread: true,
   }));
 }
 
@@ -69,7 +69,7 @@ export function aliasRoutes(
       staySeconds: DEFAULT_AFFINITY_SECONDS,
       endpoints: [],
       outside: NOT_EXTERNAL,
-      isShared: true,
+      isSpread: true,
       remotePod: { zone, name: pod },
     })),
   );
@@ -83,7 +83,7 @@ export function slicesForDns(
 ): readonly EndpointSlice[] {
   const { namespace, name } = service.metadata;
   const own = slicesOfService(view, namespace, name);
-  if (remoteZones?.isShared(namespace) !== true) return own;
+  if (remoteZones?.isSpread(namespace) !== true) return own;
   const remote = remoteZones.aliases(service).flatMap(({ addresses, hostname, isReady, ports }) =>
     addresses.map((address): EndpointSlice => ({
       addressType: familyOf(address),

@@ -17,7 +17,7 @@ import { FRONT_PROXY } from '../../objects/routing/services/front-proxy.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
 import { storeKey, storePrefix } from '../../objects/store/object-keys.ts';
 
-export interface SliceSource {
+export interface PartialReplicaSource {
   /** The keys as they are stored, with Secrets still encrypted. */
   readonly records: StoreView;
   readonly view: ObjectView;
@@ -39,7 +39,7 @@ export interface ZoneNeeds {
 export const keyOf = (kind: KindId, namespace: string, name: string): string =>
   storeKey({ kind, namespace, name });
 
-export function zoneNeeds({ records, view }: SliceSource): ZoneNeeds {
+export function zoneNeeds({ records, view }: PartialReplicaSource): ZoneNeeds {
   const keys = new Set([keyOf('Secret', FRONT_PROXY.namespace, FRONT_PROXY.name)]);
   const { credentials, mirrorSecret } = imageSettings(records);
   for (const path of [credentials, mirrorSecret]) if (path) keys.add(storePrefix('Secret') + path);
@@ -76,7 +76,7 @@ function parameterKinds(view: ObjectView): readonly KindId[] {
 }
 
 function podsBehindServices(
-  { records, view }: SliceSource,
+  { records, view }: PartialReplicaSource,
   backends: ReadonlySet<string>,
 ): Pick<ZoneNeeds, 'endpoints' | 'selections'> {
   const selections = new Map<string, PodSelection[]>();
@@ -109,7 +109,7 @@ function podsBehindServices(
 const hasSelector = ({ spec }: Stored<'Service'>): boolean =>
   Object.keys(spec?.selector ?? {}).length > 0;
 
-/** The zone's own controller makes a Service the owner of its slices. */
+/** The zone's own controller makes a Service the owner of its EndpointSlices. */
 export const isHandWritten = (slice: Stored<'EndpointSlice'>): boolean =>
   controllerOf(slice)?.kind !== 'Service';
 

@@ -10,7 +10,7 @@ export const MEMBERS_LIMIT = 9;
  * The candidates that should be learners. Preferred are, in this order: replicas that are not dead; failure domains
  * without a learner; failure domains without a voter; peers that run pods; the present learners.
  */
-export function selectStandby(
+export function selectLearners(
   current: { readonly voters: readonly ReplicaId[]; readonly learners: readonly ReplicaId[] },
   candidates: readonly Candidate[],
   maxMembers: number,

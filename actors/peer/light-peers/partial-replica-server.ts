@@ -1,8 +1,8 @@
-// Serves light peers: sends each the updates of its slice, and carries out its requests.
+// Serves light peers: sends each the updates of its partial replica, and carries out its requests.
 
 import type { Duplex } from 'node:stream';
 import { epochOf } from '../../../consensus/index.ts';
-import type { SlicePosition, Store, StoreStatus } from '../../../consensus/index.ts';
+import type { PartialReplicaPosition, Store, StoreStatus } from '../../../consensus/index.ts';
 import { openMessageStream, type Mesh, type MessageStream } from '../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError, unreachable } from '../../../runtime/index.ts';
 import type { Clock, Logger, Result, Timer } from '../../../runtime/index.ts';
@@ -10,16 +10,26 @@ import type { ApiHandler } from '../../api/api-server.ts';
 import { bodyOf } from '../../api/request/api-request.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { BATCH_INTERVAL_MS, createSendQueue, type SendQueue } from './send-queue.ts';
-import { createSliceChanges, type SliceChanges } from './slice-changes.ts';
-import { createSliceFeed } from './slice-feed.ts';
-import { fromLightPeer, HEARTBEAT_INTERVAL_MS, SLICE_PROTOCOL } from './slice-protocol.ts';
-import type { FromFullPeer, FromLightPeer, LightRequest, Reply } from './slice-protocol.ts';
+import {
+  createPartialReplicaChanges,
+  type PartialReplicaChanges,
+} from './partial-replica-changes.ts';
+import { createPartialReplicaFeed } from './partial-replica-feed.ts';
+import {
+  fromLightPeer,
+  HEARTBEAT_INTERVAL_MS,
+  PARTIAL_REPLICA_PROTOCOL,
+  type FromFullPeer,
+  type FromLightPeer,
+  type LightRequest,
+  type Reply,
+} from './partial-replica-protocol.ts';
 
 /** Twice the average, so that the light peers of a lost full peer find a place. */
 const LIGHT_PEERS_LIMIT = 160;
 const HELLO_TIMEOUT_MS = 5_000;
 
-export interface SliceServerOptions {
+export interface PartialReplicaServerOptions {
   /** The replica's own store, in which Secrets are encrypted. */
   readonly store: Store;
   readonly view: ObjectView;
@@ -30,20 +40,20 @@ export interface SliceServerOptions {
   readonly log: Logger;
 }
 
-interface Server extends SliceServerOptions {
-  readonly changes: SliceChanges;
+interface Server extends PartialReplicaServerOptions {
+  readonly changes: PartialReplicaChanges;
   readonly queue: SendQueue;
 }
 
 /** Returns a function that closes all streams. */
-export function serveLightPeers(options: SliceServerOptions): () => void {
+export function serveLightPeers(options: PartialReplicaServerOptions): () => void {
   const { store, view, mesh, clock, log } = options;
-  const changes = createSliceChanges(store, view);
+  const changes = createPartialReplicaChanges(store, view);
   const server: Server = { ...options, changes, queue: createSendQueue(clock) };
   /** The open streams, with the peer of each. */
   const streams = new Map<Duplex, string>();
   const stops = [
-    mesh.handleStream(SLICE_PROTOCOL, (from, _header, stream) => {
+    mesh.handleStream(PARTIAL_REPLICA_PROTOCOL, (from, _header, stream) => {
       const messages = openMessageStream(stream);
       if (streams.size >= LIGHT_PEERS_LIMIT) return void stream.destroy();
       streams.set(stream, from);
@@ -67,7 +77,7 @@ export function serveLightPeers(options: SliceServerOptions): () => void {
   };
 }
 
-const positionOf = ({ store: { view }, version }: Server): SlicePosition => ({
+const positionOf = ({ store: { view }, version }: Server): PartialReplicaPosition => ({
   epoch: epochOf(view),
   revision: view.revision(),
   version,
@@ -77,7 +87,7 @@ async function serve(server: Server, stream: Duplex, messages: MessageStream): P
   const timer = server.clock.setTimer(HELLO_TIMEOUT_MS, () => stream.destroy());
   let sender: Sender | undefined;
   try {
-    for await (const message of messages.hear(fromLightPeer)) {
+    for await (const message of messages.receive(fromLightPeer)) {
       timer.cancel();
       if (message.type === 'request') {
         void perform(server, message.request).then((result) => sender?.reply(message.id, result));
@@ -129,15 +139,15 @@ function startSending(
     const isLevel = view.revision() === store.view.revision();
     const { rows, isDone } = isLevel ? feed.step() : { rows: [], isDone: false };
     const status = store.status();
-    const isNews = isPartial || replies.length > 0 || isStatusNew(sentStatus, status);
+    const hasUpdate = isPartial || replies.length > 0 || isStatusNew(sentStatus, status);
     const isQuiet = clock.monotonicMs() - sentAtMs >= HEARTBEAT_INTERVAL_MS - BATCH_INTERVAL_MS;
-    if (rows.length > 0 || isQuiet || (isDone && isNews)) {
+    if (rows.length > 0 || isQuiet || (isDone && hasUpdate)) {
       isWriting = true;
       isPartial = !isDone;
       sentAtMs = clock.monotonicMs();
       heartbeat?.cancel();
       heartbeat = clock.setTimer(HEARTBEAT_INTERVAL_MS, () => queue.soon(step));
-      await messages.say(isDone ? lastPart(rows, status) : { rows });
+      await messages.send(isDone ? lastPart(rows, status) : { rows });
       isWriting = false;
     }
     if (!isLevel) queue.batch(step);
@@ -153,7 +163,7 @@ function startSending(
     };
     return { rows, end, status: statusUpdate(before, now), replies: replies.splice(0) };
   };
-  const feed = createSliceFeed({
+  const feed = createPartialReplicaFeed({
     store,
     changes,
     node,

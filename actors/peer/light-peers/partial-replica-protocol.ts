@@ -1,19 +1,19 @@
 // The stream between a light peer and its full peer.
 //
-//   light peer --hello, then requests--> full peer --updates of the slice, with the status and the replies-->
+//   light peer --hello, then requests--> full peer --updates of the partial replica, with the status and the replies-->
 //
 // A reply travels at the end of an update, so the light peer has applied a write when it learns its result.
 
 import { z } from 'zod';
-import { slicePart, slicePosition, type Transaction } from '../../../consensus/index.ts';
+import { updatePart, partialReplicaPosition, type Transaction } from '../../../consensus/index.ts';
 import { isObject, type ErrorCode } from '../../../runtime/index.ts';
 import type { User } from '../../api/request/api-request.ts';
 
-export const SLICE_PROTOCOL = 'slice';
+export const PARTIAL_REPLICA_PROTOCOL = 'slice';
 
 /** How often an idle stream reports its position. */
 export const HEARTBEAT_INTERVAL_MS = 1_000;
-/** A light peer with more keys of its own than this gets its whole slice again, instead of listing them. */
+/** A light peer with more keys of its own than this gets its whole partial replica again, instead of listing them. */
 export const HELD_KEYS_LIMIT = 20_000;
 
 const duration = z.number().nonnegative().max(600_000);
@@ -56,8 +56,8 @@ export const fromLightPeer = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('hello'),
     node: z.string(),
-    position: slicePosition.optional(),
-    /** The keys that are not common; absent if the light peer wants its whole slice. */
+    position: partialReplicaPosition.optional(),
+    /** The keys that are not common; absent if the light peer wants its whole partial replica. */
     keys: z.array(z.string()).max(HELD_KEYS_LIMIT).optional(),
   }),
   z.object({ type: z.literal('request'), id: z.number(), request: lightRequest }),
@@ -80,7 +80,7 @@ export type Reply = z.infer<typeof reply>;
 const peers = z.array(z.string());
 const roster = z.object({ voters: peers, learners: peers, witnesses: peers });
 
-export const fromFullPeer = slicePart.extend({
+export const fromFullPeer = updatePart.extend({
   status: z
     .object({
       term: z.number(),

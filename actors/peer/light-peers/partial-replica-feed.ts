@@ -1,20 +1,20 @@
 // Works out the updates for one light peer: keeps the keys that may have changed, and turns them into rows in steps.
 //
 // A row always has the key's present value, and a key that changes again is queued again. So once nothing is queued,
-// the rows add up to the slice at the present revision, however many turns that took.
+// the rows add up to the partial replica at the present revision, however many turns that took.
 
-import { charactersOf, endOfKeys, PART_CHARACTERS, sliceRowOf } from '../../../consensus/index.ts';
-import type { KeyValue, Revision, SliceRow, Store } from '../../../consensus/index.ts';
-import type { SliceChanges } from './slice-changes.ts';
+import { charactersOf, endOfKeys, PART_CHARACTERS, updateRowOf } from '../../../consensus/index.ts';
+import type { KeyValue, Revision, UpdateRow, Store } from '../../../consensus/index.ts';
+import type { PartialReplicaChanges } from './partial-replica-changes.ts';
 import {
   commonCandidates,
   mayHold,
   podCandidates,
-  sliceEntry,
+  partialReplicaEntry,
   zoneCandidates,
-  type SliceRules,
-} from './slice-content.ts';
-import { holdingOf } from './slice-kinds.ts';
+  type PartialReplicaRules,
+} from './partial-replica-content.ts';
+import { holdingOf } from './partial-replica-kinds.ts';
 import { namesOtherKeys, nodeNeeds, type NodeNeeds } from './node-needs.ts';
 
 /** The most keys that one step examines, and the most objects that it parses for that. */
@@ -22,34 +22,34 @@ const STEP_KEYS = 1_000;
 const STEP_OBJECTS = 200;
 
 /** What a light peer already has. */
-export interface HeldSlice {
+export interface HeldPartialReplica {
   readonly revision: Revision;
   /** Its keys that are not common. */
   readonly keys: readonly string[];
 }
 
-export interface SliceFeedOptions {
+export interface PartialReplicaFeedOptions {
   readonly store: Pick<Store, 'view' | 'watch'>;
-  readonly changes: SliceChanges;
+  readonly changes: PartialReplicaChanges;
   readonly node: string;
-  readonly held: HeldSlice | undefined;
+  readonly held: HeldPartialReplica | undefined;
   /** Called when a step may have rows. `isUrgent` is set for the node's own pods and what they refer to. */
   readonly due: (isUrgent: boolean) => void;
   readonly ended: () => void;
 }
 
-export interface SliceFeed {
-  /** Whether the first update lists the whole slice, because the light peer's own is missing or too old. */
+export interface PartialReplicaFeed {
+  /** Whether the first update lists the whole partial replica, because the light peer's own is missing or too old. */
   readonly isComplete: boolean;
-  /** `isDone` means that the rows so far add up to the slice at the store's present revision. */
-  readonly step: () => { readonly rows: SliceRow[]; readonly isDone: boolean };
+  /** `isDone` means that the rows so far add up to the partial replica at the store's present revision. */
+  readonly step: () => { readonly rows: UpdateRow[]; readonly isDone: boolean };
   readonly close: () => void;
 }
 
-export function createSliceFeed(options: SliceFeedOptions): SliceFeed {
+export function createPartialReplicaFeed(options: PartialReplicaFeedOptions): PartialReplicaFeed {
   const { store, changes, node, held, due, ended } = options;
   const changed = new Set<string>();
-  /** Lazy lists of keys that may have entered or left the slice without a write. */
+  /** Lazy lists of keys that may have entered or left the partial replica without a write. */
   const scans: Iterator<string>[] = [];
   /** The light peer's keys that are not common, with their values if this feed has sent them. */
   const sent = new Map<string, KeyValue | undefined>();
@@ -57,7 +57,7 @@ export function createSliceFeed(options: SliceFeedOptions): SliceFeed {
   for (const key of isComplete ? [] : held.keys) sent.set(key, undefined);
   /** Common keys that were last written up to this revision need not be sent by the first update. */
   let knownRevision = isComplete ? 0 : held.revision;
-  let last: SliceRules | undefined;
+  let last: PartialReplicaRules | undefined;
   let stale: 'own' | 'selected' | undefined = 'selected';
 
   const close = changes.listen({
@@ -83,7 +83,7 @@ export function createSliceFeed(options: SliceFeedOptions): SliceFeed {
   const scan = (...lists: readonly Iterable<string>[]): void =>
     void scans.push(...lists.map((keys) => keys[Symbol.iterator]()));
 
-  const currentRules = (): SliceRules => {
+  const currentRules = (): PartialReplicaRules => {
     const common = changes.rules();
     const own = stale === undefined ? last!.own : nodeNeeds(common, node);
     const isZoneNew = common.zone !== last?.zone;
@@ -99,8 +99,12 @@ export function createSliceFeed(options: SliceFeedOptions): SliceFeed {
     return (last = { ...common, own });
   };
 
-  const rowOf = (rules: SliceRules, key: string, isChanged: boolean): SliceRow | undefined => {
-    const entry = sliceEntry(rules, key);
+  const rowOf = (
+    rules: PartialReplicaRules,
+    key: string,
+    isChanged: boolean,
+  ): UpdateRow | undefined => {
+    const entry = partialReplicaEntry(rules, key);
     const wasSent = sent.has(key);
     const before = sent.get(key);
     if (entry?.isCommon === false) sent.set(key, entry.kv);
@@ -108,20 +112,22 @@ export function createSliceFeed(options: SliceFeedOptions): SliceFeed {
     if (entry === undefined) return wasSent || holdingOf(key) === 'common' ? [key] : undefined;
     const { kv, isCommon } = entry;
     if (isCommon)
-      return wasSent || isChanged || kv.modRevision > knownRevision ? sliceRowOf(entry) : undefined;
+      return wasSent || isChanged || kv.modRevision > knownRevision
+        ? updateRowOf(entry)
+        : undefined;
     // The light peer needs the revision of what it writes, but not that of an excerpt.
     const isExcerpt = kv !== rules.records.get(key);
     const isSame =
       before === kv ||
       (isExcerpt && before?.value === kv.value && before.createRevision === kv.createRevision);
-    return isSame ? undefined : sliceRowOf(entry);
+    return isSame ? undefined : updateRowOf(entry);
   };
 
   return {
     isComplete,
     step: () => {
       const rules = currentRules();
-      const rows: SliceRow[] = [];
+      const rows: UpdateRow[] = [];
       const readLimit = rules.view.objectsRead() + STEP_OBJECTS;
       for (let keys = 0, characters = 0; keys < STEP_KEYS && characters < PART_CHARACTERS; keys++) {
         if (rules.view.objectsRead() > readLimit) break;
@@ -142,7 +148,11 @@ export function createSliceFeed(options: SliceFeedOptions): SliceFeed {
 }
 
 /** Adds the keys that changed after a revision. False if the store no longer knows them. */
-function replay(store: SliceFeedOptions['store'], after: Revision, changed: Set<string>): boolean {
+function replay(
+  store: PartialReplicaFeedOptions['store'],
+  after: Revision,
+  changed: Set<string>,
+): boolean {
   let isKnown = true;
   store.watch('', endOfKeys, after, {
     events: (_revision, events) => events.forEach(({ kv }) => changed.add(kv.key)),

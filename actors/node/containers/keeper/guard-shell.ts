@@ -1,5 +1,5 @@
-// The standby: a shell that waits for EOF on a pipe from this process, and so can act when this process is killed. If
-// the shell is killed, another is started.
+// The guard shell: a shell that waits for EOF on a pipe from this process, and so can act when this process is killed.
+// If the shell is killed, another is started.
 
 import { spawn, type ChildProcess } from 'node:child_process';
 
@@ -15,7 +15,7 @@ while read -r line; do
   told=$line
 done`;
 
-export interface StandbyPlan {
+export interface GuardShellPlan {
   /**
    * The script that the shell runs when this process dies. `$told` is the last line that the shell received, and `"$@"`
    * starts this program again.
@@ -27,12 +27,15 @@ export interface StandbyPlan {
   readonly started?: (pid: number | undefined) => void;
 }
 
-export interface Standby {
+export interface GuardShell {
   readonly tell: (line: string) => void;
   readonly dismiss: () => void;
 }
 
-export function startStandby({ script, words, started }: StandbyPlan, firstLine = ''): Standby {
+export function startGuardShell(
+  { script, words, started }: GuardShellPlan,
+  firstLine = '',
+): GuardShell {
   let shell: ChildProcess | undefined;
   let lastLine = firstLine;
   let isOver = false;
@@ -50,7 +53,7 @@ export function startStandby({ script, words, started }: StandbyPlan, firstLine 
       setTimeout(start, RESTART_DELAY_MS);
     };
     shell.once('exit', again);
-    // A machine without a shell has no standby. If only processes or file descriptors ran out, a later attempt may
+    // A machine without a shell has no guard shell. If only processes or file descriptors ran out, a later attempt may
     // succeed.
     shell.on('error', ({ code }: NodeJS.ErrnoException) => {
       if (code === 'ENOENT') isOver = true;

@@ -1,71 +1,73 @@
 // The primary zone of a spread namespace's geo-replicated volumes, as the charter records it. Pure.
-//
-//   replicating --skein move--> catching up --> writers stopped --final snapshots--> the standby is the primary zone
-//               --the writer leases expire, and the data is recent enough----------> the standby is the primary zone
 
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ObjectKey, Stored } from '../../kinds/kinds.ts';
 import { termOf } from '../storage/geo-protocol.ts';
-import { charterOf, ownZone, type Charter, type ReplicatedClaim, type Writers } from './charter.ts';
+import { charterOf, ownZone } from './charter.ts';
+import type { Charter, ReplicatedClaim, PrimaryRecord } from './charter.ts';
+import { areWritersStopped } from './move-phases.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
-export const writersIn = (charter: Charter | undefined, namespace: string): Writers | undefined =>
+export const primaryIn = (
+  charter: Charter | undefined,
+  namespace: string,
+): PrimaryRecord | undefined =>
   charter !== undefined && Object.hasOwn(charter.namespaces, namespace)
     ? charter.namespaces[namespace]!.writers
     : undefined;
 
-export const writersOf = (records: Records, namespace: string): Writers | undefined =>
-  writersIn(charterOf(records), namespace);
+export const primaryOf = (records: Records, namespace: string): PrimaryRecord | undefined =>
+  primaryIn(charterOf(records), namespace);
 
 export const replicatedClaim = (
-  writers: Writers | undefined,
+  primary: PrimaryRecord | undefined,
   claim: string,
 ): ReplicatedClaim | undefined =>
-  writers !== undefined && Object.hasOwn(writers.claims, claim) ? writers.claims[claim] : undefined;
+  primary !== undefined && Object.hasOwn(primary.claims, claim) ? primary.claims[claim] : undefined;
 
 /** The zones that receive snapshots. */
-export const standbysOf = ({ standby, move }: Writers): readonly string[] => [
+export const standbysOf = ({ standby, move }: PrimaryRecord): readonly string[] => [
   ...new Set([standby, move?.to].filter((zone) => zone !== undefined)),
 ];
 
 /** Whether the pods that use the volumes may run in this zone now. */
-export const isWritingZone = (records: Records, { zone, move }: Writers): boolean =>
-  zone === ownZone(records) && move?.stoppedAt === undefined;
+export const isWritingZone = (records: Records, primary: PrimaryRecord): boolean =>
+  primary.zone === ownZone(records) && !areWritersStopped(primary);
 
 /** Why no pod of this zone may use the volumes; undefined if pods may. */
-export function writeRefusal(records: Records, writers: Writers): string | undefined {
-  if (isWritingZone(records, writers)) return undefined;
-  return writers.move?.stoppedAt === undefined
-    ? `is geo-replicated, and its primary zone is ${writers.zone}`
-    : `is moving to zone ${writers.move.to}`;
+export function writeRefusal(records: Records, primary: PrimaryRecord): string | undefined {
+  if (isWritingZone(records, primary)) return undefined;
+  return areWritersStopped(primary)
+    ? `is moving to zone ${primary.move!.to}`
+    : `is geo-replicated, and its primary zone is ${primary.zone}`;
 }
 
 /** The record that a StatefulSet with geo-replicated claims follows; undefined for any other object. */
-export function writersOfWorkload(
+export function primaryOfWorkload(
   records: Records,
   { kind, namespace, name }: ObjectKey,
-): Writers | undefined {
-  const writers = kind === 'StatefulSet' ? writersOf(records, namespace) : undefined;
-  return writers?.statefulSets.includes(name) === true ? writers : undefined;
+): PrimaryRecord | undefined {
+  const primary = kind === 'StatefulSet' ? primaryOf(records, namespace) : undefined;
+  return primary?.statefulSets.includes(name) === true ? primary : undefined;
 }
 
 /** The replicated claims that the pod mounts for writing. */
-export const writtenClaims = ({ spec }: Stored<'Pod'>, writers: Writers): readonly string[] =>
+export const writtenClaims = ({ spec }: Stored<'Pod'>, primary: PrimaryRecord): readonly string[] =>
   (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: source }) =>
-    source !== undefined && source.readOnly !== true && replicatedClaim(writers, source.claimName)
+    source !== undefined && source.readOnly !== true && replicatedClaim(primary, source.claimName)
       ? source.claimName
       : [],
   );
 
 /** The charter with this record, or without one. */
-export function withWriters(
+export function withPrimary(
   charter: Charter,
   namespace: string,
-  writers: Writers | undefined,
+  primary: PrimaryRecord | undefined,
 ): Charter {
   const { writers: _before, ...shared } = charter.namespaces[namespace]!;
-  const next = writers === undefined ? shared : { ...shared, writers };
+  const next = primary === undefined ? shared : { ...shared, writers: primary };
   return { ...charter, namespaces: { ...charter.namespaces, [namespace]: next } };
 }
 

@@ -10,11 +10,11 @@ import { parseStoreKey, storePrefix } from '../../objects/store/object-keys.ts';
 
 /**
  * `common`: every light peer holds all of them. `naming`: a light peer holds those that contain its node's name.
- * `needed`: it holds those that `slice-needs.ts` finds.
+ * `needed`: it holds those that `zone-needs.ts` finds.
  */
 export type Holding = 'common' | 'naming' | 'needed';
 
-/** Code that runs on every machine may read an object only if this table and `slice-needs.ts` give it to light peers. */
+/** Code that runs on every machine may read an object only if this table and `zone-needs.ts` give it to light peers. */
 const HOLDINGS: Readonly<Record<KindName, Holding>> = {
   Namespace: 'common',
   Node: 'common',
@@ -102,7 +102,7 @@ export function holdingOf(
   return kind === 'Secret' && name === CHALLENGES_SECRET ? 'common' : HOLDINGS[kind];
 }
 
-/** The key prefixes under which a key can be in a slice although `slice-needs.ts` does not name it. */
+/** The key prefixes under which a key can be in a partial replica although `zone-needs.ts` does not name it. */
 export const SCANNED_PREFIXES: readonly string[] = [
   '/skein/',
   ...[

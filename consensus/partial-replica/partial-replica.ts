@@ -1,18 +1,23 @@
-// A light peer's slice in memory: keys without history, which are read and watched like those of a replica.
+// A light peer's partial replica in memory: keys without history, which are read and watched like those of a replica.
 
 import sorted from 'sorted-btree';
 import { compactedError, firstRevision } from '../store/keyspace.ts';
 import type { KeyValue, Revision, Store, StoreView, Watcher, WatchEvent } from '../store/store.ts';
 import { weightOf } from '../store/weights.ts';
-import type { SliceEntry, SlicePart, SlicePosition, SliceRow } from './slice-update.ts';
+import type {
+  PartialReplicaEntry,
+  UpdatePart,
+  PartialReplicaPosition,
+  UpdateRow,
+} from './partial-replica-update.ts';
 
-export interface Slice extends Pick<Store, 'view' | 'watch'> {
+export interface PartialReplica extends Pick<Store, 'view' | 'watch'> {
   /** Undefined until the first update. */
-  readonly position: () => SlicePosition | undefined;
+  readonly position: () => PartialReplicaPosition | undefined;
   /** Takes all rows of an update, and the end of its last part. */
-  readonly apply: (rows: readonly SliceRow[], end: NonNullable<SlicePart['end']>) => void;
+  readonly apply: (rows: readonly UpdateRow[], end: NonNullable<UpdatePart['end']>) => void;
   /** The entries at the time of the call, in key order. */
-  readonly entries: () => Iterable<SliceEntry>;
+  readonly entries: () => Iterable<PartialReplicaEntry>;
   readonly bytes: () => number;
   /** Ends every watch. */
   readonly close: () => void;
@@ -24,14 +29,14 @@ interface Watch {
   readonly watcher: Watcher;
 }
 
-type Tree = InstanceType<typeof sorted.default<string, SliceEntry>>;
+type Tree = InstanceType<typeof sorted.default<string, PartialReplicaEntry>>;
 
 const byCodeUnits = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-export function createSlice(): Slice {
+export function createPartialReplica(): PartialReplica {
   const tree: Tree = new sorted.default(undefined, byCodeUnits);
   const watches = new Set<Watch>();
-  let position: SlicePosition | undefined;
+  let position: PartialReplicaPosition | undefined;
   let bytes = 0;
   const revision = (): Revision => position?.revision ?? firstRevision;
 
@@ -70,7 +75,7 @@ export function createSlice(): Slice {
       for (const { type, kv, previous } of events) {
         bytes += (type === 'put' ? weightOf(kv) : 0) - (previous ? weightOf(previous) : 0);
       }
-      // Watchers read a whole new slice at their own pace, as they do after a snapshot.
+      // Watchers read a whole new partial replica at their own pace, as they do after a snapshot.
       if (events.length > 0 && (end.isComplete || !hasAdvanced)) endWatches('compacted');
       else if (hasAdvanced) publish(events);
     },
@@ -80,7 +85,7 @@ export function createSlice(): Slice {
   };
 }
 
-function write(tree: Tree, row: SliceRow, revision: Revision): readonly WatchEvent[] {
+function write(tree: Tree, row: UpdateRow, revision: Revision): readonly WatchEvent[] {
   const [key] = row;
   const previous = tree.get(key)?.kv;
   const gone = { key, value: '', createRevision: 0, modRevision: revision, version: 0, lease: 0 };

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import {
-  createSlice,
+  createPartialReplica,
   isMarkedLight,
   markLight,
-  openSliceFile,
+  openPartialReplicaFile,
   surveyLog,
   unmarkLight,
-  type SlicePart,
+  type UpdatePart,
 } from '../../../consensus/index.ts';
 import { wasSetAside } from '../../../consensus/log/set-aside.ts';
 import { createRingLogger, createSimulation } from '../../../runtime/index.ts';
@@ -25,12 +25,14 @@ function createMachine(seed: number) {
     return promise;
   };
   const start = async () => {
-    const [files, slice] = [disk.boot(), createSlice()];
+    const [files, slice] = [disk.boot(), createPartialReplica()];
     await settled(isMarkedLight(files, DIRECTORY));
-    const file = await settled(openSliceFile(files, DIRECTORY, slice, createRingLogger(clock, 10)));
+    const file = await settled(
+      openPartialReplicaFile(files, DIRECTORY, slice, createRingLogger(clock, 10)),
+    );
     /** Sets two keys to the number of the update, in two parts. */
     const update = (revision: number, padding = ''): void => {
-      const row = (key: string): SlicePart['rows'][number] => [
+      const row = (key: string): UpdatePart['rows'][number] => [
         key,
         true,
         `${revision}${padding}`,

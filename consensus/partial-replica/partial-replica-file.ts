@@ -1,53 +1,61 @@
-// Stores a light peer's slice, so that the peer can restart and serve traffic without a full peer.
+// Stores a light peer's partial replica, so that the peer can restart and serve traffic without a full peer.
 //
 //   frame: length (32 bits), CRC-32C (32 bits), one part of an update in MessagePack
 //
-// Updates are appended, and the file is rewritten once it is much larger than the slice. It is only a cache: what
-// cannot be read or written is fetched from a full peer again.
+// Updates are appended, and the file is rewritten once it is much larger than the partial replica. It is only a cache:
+// what cannot be read or written is fetched from a full peer again.
 
 import { asSkeinError, pack, unpack, type Logger } from '../../runtime/index.ts';
 import { crc32c } from '../log/crc32c.ts';
 import type { Disk, DiskFile } from '../log/disk.ts';
 import { discardLog } from '../log/set-aside.ts';
 import { LIGHT_MARKER, SLICE_FILE } from './light-marker.ts';
-import { charactersOf, PART_CHARACTERS, slicePart, sliceRowOf } from './slice-update.ts';
-import type { SlicePart, SliceRow } from './slice-update.ts';
-import type { Slice } from './slice.ts';
+import {
+  charactersOf,
+  PART_CHARACTERS,
+  updatePart,
+  updateRowOf,
+} from './partial-replica-update.ts';
+import type { UpdatePart, UpdateRow } from './partial-replica-update.ts';
+import type { PartialReplica } from './partial-replica.ts';
 
 const HEADER_BYTES = 8;
 const FRAME_LIMIT_BYTES = 8 * 1024 * 1024;
-/** The file may be this much larger than twice the slice. */
+/** The file may be this much larger than twice the partial replica. */
 const SLACK_BYTES = 1024 * 1024;
 
-export interface SliceFile {
-  /** Stores an update that was just applied to the slice. Does not wait for the disk. */
-  readonly append: (parts: readonly SlicePart[]) => void;
+export interface PartialReplicaFile {
+  /** Stores an update that was just applied to the partial replica. Does not wait for the disk. */
+  readonly append: (parts: readonly UpdatePart[]) => void;
   readonly stats: () => { readonly bytes: number; readonly syncs: number };
   /** Waits for the disk, and releases the directory. */
   readonly close: () => Promise<void>;
 }
 
-/** Locks the directory, deletes the Raft log in it, and loads the stored slice. Errors: conflict, if it is locked. */
-export async function openSliceFile(
+/**
+ * Locks the directory, deletes the Raft log in it, and loads the stored partial replica. Errors: conflict, if it is
+ * locked.
+ */
+export async function openPartialReplicaFile(
   disk: Disk,
   directory: string,
-  slice: Slice,
+  partial: PartialReplica,
   log: Logger,
-): Promise<SliceFile> {
+): Promise<PartialReplicaFile> {
   const release = await disk.lock(directory);
   await discardLog(disk, directory, 'this peer became a light peer', [LIGHT_MARKER, SLICE_FILE]);
   const path = `${directory}/${SLICE_FILE}`;
-  if ((await disk.list(directory)).includes(SLICE_FILE)) await load(disk, path, slice);
+  if ((await disk.list(directory)).includes(SLICE_FILE)) await load(disk, path, partial);
   const stats = { bytes: 0, syncs: 0 };
   let file: DiskFile | undefined;
   /** The parts to append; undefined if the whole file must be written, as after a start, when it may end in a torn frame. */
-  let queue: SlicePart[] | undefined;
+  let queue: UpdatePart[] | undefined;
   let queuedBytes = 0;
   let isDue = false;
   let hasFailed = false;
   let writing: Promise<void> | undefined;
 
-  const write = async (parts: Iterable<SlicePart>): Promise<void> => {
+  const write = async (parts: Iterable<UpdatePart>): Promise<void> => {
     for (const part of parts) {
       const frame = frameOf(part);
       await file!.write(stats.bytes, frame);
@@ -56,7 +64,7 @@ export async function openSliceFile(
     await file!.sync();
     stats.syncs += 1;
   };
-  const rewrite = async (parts: Iterable<SlicePart>): Promise<void> => {
+  const rewrite = async (parts: Iterable<UpdatePart>): Promise<void> => {
     const old = file;
     const aside = `${path}.tmp`;
     file = undefined;
@@ -75,14 +83,14 @@ export async function openSliceFile(
       queuedBytes = 0;
       isDue = false;
       try {
-        await (parts === undefined ? rewrite(partsOf(slice)) : write(parts));
+        await (parts === undefined ? rewrite(partsOf(partial)) : write(parts));
         hasFailed = false;
       } catch (error) {
         if (!hasFailed)
           log.warn("cannot store this peer's slice", { why: asSkeinError(error).message });
         queue = undefined;
         hasFailed = true;
-        // An outdated slice could bring back pods that this peer has already reported as gone.
+        // An outdated partial replica could bring back pods that this peer has already reported as gone.
         await disk.remove(path).catch(() => undefined);
       }
     }
@@ -92,7 +100,7 @@ export async function openSliceFile(
   return {
     append: (parts) => {
       for (const { rows } of parts) for (const row of rows) queuedBytes += charactersOf(row);
-      const isLong = stats.bytes + queuedBytes > 2 * slice.bytes() + SLACK_BYTES;
+      const isLong = stats.bytes + queuedBytes > 2 * partial.bytes() + SLACK_BYTES;
       if (isLong || parts.at(-1)?.end?.isComplete === true) queue = undefined;
       queue?.push(...parts);
       isDue = true;
@@ -107,7 +115,7 @@ export async function openSliceFile(
   };
 }
 
-function frameOf({ rows, end }: SlicePart): Uint8Array {
+function frameOf({ rows, end }: UpdatePart): Uint8Array {
   const data = pack(end === undefined ? { rows } : { rows, end });
   const header = Buffer.alloc(HEADER_BYTES);
   header.writeUInt32LE(data.length, 0);
@@ -115,15 +123,15 @@ function frameOf({ rows, end }: SlicePart): Uint8Array {
   return Buffer.concat([header, data]);
 }
 
-/** The slice at the time of the call, as one complete update. */
-function partsOf(slice: Slice): Iterable<SlicePart> {
-  const entries = slice.entries();
-  const position = slice.position()!;
-  return (function* (): Generator<SlicePart> {
-    let rows: SliceRow[] = [];
+/** The partial replica at the time of the call, as one complete update. */
+function partsOf(partial: PartialReplica): Iterable<UpdatePart> {
+  const entries = partial.entries();
+  const position = partial.position()!;
+  return (function* (): Generator<UpdatePart> {
+    let rows: UpdateRow[] = [];
     let characters: number = 0;
     for (const entry of entries) {
-      rows.push(sliceRowOf(entry));
+      rows.push(updateRowOf(entry));
       characters += charactersOf(rows.at(-1)!);
       if (characters < PART_CHARACTERS) continue;
       yield { rows };
@@ -135,22 +143,22 @@ function partsOf(slice: Slice): Iterable<SlicePart> {
 }
 
 /** Applies the updates up to the first frame that is torn or damaged. */
-async function load(disk: Disk, path: string, slice: Slice): Promise<void> {
+async function load(disk: Disk, path: string, partial: PartialReplica): Promise<void> {
   const file = await disk.open(path, 'read');
   try {
-    let rows: SliceRow[] = [];
+    let rows: UpdateRow[] = [];
     for (let at = 0; ;) {
       const header = Buffer.from(await file.read(at, HEADER_BYTES));
       const length = header.length < HEADER_BYTES ? 0 : header.readUInt32LE(0);
       if (length === 0 || length > FRAME_LIMIT_BYTES) return;
       const data = await file.read(at + HEADER_BYTES, length);
       if (crc32c(data, 0, data.length) !== header.readUInt32LE(4)) return;
-      const { data: part } = slicePart.safeParse(unpack(data));
+      const { data: part } = updatePart.safeParse(unpack(data));
       if (part === undefined) return;
       at += HEADER_BYTES + length;
       rows.push(...part.rows);
       if (part.end === undefined) continue;
-      slice.apply(rows, part.end);
+      partial.apply(rows, part.end);
       rows = [];
     }
   } finally {

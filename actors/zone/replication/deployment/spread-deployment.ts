@@ -9,7 +9,7 @@ import {
   charterKey,
   charterOf,
   ownZone,
-  sharingOf,
+  spreadOf,
   zonesPrefix,
 } from '../../../objects/federation/charter.ts';
 import { failoverOrder } from '../../../objects/federation/failover-order.ts';
@@ -24,10 +24,10 @@ import {
   ALL_COUNTS_PREFIX,
   countsOf,
   countsPrefix,
-  sharedNameOf,
+  spreadNameOf,
   distributionOf,
 } from '../../../objects/federation/zone-records.ts';
-import type { ZoneCounts, SharedName } from '../../../objects/federation/zone-records.ts';
+import type { ZoneCounts, SpreadName } from '../../../objects/federation/zone-records.ts';
 import { workKey } from '../../duties/controller.ts';
 import { sizedFor } from './revisions.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -52,7 +52,7 @@ export interface ZonePart {
   readonly lostZone: string | undefined;
 }
 
-export const sharedName = (namespace: string, name: string): SharedName => ({
+export const spreadName = (namespace: string, name: string): SpreadName => ({
   resource: 'deployments',
   namespace,
   name,
@@ -72,19 +72,19 @@ export function partOf(
   sets: readonly Stored<'ReplicaSet'>[],
 ): ZonePart | 'alone' | 'undecided' {
   const { namespace, name } = deployment.metadata;
-  const sharing = sharingOf(records, namespace);
+  const spread = spreadOf(records, namespace);
   const at = storeKey({ kind: 'Deployment', namespace, name });
   // A leftover mirrored Deployment is deleted soon, and must not scale up to the full size before that.
-  if (sharing === undefined) return originOf(records, at) === undefined ? 'alone' : 'undecided';
-  const shared = sharedName(namespace, name);
+  if (spread === undefined) return originOf(records, at) === undefined ? 'alone' : 'undecided';
+  const shared = spreadName(namespace, name);
   const distribution = distributionOf(records, shared);
   if (distribution === undefined) return 'undecided';
-  const { self } = sharing;
+  const { self } = spread;
   const zones = Object.keys(distribution.copies);
   const absences = absencesOf(records, zones, failoverOrder(view, deployment));
   // A zone that is no longer in the distribution may still run pods.
   const reported = new Map(
-    [...new Set([...zones, ...sharing.among])]
+    [...new Set([...zones, ...spread.among])]
       .filter((zone) => zone !== self && !isZoneLost(records, zone))
       .map((zone) => [zone, countsOf(records, zone, shared)]),
   );
@@ -155,7 +155,7 @@ export function watchDistribution(
     // A namespace that is no longer shared is missing from the charter, so all keys are reported.
     if (key === charterKey) return keysIn();
     if (key.startsWith(countsPrefix(ownZone(store.view) ?? ''))) return [];
-    const about = sharedNameOf(key);
+    const about = spreadNameOf(key);
     if (about === undefined) return key.startsWith(ALL_COUNTS_PREFIX) ? [] : all();
     return about.resource === 'deployments' ? [workKey(about.namespace, about.name)] : [];
   };
