@@ -9,11 +9,11 @@ export {
   openVolume,
   readBackupLabel,
   sealVolume,
-} from './peer/backup/backup-on-disk.ts';
+} from './peer/host/restore/backup-on-disk.ts';
 export { protectPeer } from './objects/containers/processes/peer-protection.ts';
 export { hostPeer } from './peer/host/host.ts';
 export { inspectMachine } from './peer/host/host-inspection.ts';
-export { findEngine } from './peer/containers/adapters.ts';
+export { findEngine } from './peer/host/adapters/containers-adapters.ts';
 export { PRIVATE_ENGINE_SOCKET } from './node/containers/cri/default-sockets.ts';
 export { readStoredPeer } from './peer/host/stored-peer.ts';
 export type { StoredPeer } from './peer/host/stored-peer.ts';
@@ -48,4 +48,4 @@ export { isGeoVolume } from './objects/storage/geo-volumes.ts';
 export { holderPod } from './objects/storage/holder-pod.ts';
 export type { Stored } from './kinds/kinds.ts';
 export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';
-export { startWatchdog } from './peer/watchdog/watchdog.ts';
+export { startWatchdog } from './peer/host/watchdog/watchdog.ts';

@@ -40,7 +40,7 @@ export interface NodeFacts {
   /** The price of an hour of this machine, as its operator set it. */
   readonly price?: string | undefined;
   readonly version?: string;
-  /** The highest format level that the peer's program supports, see actors/peer/upgrade/supported-level.ts. */
+  /** The highest format level that the peer's program supports, see actors/objects/supported-level.ts. */
   readonly protocol?: number;
   /** The address of the peer's API, `https://host:port`. */
   readonly api?: string;

@@ -224,7 +224,7 @@ await build({
   entryPoints: {
     keeper,
     'name-server': 'dist/actors/node/global-dns/main.js',
-    watchdog: 'dist/actors/peer/watchdog/main.js',
+    watchdog: 'dist/actors/peer/host/watchdog/main.js',
   },
   format: 'cjs',
   outExtension: { '.js': '.cjs' },

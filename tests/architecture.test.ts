@@ -57,7 +57,9 @@ const layers: Readonly<Record<string, readonly string[]>> = {
   api: BELOW_FEATURES,
   zone: BELOW_FEATURES,
   node: BELOW_FEATURES,
-  peer: [...BELOW_FEATURES, 'api', 'zone', 'node'],
+  'light-peers': [...BELOW_FEATURES, 'api', 'node'],
+  resources: [...BELOW_FEATURES, 'api', 'zone', 'node', 'light-peers'],
+  peer: [...BELOW_FEATURES, 'api', 'zone', 'node', 'light-peers', 'resources'],
 };
 const layerOf = (path: string): string | undefined => /^actors\/([^/]+)\//.exec(path)?.[1];
 /** Features of zone/ and node/ communicate through the store or by messages, so they do not import each other. */
@@ -185,6 +187,20 @@ describe('the architecture', () => {
       const [feature, target] = [featureOf(from), featureOf(to)];
       if (feature === undefined || target === undefined || feature === target) return false;
       return target !== 'zone/duties' && target !== BUILT_ON[feature];
+    });
+    assert.deepEqual(wrong.map(arrow), []);
+  });
+
+  it('lets nothing in peer/ import host/, and no feature there the internals of another', () => {
+    const folderIn = (path: string): string | undefined =>
+      /^actors\/peer\/([^/]+)\//.exec(path)?.[1];
+    const wrong = sources.flatMap(importsOf).filter(({ from, to }) => {
+      const home = folderIn(from);
+      const target = folderIn(to);
+      if (layerOf(from) !== 'peer' || home === 'host' || target === undefined || target === home)
+        return false;
+      if (target === 'host') return true;
+      return home !== undefined && to !== `actors/peer/${target}/feature.ts`;
     });
     assert.deepEqual(wrong.map(arrow), []);
   });

@@ -26,8 +26,8 @@ import { createNodeDnsSockets } from '../actors/node/routing/dns/node-dns-socket
 import { createShellNetworkLinks } from '../actors/node/routing/pod-network/shell-network-links.ts';
 import { openUdpFrameSocket } from '../actors/node/routing/pod-network/udp-frame-socket.ts';
 import { openUdpPathProbes } from '../actors/node/routing/pod-network/udp-path-probes.ts';
-import { hostDrivers } from '../actors/peer/containers/adapters.ts';
-import { hostProbe } from '../actors/peer/health/probe/adapters.ts';
+import { hostDrivers } from '../actors/peer/host/adapters/containers-adapters.ts';
+import { hostProbe } from '../actors/peer/host/adapters/probe-adapters.ts';
 import { readStoredPeer } from '../actors/peer/host/stored-peer.ts';
 import { readPrice, usablePort } from '../actors/peer/host/host-machine.ts';
 import { adminPeriod } from '../actors/zone/pki/file-kubeconfig.ts';
@@ -501,21 +501,21 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/node/storage/btrfs/': 'actors/node/storage/btrfs/btrfs-store.test.ts',
   'actors/node/global-dns/host-name-server.ts': 'actors/node/global-dns/host-name-server.test.ts',
   'actors/node/global-dns/main.ts': 'actors/node/global-dns/host-name-server.test.ts',
-  'actors/peer/safe-mode/crash-record.ts': 'actors/peer/safe-mode/crash-record.test.ts',
-  'actors/peer/containers/adapters.ts': files,
-  'actors/peer/watchdog/main.ts': 'actors/peer/watchdog/watchdog.test.ts',
-  'actors/peer/watchdog/watchdog.ts': 'actors/peer/watchdog/watchdog.test.ts',
+  'actors/peer/host/crash-record.ts': 'actors/peer/host/crash-record.test.ts',
+  'actors/peer/host/adapters/containers-adapters.ts': files,
+  'actors/peer/host/watchdog/main.ts': 'actors/peer/host/watchdog/watchdog.test.ts',
+  'actors/peer/host/watchdog/watchdog.ts': 'actors/peer/host/watchdog/watchdog.test.ts',
   'runtime/process-list.ts': 'actors/node/containers/keeper.test.ts',
   'runtime/heap-growth.ts': 'nothing of the outside fails here',
-  'actors/peer/logs/adapters.ts': 'nothing of the outside fails here',
+  'actors/peer/host/adapters/logs-adapters.ts': 'nothing of the outside fails here',
   'actors/peer/host/host-machine.ts': machine,
   'actors/peer/host/data-check.ts': 'actors/peer/data-directory.test.ts',
-  'actors/peer/metrics/adapters.ts': 'nothing of the outside fails here',
-  'actors/peer/health/probe/adapters.ts': files,
-  'actors/peer/ingress/adapters.ts': 'nothing of the outside fails here',
+  'actors/peer/host/adapters/metrics-adapters.ts': 'nothing of the outside fails here',
+  'actors/peer/host/adapters/probe-adapters.ts': files,
+  'actors/peer/host/adapters/ingress-adapters.ts': 'nothing of the outside fails here',
   'actors/peer/host/host-removal.ts': 'acceptance/install.test.ts',
-  'actors/peer/backup/restore.ts': 'e2e/backup.test.ts',
-  'actors/peer/storage/adapters.ts': 'nothing of the outside fails here',
+  'actors/peer/host/restore/restore.ts': 'e2e/backup.test.ts',
+  'actors/peer/host/adapters/storage-adapters.ts': 'nothing of the outside fails here',
   'actors/peer/host/stored-peer.ts': files,
   'actors/peer/host/system-shutdown.ts': 'actors/peer/host/system-shutdown.test.ts',
   'actors/zone/replication/node-lifecycle/tcp-kernel-probe.ts':

@@ -54,7 +54,7 @@ const LIMITED: Readonly<Record<string, string>> = {
   'actors/objects/logs/rotated-files.ts': POD,
   'actors/peer/host/host-machine.ts': INTERFACES,
   'actors/peer/host/host-removal.ts': 'the peers of one machine, when Skein is removed',
-  'actors/peer/ingress/adapters.ts': INTERFACES,
+  'actors/peer/host/adapters/ingress-adapters.ts': INTERFACES,
   'actors/zone/replication/node-lifecycle/tcp-kernel-probe.ts': INTERFACES,
   'mesh/libp2p/libp2p-transport.ts': INTERFACES,
   'runtime/system-trust.ts': CONFIGURATION,

@@ -7,7 +7,7 @@ import { createApiHandler, type ApiHandler } from '../api/api-server.ts';
 import type { ExtraResources } from '../api/extra-resources.ts';
 import type { ApiOptions } from '../api/options.ts';
 import type { RunningPeer } from './feature.ts';
-import { reviewAtFullPeer, withFullPeer } from './light-peers/api-forwarding.ts';
+import { reviewAtFullPeer, withFullPeer } from '../light-peers/api-forwarding.ts';
 import { userAuthentication } from './users/feature.ts';
 
 export function createPeerApi(

@@ -16,11 +16,11 @@ import type { RecordRule } from '../objects/store/proposed-writes.ts';
 import type { LeafSource } from '../promql/leaf.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
 import type { Fencing } from './containers/fencing.ts';
-import type { PodAccess } from './containers/node-basics.ts';
+import type { PodAccess } from './node-basics.ts';
 import type { LogSearch } from '../node/logs/log-search.ts';
 import type { Measuring } from './metrics/measuring.ts';
 import type { PeerOptions } from './peer-options.ts';
-import type { OpenedParts, PeerParts, NodeParts } from './peer-parts.ts';
+import type { OpenedParts, PeerParts, NodeParts } from '../resources/peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
 
 /** A peer calls these members in the order in which they are declared. Only `start` may have side effects. */

@@ -2,7 +2,7 @@
 //
 //   cordoned -> drained -> Node removed -> out of the zone's log -> left the mesh
 
-import type { PeerParts } from './peer-parts.ts';
+import type { PeerParts } from '../resources/peer-parts.ts';
 import { failed, ok, SkeinError, wait, type Clock, type Result } from '../../runtime/index.ts';
 import type { ApiHandler } from '../api/api-server.ts';
 import { bodyOf } from '../api/request/api-request.ts';

@@ -9,12 +9,12 @@ import { nodeStatusActor } from '../node/containers/node-status/node-status-acto
 import { createListenerRegistry } from '../node/routing/listener-status.ts';
 import { openDevices } from './containers/devices.ts';
 import { startFencing, type Fencing } from './containers/fencing.ts';
-import { openPodAccess, registrationOf } from './containers/node-basics.ts';
+import { openPodAccess, registrationOf } from './node-basics.ts';
 import type { RunningNode, RunningPeer } from './feature.ts';
-import { openProbe } from './health/probe/node-probe.ts';
+import { openProbe } from './health/node-probe.ts';
 import { shareImages } from './images/feature.ts';
 import type { PeerOptions } from './peer-options.ts';
-import type { OpenedParts, NodeParts } from './peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../resources/peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
 import { joinPods, openPodNetwork } from './routing/pod-network.ts';
 import { openServiceNetwork } from './routing/service-network.ts';

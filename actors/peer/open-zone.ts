@@ -27,14 +27,14 @@ import { admitWrites } from './admitted-writes.ts';
 import { withFirstReleaseGuard } from './containers/first-release-streams.ts';
 import type { OpenedPeer } from './feature.ts';
 import { openFederation } from './federation/feature.ts';
-import { openLightLog, type LightLog } from './light-peers/light-log.ts';
+import { openLightLog, type LightLog } from '../light-peers/light-log.ts';
 import { awaitPromotion, peerTraits, readRole, type PeerRole } from './light-peers/peer-role.ts';
-import { asAuthored } from './light-peers/signed-writes.ts';
+import { asAuthored } from '../light-peers/signed-writes.ts';
 import { othersInZone, peerHealth } from './peer-health.ts';
 import type { PeerOptions } from './peer-options.ts';
-import type { OpenedParts } from './peer-parts.ts';
+import type { OpenedParts } from '../resources/peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
-import { protocolAt } from './upgrade/supported-level.ts';
+import { protocolAt } from '../objects/supported-level.ts';
 
 /** The components that the Raft log needs but that are built from its own content. They are set once they exist. */
 export interface LateParts {

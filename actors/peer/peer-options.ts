@@ -2,8 +2,8 @@
 
 import type { Taint } from 'kubernetes-types/core/v1.d.ts';
 import type { PeerId } from '../../mesh/index.ts';
-import type { OpenedParts } from './peer-parts.ts';
-import type { SafeMode } from './safe-mode/crash-history.ts';
+import type { OpenedParts } from '../resources/peer-parts.ts';
+import type { SafeMode } from './crash-history.ts';
 
 export interface PeerOptions {
   readonly name: string;

@@ -57,8 +57,8 @@ import type { NotifyReceiver } from '../zone/health/receivers/receiver.ts';
 import type { AcmeClient } from '../zone/ingress/acme/acme-client.ts';
 import type { ProbeKernel } from '../zone/replication/node-lifecycle/silence-actor.ts';
 import type { BackupWork } from '../zone/backup/backup-actor.ts';
-import type { OpenedParts, PeerParts } from './peer-parts.ts';
-import type { ProbeMachine } from './health/probe/probe-machine.ts';
+import type { OpenedParts, PeerParts } from '../resources/peer-parts.ts';
+import type { ProbeMachine } from '../resources/health/probe/probe-machine.ts';
 import type { MemoryBudget } from '../node/containers/node-status/memory-reservation.ts';
 
 export interface PeerPorts {

@@ -27,7 +27,7 @@ import { balancerActor } from '../zone/duties/balancer-actor.ts';
 import { dutyActor, type DutyMessage } from '../zone/duties/duty-actor.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
 import { gatedByFormatLevel } from '../zone/duties/format-level-gate.ts';
-import type { OpenedParts, PeerParts } from './peer-parts.ts';
+import type { OpenedParts, PeerParts } from '../resources/peer-parts.ts';
 import { supervision } from './supervision.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { PeerPorts } from './peer-ports.ts';

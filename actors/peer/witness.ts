@@ -3,7 +3,7 @@
 import { createPodStreams } from '../node/containers/streams/mesh-pod-streams.ts';
 import type { PodStreams } from '../objects/containers/pod-streams.ts';
 import { failed, SkeinError, wait } from '../../runtime/index.ts';
-import type { OpenedParts } from './peer-parts.ts';
+import type { OpenedParts } from '../resources/peer-parts.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { PeerPorts } from './peer-ports.ts';
 

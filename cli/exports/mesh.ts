@@ -40,6 +40,6 @@ export {
 } from '../../mesh/index.ts';
 
 /**
- * The value that a peer of this release publishes in the fact `protocol`; see actors/peer/upgrade/supported-level.ts.
+ * The value that a peer of this release publishes in the fact `protocol`; see actors/objects/supported-level.ts.
  */
 export const MESH_PROTOCOL = NEWEST_LEVEL + 1;

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { uidOfNamespace } from '../../actors/objects/namespace-uid.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
-import { alertResources } from '../../actors/peer/health/alert-resources.ts';
+import { alertResources } from '../../actors/resources/health/alert-resources.ts';
 import { firingKey, idOf, type Alert } from '../../actors/zone/health/alert.ts';
 import type { AlertNotification } from '../../actors/zone/health/notification.ts';
 import type { Receiver } from '../../actors/zone/health/receivers/receiver.ts';

@@ -12,7 +12,7 @@ import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { lockFor, readBackupLabel, sealVolume } from '../../actors/index.ts';
 import type { Objects } from '../../actors/objects/objects.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
-import { backups } from '../../actors/peer/backup/backup-resource.ts';
+import { backups } from '../../actors/resources/backup/backup-resource.ts';
 import { clientOf } from '../../cli/demo/demo-cluster.ts';
 import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
 import { encodeCommand } from '../../consensus/store/command.ts';

@@ -2,9 +2,9 @@
 // zone.
 
 import { doesNotMatch, equal, match } from 'node:assert/strict';
-import { evacuations } from '../../actors/peer/federation/evacuation-resource.ts';
-import { explanations } from '../../actors/peer/scheduling/explanation-resource.ts';
-import { zones } from '../../actors/peer/federation/zone-resource.ts';
+import { evacuations } from '../../actors/resources/federation/evacuation-resource.ts';
+import { explanations } from '../../actors/resources/scheduling/explanation-resource.ts';
+import { zones } from '../../actors/resources/federation/zone-resource.ts';
 import { formatOrigin, originKey } from '../../actors/objects/federation/mirror-origins.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
 import { charterKey, charterOf, ownZoneKey } from '../../actors/objects/federation/charter.ts';

@@ -25,7 +25,7 @@ import { createSystemClock } from '../../runtime/index.ts';
 import { createDiskLoadedBlobs } from '../../actors/node/images/disk-loaded-blobs.ts';
 import type { LoadedBlobs } from '../../actors/node/images/loaded-blobs.ts';
 import type { SharedImages } from '../../actors/node/images/open-images.ts';
-import { loadedImagesResource } from '../../actors/peer/images/loaded-image-resource.ts';
+import { loadedImagesResource } from '../../actors/resources/images/loaded-image-resource.ts';
 import { levelKey } from '../../consensus/index.ts';
 import { createMemoryMeshes } from '../actors/node/images/memory-meshes.ts';
 import { valueOf } from '../actors/node/containers/driver-compliance.ts';

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import type { PeerLogQuery } from '../../actors/node/logs/peer-query.ts';
 import type { FoundLogs } from '../../actors/node/logs/log-search.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
-import { logResource } from '../../actors/peer/logs/resources.ts';
+import { logResource } from '../../actors/resources/logs/resources.ts';
 import { createSystemClock, ok } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { deployment } from '../actors/api/api-fixture.ts';

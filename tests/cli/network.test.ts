@@ -1,7 +1,7 @@
 // `skein network` shows the address assignments, and changes only the settings that may change.
 
 import assert from 'node:assert/strict';
-import { networks } from '../../actors/peer/routing/network-resource.ts';
+import { networks } from '../../actors/resources/routing/network-resource.ts';
 import { levelKey } from '../../consensus/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { viewOf } from '../actors/objects/view-of.ts';

@@ -1,7 +1,7 @@
 // `skein why pod/NAME --from POD` names the network policies that keep two pods apart.
 
 import assert from 'node:assert/strict';
-import { explanations } from '../../actors/peer/scheduling/explanation-resource.ts';
+import { explanations } from '../../actors/resources/scheduling/explanation-resource.ts';
 import { createSystemClock } from '../../runtime/index.ts';
 import { createPolicyCluster } from '../actors/node/routing/policies/policy-cluster.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ExtraResource } from '../../actors/api/extra-resources.ts';
 import { ADOPT, PLACEMENT_NAME } from '../../actors/kinds/skein/placement.ts';
-import { acceptances } from '../../actors/peer/federation/acceptance-resource.ts';
+import { acceptances } from '../../actors/resources/federation/acceptance-resource.ts';
 import {
   acceptedKey,
   conflictChange,

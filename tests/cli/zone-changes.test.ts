@@ -1,7 +1,7 @@
 // Handling permanently lost zones, from the command to the charter.
 
 import { equal, match } from 'node:assert/strict';
-import { zoneChanges } from '../../actors/peer/federation/zone-change-resource.ts';
+import { zoneChanges } from '../../actors/resources/federation/zone-change-resource.ts';
 import { ok } from '../../runtime/index.ts';
 import { createTiedDesks, entryOf } from '../actors/zone/federation/charter/charter-clients.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';

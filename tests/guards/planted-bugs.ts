@@ -75,7 +75,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   'all pods of a machine are stopped': [
     ['actors/peer/peer', 'endPods && access', 'access', 'simulation/restarts'],
     ['actors/peer/host/peer-end', 'isOver: false', 'isOver: true', 'actors/peer/host/peer-end'],
-    ['actors/peer/containers/adapters', 'isSame && choice.drivers.includes(name)', 'false', 'actors/peer/containers/adapters'],
+    ['actors/peer/host/adapters/containers-adapters', 'isSame && choice.drivers.includes(name)', 'false', 'actors/peer/host/adapters/containers-adapters'],
   ],
   'the Ingress proxy stops': [
     ['actors/node/ingress/ingress-actor', 'state.routes.doors.length === 0', 'true', 'actors/node/ingress/ingress-actor'],

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { isPodReady } from '../../actors/kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../actors/objects/objects.ts';
-import { signWrite } from '../../actors/peer/light-peers/signed-writes.ts';
+import { signWrite } from '../../actors/light-peers/signed-writes.ts';
 import { call } from './api-client.ts';
 import { watchLines } from './checkers.ts';
 import type { ClusterOptions, UpMember } from './cluster.ts';

@@ -1,7 +1,7 @@
 // Checks after every update that a light peer holds exactly its slice of the whole state at the same revision.
 
 import { endOfKeys } from '../../consensus/index.ts';
-import { sliceDifferences } from '../actors/peer/light-peers/partial-replica-oracle.ts';
+import { sliceDifferences } from '../actors/light-peers/partial-replica-oracle.ts';
 import type { ApiCall } from './api-client.ts';
 import type { Cluster } from './cluster.ts';
 

@@ -3,7 +3,7 @@
 import { equal, ok } from 'node:assert/strict';
 import { isPodReady, isPodTerminating } from '../../actors/kinds/pod/pod-status.ts';
 import { charterOf, type CharterClient } from '../../actors/objects/federation/charter.ts';
-import { withDrained } from '../../actors/peer/federation/evacuation-resource.ts';
+import { withDrained } from '../../actors/resources/federation/evacuation-resource.ts';
 import { call } from './api-client.ts';
 import { raiseZones, type TiedZones } from './federated-zones.ts';
 

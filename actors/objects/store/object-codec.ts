@@ -3,13 +3,13 @@
 import type { KeyValue } from '../../../consensus/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import { kindDefinition, apiVersionOf } from '../../kinds/kind-table.ts';
-import { isCustom } from '../../kinds/kinds.ts';
-import type {
-  KindId,
-  KindNames,
-  KubernetesObject,
-  ObjectTypes,
-  Stored,
+import {
+  isCustom,
+  type KindId,
+  type KindNames,
+  type KubernetesObject,
+  type ObjectTypes,
+  type Stored,
 } from '../../kinds/kinds.ts';
 
 /**

@@ -3,10 +3,10 @@
 import { backupDuty } from '../../zone/backup/backup-actor.ts';
 import { backupRule } from '../../zone/backup/backup-schedule.ts';
 import type { Feature } from '../feature.ts';
-import { backupSchedules } from './schedule-resource.ts';
-import { volumeData } from './volume-data-resource.ts';
-import { serveVolumes } from './volume-reading.ts';
-import { removeStaleSnapshots, serveSnapshots } from './volume-snapshots.ts';
+import { backupSchedules } from '../../resources/backup/schedule-resource.ts';
+import { volumeData } from '../../resources/backup/volume-data-resource.ts';
+import { serveVolumes } from '../../resources/backup/volume-reading.ts';
+import { removeStaleSnapshots, serveSnapshots } from '../../resources/backup/volume-snapshots.ts';
 
 export const backupFeature: Feature = {
   duties: ({

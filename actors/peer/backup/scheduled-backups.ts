@@ -18,11 +18,11 @@ import {
 import type { BackupWork } from '../../zone/backup/backup-actor.ts';
 import { openBackupDestination } from '../../zone/backup/destinations/open-destination.ts';
 import type { ClaimReading } from '../../zone/backup/volume-backups.ts';
-import type { OpenedParts, NodeParts } from '../peer-parts.ts';
-import { takeBackup, type BackupSource } from './backup-source.ts';
-import { withoutTrailer } from './stream-trailer.ts';
-import { readVolume, VOLUME_PROTOCOL } from './volume-reading.ts';
-import { snapshotReader } from './volume-snapshots.ts';
+import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
+import { takeBackup, type BackupSource } from '../../resources/backup/backup-source.ts';
+import { withoutTrailer } from '../../resources/backup/stream-trailer.ts';
+import { readVolume, VOLUME_PROTOCOL } from '../../resources/backup/volume-reading.ts';
+import { snapshotReader } from '../../resources/backup/volume-snapshots.ts';
 
 /** Volumes may have to be attached and checked first. */
 const MOUNT_TIMEOUT_MS = 180_000;

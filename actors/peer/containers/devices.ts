@@ -3,7 +3,7 @@
 import { createNodeDevices, type NodeDevices } from '../../node/containers/devices/node-devices.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
-import type { OpenedParts } from '../peer-parts.ts';
+import type { OpenedParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 
 /** Undefined where the machine can have no device drivers. */

@@ -13,9 +13,9 @@ import { apiAddressOf, dnsAddressOf, networkOf } from '../../objects/routing/zon
 import { quantityUnits } from '../../values/quantity.ts';
 import type { Feature, RunningNode } from '../feature.ts';
 import type { PeerOptions } from '../peer-options.ts';
-import type { OpenedParts } from '../peer-parts.ts';
+import type { OpenedParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
-import { enforcePolicies } from '../routing/network-policies.ts';
+import { enforcePolicies } from '../network-policies.ts';
 import { supervision } from '../supervision.ts';
 
 export const containersFeature: Feature = {

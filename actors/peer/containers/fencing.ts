@@ -12,7 +12,7 @@ import { leasedWriters } from '../../node/containers/fencing/writer-deadlines.ts
 import type { HeldLease } from '../../node/containers/fencing/writer-lease.ts';
 import { createZoneFence, type ZoneFence } from '../../node/containers/fencing/zone-fence.ts';
 import type { PeerOptions } from '../peer-options.ts';
-import type { OpenedParts, NodeParts } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 

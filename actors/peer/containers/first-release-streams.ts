@@ -4,7 +4,7 @@ import { FIRST_LEVEL } from '../../../consensus/index.ts';
 import type { Mesh, NodeFacts } from '../../../mesh/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';
 import { podProtocols } from '../../node/containers/streams/mesh-pod-streams.ts';
-import { supportedLevel } from '../upgrade/supported-level.ts';
+import { supportedLevel } from '../../objects/supported-level.ts';
 
 const { logs, exec, attach, connect } = podProtocols;
 const KNOWN_TO_ALL: ReadonlySet<string> = new Set([logs, exec, attach, connect]);

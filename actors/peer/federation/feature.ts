@@ -23,16 +23,18 @@ import { writersDuty } from '../../zone/federation/writers/writers-duty.ts';
 import { clusterKey, peersPrefix } from '../../zone/pki/records.ts';
 import { cronJobController } from '../../zone/replication/cron-job/cron-job-controller.ts';
 import type { Feature } from '../feature.ts';
-import { forwardingLinks } from '../light-peers/zone-forwarding.ts';
+import { forwardingLinks } from '../../light-peers/zone-forwarding.ts';
 import type { PeerOptions } from '../peer-options.ts';
-import type { OpenedParts } from '../peer-parts.ts';
+import type { OpenedParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
-import { createOffers } from './capacity-offers.ts';
-import { moveResource } from './move-resource.ts';
+import { createOffers } from '../../resources/federation/capacity-offers.ts';
+import { moveResource } from '../../resources/federation/move-resource.ts';
 import { openFederationLinks } from './open-links.ts';
 import { createWriteReplayer } from './write-replay.ts';
 import { createQueryAnswerer } from './zone-queries.ts';
 import { zoneEntry } from './zone-entry.ts';
+
+export { zoneStatusOf } from './open-links.ts';
 
 export const federationFeature: Feature = {
   duties: ({ parts, ports: { clock } }) => {

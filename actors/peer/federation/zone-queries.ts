@@ -9,7 +9,7 @@ import { alertReport } from '../../zone/health/zone-alerts-actor.ts';
 import { answerMetrics } from '../../zone/replication/autoscaling/target-measurement.ts';
 import type { RunningPeer } from '../feature.ts';
 import { castScheduleVote } from '../../zone/federation/jobs/schedule-votes.ts';
-import { lagHere } from './move-resource.ts';
+import { lagHere } from '../../resources/federation/move-resource.ts';
 
 const BARRIER_TIMEOUT_MS = 2_000;
 

@@ -7,9 +7,9 @@ import {
 } from '../../node/global-dns/name-server-actor.ts';
 import { createRouteWatch } from '../../objects/ingress/route-watch.ts';
 import type { Feature } from '../feature.ts';
-import { zoneStatusOf } from '../federation/open-links.ts';
+import { zoneStatusOf } from '../federation/feature.ts';
 import { supervision } from '../supervision.ts';
-import { domainResource } from './domain-resource.ts';
+import { domainResource } from '../../resources/global-dns/domain-resource.ts';
 
 export const globalDnsFeature: Feature = {
   start: ({ options, ports, parts, node }) => {

@@ -9,8 +9,8 @@ import type { AlertWork } from '../../zone/health/alert-duties.ts';
 import type { NotificationSource } from '../../zone/health/notification.ts';
 import type { NotifyReceiver } from '../../zone/health/receivers/receiver.ts';
 import { quorumWatchActor } from '../../zone/health/quorum-watch-actor.ts';
-import { examinationDependencies } from './doctor-dependencies.ts';
-import type { OpenedParts } from '../peer-parts.ts';
+import { examinationDependencies } from '../../resources/health/doctor-dependencies.ts';
+import type { OpenedParts } from '../../resources/peer-parts.ts';
 import { supervision } from '../supervision.ts';
 
 const DEFAULT_ZONE = 'default';

@@ -12,8 +12,8 @@ import { pendingPod } from '../../zone/scheduling/demand.ts';
 import { explainPod } from '../../zone/scheduling/explanation.ts';
 import type { OpenedPeer } from '../feature.ts';
 import { proxyPolicyProblems } from '../ingress/feature.ts';
-import type { OpenedParts } from '../peer-parts.ts';
-import { clusterSnapshot } from '../scheduling/cluster-snapshot.ts';
+import type { OpenedParts } from '../../resources/peer-parts.ts';
+import { clusterSnapshot } from '../../zone/scheduling/cluster-snapshot.ts';
 
 const VERDICTS_LIMIT = 5;
 

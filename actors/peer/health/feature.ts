@@ -8,16 +8,16 @@ import { whileFederated } from '../../zone/federation/while-federated.ts';
 import { alertDuties, alertRules } from '../../zone/health/alert-duties.ts';
 import { zoneAlertsDuty } from '../../zone/health/zone-alerts-actor.ts';
 import type { Feature, RunningPeer } from '../feature.ts';
-import { safeModeReason } from '../safe-mode/crash-history.ts';
+import { safeModeReason } from '../crash-history.ts';
 import { supervision } from '../supervision.ts';
-import { alertResources } from './alert-resources.ts';
+import { alertResources } from '../../resources/health/alert-resources.ts';
 import { alertWork, clusterIdentityOf, watchQuorum } from './alerts.ts';
-import { componentStatuses } from './component-statuses.ts';
-import { examinationDependencies } from './doctor-dependencies.ts';
+import { componentStatuses } from '../../resources/health/component-statuses.ts';
+import { examinationDependencies } from '../../resources/health/doctor-dependencies.ts';
 import { diagnoserSources } from './diagnoser-sources.ts';
-import { diagnosisResources } from './diagnosis-resources.ts';
+import { diagnosisResources } from '../../resources/health/diagnosis-resources.ts';
 import { surveyNode } from './node-survey.ts';
-import { probes } from './probe/probe-resource.ts';
+import { probes } from '../../resources/health/probe/probe-resource.ts';
 
 export const healthFeature: Feature = {
   duties: ({ parts, ports: { api, clock }, streams, logSearch }) =>

@@ -6,7 +6,7 @@ import type { ObjectView } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isGeoVolume } from '../../objects/storage/geo-volumes.ts';
 import { nodeOfLocalVolume } from '../../objects/storage/volume-claims.ts';
-import type { NodeParts } from '../peer-parts.ts';
+import type { NodeParts } from '../../resources/peer-parts.ts';
 
 const VOLUMES_LIMIT = 64;
 

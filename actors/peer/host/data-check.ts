@@ -10,7 +10,7 @@ import { holdsLog, nodeDisk } from '../../../consensus/index.ts';
 import { loadIdentity, readUnproven } from '../../../mesh/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import { hasLeft, readCredentials } from '../../zone/pki/file-credentials.ts';
-import { DRIVER_REMEDY } from '../containers/adapters.ts';
+import { DRIVER_REMEDY } from './adapters/containers-adapters.ts';
 import { dataPaths } from './host-data.ts';
 import type { HostOptions } from './host-options.ts';
 

@@ -33,21 +33,21 @@ import {
 } from './host-machine.ts';
 import { podOwners } from '../../node/containers/cri/engine-contents.ts';
 import { KUBELET_PORT } from '../../objects/metrics/kubelet-api.ts';
-import type { HostDrivers } from '../containers/adapters.ts';
+import type { HostDrivers } from './adapters/containers-adapters.ts';
 import type { HostOptions } from './host-options.ts';
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
 import { probeKernelByTcp } from '../../zone/replication/node-lifecycle/tcp-kernel-probe.ts';
 import { isShuttingDown } from './system-shutdown.ts';
 import type { Prepared } from './host-preparation.ts';
-import { hostMetrics } from '../metrics/adapters.ts';
-import { hostPodNetwork } from '../routing/adapters.ts';
-import { hostProbe } from '../health/probe/adapters.ts';
-import { createHostProxy } from '../ingress/adapters.ts';
+import { hostMetrics } from './adapters/metrics-adapters.ts';
+import { hostPodNetwork } from './adapters/routing-adapters.ts';
+import { hostProbe } from './adapters/probe-adapters.ts';
+import { createHostProxy } from './adapters/ingress-adapters.ts';
 import {
   createHostSnapshotStore,
   createHostVolumeDisk,
   createHostVolumeMounts,
-} from '../storage/adapters.ts';
+} from './adapters/storage-adapters.ts';
 import { sinceBootMs } from '../../node/containers/keeper/deadline.ts';
 import { createSecretKeyring } from '../../zone/pki/secret-key-distribution.ts';
 import type { MeshPorts, PeerPorts, ServicePorts } from '../peer-ports.ts';

@@ -10,9 +10,9 @@ import { createNotificationSender } from '../../zone/health/receivers/send-notif
 import { createHttpsAcmeClient } from '../../zone/ingress/acme/https-acme-client.ts';
 import type { Peer } from '../peer.ts';
 import type { ApiPorts } from '../peer-ports.ts';
-import type { HostAdmission } from '../pki/joining.ts';
+import type { HostAdmission } from './pki/joining.ts';
 import type { Prepared } from './host-preparation.ts';
-import { enterApi, remoteAuthorities, remoteApis } from '../federation/api-adapters.ts';
+import { enterApi, remoteAuthorities, remoteApis } from './adapters/api-adapters.ts';
 
 export const tlsOf = (
   { credentials }: Prepared,

@@ -16,7 +16,7 @@ import type { MachineResolvers } from '../../node/routing/dns/upstream-servers.t
 import { DEFAULT_SOCKETS } from '../../node/containers/cri/default-sockets.ts';
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
 import { surveyMachine } from '../../node/health/node-machine-survey.ts';
-import { INGRESS_PORTS } from '../health/probe/probe-steps.ts';
+import { INGRESS_PORTS } from '../../resources/health/probe/probe-steps.ts';
 import type { HostOptions, ListenAddress } from './host-options.ts';
 
 /** Linux answers on all of 127.0.0.0/8. Other systems only have 127.0.0.1. */

@@ -5,7 +5,7 @@ import type { AuditOptions } from '../../api/audit/sinks/open-audit.ts';
 import type { CredentialProviderPaths } from '../../node/images/credential-plugins.ts';
 import type { RangeRequest } from '../../objects/routing/range-choice.ts';
 import type { Lifetimes } from '../../zone/pki/certificate-issuer.ts';
-import type { PeerParts } from '../peer-parts.ts';
+import type { PeerParts } from '../../resources/peer-parts.ts';
 
 export interface ListenAddress {
   readonly host: string;

@@ -11,13 +11,13 @@ import { openAudit } from '../../api/audit/sinks/open-audit.ts';
 import { openCredentialPlugins } from '../../node/images/credential-plugins.ts';
 import type { CredentialPlugins } from '../../node/images/credential-providers.ts';
 import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
-import { openCrashRecord, type CrashRecord } from '../safe-mode/crash-record.ts';
+import { openCrashRecord, type CrashRecord } from './crash-record.ts';
 import { checkDataDirectory } from './data-check.ts';
 import { lockData, dataPaths } from './host-data.ts';
-import { hostDrivers, type HostDrivers } from '../containers/adapters.ts';
-import { hostLogs, type HostLogs } from '../logs/adapters.ts';
+import { hostDrivers, type HostDrivers } from './adapters/containers-adapters.ts';
+import { hostLogs, type HostLogs } from './adapters/logs-adapters.ts';
 import { machineAddress, reachableHost, usablePort } from './host-machine.ts';
-import { findMembership } from '../pki/membership.ts';
+import { findMembership } from './pki/membership.ts';
 import { addressText, type HostOptions } from './host-options.ts';
 
 /** Everything that is known before the peer is composed. */

@@ -23,10 +23,10 @@ import { TABLE_NAME } from '../../node/routing/nftables/table-state.ts';
 import { REMOVE_ALL } from '../../node/routing/pod-network/leftover-entries.ts';
 import { createShellNetworkLinks } from '../../node/routing/pod-network/shell-network-links.ts';
 import { dataPaths } from './host-data.ts';
-import { makerOf } from '../containers/adapters.ts';
+import { makerOf } from './adapters/containers-adapters.ts';
 import { podWorkDirectory } from './host-machine.ts';
-import { createHostProxy } from '../ingress/adapters.ts';
-import { openVolumeDirectory } from '../storage/adapters.ts';
+import { createHostProxy } from './adapters/ingress-adapters.ts';
+import { openVolumeDirectory } from './adapters/storage-adapters.ts';
 import { RUNTIME_ROOT } from './runtime-directory.ts';
 
 const ADDRESS = '127.0.0.1';

@@ -1,13 +1,13 @@
 // The API resources that need this machine's keys or credentials. All other resources are provided by features.
 
 import { ok } from '../../../runtime/index.ts';
-import { backups } from '../backup/backup-resource.ts';
-import type { BackupSource } from '../backup/backup-source.ts';
-import { zoneResources } from '../federation/resources.ts';
+import { backups } from '../../resources/backup/backup-resource.ts';
+import type { BackupSource } from '../../resources/backup/backup-source.ts';
+import { zoneResources } from './federation-resources.ts';
 import type { leaveZone } from '../leaving.ts';
-import type { OpenedParts, PeerParts } from '../peer-parts.ts';
-import type { HostAdmission } from '../pki/joining.ts';
-import { skeinResources } from '../resources/skein-resources.ts';
+import type { OpenedParts, PeerParts } from '../../resources/peer-parts.ts';
+import type { HostAdmission } from './pki/joining.ts';
+import { skeinResources } from '../../resources/skein-resources.ts';
 import { version } from '../version.ts';
 import type { Prepared } from './host-preparation.ts';
 

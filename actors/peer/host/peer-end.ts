@@ -2,7 +2,7 @@
 
 import { SkeinError, failed } from '../../../runtime/index.ts';
 import { evictThrough, leaveZone } from '../leaving.ts';
-import type { PeerParts } from '../peer-parts.ts';
+import type { PeerParts } from '../../resources/peer-parts.ts';
 import type { Peer } from '../peer.ts';
 import type { Prepared } from './host-preparation.ts';
 

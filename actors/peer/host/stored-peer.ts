@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { loadIdentity, parseToken } from '../../../mesh/index.ts';
 import { hasLeft, readCredentials, type Credentials } from '../../zone/pki/file-credentials.ts';
 import { dataPaths } from './host-data.ts';
-import { readChoice, type Choice } from '../containers/adapters.ts';
-import { pinOf } from '../pki/membership.ts';
+import { readChoice, type Choice } from './adapters/containers-adapters.ts';
+import { pinOf } from './pki/membership.ts';
 
 export interface StoredPeer {
   /** Undefined until a peer has started in the directory. */

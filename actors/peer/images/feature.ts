@@ -13,12 +13,12 @@ import { knownImagesRule } from '../../objects/images/known-images.ts';
 import { LOADED_PREFIX, loadedImagesRule } from '../../objects/images/loaded-images.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import type { Feature } from '../feature.ts';
-import type { OpenedParts, NodeParts } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
-import { imageResource } from './image-resource.ts';
-import { loadedImagesResource } from './loaded-image-resource.ts';
-import { imageSettingsResource } from './settings-resource.ts';
+import { imageResource } from '../../resources/images/image-resource.ts';
+import { loadedImagesResource } from '../../resources/images/loaded-image-resource.ts';
+import { imageSettingsResource } from '../../resources/images/settings-resource.ts';
 import { fetchLoadedBlob, serveImagesToZones } from './zone-images.ts';
 
 export const imagesFeature: Feature = {

@@ -22,9 +22,9 @@ import { ingressClassBootstrap } from '../../zone/ingress/ingress-class-bootstra
 import { ingressDuties } from '../../zone/ingress/ingress-duties.ts';
 import type { PolicyCheck } from '../../zone/ingress/ingress-events.ts';
 import type { Feature, RunningNode } from '../feature.ts';
-import type { OpenedParts } from '../peer-parts.ts';
+import type { OpenedParts } from '../../resources/peer-parts.ts';
 import { supervision } from '../supervision.ts';
-import { ingressSettings } from './settings-resource.ts';
+import { ingressSettings } from '../../resources/ingress/settings-resource.ts';
 
 /** Finds the network policies that keep the proxy from the pods of an Ingress. */
 export const proxyPolicyProblems =

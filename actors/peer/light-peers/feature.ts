@@ -6,11 +6,11 @@ import { ok } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import type { Feature } from '../feature.ts';
-import type { OpenedParts } from '../peer-parts.ts';
-import { zoneSettings } from '../resources/zone-settings.ts';
-import { serveForwardedRequests } from './api-forwarding.ts';
+import type { OpenedParts } from '../../resources/peer-parts.ts';
+import { zoneSettings } from '../../resources/zone-settings.ts';
+import { serveForwardedRequests } from '../../light-peers/api-forwarding.ts';
 import { peerTraits } from './peer-role.ts';
-import { serveLightPeers } from './partial-replica-server.ts';
+import { serveLightPeers } from '../../light-peers/partial-replica-server.ts';
 
 const PLURAL = 'fullpeersettings';
 

@@ -11,9 +11,9 @@ import { logReceiverActor } from '../../node/logs/replicas/receiver-actor.ts';
 import { logReplicationProtocol } from '../../node/logs/replicas/replica-protocol.ts';
 import { logSenderActor } from '../../node/logs/replicas/sender-actor.ts';
 import type { Feature } from '../feature.ts';
-import type { OpenedParts, NodeParts } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import { supervision } from '../supervision.ts';
-import { logResource } from './resources.ts';
+import { logResource } from '../../resources/logs/resources.ts';
 
 export const logsFeature: Feature = {
   start: ({ options, ports: { clock }, parts, node, logSearch }) => {

@@ -5,7 +5,7 @@ import { priceActor } from '../../node/metrics/telemetry/price-actor.ts';
 import { createUsageCollection } from '../../node/metrics/telemetry/usage-collection.ts';
 import type { Feature } from '../feature.ts';
 import { supervision } from '../supervision.ts';
-import { metricsResources } from './resources.ts';
+import { metricsResources } from '../../resources/metrics/resources.ts';
 
 export const metricsFeature: Feature = {
   start: ({ options: { name }, ports, parts, node, measuring }) => {

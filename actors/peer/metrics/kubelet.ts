@@ -6,7 +6,7 @@ import { openKubeletPages } from '../../node/metrics/kubelet/mesh-kubelet-pages.
 import type { StartedContainer } from '../../node/metrics/kubelet/node-sample.ts';
 import { createUsageCollection } from '../../node/metrics/telemetry/usage-collection.ts';
 import { quantityMillis } from '../../values/quantity.ts';
-import type { OpenedParts, NodeParts } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { withClaimedSizes } from '../../node/metrics/telemetry/exporters/own-exports.ts';
 

@@ -21,7 +21,7 @@ import { createOwnExports } from '../../node/metrics/telemetry/exporters/own-exp
 import { usageActor, usageProtocol } from '../../node/metrics/telemetry/usage-actor.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import type { PeerOptions } from '../peer-options.ts';
-import type { OpenedParts, NodeParts } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import type { MetricsPorts, PeerPorts } from '../peer-ports.ts';
 import { allocated, allocationKey, readAllocation } from '../../objects/scheduling/allocation.ts';
 import type { StoreView } from '../../../consensus/index.ts';

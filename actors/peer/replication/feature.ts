@@ -20,7 +20,7 @@ import type { Feature } from '../feature.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import { supervision } from '../supervision.ts';
 import { ok } from '../../../runtime/index.ts';
-import { zoneSettings } from '../resources/zone-settings.ts';
+import { zoneSettings } from '../../resources/zone-settings.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 
 /** The zone's eviction policy as an API resource: a single object named `zone`. */

@@ -16,8 +16,8 @@ import { nameKey } from '../../zone/pki/records.ts';
 import { addressingDuties } from '../../zone/routing/addressing/addressing-duties.ts';
 import { clusterPolicyBootstrap } from '../../zone/routing/policies/cluster-policy-bootstrap.ts';
 import type { Feature } from '../feature.ts';
-import { dnsResource } from './dns-resource.ts';
-import { networks } from './network-resource.ts';
+import { dnsResource } from '../../resources/routing/dns-resource.ts';
+import { networks } from '../../resources/routing/network-resource.ts';
 import { spawnPodNetwork, surveyPodNetwork } from './pod-network.ts';
 import { spawnRouting } from './services.ts';
 

@@ -8,7 +8,7 @@ import type { WorkingPodNetwork } from '../../node/routing/pod-network/open-pod-
 import { podNetworkActor } from '../../node/routing/pod-network/pod-network-actor.ts';
 import { createPodNetworkMemory } from '../../node/routing/pod-network/pod-network-state.ts';
 import { createPodPathTable } from '../../node/routing/pod-network/pod-paths.ts';
-import type { OpenedParts, NodeParts } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';

@@ -5,7 +5,7 @@ import { networksToAvoid } from '../../objects/routing/pod-range-growth.ts';
 import { podRangeConflict } from '../../objects/routing/range-choice.ts';
 import { reservedIn } from '../../objects/routing/reserved-addresses.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
-import type { OpenedParts, NodeParts } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 
 export type ServiceNetwork = Pick<

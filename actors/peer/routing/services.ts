@@ -25,7 +25,7 @@ import { dnsAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
 import { poolActor } from '../../zone/routing/addressing/pool-actor.ts';
 import { rangeOwnerOf } from '../../objects/routing/foreign-addresses.ts';
 import type { PeerOptions } from '../peer-options.ts';
-import type { OpenedParts, NodeParts } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 

@@ -5,7 +5,7 @@ import type { ContainerDriver } from '../../node/containers/driver/container-dri
 import { SAFE_MODE_TAINT } from '../../node/containers/node-status/node-object.ts';
 import { writeEvent } from '../../objects/event-recording.ts';
 import type { Objects } from '../../objects/objects.ts';
-import { safeModeReason, type SafeMode } from './crash-history.ts';
+import { safeModeReason, type SafeMode } from '../crash-history.ts';
 
 const CHECK_INTERVAL_MS = 1_000;
 

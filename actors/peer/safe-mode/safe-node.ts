@@ -3,12 +3,12 @@
 
 import { allocateNodeAddresses } from '../../node/containers/node-status/node-registration.ts';
 import { endpointHealthActor } from '../../node/metrics/telemetry/endpoint-health-actor.ts';
-import { openPodAccess, registrationOf, type PodAccess } from '../containers/node-basics.ts';
+import { openPodAccess, registrationOf, type PodAccess } from '../node-basics.ts';
 import type { PeerOptions } from '../peer-options.ts';
-import type { OpenedParts } from '../peer-parts.ts';
+import type { OpenedParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
-import type { SafeMode } from './crash-history.ts';
+import type { SafeMode } from '../crash-history.ts';
 import { safeModeActor } from './safe-mode-actor.ts';
 
 /** Resolves with undefined if the peer ended before. */

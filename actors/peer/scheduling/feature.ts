@@ -7,9 +7,9 @@ import { runtimeClassBootstrap } from '../../zone/scheduling/runtime-class-boots
 import { schedulingDuties } from '../../zone/scheduling/scheduler-actor.ts';
 import { allocationRule } from '../../zone/write-guard/shared-records.ts';
 import type { Feature } from '../feature.ts';
-import { allocations } from './allocation-resource.ts';
-import { explanations } from './explanation-resource.ts';
-import { rebalances } from './rebalance-resource.ts';
+import { allocations } from '../../resources/scheduling/allocation-resource.ts';
+import { explanations } from '../../resources/scheduling/explanation-resource.ts';
+import { rebalances } from '../../resources/scheduling/rebalance-resource.ts';
 
 export const schedulingFeature: Feature = {
   duties: ({ parts: { store, objects, mesh, federation } }) => [

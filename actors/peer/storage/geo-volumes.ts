@@ -14,7 +14,7 @@ import { replicatedClaim, primaryOf } from '../../objects/federation/primary-rec
 import { statusProtocol } from '../../objects/storage/geo-protocol.ts';
 import type { RequestedVolume, VolumeAttacher } from '../../objects/storage/volume-attacher.ts';
 import type { RunningPeer } from '../feature.ts';
-import type { OpenedParts } from '../peer-parts.ts';
+import type { OpenedParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 

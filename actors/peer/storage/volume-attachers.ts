@@ -12,7 +12,7 @@ import { createNfsVolumes } from '../../node/storage/nfs/nfs-volumes.ts';
 import { createPodTokens } from '../../node/containers/volumes/pod-tokens.ts';
 import { createVolumeHolding } from '../../node/containers/volumes/volume-holding.ts';
 import type { VolumeAttacher } from '../../objects/storage/volume-attacher.ts';
-import type { OpenedParts } from '../peer-parts.ts';
+import type { OpenedParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 
 /** Undefined where volumes are only directories of the machine. */

@@ -4,7 +4,7 @@ import { ok, type Result } from '../../../runtime/index.ts';
 import { replicasActor } from '../../node/storage/drbd/replicas-actor.ts';
 import { createDrbdAttacher } from '../../node/storage/drbd/drbd-attacher.ts';
 import type { VolumeAttacher } from '../../objects/storage/volume-attacher.ts';
-import type { OpenedParts } from '../peer-parts.ts';
+import type { OpenedParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 

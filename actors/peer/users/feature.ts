@@ -20,10 +20,15 @@ import { trustedApis } from '../../zone/pki/rotation/rotation.ts';
 import { serveUsers } from '../../zone/users/user-mirror.ts';
 import { keepUsers } from '../../zone/users/user-upkeep.ts';
 import type { Feature, RunningPeer } from '../feature.ts';
-import { zoneSettings } from '../resources/zone-settings.ts';
-import { clientCertificates } from './credential-resources.ts';
+import { zoneSettings } from '../../resources/zone-settings.ts';
+import { clientCertificates } from '../../resources/users/credential-resources.ts';
 import { userRules } from './record-rules.ts';
-import { invitations, logins, users, type UserDependencies } from './user-resources.ts';
+import {
+  invitations,
+  logins,
+  users,
+  type UserDependencies,
+} from '../../resources/users/user-resources.ts';
 
 /** The most peers that a new kubeconfig names. */
 const CONTEXTS_LIMIT = 8;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { listPieces, type ApiResponse } from '../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { printFrozen } from '../../../actors/api/watch/wire.ts';
-import { componentStatuses } from '../../../actors/peer/health/component-statuses.ts';
+import { componentStatuses } from '../../../actors/resources/health/component-statuses.ts';
 import { dutyKey } from '../../../actors/zone/duties/duty.ts';
 import type { Store } from '../../../consensus/index.ts';
 import { withInt64Bounds } from '../../../runtime/index.ts';

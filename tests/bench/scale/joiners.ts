@@ -5,9 +5,9 @@
 import { timestamp } from '../../../actors/kinds/meta/meta.ts';
 import { encodeObject } from '../../../actors/objects/store/object-codec.ts';
 import { objectKey, storeKey } from '../../../actors/objects/store/object-keys.ts';
-import type { FullPeerAccess } from '../../../actors/peer/light-peers/light-log.ts';
-import { signWrite } from '../../../actors/peer/light-peers/signed-writes.ts';
-import { retryWhileBusy } from '../../../actors/peer/pki/join-retries.ts';
+import type { FullPeerAccess } from '../../../actors/light-peers/light-log.ts';
+import { signWrite } from '../../../actors/light-peers/signed-writes.ts';
+import { retryWhileBusy } from '../../../actors/peer/host/pki/join-retries.ts';
 import { createRequest } from '../../../actors/zone/pki/x509-authority.ts';
 import { NEWEST_LEVEL, type Transaction } from '../../../consensus/index.ts';
 import { generateIdentity } from '../../../mesh/identity/file-identity.ts';

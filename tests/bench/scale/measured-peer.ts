@@ -4,7 +4,7 @@
 
 import { readFileSync } from 'node:fs';
 import type { HostedPeer, HostOptions } from '../../../actors/peer/host/host-options.ts';
-import type { PeerParts } from '../../../actors/peer/peer-parts.ts';
+import type { PeerParts } from '../../../actors/resources/peer-parts.ts';
 import { peerKey, type PeerRecord } from '../../../actors/zone/pki/records.ts';
 import type { Store } from '../../../consensus/index.ts';
 import { loadIdentity, type Identity } from '../../../mesh/index.ts';

@@ -9,10 +9,10 @@ import { recordEvent } from '../../../actors/objects/event-recording.ts';
 import { allocationKey } from '../../../actors/objects/scheduling/allocation.ts';
 import { encodeObject } from '../../../actors/objects/store/object-codec.ts';
 import { objectKey, storeKey, storePrefix } from '../../../actors/objects/store/object-keys.ts';
-import { followFullPeers } from '../../../actors/peer/light-peers/full-peer-link.ts';
-import { createLightRequests } from '../../../actors/peer/light-peers/light-requests.ts';
-import { signWrite } from '../../../actors/peer/light-peers/signed-writes.ts';
-import type { PeerParts } from '../../../actors/peer/peer-parts.ts';
+import { followFullPeers } from '../../../actors/light-peers/full-peer-link.ts';
+import { createLightRequests } from '../../../actors/light-peers/light-requests.ts';
+import { signWrite } from '../../../actors/light-peers/signed-writes.ts';
+import type { PeerParts } from '../../../actors/resources/peer-parts.ts';
 import { version } from '../../../actors/peer/version.ts';
 import {
   epochOf,

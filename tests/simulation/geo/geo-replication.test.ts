@@ -2,7 +2,7 @@
 
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
-import { federationFindings } from '../../../actors/peer/federation/federation-findings.ts';
+import { federationFindings } from '../../../actors/resources/federation/federation-findings.ts';
 import { stoppingWith } from '../../../actors/zone/federation/distribution/stopping-workloads.ts';
 import { APPS, CLAIMS, claimSpec, PLACEMENTS, workload } from '../zones/shop.ts';
 import { ZONES } from '../zones/three-zones.ts';

@@ -5,7 +5,7 @@ import { charterOf, type PrimaryRecord } from '../../../actors/objects/federatio
 import { protectionOf } from '../../../actors/objects/federation/writer-status.ts';
 import { primaryIn } from '../../../actors/objects/federation/primary-record.ts';
 import { GEO_CLASS } from '../../../actors/objects/storage/geo-volumes.ts';
-import { moveResource } from '../../../actors/peer/federation/move-resource.ts';
+import { moveResource } from '../../../actors/resources/federation/move-resource.ts';
 import type { ExtraReply, ExtraRequest } from '../../../actors/api/extra-resources.ts';
 import type { Move } from '../../../cli/commands/move.ts';
 import { unwrap } from '../../../runtime/index.ts';

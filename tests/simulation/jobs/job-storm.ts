@@ -1,6 +1,6 @@
 // Submits Jobs and runs CronJobs in three zones under seeded faults, then heals the zones and checks the outcome.
 
-import { withDrained } from '../../../actors/peer/federation/evacuation-resource.ts';
+import { withDrained } from '../../../actors/resources/federation/evacuation-resource.ts';
 import { endOf } from '../../../actors/zone/replication/job/job-status.ts';
 import { JOBS, PLACEMENTS } from '../zones/shop.ts';
 import { ZONES } from '../zones/three-zones.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { spreadOf } from '../../../actors/objects/federation/charter.ts';
-import { federationFindings } from '../../../actors/peer/federation/federation-findings.ts';
+import { federationFindings } from '../../../actors/resources/federation/federation-findings.ts';
 import { APPS, job, JOBS, workload } from './shop.ts';
 import { openThreeZones, ZONES } from './three-zones.ts';
 import { areConnected, disagreements, wrongCounts } from './zone-judges.ts';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { isPodActive, isPodReady } from '../../../actors/kinds/pod/pod-status.ts';
 import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
 import { spreadOf } from '../../../actors/objects/federation/charter.ts';
-import { withDrained } from '../../../actors/peer/federation/evacuation-resource.ts';
+import { withDrained } from '../../../actors/resources/federation/evacuation-resource.ts';
 import type { Operation } from '../../../consensus/index.ts';
 import { call, type ApiAnswer, type ApiCall } from '../api-client.ts';
 import { raiseZones } from '../federated-zones.ts';

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { isPodActive, isPodReady } from '../../../actors/kinds/pod/pod-status.ts';
 import { charterOf } from '../../../actors/objects/federation/charter.ts';
-import { withDrained } from '../../../actors/peer/federation/evacuation-resource.ts';
+import { withDrained } from '../../../actors/resources/federation/evacuation-resource.ts';
 import type { AlertNotification } from '../../../actors/zone/health/notification.ts';
 import { ok } from '../../../runtime/index.ts';
 import { call, type ApiAnswer, type ApiCall } from '../api-client.ts';

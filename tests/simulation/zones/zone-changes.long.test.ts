@@ -5,7 +5,7 @@ import {
   distributionOf,
   failoverStateOf,
 } from '../../../actors/objects/federation/zone-records.ts';
-import { federationFindings } from '../../../actors/peer/federation/federation-findings.ts';
+import { federationFindings } from '../../../actors/resources/federation/federation-findings.ts';
 import { APPS, workload } from './shop.ts';
 import { budget, BUDGETS, openThreeZones } from './three-zones.ts';
 

@@ -12,7 +12,7 @@ import { json } from '../../../../actors/api/request/api-request.ts';
 import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';
 import type { Charter } from '../../../../actors/objects/federation/charter.ts';
 import { acceptCrossZoneConnections } from '../../../../actors/objects/federation/cross-zone-connection.ts';
-import { zones } from '../../../../actors/peer/federation/zone-resource.ts';
+import { zones } from '../../../../actors/resources/federation/zone-resource.ts';
 import { NAMESPACE_UID } from '../../../../actors/promql/labels.ts';
 import type { StoredSeries } from '../../../../actors/promql/leaf.ts';
 import { createSystemClock, failed, ok, SkeinError } from '../../../../runtime/index.ts';

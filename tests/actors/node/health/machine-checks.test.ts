@@ -12,7 +12,7 @@ import type { MachineSurvey } from '../../../../actors/node/health/machine-surve
 import { surveyMachine } from '../../../../actors/node/health/node-machine-survey.ts';
 import type { SurveyOptions } from '../../../../actors/node/health/node-machine-survey.ts';
 import { surveyNode } from '../../../../actors/peer/health/node-survey.ts';
-import type { NodeParts } from '../../../../actors/peer/peer-parts.ts';
+import type { NodeParts } from '../../../../actors/resources/peer-parts.ts';
 import { viewOf } from '../../objects/view-of.ts';
 
 const socket = '/run/containerd/containerd.sock';

@@ -9,7 +9,7 @@ import { createDiskBlobFiles } from '../../../../actors/node/images/disk-blob-fi
 import { createDiskLoadedBlobs } from '../../../../actors/node/images/disk-loaded-blobs.ts';
 import { openImages } from '../../../../actors/node/images/open-images.ts';
 import type { SharedImagesDependencies } from '../../../../actors/node/images/open-images.ts';
-import { loadedImagesResource } from '../../../../actors/peer/images/loaded-image-resource.ts';
+import { loadedImagesResource } from '../../../../actors/resources/images/loaded-image-resource.ts';
 import type { Client, Request } from '../../../../cli/client/client.ts';
 import { blobOf, type ArchivedImage } from '../../../../cli/images/image-archive.ts';
 import { listLoadedImages, unloadImage, uploadImage } from '../../../../cli/images/image-upload.ts';

@@ -7,7 +7,7 @@ import { serversOf } from '../../../../actors/node/ingress/proxy-servers.ts';
 import type { HttpBackend } from '../../../../actors/objects/ingress/http-routes.ts';
 import { serviceBackend } from '../../../../actors/objects/ingress/service-backends.ts';
 import { FIRST_NETWORK } from '../../../../actors/objects/routing/zone-network.ts';
-import { explainConnection } from '../../../../actors/peer/routing/connection-explanation.ts';
+import { explainConnection } from '../../../../actors/resources/routing/connection-explanation.ts';
 import { ingressOf } from '../../objects/ingress/proxy-objects.ts';
 import { viewOf } from '../../objects/view-of.ts';
 import type { TestObject } from '../../../stored-objects.ts';

@@ -5,7 +5,10 @@ import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerDriver } from '../../../../actors/node/containers/driver/container-driver.ts';
 import { removeLeftPods } from '../../../../actors/node/containers/found-pods.ts';
-import { hostDrivers, type HostDrivers } from '../../../../actors/peer/containers/adapters.ts';
+import {
+  hostDrivers,
+  type HostDrivers,
+} from '../../../../actors/peer/host/adapters/containers-adapters.ts';
 import type { HostOptions } from '../../../../actors/peer/host/host-options.ts';
 import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
 import { machinesOrSkip, startMachine, type Machine } from '../../../containerd/machine.ts';

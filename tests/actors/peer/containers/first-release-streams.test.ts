@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { podProtocols } from '../../../../actors/node/containers/streams/mesh-pod-streams.ts';
 import { withFirstReleaseGuard } from '../../../../actors/peer/containers/first-release-streams.ts';
-import { protocolAt } from '../../../../actors/peer/upgrade/supported-level.ts';
+import { protocolAt } from '../../../../actors/objects/supported-level.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../../../consensus/index.ts';
 import type { Member, Mesh, NodeFacts } from '../../../../mesh/index.ts';
 import { ok } from '../../../../runtime/index.ts';

@@ -9,7 +9,7 @@ import type { RunningPeer } from '../../../../actors/peer/feature.ts';
 import {
   bearerTokens,
   type TokenDependencies,
-} from '../../../../actors/peer/pki/token-resource.ts';
+} from '../../../../actors/resources/pki/token-resource.ts';
 import { userAuthentication, usersFeature } from '../../../../actors/peer/users/feature.ts';
 import { issueBearerToken, readBearerToken } from '../../../../actors/zone/pki/bearer-token.ts';
 import { raiseLevel } from '../../../../consensus/index.ts';

@@ -5,7 +5,7 @@ import { refuseRemoval } from '../../../../actors/zone/pki/peer-removal.ts';
 import { clusterKey, peerKey, type PeerRecord } from '../../../../actors/zone/pki/records.ts';
 import { createRefusalWatch } from '../../../../actors/zone/pki/refusal-watch.ts';
 import { lookUpMembership } from '../../../../actors/zone/pki/membership-lookup.ts';
-import { listPeers, peerNamed } from '../../../../actors/peer/resources/peer-listing.ts';
+import { listPeers, peerNamed } from '../../../../actors/resources/peer-listing.ts';
 import {
   generateSigningKey,
   issueCertificate,

@@ -14,7 +14,7 @@ import { refusalAt } from '../../../../../actors/node/routing/policies/verdict.t
 import { connectToZone } from '../../../../../actors/objects/federation/cross-zone-connection.ts';
 import { describePod } from '../../../../../actors/objects/federation/endpoint-reports.ts';
 import { FIRST_NETWORK } from '../../../../../actors/objects/routing/zone-network.ts';
-import { explainZoneConnection } from '../../../../../actors/peer/routing/zone-connection-explanation.ts';
+import { explainZoneConnection } from '../../../../../actors/resources/routing/zone-connection-explanation.ts';
 import { parseCidr } from '../../../../../actors/values/cidr.ts';
 import { createShopZones, type ShopZone, type ShopZones } from './shop-zones.ts';
 import { asStored } from '../../../../stored-objects.ts';

@@ -3,7 +3,7 @@
 import { match } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
-import { federationFindings } from '../../../../../actors/peer/federation/federation-findings.ts';
+import { federationFindings } from '../../../../../actors/resources/federation/federation-findings.ts';
 import type { ZoneObservation } from '../../../../../mesh/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 

@@ -1,0 +1,234 @@
+// Serves light peers: sends each the updates of its partial replica, and carries out its requests.
+
+import type { Duplex } from 'node:stream';
+import { epochOf } from '../../consensus/index.ts';
+import type { PartialReplicaPosition, Store, StoreStatus } from '../../consensus/index.ts';
+import { openMessageStream, type Mesh, type MessageStream } from '../../mesh/index.ts';
+import { asSkeinError, failed, ok, SkeinError, unreachable } from '../../runtime/index.ts';
+import type { Clock, Logger, Result, Timer } from '../../runtime/index.ts';
+import type { ApiHandler } from '../api/api-server.ts';
+import { bodyOf } from '../api/request/api-request.ts';
+import type { ObjectView } from '../objects/objects.ts';
+import { BATCH_INTERVAL_MS, createSendQueue, type SendQueue } from './send-queue.ts';
+import {
+  createPartialReplicaChanges,
+  type PartialReplicaChanges,
+} from './partial-replica-changes.ts';
+import { createPartialReplicaFeed } from './partial-replica-feed.ts';
+import {
+  fromLightPeer,
+  HEARTBEAT_INTERVAL_MS,
+  PARTIAL_REPLICA_PROTOCOL,
+  type FromFullPeer,
+  type FromLightPeer,
+  type LightRequest,
+  type Reply,
+} from './partial-replica-protocol.ts';
+
+/** Twice the average, so that the light peers of a lost full peer find a place. */
+const LIGHT_PEERS_LIMIT = 160;
+const HELLO_TIMEOUT_MS = 5_000;
+
+export interface PartialReplicaServerOptions {
+  /** The replica's own store, in which Secrets are encrypted. */
+  readonly store: Store;
+  readonly view: ObjectView;
+  readonly api: Pick<ApiHandler, 'handle'>;
+  readonly mesh: Pick<Mesh, 'handleStream' | 'onMember'>;
+  readonly version: string;
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+interface Server extends PartialReplicaServerOptions {
+  readonly changes: PartialReplicaChanges;
+  readonly queue: SendQueue;
+}
+
+/** Returns a function that closes all streams. */
+export function serveLightPeers(options: PartialReplicaServerOptions): () => void {
+  const { store, view, mesh, clock, log } = options;
+  const changes = createPartialReplicaChanges(store, view);
+  const server: Server = { ...options, changes, queue: createSendQueue(clock) };
+  /** The open streams, with the peer of each. */
+  const streams = new Map<Duplex, string>();
+  const stops = [
+    mesh.handleStream(PARTIAL_REPLICA_PROTOCOL, (from, _header, stream) => {
+      const messages = openMessageStream(stream);
+      if (streams.size >= LIGHT_PEERS_LIMIT) return void stream.destroy();
+      streams.set(stream, from);
+      serve(server, stream, messages)
+        .catch((error: unknown) =>
+          log.debug("a light peer's stream ended", { from, why: String(error) }),
+        )
+        .finally(() => {
+          stream.destroy();
+          streams.delete(stream);
+        });
+    }),
+    mesh.onMember(({ member: { peer, status } }) => {
+      if (status !== 'dead' && status !== 'left') return;
+      for (const [stream, from] of streams) if (from === peer) stream.destroy();
+    }),
+  ];
+  return () => {
+    for (const stop of stops) stop();
+    for (const stream of streams.keys()) stream.destroy();
+  };
+}
+
+const positionOf = ({ store: { view }, version }: Server): PartialReplicaPosition => ({
+  epoch: epochOf(view),
+  revision: view.revision(),
+  version,
+});
+
+async function serve(server: Server, stream: Duplex, messages: MessageStream): Promise<void> {
+  const timer = server.clock.setTimer(HELLO_TIMEOUT_MS, () => stream.destroy());
+  let sender: Sender | undefined;
+  try {
+    for await (const message of messages.receive(fromLightPeer)) {
+      timer.cancel();
+      if (message.type === 'request') {
+        void perform(server, message.request).then((result) => sender?.reply(message.id, result));
+      } else {
+        // Resuming reads the store's history, so it waits for its turn too.
+        sender ??= await server.queue.run(() => startSending(server, message, stream, messages));
+      }
+    }
+  } finally {
+    timer.cancel();
+    sender?.stop();
+  }
+}
+
+interface Sender {
+  readonly reply: (id: number, result: Result<unknown>) => void;
+  readonly stop: () => void;
+}
+
+/** Throws `unavailable` if this peer knows less than the light peer, whose view must never go back in time. */
+function startSending(
+  server: Server,
+  { node, position: known, keys }: Extract<FromLightPeer, { type: 'hello' }>,
+  stream: Duplex,
+  messages: MessageStream,
+): Sender {
+  const { store, view, changes, queue, clock } = server;
+  const { epoch, revision, version } = positionOf(server);
+  const isBehind =
+    known !== undefined &&
+    (epoch === known.epoch ? revision < known.revision : epoch < known.epoch);
+  if (isBehind || store.status().voters.length === 0)
+    throw new SkeinError('unavailable', 'this peer is behind');
+  const canResume = keys !== undefined && known?.epoch === epoch && known.version === version;
+  const replies: Reply[] = [];
+  let heartbeat: Timer | undefined;
+  let sentAtMs = -Infinity;
+  let sentStatus: StoreStatus | undefined;
+  /** Whether an update has begun and not ended. */
+  let isPartial = false;
+  /** Whether the stream has yet to take the last message, and whether a step became due meanwhile. */
+  let isWriting = false;
+  let isDue = false;
+
+  const send = async (): Promise<void> => {
+    isDue = isWriting;
+    if (isWriting || stream.destroyed) return;
+    // After a snapshot was installed, the view takes some turns to catch up with the store.
+    const isLevel = view.revision() === store.view.revision();
+    const { rows, isDone } = isLevel ? feed.step() : { rows: [], isDone: false };
+    const status = store.status();
+    const hasUpdate = isPartial || replies.length > 0 || isStatusNew(sentStatus, status);
+    const isQuiet = clock.monotonicMs() - sentAtMs >= HEARTBEAT_INTERVAL_MS - BATCH_INTERVAL_MS;
+    if (rows.length > 0 || isQuiet || (isDone && hasUpdate)) {
+      isWriting = true;
+      isPartial = !isDone;
+      sentAtMs = clock.monotonicMs();
+      heartbeat?.cancel();
+      heartbeat = clock.setTimer(HEARTBEAT_INTERVAL_MS, () => queue.soon(step));
+      await messages.send(isDone ? lastPart(rows, status) : { rows });
+      isWriting = false;
+    }
+    if (!isLevel) queue.batch(step);
+    else if (isDue || !isDone) queue.soon(step);
+  };
+  const step = (): void => void send().catch(() => stream.destroy());
+  const lastPart = (rows: FromFullPeer['rows'], now: StoreStatus): FromFullPeer => {
+    const before = sentStatus;
+    sentStatus = now;
+    const end = {
+      position: positionOf(server),
+      isComplete: before === undefined && feed.isComplete,
+    };
+    return { rows, end, status: statusUpdate(before, now), replies: replies.splice(0) };
+  };
+  const feed = createPartialReplicaFeed({
+    store,
+    changes,
+    node,
+    held: canResume ? { revision: known.revision, keys } : undefined,
+    due: (isUrgent) => (isUrgent ? queue.soon(step) : queue.batch(step)),
+    ended: () => stream.destroy(),
+  });
+
+  const stopStatus = store.onStatus(() => queue.soon(step));
+  queue.soon(step);
+  return {
+    reply: (id, result) => {
+      replies.push(result.ok ? { id, value: result.value } : { id, error: fieldsOf(result.error) });
+      queue.soon(step);
+    },
+    stop: () => {
+      heartbeat?.cancel();
+      stopStatus();
+      feed.close();
+    },
+  };
+}
+
+const isStatusNew = (before: StoreStatus | undefined, now: StoreStatus): boolean =>
+  now.voters !== before?.voters || now.learners !== before.learners || now.leader !== before.leader;
+
+function statusUpdate(before: StoreStatus | undefined, now: StoreStatus): FromFullPeer['status'] {
+  const { term, leader, appliedIndex, staleMs, voters, learners, witnesses } = now;
+  const status = { term, leader, appliedIndex, staleMs };
+  if (!isStatusNew(before, now)) return status;
+  return {
+    ...status,
+    roster: { voters: [...voters], learners: [...learners], witnesses: [...witnesses] },
+  };
+}
+
+const fieldsOf = ({ code, message, details }: SkeinError): Reply['error'] => ({
+  code,
+  message,
+  details,
+});
+
+async function perform({ store, api }: Server, request: LightRequest): Promise<Result<unknown>> {
+  try {
+    switch (request.type) {
+      case 'transact':
+        return await store.transact(request.transaction, request);
+      case 'barrier':
+        return await store.barrier(request.deadlineMs);
+      case 'grant-lease':
+        return await store.grantLease(request.ttlMs);
+      case 'keep-lease':
+        return await store.keepLease(request.lease, request.deadlineMs);
+      case 'revoke-lease':
+        return await store.revokeLease(request.lease);
+      case 'api': {
+        const { method, path, headers, body, user: certificateUser } = request;
+        const query = new URLSearchParams(request.query);
+        const response = await api.handle({ method, path, query, headers, body, certificateUser });
+        return ok({ status: response.status, body: JSON.stringify(bodyOf(response) ?? null) });
+      }
+      default:
+        return unreachable(request);
+    }
+  } catch (error) {
+    return failed(asSkeinError(error));
+  }
+}

@@ -1,0 +1,22 @@
+// The API resources of federation, as this machine serves them.
+
+import type { ExtraResource } from '../../api/extra-resources.ts';
+import type { PeerParts } from '../../resources/peer-parts.ts';
+import { evacuations } from '../../resources/federation/evacuation-resource.ts';
+import { zones, zoneFederations } from '../../resources/federation/zone-resource.ts';
+import { acceptances } from '../../resources/federation/acceptance-resource.ts';
+import { unreplicatedWriteResource } from '../../resources/federation/unreplicated-writes-resource.ts';
+import { zoneChanges } from '../../resources/federation/zone-change-resource.ts';
+import { zoneStatusOf } from '../federation/open-links.ts';
+import { federate } from './federating.ts';
+import type { Prepared } from './host-preparation.ts';
+import type { FederationRequest } from '../../resources/federation/zone-resource.ts';
+
+export function zoneResources(prepared: Prepared, deps: PeerParts): readonly ExtraResource[] {
+  const { identity, clock, credentials } = prepared;
+  const tie = (request: FederationRequest) => federate(request, deps, identity, clock);
+  const ownStatus = () => zoneStatusOf(deps.mesh, deps.store, credentials.current().zone);
+  const ports = { ...deps, clock, zone: credentials.current().zone, ownStatus, federate: tie };
+  const ofCharter = [zones(ports), zoneFederations(ports), zoneChanges(deps)];
+  return [...ofCharter, evacuations(deps), acceptances(ports), unreplicatedWriteResource(ports)];
+}

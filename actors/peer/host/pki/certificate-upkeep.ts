@@ -1,0 +1,111 @@
+// Keeps a running peer's certificates and its administrator's kubeconfig current: by time, and when the zone changes.
+
+import type { ApiServer } from '../../../api/http/https-server.ts';
+import {
+  ensureAdminKubeconfig,
+  type KubeconfigLocation,
+} from '../../../zone/pki/file-kubeconfig.ts';
+import { parsePeer, peerKey, rightsOf } from '../../../zone/pki/records.ts';
+import { followRotation } from '../../../zone/pki/rotation/rotation-follower.ts';
+import { trustedApis } from '../../../zone/pki/rotation/rotation.ts';
+import { watchCharter, zoneHosts } from '../adapters/api-adapters.ts';
+import { watchClock } from '../clock-watch.ts';
+import { tlsOf } from '../host-api.ts';
+import type { Prepared } from '../host-preparation.ts';
+import type { Peer } from '../../peer.ts';
+import { watchOwnCertificate } from '../../users/own-certificate.ts';
+import type { HostAdmission } from './joining.ts';
+import { keepAdministrator, keepMembership, keepServing } from './renewal.ts';
+
+export interface Upkeep {
+  readonly prepared: Prepared;
+  readonly admission: HostAdmission;
+  readonly peer: Peer;
+  readonly server: ApiServer;
+  /** Rejects if the peer ends before it is registered. */
+  readonly whenRegistered: () => Promise<void>;
+  /**
+   * Collects the stop functions of everything that is started, so that they can be called even if the start fails
+   * halfway.
+   */
+  readonly stops: (() => void)[];
+}
+
+/** Resolves once the peer is registered and all its certificates are valid. */
+export async function keepCertificates({
+  prepared,
+  admission,
+  peer,
+  server,
+  whenRegistered,
+  stops,
+}: Upkeep): Promise<void> {
+  const { options, clock } = prepared;
+  const { store } = peer;
+  const { cluster } = admission;
+  const renewTls = (): void => server.replaceCertificate(tlsOf(prepared, admission, peer));
+  const renewal = {
+    ...prepared,
+    admission,
+    cluster,
+    log: options.log.child({ part: 'renewal' }),
+  };
+  const renewing = [
+    keepMembership(renewal),
+    keepServing(renewal, () => [...prepared.hosts, ...zoneHosts(store.view)], renewTls),
+  ];
+  stops.push(...renewing.map(({ stop }) => stop));
+  await whenRegistered();
+  await writeKubeconfig(prepared, admission);
+  const own = watchOwnCertificate(store, renewal, () => kubeconfigLocation(prepared, admission));
+  const administrator = keepAdministrator(
+    renewal,
+    () => kubeconfigLocation(prepared, admission),
+    () => {
+      const record = store.view.get(peerKey(prepared.identity.peer));
+      return record === undefined ? 'node' : rightsOf(parsePeer(record.value));
+    },
+    own.isRevoked,
+  );
+  stops.push(administrator.stop, own.start(administrator));
+  const hurryAll = async (): Promise<boolean> => {
+    const hold = await Promise.all([...renewing, administrator].map(({ hurry }) => hurry()));
+    return hold.every(Boolean);
+  };
+  const take = async (): Promise<boolean> => {
+    renewTls();
+    await writeKubeconfig(prepared, admission);
+    return hurryAll();
+  };
+  stops.push(
+    watchClock(clock, (byMs) => {
+      options.log.warn('the clock of this machine has jumped', {
+        seconds: Math.round(byMs / 1_000),
+      });
+      void hurryAll();
+    }),
+  );
+  // Certificates that expired while this peer was off are renewed before it counts as ready.
+  await hurryAll();
+  stops.push(
+    followRotation({ store, self: prepared.identity.peer, clock, take }),
+    watchCharter(store, () => {
+      renewTls();
+      void hurryAll();
+    }),
+  );
+}
+
+async function writeKubeconfig(prepared: Prepared, admission: HostAdmission): Promise<void> {
+  const written = await ensureAdminKubeconfig(kubeconfigLocation(prepared, admission), admission);
+  if (!written.ok) throw written.error;
+}
+
+function kubeconfigLocation(
+  { paths, credentials, api }: Prepared,
+  admission: HostAdmission,
+): KubeconfigLocation {
+  const { cluster, name } = credentials.current();
+  const apiAuthority = trustedApis(admission.cluster());
+  return { path: paths.kubeconfig, cluster, name, server: api, apiAuthority };
+}

@@ -1,0 +1,121 @@
+// Reads and verifies backup files, for the command line.
+
+import { withoutWildcards } from '../../../../mesh/index.ts';
+import { nodeDisk, readValues } from '../../../../consensus/index.ts';
+import type { KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
+import { parseObject } from '../../../objects/store/object-codec.ts';
+import { parseStoreKey } from '../../../objects/store/object-keys.ts';
+import { charterKey, charterOf, ownZone, ownZoneKey } from '../../../objects/federation/charter.ts';
+import {
+  inLargeChunks,
+  openBackup,
+  readLabel,
+  writeBackup,
+} from '../../../zone/backup/backup-file.ts';
+import type { BackupLabel, OpenBackup, VolumeManifest } from '../../../zone/backup/backup-file.ts';
+import type { BackupLock } from '../../../zone/backup/backup-key.ts';
+import { openedText } from '../../../objects/store/sealing/sealing-store.ts';
+import type { SecretKey } from '../../../objects/store/sealing/secret-cipher.ts';
+import { secretKeysIn, type BackupManifest } from '../../../resources/backup/backup-source.ts';
+import { asNew, inOrder, isRestored } from './restored-objects.ts';
+
+/** Errors: not-found, invalid (no backup), unsupported (a newer one), corrupt. */
+export const readBackupLabel = (path: string): Promise<BackupLabel> => readLabel(nodeDisk(), path);
+
+/**
+ * Reads the whole file, to verify that it decrypts and is complete. Errors: those of `readBackupLabel`, and
+ * unauthorized for a wrong passphrase.
+ */
+export async function checkBackup(path: string, passphrase: string): Promise<BackupManifest> {
+  const { manifest, state, close } = await openBackup<BackupManifest>(nodeDisk(), path, passphrase);
+  try {
+    for await (const chunk of state) void chunk;
+  } finally {
+    await close();
+  }
+  const peers = manifest.peers.map(({ name, addresses }) => ({
+    name,
+    addresses: withoutWildcards(addresses),
+  }));
+  return { ...manifest, peers };
+}
+
+/**
+ * The spread namespaces for which the zone was the home zone at the time of the backup. Errors: those of `checkBackup`.
+ */
+export async function homeNamespacesIn(
+  path: string,
+  passphrase: string,
+): Promise<readonly string[]> {
+  const { state, close } = await openBackup<BackupManifest>(nodeDisk(), path, passphrase);
+  try {
+    const values = await readValues(state, (key) => key === charterKey || key === ownZoneKey);
+    const records = { get: (key: string) => values.find((kv) => kv.key === key) };
+    return Object.entries(charterOf(records)?.namespaces ?? {})
+      .filter(([, { home }]) => home === ownZone(records))
+      .map(([namespace]) => namespace);
+  } finally {
+    await close();
+  }
+}
+
+/** The data of a claim has the same format as a backup, with an archive of its files in place of the cluster's state. */
+export const sealVolume = (
+  { label, lock }: { readonly label: BackupLabel; readonly lock: BackupLock },
+  manifest: VolumeManifest,
+  files: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> => writeBackup(label, lock, manifest, inLargeChunks(files));
+
+/** Errors: those of `checkBackup`. */
+export const openVolume = (path: string, passphrase: string): Promise<OpenBackup<VolumeManifest>> =>
+  openBackup<VolumeManifest>(nodeDisk(), path, passphrase);
+
+/** Reads the whole file, to verify that it decrypts and is complete. */
+export async function checkVolume(path: string, passphrase: string): Promise<void> {
+  const { state, close } = await openVolume(path, passphrase);
+  try {
+    for await (const chunk of state) void chunk;
+  } finally {
+    await close();
+  }
+}
+
+/** Selects all objects of a namespace, or only the named ones. Cluster-scoped objects are found too. */
+export interface BackupChoice {
+  readonly namespace: string;
+  readonly named?: readonly { readonly kind: string; readonly name: string }[] | undefined;
+}
+
+/**
+ * Returns the objects as manifests, in the order in which to create them. For a whole namespace, objects that a
+ * controller creates are left out. Errors: those of `checkBackup`.
+ */
+export async function objectsIn(
+  path: string,
+  passphrase: string,
+  choice: BackupChoice,
+): Promise<readonly KubernetesObject[]> {
+  const { manifest, state, close } = await openBackup<BackupManifest>(nodeDisk(), path, passphrase);
+  const keys = new Map(secretKeysIn(manifest).map((key) => [key.id, key]));
+  const find = (id: string): SecretKey | undefined => keys.get(id);
+  try {
+    const values = await readValues(state, (key) => isChosen(choice, parseStoreKey(key)));
+    const objects = values.map((kv) => {
+      const value = openedText(kv.value, kv.key, { find });
+      return { key: parseStoreKey(kv.key)!, object: parseObject({ ...kv, value }) };
+    });
+    const returned = choice.named === undefined ? objects.filter(isRestored) : objects;
+    return inOrder(returned).map(asNew);
+  } finally {
+    await close();
+  }
+}
+
+function isChosen({ namespace, named }: BackupChoice, key: ObjectKey | undefined): boolean {
+  if (key === undefined) return false;
+  if (named === undefined) {
+    return (key.kind === 'Namespace' ? key.name : key.namespace) === namespace;
+  }
+  const isWithin = key.namespace === '' || key.namespace === namespace;
+  return isWithin && named.some(({ kind, name }) => kind === key.kind && name === key.name);
+}

@@ -1,0 +1,93 @@
+// The schedule of backups as an API resource. There is one for the whole zone, named `zone`.
+
+import { writeRecords } from '../zone-settings.ts';
+import { hasLevelFeature, type Operation, type Store } from '../../../consensus/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
+import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import {
+  backupSchedule,
+  reportIn,
+  reportKey,
+  scheduleIn,
+  scheduleKey,
+  SCHEDULES,
+} from '../../zone/backup/backup-schedule.ts';
+import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
+
+const NAME = 'zone';
+const kind = 'BackupSchedule';
+
+export interface ScheduleDependencies {
+  readonly store: Pick<Store, 'view' | 'transact'>;
+  readonly clock: Clock;
+}
+
+export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraResource {
+  const objects = (): readonly object[] => {
+    const schedule = scheduleIn(store.view);
+    if (schedule === undefined) return [];
+    const { setAtMs, ...spec } = schedule;
+    const { madeAtMs, failedAtMs, making: _making, ...told } = reportIn(store.view) ?? {};
+    const times = { madeAt: timeText(madeAtMs), failedAt: timeText(failedAtMs) };
+    const metadata = { name: NAME, creationTimestamp: timeText(setAtMs) };
+    return [{ kind, apiVersion, metadata, spec, status: { ...times, ...told } }];
+  };
+
+  /** The status of an earlier schedule is deleted with it. */
+  const write = async (
+    schedule: Operation & { readonly key: string },
+    { behalf }: ExtraRequest,
+  ) => {
+    const operations = [schedule, { type: 'delete', key: reportKey } as const];
+    const written = await writeRecords(store, operations, behalf, 'the schedule');
+    return written.ok ? undefined : written;
+  };
+
+  const set = async (request: ExtraRequest) => {
+    const spec = backupSchedule.safeParse(request.body['spec']);
+    if (!spec.success) {
+      const [issue] = spec.error.issues;
+      return refuse('invalid', `spec.${issue!.path.join('.')}: ${issue!.message}`);
+    }
+    if (spec.data.freeze === true && spec.data.volumes !== true) {
+      return refuse('invalid', 'spec.freeze: needs spec.volumes');
+    }
+    if (spec.data.volumes === true && !hasLevelFeature(store.view, 'volume-schedules')) {
+      const remedy = 'upgrade all peers, then run skein upgrade finish';
+      return refuse('invalid', `spec.volumes: older peers would leave the volumes out: ${remedy}`);
+    }
+    const value = JSON.stringify({ ...spec.data, setAtMs: clock.wallMs() });
+    const refusal = await write({ type: 'put', key: scheduleKey, value }, request);
+    return refusal ?? reply(objects()[0]);
+  };
+
+  const remove = async (request: ExtraRequest) => {
+    const [before] = objects();
+    if (before === undefined) return refuse('not-found', 'no backups are scheduled');
+    return (await write({ type: 'delete', key: scheduleKey }, request)) ?? reply(before);
+  };
+
+  return {
+    plural: SCHEDULES,
+    singular: 'backupschedule',
+    kind,
+    description:
+      'The schedule of backups; at most one object, named `zone`. `to` is a directory or ' +
+      "`s3://BUCKET/PREFIX`, and `secret` names the bucket's credentials. `atSeconds` counts from " +
+      'midnight, UTC. `keep` is the number of backups to retain. The status has the last success ' +
+      'and the last failure.',
+    spec: backupSchedule,
+    verbs: ['get', 'list', 'create', 'delete'],
+    handler: async (request) => {
+      const { verb, name } = request;
+      if (name !== '' && name !== NAME) {
+        return refuse('not-found', `the only backup schedule is named ${NAME}`);
+      }
+      if (verb === 'create') return set(request);
+      if (verb === 'delete') return remove(request);
+      const items = objects();
+      if (verb === 'list') return reply({ kind: `${kind}List`, apiVersion, metadata: {}, items });
+      return items.length === 0 ? refuse('not-found', 'no backups are scheduled') : reply(items[0]);
+    },
+  };
+}

@@ -1,0 +1,113 @@
+// The evacuation of a zone as an API resource, named like the zone: preview it, start it, and reopen the zone.
+
+import type { Store } from '../../../consensus/index.ts';
+import type { FederationLinks } from '../../../mesh/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import type { ExtraResource } from '../../api/extra-resources.ts';
+import type { Objects } from '../../objects/objects.ts';
+import { charterOf, ownZone } from '../../objects/federation/charter.ts';
+import type { Charter, CharterClient, ZoneEntry } from '../../objects/federation/charter.ts';
+import { movableWorkloads } from '../../objects/federation/writer-status.ts';
+import { freeCapacity } from '../../zone/federation/distribution/free-capacity.ts';
+import { lossOf, pinnedTo } from '../../zone/federation/distribution/zone-loss-forecast.ts';
+import { stayingPods } from '../../zone/federation/distribution/staying-pods.ts';
+import { stoppingWith } from '../../zone/federation/distribution/stopping-workloads.ts';
+import { apiVersion, refuse, reply } from '../extra-replies.ts';
+
+export interface EvacuationDependencies {
+  readonly store: Pick<Store, 'view'>;
+  readonly objects: Pick<Objects, 'view'>;
+  readonly federation: Pick<FederationLinks, 'zones'>;
+  readonly charter: Pick<CharterClient, 'change'>;
+}
+
+/** The most pods that a response lists. */
+const STAYING_LIMIT = 100;
+
+export function evacuations({
+  store,
+  objects,
+  federation,
+  charter,
+}: EvacuationDependencies): ExtraResource {
+  const object = (zone: string, entry: ZoneEntry) => {
+    const { view } = objects;
+    const capacity = freeCapacity(view, store.view, federation);
+    const loss = lossOf(view, store.view, zone, capacity);
+    const staying = zone === ownZone(store.view) ? stayingPods(view, store.view) : undefined;
+    const { voters = [] } = charterOf(store.view) ?? {};
+    return {
+      kind: 'Evacuation',
+      apiVersion,
+      metadata: { name: zone },
+      spec: { enabled: entry.isDrained === true },
+      status: {
+        moves: loss.workloads,
+        pinned: pinnedTo(view, store.view, zone),
+        volumes: Object.entries(charterOf(store.view)?.namespaces ?? {}).flatMap(
+          ([namespace, { writers }]) =>
+            movableWorkloads(view, store.view, zone, namespace).map(({ kind, name }) => ({
+              kind,
+              namespace,
+              name,
+              to: writers?.standby,
+              isAutomatic: writers?.fence !== undefined,
+            })),
+        ),
+        stops: stoppingWith(view, store.view, zone),
+        keepsMajority: voters.filter((one) => one !== zone).length > voters.length / 2,
+        missingMillis: loss.missingMillis,
+        // Only the evacuated zone itself knows which of its pods would stay.
+        ...(staying && { stays: staying.slice(0, STAYING_LIMIT), staying: staying.length }),
+        writes: Object.entries(charterOf(store.view)?.namespaces ?? {})
+          .filter(([, { home }]) => home === zone)
+          .map(([namespace]) => namespace),
+      },
+    };
+  };
+  const respond = (zone: string) => {
+    const entry = charterOf(store.view)?.zones[zone];
+    return entry === undefined ? refuse('not-found', nobody(zone)) : reply(object(zone, entry));
+  };
+  const set = async (zone: string, isDrained: boolean) => {
+    const known = charterOf(store.view)?.zones[zone];
+    if (known !== undefined && (known.isDrained === true) !== isDrained) {
+      const changed = await charter.change((now) => withDrained(now, zone, isDrained));
+      if (!changed.ok) return changed;
+    }
+    return respond(zone);
+  };
+  return {
+    plural: 'evacuations',
+    singular: 'evacuation',
+    kind: 'Evacuation',
+    description:
+      'Moves replicas out of the zone `metadata.name`. A get previews the effect, a create starts ' +
+      'the evacuation, and a delete reopens the zone.',
+    verbs: ['get', 'create', 'delete'],
+    handler: ({ verb, name, body }) => {
+      if (verb === 'get') return respond(name);
+      if (verb === 'delete') return set(name, false);
+      const zone = (body['metadata'] as { readonly name?: unknown } | undefined)?.name;
+      return typeof zone === 'string'
+        ? set(zone, true)
+        : refuse('invalid', 'metadata.name must be the name of the zone to evacuate');
+    },
+  };
+}
+
+const nobody = (zone: string): string => `no zone is named "${zone}": skein zones lists them`;
+
+/** The last open zone cannot be evacuated, because its replicas would have nowhere to go. */
+export function withDrained(charter: Charter, zone: string, isDrained: boolean): Result<Charter> {
+  const entry = charter.zones[zone];
+  if (entry === undefined) return failed(new SkeinError('not-found', nobody(zone)));
+  const { isDrained: _before, ...rest } = entry;
+  const zones = { ...charter.zones, [zone]: isDrained ? { ...rest, isDrained } : rest };
+  const isOpen = (one: ZoneEntry): boolean => one.isDrained !== true && one.isWitness !== true;
+  if (!Object.values(zones).some(isOpen)) {
+    const why = `no other zone could run the replicas of ${zone}: open one first, with skein zones open ZONE`;
+    return failed(new SkeinError('invalid', why));
+  }
+  return ok({ ...charter, zones });
+}
