@@ -92,17 +92,11 @@ async function openNodeParts(
   const access = openPodAccess(options.name, deps, driver);
   const { policyEvaluator } = access;
   const node = maintainNode(registration, {
+    ...options,
     ...self,
     ...addresses,
-    zone: options.zone,
-    version: options.version,
-    labels: options.labels,
-    taints: options.taints,
     drivers: [driver.name],
     api: options.api.replace('https://', ''),
-    price: options.price,
-    providerId: options.providerId,
-    publicAddresses: options.publicAddresses,
     kubeletPort: await ports.services.openKubeletPort?.(addresses.nodeAddress),
     machine: ports.machine.description,
     localStorageBytes: await storage.disk.claimCapacityBytes(),

@@ -4,16 +4,14 @@ import type { Taint } from 'kubernetes-types/core/v1.d.ts';
 import type { PeerId } from '../../mesh/index.ts';
 import type { OpenedParts } from '../resources/peer-parts.ts';
 import type { SafeMode } from './crash-history.ts';
+import type { NodeSettings } from '../node/containers/node-status/node-object.ts';
 
-export interface PeerOptions {
+export interface PeerOptions extends NodeSettings {
   readonly name: string;
   readonly zone: string;
   readonly version: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly Taint[];
-  readonly price?: string | undefined;
-  readonly providerId?: string | undefined;
-  readonly publicAddresses?: readonly string[] | undefined;
   /** Whether this peer creates the zone, unless a Raft log already exists on disk. */
   readonly isFounder: boolean;
   /** A witness votes and stores the log. It has no Node, runs no pods and serves no Services. */

@@ -30,8 +30,7 @@ export function credentialsIn(
 
 /** Parses kubernetes.io/dockerconfigjson, and the older kubernetes.io/dockercfg, which consists only of its `auths`. */
 function entriesOf({ data, metadata }: Stored<'Secret'>): readonly Entry[] {
-  const { uid, resourceVersion } = metadata;
-  const from = uid === undefined ? {} : { source: `${uid}/${resourceVersion}` };
+  const source = `${metadata.uid}/${metadata.resourceVersion}`;
   const whole = fieldsOf(parsed(data?.['.dockerconfigjson']));
   const auths =
     data?.['.dockerconfigjson'] === undefined ? parsed(data?.['.dockercfg']) : whole['auths'];
@@ -39,7 +38,7 @@ function entriesOf({ data, metadata }: Stored<'Secret'>): readonly Entry[] {
     const credentials = credentialsOf(fieldsOf(entry));
     return credentials === undefined
       ? []
-      : [{ place: pattern, credentials: { ...credentials, ...from } }];
+      : [{ place: pattern, credentials: { ...credentials, source } }];
   });
 }
 

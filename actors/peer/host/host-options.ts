@@ -6,6 +6,7 @@ import type { CredentialProviderPaths } from '../../node/images/credential-plugi
 import type { RangeRequest } from '../../objects/routing/range-choice.ts';
 import type { Lifetimes } from '../../zone/pki/certificate-issuer.ts';
 import type { PeerParts } from '../../resources/peer-parts.ts';
+import type { NodeSettings } from '../../node/containers/node-status/node-object.ts';
 
 export interface ListenAddress {
   readonly host: string;
@@ -24,7 +25,7 @@ export interface HostTaint {
 export type DriverName = 'cri' | 'process';
 
 /** The flags of `skein up` and `skein join`. Omitted ones are read from disk or have a default. */
-export interface HostOptions {
+export interface HostOptions extends NodeSettings {
   /** Default: the host's name, made a DNS label. */
   readonly name?: string;
   /** Default: the token's zone, or `default` for a new cluster. */
@@ -82,14 +83,8 @@ export interface HostOptions {
   readonly logExportFile?: string;
   /** How much of the disk metrics may take. Default: 2 %, from 64 MiB to 1.5 GiB. 0: none are kept. */
   readonly metricsBudgetBytes?: number;
-  /** The cloud's name for this machine, for `spec.providerID` of its Node, or `none`. Default: the Node keeps its value. */
-  readonly providerId?: string;
-  /** The addresses at which clients reach this machine. Default: the Node keeps its own, unless the peer is a service. */
-  readonly publicAddresses?: readonly string[];
   /** The port for the kubelet's endpoints; 0 for any free port. Default: 10250, unless the machine has a kubelet. */
   readonly kubeletPort?: number | 'none';
-  /** The cost of this machine per hour, as a decimal number. */
-  readonly price?: string;
   /** A file with the cost of this machine per hour, which is read each minute. */
   readonly priceFile?: string;
   /**

@@ -154,13 +154,11 @@ function peerOptions(prepared: Prepared, { admission, twin, end }: Member): Peer
   const { options, credentials: kept, crashRecord } = prepared;
   const credentials = kept.current();
   return {
+    ...options,
     name: credentials.name,
     zone: credentials.zone,
     version,
-    labels: options.labels,
     taints: options.taints.map((taint) => ({ ...taint })),
-    price: options.price,
-    providerId: options.providerId,
     // A service's unit has all its flags, so there a missing flag was unset.
     publicAddresses: options.publicAddresses ?? (options.isService === true ? [] : undefined),
     isFounder: credentials.founding !== undefined,

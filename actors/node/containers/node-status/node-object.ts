@@ -31,7 +31,20 @@ export interface Machine {
   readonly machineId: string;
 }
 
-export interface NodeSelf {
+/** The flags of a peer that only set something in its Node. They reach this file without being named on the way. */
+export interface NodeSettings {
+  /** The cost of this machine per hour, as a decimal number. */
+  readonly price?: string | undefined;
+  /**
+   * The cloud's name for this machine, for `spec.providerID`. `none` leaves the field for a cloud controller to set.
+   * Default: the Node keeps its value.
+   */
+  readonly providerId?: string | undefined;
+  /** The Node's `ExternalIP` addresses. Default: the Node keeps those that it has, unless the peer is a service. */
+  readonly publicAddresses?: readonly string[] | undefined;
+}
+
+export interface NodeSelf extends NodeSettings {
   readonly name: string;
   readonly peerId: string;
   readonly zone: string;
@@ -41,11 +54,6 @@ export interface NodeSelf {
   readonly drivers: readonly string[];
   /** The `host:port` of the peer's API server. */
   readonly api: string;
-  readonly price?: string | undefined;
-  /** `none` leaves the field for a cloud controller to set. */
-  readonly providerId?: string | undefined;
-  /** The Node's `ExternalIP` addresses. If undefined, the Node keeps those that it has. */
-  readonly publicAddresses?: readonly string[] | undefined;
   /** Undefined if the node serves the kubelet's endpoints only through the API. */
   readonly kubeletPort?: number | undefined;
   readonly nodeAddress: string;

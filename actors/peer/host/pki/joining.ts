@@ -8,12 +8,10 @@ import {
   isFederationProven,
   readCertificate,
   verifyEd25519,
-} from '../../../../mesh/index.ts';
-import type {
-  Identity,
-  MembershipAuthority,
-  MemberVerdict,
-  PeerId,
+  type Identity,
+  type MembershipAuthority,
+  type MemberVerdict,
+  type PeerId,
 } from '../../../../mesh/index.ts';
 import { failed, SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../../runtime/index.ts';
@@ -41,10 +39,8 @@ import {
   lastRead,
   rotationStatus,
   requestRotation,
-} from '../../../zone/pki/rotation/rotation-requests.ts';
-import type {
-  RotationStatus,
-  TrustedCluster,
+  type RotationStatus,
+  type TrustedCluster,
 } from '../../../zone/pki/rotation/rotation-requests.ts';
 import { createRefusalWatch } from '../../../zone/pki/refusal-watch.ts';
 import { createSigner, type SignerOptions } from '../../../zone/pki/signer.ts';

@@ -64,7 +64,7 @@ describe('pull secrets', () => {
   const objects = {
     get: (kind: string, _namespace: string, name: string) =>
       kind === 'Secret'
-        ? secrets[name] && asStored(secrets[name])
+        ? secrets[name] && { ...secrets[name], metadata: { uid: name, resourceVersion: '7' } }
         : name === 'builder'
           ? account
           : undefined,
@@ -91,7 +91,7 @@ describe('pull secrets', () => {
 
   it('come from the ServiceAccount too, and in the older form', () => {
     assert.deepEqual(pullCredentials(pod, 'other.example/app', objects), [
-      { username: 'old', password: 'secret:old' },
+      { username: 'old', password: 'secret:old', source: 'old/7' },
     ]);
   });
 

@@ -5,10 +5,8 @@ import {
   HANG_LIMITS,
   hangOf,
   nextStall,
-} from '../../../../../actors/peer/host/watchdog/hang-detection.ts';
-import type {
-  Stall,
-  ThreadSample,
+  type Stall,
+  type ThreadSample,
 } from '../../../../../actors/peer/host/watchdog/hang-detection.ts';
 
 const MIB = 2 ** 20;
