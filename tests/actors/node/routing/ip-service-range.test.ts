@@ -17,6 +17,7 @@ const HOST_PORT =
 
 const SCRIPT = `
 import { createServer, get } from 'node:http';
+import { execSync } from 'node:child_process';
 import { openServiceRange } from ${JSON.stringify(ADAPTER)};
 execSync('ip link set lo up');
 const opened = [await openServiceRange('10.96.0.0/12')];

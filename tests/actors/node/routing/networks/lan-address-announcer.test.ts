@@ -12,6 +12,7 @@ const run = promisify(execFile);
 const module = (path: string): string => JSON.stringify(resolve('dist', path));
 
 const SCRIPT = `
+import { execSync, spawn } from 'node:child_process';
 import { readlinkSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { createLanAddressAnnouncer } from ${module('actors/node/routing/networks/lan-address-announcer.js')};
