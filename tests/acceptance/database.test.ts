@@ -47,9 +47,23 @@ describe('the tutorial of a database', function () {
   const copyBackup = (cwd: string, TO: string): Promise<string> =>
     shell(`cp -a ${BACKUP} "$TO"`, { cwd, env: { TO } });
 
+  /** The page begins with any cluster. This one makes its upgrade cross a format level. */
+  async function installEarlierRelease(): Promise<void> {
+    const install = 'tar -xzf skein-0.2.0-*.tar.gz; skein-0.2.0/skein install';
+    const [first, ...others] = MACHINES.map(site().machine);
+    // That release needs a library which it does not install itself.
+    for (const machine of [first!, ...others]) {
+      await machine.run('apt-get update -q; apt-get install -qy libatomic1');
+    }
+    await first!.run(install);
+    const [token] = (await first!.run('skein token create --admin 2>/dev/null')).split('\n');
+    for (const machine of others) await machine.run(`${install} 192.0.2.11 --token ${token}`);
+  }
+
   it('works as written, and loses no acknowledged row', async () => {
     const home = `${site().machine('m1').root}/root`;
     await followTutorial('database', site(), {
+      'install an earlier release': installEarlierRelease,
       'check the orders': checkOrders,
       'copy the backup away': () => copyBackup(home, site().laptopHome),
       'replace all disks': () =>
