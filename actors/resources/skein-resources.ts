@@ -118,7 +118,7 @@ function peers(
   };
 }
 
-/** These become fields of a Peer's status. */
+/** The facts that a Peer's status shows, with the time when this peer learned them. */
 function publishedFacts(facts: NodeFacts, factsMs: number | undefined): object {
   const { unready, isCordoned } = facts;
   return {

@@ -24,7 +24,10 @@ interface Definition {
   };
 }
 
-/** The resources that the server serves once it has these definitions. Validating them is left to the server. */
+/**
+ * The resources that the server serves once it has these definitions, so that one file may hold a kind and its objects.
+ * Validating them is left to the server.
+ */
 const definedKinds = (manifests: readonly Manifest[]): readonly Resource[] =>
   manifests
     .filter(({ kind }) => kind === 'CustomResourceDefinition')

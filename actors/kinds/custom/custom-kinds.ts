@@ -45,7 +45,7 @@ export function customKindsOf(
 
 type Spec = Readonly<CustomResourceDefinition['spec']>;
 
-/** Undefined for a version that is not deprecated. */
+/** The warning for users of a version; undefined if it is not deprecated. */
 function deprecationOfVersion(
   { group, names, versions }: Spec,
   version: Readonly<Spec['versions'][number]>,

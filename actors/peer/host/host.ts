@@ -55,7 +55,7 @@ function clusterAddresses(
   return [...services, ...pods, ...machines];
 }
 
-/** Pods of a previous run continue under their keepers, and so does the proxy. */
+/** For a peer that is no longer a member. The pods and the proxy of its previous run would otherwise continue. */
 async function stopLeftovers(
   { pods, services }: Pick<PeerPorts, 'pods' | 'services'>,
   log: Logger,

@@ -65,7 +65,10 @@ function tooLarge(): Result<never> {
   return failed(new SkeinError('invalid', sentence));
 }
 
-/** Client libraries need these variables together with the account's token, so pods without a token do not get them. */
+/**
+ * The variables by which a container finds the API. Client libraries need them together with the account's token, so
+ * pods without a token do not get them.
+ */
 function apiVariables(
   { volumeMounts = [] }: Container,
   address: string | undefined,

@@ -19,7 +19,10 @@ const attemptOf = ({ log }: OwnFile): number => Number(log.slice(log.lastIndexOf
 const endOf = ({ endedMs, bytes }: OwnFile): number =>
   endedMs ?? (bytes === undefined ? 0 : Number.MAX_SAFE_INTEGER);
 
-/** Groups the files by stream, oldest first. Each stream takes the position that its oldest file has in `owed`. */
+/**
+ * Groups the files by stream, oldest first, because Loki rejects lines far behind a stream's newest. Each stream takes
+ * the position that its oldest file has in `owed`.
+ */
 function inStreamOrder<T extends { readonly file: OwnFile }>(
   owed: readonly T[],
   streamName: (file: OwnFile) => string,

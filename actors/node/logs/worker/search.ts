@@ -178,7 +178,7 @@ const TEXT_LIMIT_BYTES = 128 * 1024;
 /** The most bytes in a UTF-8 character. */
 const CHARACTER_BYTES = 4;
 
-/** `size` is that of the text, in bytes. */
+/** Truncates a line that is too long for a search result, and marks it. `size` is that of the text, in bytes. */
 function shownLine(line: Buffer): Pick<FoundLine, 'text' | 'bytes'> & { readonly size: number } {
   const bytes = line.subarray(0, endWithin(line, TEXT_LIMIT_BYTES));
   const left = line.length - bytes.length;

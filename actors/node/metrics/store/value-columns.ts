@@ -55,7 +55,10 @@ const SCALES: readonly number[] = [1, 10, 100, 1e3, 1e4, 1e6, 1e9];
 
 const STEPS_LIMIT = 2 ** 31;
 
-/** The encoded difference, below 2^32. 0 if `steppedBy` would not reproduce `value` exactly. */
+/**
+ * The difference as a zigzag integer below 2^32: 12.34 to 12.30 is -4 with two digits, and is written as 7. 0 if
+ * `steppedBy` would not reproduce `value` exactly.
+ */
 function differenceIn(scale: number, last: number, value: number): number {
   const times = SCALES[scale]!;
   const from = Math.round(last * times);

@@ -69,7 +69,7 @@ interface TrackedSet extends NamedSet {
   readonly before: Before<string>;
 }
 
-/** Sets that the kernel fills itself. */
+/** Sets that the kernel fills itself, for session affinity. Their entries must survive a full rewrite of the table. */
 const isFilledByKernel = (holds: string): boolean => holds.includes('dynamic');
 
 /** Prints all sets of a table, but none of its maps and rules. */

@@ -53,7 +53,10 @@ export interface NodeVolumeDiskOptions {
 const SUB_PATHS = '.subpaths';
 const IO_TIMEOUT_MS = 30_000;
 
-/** `owner` names the change, such as `group`. Names of volumes never begin with a dot. */
+/**
+ * A marker file records an ownership change of a pod's claim, and outlives a restart of the peer. `owner` names the
+ * change, such as `group`. Names of volumes never begin with a dot.
+ */
 const markerOf = (podDirectory: string, claimPath: string, owner: string): string =>
   join(podDirectory, `.${owner}-${createHash('sha256').update(claimPath).digest('hex')}`);
 
