@@ -1,9 +1,9 @@
 // A zone of whole peers, each on a machine with a network and a container engine of its own, for tests.
 
-import { rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { RUNTIME_ROOT } from '../../actors/peer/host/runtime-directory.ts';
 import { createRelay } from '../containerd/relay.ts';
-import { endProcesses, killContainers } from '../containerd/machine-end.ts';
+import { killContainers } from '../containerd/machine-end.ts';
 import { startMachines, type Machine } from '../containerd/machine.ts';
 import { addWireGuard } from '../containerd/userspace-wireguard.ts';
 import { PROGRAM } from '../program.ts';
@@ -32,6 +32,12 @@ export const pluginRegistryOf = ({ directory }: Machine): string => `${directory
 const MESH_PORT = 7460;
 const API_PORT = 6443;
 const KILL_INTERVAL_MS = 2_000;
+
+/** HAProxy outlives a peer that keeps its pods. Its master process ends its workers. */
+function stopProxy(runtimeDirectory: string): void {
+  const pidFile = `${runtimeDirectory}/ingress/haproxy.pid`;
+  if (existsSync(pidFile)) process.kill(Number(readFileSync(pidFile, 'utf8')), 'SIGTERM');
+}
 
 /** Machines and peers, all ready. */
 export async function startMachineZone(
@@ -75,7 +81,7 @@ export async function startMachineZone(
       await relay.close();
       await Promise.all(machines.map((machine) => machine.close()));
       for (const path of leftovers) {
-        await endProcesses(path);
+        stopProxy(path);
         rmSync(path, { recursive: true, force: true });
       }
     }
