@@ -275,4 +275,6 @@ writeFileSync(join(outdir, 'descriptions.json'), formatDescriptions(Object.keys(
 const inputs = { ...ofProgram, ...ofLibraries, ...ofPage.inputs, [DESCRIPTIONS_PACKAGE]: {} };
 const bundled = findBundledPackages(inputs);
 writeFileSync(join(outdir, 'licences.txt'), licencesOf(bundled));
+// setup.mjs decides by these two files whether to bundle again, so they are written last.
+writeFileSync(join(root, 'dist', '.node-version'), process.version);
 writeFileSync(join(outdir, 'sbom.cdx.json'), formatSbom(bundled));

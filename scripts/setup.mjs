@@ -46,7 +46,7 @@ function removeStaleOutput() {
   }
 }
 
-/** Whether the last file that the bundler writes is newer than its inputs, and than the Node that its caches are for. */
+/** Whether the last file that the bundler writes is newer than its inputs, and its code caches are for this Node. */
 function isBundled() {
   const writtenMs = (path) =>
     statSync(resolve(root, path), { throwIfNoEntry: false })?.mtimeMs ?? 0;
@@ -57,11 +57,12 @@ function isBundled() {
     'dist/.tsbuildinfo',
     'package.json',
     'node_modules/.package-lock.json',
-    process.execPath,
     ...sources,
   ];
   const bundledMs = writtenMs('dist/program/sbom.cdx.json');
-  return inputs.every((path) => writtenMs(path) < bundledMs);
+  const nodeFile = join(root, 'dist', '.node-version');
+  const isSameNode = existsSync(nodeFile) && readFileSync(nodeFile, 'utf8') === process.version;
+  return isSameNode && inputs.every((path) => writtenMs(path) < bundledMs);
 }
 
 if (major < 20 || (major === 20 && minor < 19)) {
