@@ -80,7 +80,7 @@ describe('two zones at one address', function () {
     );
   });
 
-  it('take writes of a shared namespace at either, and lead to its Service from both', async () => {
+  it('take writes of a spread namespace at either, and lead to its Service from both', async () => {
     const spread = await skein(['spread', 'shop']);
     assert.equal(spread.code, 0, spread.err);
     const applied = await eventually(

@@ -13,7 +13,7 @@ const SHOP = '/api/v1/namespaces/shop';
 const MAPS = `${SHOP}/configmaps`;
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 
-describe('a write in a shared namespace', function () {
+describe('a write in a spread namespace', function () {
   let zones: TiedZones;
 
   const ask = async (zone: string, method: ApiCall['method'], path: string, body?: unknown) => {

@@ -12,7 +12,7 @@ import type { Shop } from './shop.ts';
 const DEPLOYMENTS = `${APPS}/deployments`;
 const STORE = { resource: 'deployments', namespace: 'shop', name: 'store' } as const;
 
-describe('a claim in a shared namespace', () => {
+describe('a claim in a spread namespace', () => {
   let shop: Shop;
   const choose = (zones: string | null) =>
     shop.send('PATCH', `${CLAIMS}/data`, {

@@ -7,7 +7,7 @@ import { acceptedKey } from '../../../actors/zone/federation/mirroring/mirror-co
 import { rangeOf } from '../../../actors/zone/federation/mirroring/published-keys.ts';
 import { APPS, job, JOBS, openShop, PLACEMENTS, workload, type Shop } from './shop.ts';
 
-describe('the records of a shared namespace', () => {
+describe('the records of a spread namespace', () => {
   let shop: Shop;
   const db = workload('db', undefined, { serviceName: 'db' });
   beforeEach(async () => (shop = await openShop(2)));

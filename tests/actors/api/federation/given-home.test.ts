@@ -16,7 +16,7 @@ const charter = (version: number): Charter => ({
   namespaces: { shop: { home: 'paris', term: 1 } },
 });
 
-describe('a shared namespace', () => {
+describe('a spread namespace', () => {
   it('accepts no writes between its handover and the next charter', async () => {
     const store = createMemoryStore();
     const put = (key: string, value: string): void =>

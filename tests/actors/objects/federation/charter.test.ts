@@ -34,7 +34,7 @@ const logOf = (self: string) => {
   };
 };
 
-describe('shared namespaces in the charter', () => {
+describe('spread namespaces in the charter', () => {
   it('are run by all zones but witnesses, and written by one', () => {
     const spread = spreadOf(logOf('office'), 'shop');
     equal(spread?.isHome, false);

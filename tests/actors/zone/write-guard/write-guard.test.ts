@@ -159,7 +159,7 @@ const bob = (verb: string, resource: string, more: Partial<UserAction> = {}): Be
 });
 
 /** One valid write of each kind that Skein makes, by writer. */
-async function lawful({ transactionOf, found, lockOf, create, memory, objects }: World) {
+async function validWrites({ transactionOf, found, lockOf, create, memory, objects }: World) {
   const [node, a, waiting] = [found('Node', 'n1'), found('Pod', 'a'), found('Pod', 'waiting')];
   const running = { ...a, status: { phase: 'Running' as const } };
   const record = memory.view.get(allocationKey('n1'));
@@ -299,14 +299,14 @@ async function lawful({ transactionOf, found, lockOf, create, memory, objects }:
 describe('the write guard on the leader', () => {
   it('lets through what each peer may write', async () => {
     const world = await createWorld();
-    for (const [what, proposal] of Object.entries(await lawful(world))) {
+    for (const [what, proposal] of Object.entries(await validWrites(world))) {
       assert.equal(world.refusal(proposal), undefined, what);
     }
   });
 
   it('refuses the same writes from another peer, except those that a user requested', async () => {
     const world = await createWorld();
-    for (const [what, proposal] of Object.entries(await lawful(world))) {
+    for (const [what, proposal] of Object.entries(await validWrites(world))) {
       const isOfUser = proposal.behalf?.type === 'user';
       const refusal = world.refusal({ ...proposal, peer: 'n2' });
       assert.equal(refusal === undefined, isOfUser, `${what}: ${refusal}`);
@@ -319,7 +319,7 @@ describe('the write guard on the leader', () => {
     const secret = await transactionOf([
       { type: 'update', kind: 'Secret', object: found('Secret', 's') },
     ]);
-    for (const [what, proposal] of Object.entries(await lawful(world))) {
+    for (const [what, proposal] of Object.entries(await validWrites(world))) {
       const { transaction } = proposal;
       const changed: Readonly<Record<string, Transaction>> = {
         'with a secret': {
@@ -370,7 +370,7 @@ describe('the write guard on the leader', () => {
 
   it('applies a revoked right at once', async () => {
     const world = await createWorld();
-    const proposal = (await lawful(world))['a pod of a user']!;
+    const proposal = (await validWrites(world))['a pod of a user']!;
     assert.equal(world.refusal(proposal), undefined);
     const object = world.found('RoleBinding', 'editor');
     await world.objects.write([{ type: 'delete', kind: 'RoleBinding', object }]);

@@ -19,7 +19,7 @@ import { createZone } from '../../../zone/duties/zone.ts';
 import { createShopZones, podEndpoint, type ShopZone, type ShopZones } from './shop-zones.ts';
 import { asStored } from '../../../../stored-objects.ts';
 
-describe('a Service of a shared namespace', () => {
+describe('a Service of a spread namespace', () => {
   let zones: ShopZones;
   let paris: ShopZone;
   let office: ShopZone;

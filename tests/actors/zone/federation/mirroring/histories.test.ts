@@ -123,7 +123,7 @@ async function live(seed: number): Promise<void> {
   await settle();
 }
 
-describe('a history of a shared namespace', () => {
+describe('a history of a spread namespace', () => {
   for (const seed of [1, 2, 3, 4, 5]) {
     it(`ends the same in every zone (seed ${seed})`, () => live(seed));
   }

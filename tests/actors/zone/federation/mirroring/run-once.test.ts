@@ -18,7 +18,7 @@ const db = {
   },
 };
 
-describe('a StatefulSet of a shared namespace', () => {
+describe('a StatefulSet of a spread namespace', () => {
   let zones: TiedClusters;
   const pods = (zone: string): number => zones.at(zone).objects.view.list('Pod', SHOP).length;
   const status = (zone: string): StatefulSet['status'] =>

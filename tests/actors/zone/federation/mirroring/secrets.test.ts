@@ -40,7 +40,7 @@ function openZone(name: string) {
   return { memory, store, objects, view: objects.view, clock, log: createRingLogger(clock, 10) };
 }
 
-describe('a Secret of a shared namespace', () => {
+describe('a Secret of a spread namespace', () => {
   it('is encrypted again by each zone', async () => {
     const [paris, office] = [openZone('paris'), openZone('office')];
     const ties = createTiedZones(['paris', 'office']);

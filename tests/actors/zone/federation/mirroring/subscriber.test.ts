@@ -16,7 +16,7 @@ const template = {
 const web = { spec: { replicas: 3, selector: { matchLabels: { app: 'web' } }, template } };
 const service = { spec: { ports: [{ port: 80 }], selector: { app: 'web' } } };
 
-describe('a shared namespace', () => {
+describe('a spread namespace', () => {
   let zones: TiedClusters;
   const data = (zone: string, name = 'settings') => zones.at(zone).get('ConfigMap', name)?.data;
 
