@@ -25,8 +25,8 @@ export {
   removePeerWork,
   removeVolumes,
 } from './peer/host/host-removal.ts';
-export type { Finding } from './node/health/finding.ts';
-export type { FindingObject } from './objects/health/finding.ts';
+
+export type { CheckResult, FindingObject } from './objects/health/finding.ts';
 export { makeAdministrator } from './zone/pki/recovered-member.ts';
 export { createLoginCertificate } from './zone/pki/x509-authority.ts';
 export { summarizeState } from './peer/state-summary.ts';

@@ -19,9 +19,9 @@ export { openZoneLog } from './replica/open-zone-log.ts';
 export type { ZoneLog } from './replica/open-zone-log.ts';
 export type { Proposal, ProposalGuard } from './replica/replica.ts';
 export { replicaProtocol, snapshotsProtocol } from './replica/replica-protocol.ts';
-export { forgetReplicasOf } from './replica/replica-records.ts';
+export { forgetReplicasOf, storedReplicas } from './replica/replica-records.ts';
 export type { RemoteMessage } from './replica/protocol.ts';
-export { fullPeersKey, fullPeersSetting, wantedFullPeers } from './replica/role-selection.ts';
+export { fullPeersRecord, fullPeersSetting, wantedFullPeers } from './replica/role-selection.ts';
 export type { PeerTraits } from './replica/role-selection.ts';
 export { createStatusCell } from './replica/status-cell.ts';
 export { isMarkedLight, markLight, unmarkLight } from './partial-replica/light-marker.ts';
@@ -52,6 +52,10 @@ export {
   hasLevelFeature,
 } from './store/format-levels.ts';
 export type { LevelFeature } from './store/format-levels.ts';
+export { absentKey, atRevision, noWritesAfter, unchangedKey } from './store/compares.ts';
+export { watchAlways, watchKey, watchPrefix } from './store/resumable-watch.ts';
+export { defineRecord, defineRecords } from './store/typed-record.ts';
+export type { RecordValue, TypedRecord } from './store/typed-record.ts';
 export { readValues } from './store/state-values.ts';
 export { endOfKeys, prefixEnd } from './store/store.ts';
 export type {

@@ -48,8 +48,14 @@ export { PROXY_VARIABLES } from './proxy-settings.ts';
 export type { Environment } from './proxy-settings.ts';
 export { pick, randomHex, randomUuid, shuffled } from './random.ts';
 export type { Random } from './random.ts';
-export { createReconcileLoop } from './reconcile-loop.ts';
-export type { ReconcileLoop } from './reconcile-loop.ts';
+export { loopGroup, spawnLoop, spawnQueue } from './reconcile-loop.ts';
+export type {
+  LoopDefinition,
+  QueueDefinition,
+  ReconcileLoop,
+  Spawn,
+  StepContext,
+} from './reconcile-loop.ts';
 export { createRingLogger } from './ring-logger.ts';
 export type { LogLine, RingLogger } from './ring-logger.ts';
 export { captureProgram, runProgram } from './run-program.ts';

@@ -157,6 +157,9 @@ describe('the architecture', () => {
     const wrong = sources.flatMap(importsOf).filter(({ from, to }) => {
       const [home, target] = [folderOf(from), folderOf(to)];
       if (home === undefined || target === undefined || home === target) return false;
+      // The dashboard's page is compiled without Node's types, which the index of actors/ needs.
+      if (from.startsWith('cli/dashboard/') && to === 'actors/objects/health/finding.ts')
+        return false;
       if (home === 'cli' && from.startsWith('cli/recover') && target === 'consensus') return false;
       return order.indexOf(target) > order.indexOf(home) || !isIndex(to);
     });

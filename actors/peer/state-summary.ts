@@ -1,7 +1,7 @@
 // Summarises a stopped peer's state for people: objects, keys, names, and which peers hold the cluster's CA keys.
 
 import { prefixEnd, type StoreView } from '../../consensus/index.ts';
-import { parsePeer, peersEnd, peersPrefix, sealedAuthorityKey } from '../zone/pki/records.ts';
+import { sealedAuthorityKey, storedPeers } from '../zone/pki/records.ts';
 import { keyIdsIn, secretBoxKey } from '../zone/pki/secret-keys.ts';
 import { parseStoreKey } from '../objects/store/object-keys.ts';
 
@@ -22,7 +22,7 @@ const everything = '/';
 
 export function summarizeState(view: StoreView): StateSummary {
   const { kvs } = view.range(everything, prefixEnd(everything));
-  const peers = view.range(peersPrefix, peersEnd).kvs.map(({ value }) => parsePeer(value));
+  const peers = storedPeers(view);
   return {
     objects: kvs.filter(({ key }) => parseStoreKey(key) !== undefined).length,
     keys: kvs.length,

@@ -9,7 +9,7 @@ import { admissionRecordRule } from '../objects/store/admission-record.ts';
 import { whyRevoked } from '../objects/users/credentials.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
 import { refuseAtMirror } from '../zone/federation/mirroring/record-rules.ts';
-import { clusterKey, parsePeer, peerKey, sealedAuthorityKey } from '../zone/pki/records.ts';
+import { clusterKey, decodePeer, peerKey, sealedAuthorityKey } from '../zone/pki/records.ts';
 import { createRefusalLog } from '../zone/write-guard/refusal-log.ts';
 import { lockRule } from '../zone/write-guard/shared-records.ts';
 import { createWriteGuard } from '../zone/write-guard/write-guard.ts';
@@ -65,7 +65,7 @@ function memberNames(
     if (kv === undefined) return view.get(clusterKey) === undefined ? saidName(peer) : undefined;
     const read = known.get(peer);
     if (read?.revision === kv.modRevision) return read.name;
-    const { name, endedAtMs } = parsePeer(kv.value);
+    const { name, endedAtMs } = decodePeer(kv);
     const member = { revision: kv.modRevision, name: endedAtMs === undefined ? name : undefined };
     known.set(peer, member);
     return member.name;

@@ -5,8 +5,7 @@ import type { Mesh, PeerId, NodeFacts } from '../../mesh/index.ts';
 import type { Clock, Result } from '../../runtime/index.ts';
 import type { ExtraResource, ExtraResources } from '../api/extra-resources.ts';
 import type { Behalf } from '../objects/store/write-origin.ts';
-import { clusterKey, parseCluster } from '../zone/pki/records.ts';
-import { recordsIn } from './health/doctor-dependencies.ts';
+import { clusterKey, clusterRecord, storedPeers } from '../zone/pki/records.ts';
 import type { NodeParts } from './peer-parts.ts';
 import { authorityRotations, type RotationResourceDependencies } from './pki/rotation-resource.ts';
 import type { UserMirrorDependencies } from '../zone/users/user-mirror.ts';
@@ -67,7 +66,7 @@ function peers(
   { mesh, store }: ResourceDependencies,
   ports: SkeinResourceDependencies,
 ): ExtraResource {
-  const listed = (): readonly ListedPeer[] => listPeers(mesh.members(), recordsIn(store));
+  const listed = (): readonly ListedPeer[] => listPeers(mesh.members(), storedPeers(store.view));
   const objectOf = (peer: ListedPeer): unknown => {
     const { leader, voters, learners, witnesses } = store.status();
     const roleOf = (id: string): string => {
@@ -192,7 +191,7 @@ function peerStatuses(deps: ResourceDependencies, ports: SkeinResourceDependenci
           peer: mesh.self,
           name: ports.name,
           zone: ports.zone,
-          cluster: cluster && parseCluster(cluster.value).name,
+          cluster: cluster && clusterRecord.decode(cluster).name,
           version: ports.version,
           ...status,
           ...(leader === undefined ? {} : { leader: nameOf(leader) }),

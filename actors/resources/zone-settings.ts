@@ -1,8 +1,8 @@
 // Settings of a zone as an API resource: one object named `zone`, stored in one record, and changed by a create.
 
 import type { z } from 'zod';
-import { hasLevelFeature } from '../../consensus/index.ts';
-import type { LevelFeature, Operation, Store } from '../../consensus/index.ts';
+import { hasLevelFeature, unchangedKey } from '../../consensus/index.ts';
+import type { LevelFeature, Operation, Store, TypedRecord } from '../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../api/extra-resources.ts';
 import { inNameOf } from '../objects/store/object-store.ts';
@@ -13,22 +13,22 @@ const NAME = 'zone';
 
 type Records = Pick<Store, 'view' | 'transact'>;
 
-interface ZoneSettings<Change> extends Pick<ExtraResource, 'plural' | 'singular' | 'kind'> {
+interface ZoneSettings<Change, Value> extends Pick<ExtraResource, 'plural' | 'singular' | 'kind'> {
   readonly description: string;
-  readonly key: string;
+  readonly record: TypedRecord<Value>;
   /** Changes are refused until the zone's format level has this feature. */
   readonly feature: LevelFeature;
   readonly spec: z.ZodType<Change>;
   readonly show: () => { readonly spec: object; readonly status?: object };
   /** The value to store after the change. */
-  readonly change: (change: Change, request: ExtraRequest) => Result<object>;
+  readonly change: (change: Change, request: ExtraRequest) => Result<NoInfer<Value>>;
 }
 
-export function zoneSettings<Change>(
+export function zoneSettings<Change, Value>(
   store: Records,
-  settings: ZoneSettings<Change>,
+  settings: ZoneSettings<Change, Value>,
 ): ExtraResource {
-  const { plural, singular, kind, description, key, spec } = settings;
+  const { plural, singular, kind, description, record, spec } = settings;
   const object = (): object => ({ kind, apiVersion, metadata: { name: NAME }, ...settings.show() });
 
   const set: ExtraResource['handler'] = async (request) => {
@@ -39,8 +39,13 @@ export function zoneSettings<Change>(
     const change = parseSpec(spec, request);
     const next = change.ok ? settings.change(change.value, request) : change;
     if (!next.ok) return next;
-    const put = { type: 'put', key, value: JSON.stringify(next.value) } as const;
-    const written = await writeRecords(store, [put], request.behalf, `${kind} ${NAME}`);
+    const writes = record.update(store.view, next.value);
+    const written = await writeRecords(
+      store,
+      writes.length > 0 ? writes : [record.put(next.value)],
+      request.behalf,
+      `${kind} ${NAME}`,
+    );
     return written.ok ? reply(object()) : written;
   };
 
@@ -80,10 +85,7 @@ export async function writeRecords(
   behalf: Behalf,
   what: string,
 ): Promise<Result<void>> {
-  const compare = success.map(({ key }) => {
-    const to = store.view.get(key)?.modRevision ?? 0;
-    return { target: 'mod', key, is: '=', to } as const;
-  });
+  const compare = success.map(({ key }) => unchangedKey(store.view, key));
   const written = await store.transact({ compare, success }, inNameOf(behalf));
   if (!written.ok) return written;
   if (written.value.succeeded) return ok(undefined);

@@ -8,7 +8,7 @@ export interface UserPattern {
   /** Whether the pattern matches anywhere in the text. */
   readonly test: (text: string) => boolean;
   /** The matches, each with its end position. */
-  readonly findings: (text: string) => Iterable<Finding>;
+  readonly findings: (text: string) => Iterable<PatternMatch>;
   /**
    * Looks up capture groups by number or name; a group that did not match is empty. Undefined if the pattern does not
    * match.
@@ -16,7 +16,7 @@ export interface UserPattern {
   readonly groups: (text: string) => ((group: string) => string) | undefined;
 }
 
-export interface Finding {
+export interface PatternMatch {
   readonly text: string;
   readonly end: number;
 }
@@ -66,7 +66,7 @@ function automatonBytes(expression: RE2JS): number {
   return lazyDFA ? lazyDFA.maxMem - lazyDFA.memBudget : 0;
 }
 
-function* findingsOf(expression: RE2JS, text: string): Generator<Finding> {
+function* findingsOf(expression: RE2JS, text: string): Generator<PatternMatch> {
   const matcher = expression.matcher(text);
   while (matcher.find()) yield { text: matcher.group() ?? '', end: matcher.end() };
 }

@@ -1,5 +1,6 @@
 // `skein doctor`: finds problems of machines, links and workloads, each with its reason and what to do.
 
+import type { CheckResult } from '../../actors/index.ts';
 import type { Command } from '../shell/command.ts';
 import { agoText } from '../shell/durations.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
@@ -7,11 +8,7 @@ import { probeText, requestProbe } from './doctor-probe.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { visible } from '../output/table.ts';
 
-export interface Finding {
-  readonly severity: 'fault' | 'note';
-  readonly sentence: string;
-  readonly remedy?: string;
-}
+export type ShownResult = Pick<CheckResult, 'severity' | 'sentence' | 'remedy'>;
 
 /** An object of kind Diagnosis in skein.dev/v1. */
 export interface Diagnosis {
@@ -21,7 +18,7 @@ export interface Diagnosis {
     readonly direct: number;
     readonly relayed: number;
     readonly slowestMs?: number;
-    readonly findings: readonly Finding[];
+    readonly findings: readonly ShownResult[];
     readonly omitted: number;
     /** The last probe of each node, the newest first. */
     readonly probes?: readonly { readonly passed: boolean; readonly ageSeconds: number }[];
@@ -35,7 +32,7 @@ const DIAGNOSIS_TIMEOUT_MS = 15_000;
 
 const plural = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;
 
-export const findingLine = ({ severity, sentence, remedy }: Finding): string =>
+export const findingLine = ({ severity, sentence, remedy }: ShownResult): string =>
   `${severity === 'fault' ? 'fault' : 'note '}  ${visible(`${sentence}${remedy === undefined ? '' : ` -> ${remedy}`}`)}\n`;
 
 function lastProbesText({ status: { probes = [] } }: Diagnosis): string {

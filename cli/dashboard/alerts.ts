@@ -1,7 +1,7 @@
 // Alerts and silences: their order and state, and the requests that create and end a silence.
 
-import type { AnyObject, Subject } from './objects.ts';
-import type { ButtonRequest } from './requests.ts';
+import type { RemedyRequest, Subject } from '../../actors/objects/health/finding.ts';
+import type { AnyObject } from './objects.ts';
 
 export const SILENCES_PATH = '/apis/skein.dev/v1/alertsilences';
 
@@ -63,7 +63,7 @@ export const scopeText = ({ rule, name, selector }: SilenceScope): string =>
     .filter(Boolean)
     .join(' ');
 
-export function silenceRequest(scope: SilenceScope, seconds: number, why: string): ButtonRequest {
+export function silenceRequest(scope: SilenceScope, seconds: number, why: string): RemedyRequest {
   const given = Object.entries<string>({ ...scope })
     .map(([field, text]) => [field, text.trim()])
     .filter(([, text]) => text !== '');
@@ -72,7 +72,7 @@ export function silenceRequest(scope: SilenceScope, seconds: number, why: string
   return { label: 'Silence', method: 'POST', path: SILENCES_PATH, body };
 }
 
-export const endSilenceRequest = ({ metadata }: Silence): ButtonRequest => ({
+export const endSilenceRequest = ({ metadata }: Silence): RemedyRequest => ({
   label: 'End silence',
   method: 'DELETE',
   path: `${SILENCES_PATH}/${metadata?.name}`,

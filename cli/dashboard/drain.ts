@@ -1,16 +1,17 @@
 // The decisions of a drain: which pods are evicted, what each eviction loses, and how far the drain has come.
 
+import type { RemedyRequest } from '../../actors/objects/health/finding.ts';
 import { ownerOf, type Pod } from './objects.ts';
 import { hasEnded } from './pod-state.ts';
-import { mergePatch, type ButtonRequest } from './requests.ts';
+import { mergePatch } from './requests.ts';
 
-export const cordonRequest = (machine: string, isCordoned: boolean): ButtonRequest =>
+export const cordonRequest = (machine: string, isCordoned: boolean): RemedyRequest =>
   mergePatch(isCordoned ? 'Cordon' : 'Uncordon', `/api/v1/nodes/${machine}`, {
     spec: { unschedulable: isCordoned ? true : null },
   });
 
 /** The Eviction API checks disruption budgets. The uid protects a later pod of the same name. */
-export function evictionRequest({ metadata = {} }: Pod): ButtonRequest {
+export function evictionRequest({ metadata = {} }: Pod): RemedyRequest {
   const { name, namespace, uid } = metadata;
   return {
     label: 'Evict',

@@ -1,33 +1,12 @@
 // Turns the server's findings into what the first page shows: problems, notes, and a summary of one sentence.
 
+import type { FindingStatus, Remedy, Subject } from '../../actors/objects/health/finding.ts';
 import { asSentence, plural, type Health, type HealthOf } from './health.ts';
 import type { Machine } from './machines.ts';
-import { idOf, type Metadata, type Subject } from './objects.ts';
-import { permissionFor, type ButtonRequest } from './requests.ts';
+import { idOf, type Metadata } from './objects.ts';
+import { permissionFor } from './requests.ts';
 import type { Workload } from './workloads.ts';
 import { zoneOf } from './zones.ts';
-
-export interface Remedy {
-  readonly text: string;
-  readonly command?: string;
-  readonly request?: ButtonRequest;
-  readonly edit?: Subject;
-}
-
-/** The page cannot import actors/objects/health/finding.ts, which explains these fields. */
-interface FindingStatus {
-  readonly subject: Subject;
-  readonly rule: string;
-  readonly impact: keyof typeof HEALTH;
-  readonly title: string;
-  readonly cause?: string;
-  readonly evidence: readonly { readonly label: string; readonly lines: readonly string[] }[];
-  readonly affects: readonly (Subject & { readonly text: string })[];
-  readonly remedies: readonly Remedy[];
-  readonly since?: string;
-  readonly isAlerting?: boolean;
-  readonly silencedBy?: string;
-}
 
 /** An object of kind Finding in skein.dev/v1. */
 export interface ServedFinding {

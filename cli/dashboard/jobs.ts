@@ -1,8 +1,9 @@
 // Jobs and CronJobs: their runs, and the requests that start a run or suspend the schedule.
 
+import type { RemedyRequest } from '../../actors/objects/health/finding.ts';
 import { agoText } from '../shell/durations.ts';
 import { conditionOf, ownerOf, timeOf, type AnyObject, type Metadata } from './objects.ts';
-import { mergePatch, type ButtonRequest } from './requests.ts';
+import { mergePatch } from './requests.ts';
 import type { Workload } from './workloads.ts';
 
 export interface CronJob extends AnyObject {
@@ -44,7 +45,7 @@ export function runsOf(workloads: readonly Workload[], nowMs: number): readonly 
 }
 
 /** Creates the Job that `skein create job --from cronjob/NAME` would. The API server shortens a long name. */
-export function runNowRequest({ metadata = {}, spec }: CronJob): ButtonRequest {
+export function runNowRequest({ metadata = {}, spec }: CronJob): RemedyRequest {
   const { name, namespace, uid } = metadata;
   const { metadata: template, spec: jobSpec } = spec?.jobTemplate ?? {};
   return {
@@ -66,7 +67,7 @@ export function runNowRequest({ metadata = {}, spec }: CronJob): ButtonRequest {
 }
 
 /** Suspends a CronJob, or resumes a suspended one. */
-export function suspendRequest({ metadata = {}, spec }: CronJob): ButtonRequest {
+export function suspendRequest({ metadata = {}, spec }: CronJob): RemedyRequest {
   const suspend = spec?.suspend !== true;
   const path = `/apis/batch/v1/namespaces/${metadata.namespace}/cronjobs/${metadata.name}`;
   return mergePatch(suspend ? 'Suspend' : 'Resume', path, { spec: { suspend } });

@@ -1,5 +1,7 @@
 // The types of Kubernetes objects, with only the fields that the dashboard reads.
 
+import type { Subject } from '../../actors/objects/health/finding.ts';
+
 export interface Metadata {
   readonly name?: string;
   readonly namespace?: string;
@@ -155,13 +157,6 @@ export interface Peer extends AnyObject {
       readonly pods: number;
     };
   };
-}
-
-/** Names an object. The namespace is empty if the object has none. */
-export interface Subject {
-  readonly kind: string;
-  readonly namespace: string;
-  readonly name: string;
 }
 
 export const idOf = ({ kind, namespace, name }: Subject): string => `${namespace}/${kind}/${name}`;

@@ -1,13 +1,6 @@
 // The API requests that buttons send, and the permission that each needs.
 
-export interface ButtonRequest {
-  /** The text of the button. */
-  readonly label: string;
-  readonly method: 'POST' | 'PATCH' | 'DELETE';
-  readonly path: string;
-  readonly contentType?: string;
-  readonly body?: unknown;
-}
+import type { RemedyRequest } from '../../actors/objects/health/finding.ts';
 
 /** The resource attributes of an access review. */
 export type Permission = Readonly<
@@ -26,7 +19,7 @@ const RESOURCE_PATH = new RegExp(
 export function permissionFor({
   method,
   path,
-}: Pick<ButtonRequest, 'method' | 'path'>): Permission | undefined {
+}: Pick<RemedyRequest, 'method' | 'path'>): Permission | undefined {
   const match = RESOURCE_PATH.exec(path);
   if (match === null || !Object.hasOwn(VERBS, method)) return undefined;
   const [, group = '', namespace = '', resource = '', name = '', subresource = ''] = match;
@@ -34,7 +27,7 @@ export function permissionFor({
   return { verb, group, namespace, resource, name: decodeURIComponent(name), subresource };
 }
 
-export const mergePatch = (label: string, path: string, body: unknown): ButtonRequest => ({
+export const mergePatch = (label: string, path: string, body: unknown): RemedyRequest => ({
   label,
   method: 'PATCH',
   path,

@@ -1,6 +1,7 @@
 // Parses and builds the URL fragment, which selects the page and its object.
 
-import { idOf, type Subject } from './objects.ts';
+import type { Subject } from '../../actors/objects/health/finding.ts';
+import { idOf } from './objects.ts';
 
 /** The pages that have no parameter, by the name in their URL. */
 const PLAIN_PAGES = ['map', 'machines', 'services', 'storage', 'jobs', 'alerts'] as const;

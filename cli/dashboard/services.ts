@@ -1,7 +1,8 @@
 // Services with their addresses, ports and ready endpoints.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
-import { subjectOf, type AnyObject, type Subject } from './objects.ts';
+import type { Subject } from '../../actors/objects/health/finding.ts';
+import { subjectOf, type AnyObject } from './objects.ts';
 import { zoneOf } from './zones.ts';
 
 export interface EndpointSlice extends AnyObject {

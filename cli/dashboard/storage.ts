@@ -1,7 +1,8 @@
 // Claims and volumes: their size, the machines that have their data, and the state of their replication.
 
+import type { Subject } from '../../actors/objects/health/finding.ts';
 import { amountOf } from './amounts.ts';
-import type { AnyObject, Condition, Subject } from './objects.ts';
+import type { AnyObject, Condition } from './objects.ts';
 import { conditionOf, idOf, subjectOf } from './objects.ts';
 import type { Workload } from './workloads.ts';
 

@@ -2,7 +2,8 @@
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
-import { subjectOf, type AnyObject, type Subject } from './objects.ts';
+import type { Subject } from '../../actors/objects/health/finding.ts';
+import { subjectOf, type AnyObject } from './objects.ts';
 
 interface Reference {
   readonly kind?: string;

@@ -1,8 +1,11 @@
 // The records in the log that say on which peer each replica lives; the leader writes them before a replica may follow.
 
+import { z } from 'zod';
 import type { ReplicaId } from '../raft/types.ts';
+import { absentKey, atRevision } from '../store/compares.ts';
 import { prefixEnd } from '../store/store.ts';
-import type { KeyValue, Operation, StoreView, Transaction } from '../store/store.ts';
+import type { Operation, StoreView, Transaction } from '../store/store.ts';
+import { defineRecords } from '../store/typed-record.ts';
 import type { Sender, ReplicaTraits } from './protocol.ts';
 
 export interface ReplicaRecord extends ReplicaTraits {
@@ -17,29 +20,25 @@ const end = prefixEnd(prefix);
 export const isReplicaKey = (key: string): boolean => key.startsWith(prefix);
 export const replicaKey = (replica: ReplicaId): string => `${prefix}${replica}`;
 
-/** Records are read with each tick but hardly ever change, so each version of a key is parsed once. */
-const parsed = new WeakMap<KeyValue, ReplicaRecord>();
+export const storedReplicas = defineRecords<ReplicaRecord>(
+  prefix,
+  z.object({
+    replica: z.number(),
+    peer: z.string(),
+    domain: z.string(),
+    life: z.number().exactOptional(),
+    isWitness: z.literal(true).exactOptional(),
+  }),
+);
 
-function parse(kv: KeyValue): ReplicaRecord {
-  let record = parsed.get(kv);
-  if (record === undefined) {
-    record = JSON.parse(kv.value) as ReplicaRecord;
-    parsed.set(kv, record);
-  }
-  return record;
-}
+export const replicaRecord = (view: StoreView, replica: ReplicaId): ReplicaRecord | undefined =>
+  storedReplicas.at(String(replica)).read(view);
 
 /** All replicas of the zone, oldest first. If a peer has two, the later one counts. */
 export function replicaRecords(view: StoreView): readonly ReplicaRecord[] {
   return [...view.range(prefix, end).kvs]
     .sort((a, b) => a.createRevision - b.createRevision)
-    .map(parse);
-}
-
-/** The record of a replica, if there is one. */
-export function replicaRecord(view: StoreView, replica: ReplicaId): ReplicaRecord | undefined {
-  const kv = view.get(replicaKey(replica));
-  return kv === undefined ? undefined : parse(kv);
+    .map(storedReplicas.decode);
 }
 
 export function recordReplica({ replica, peer, life }: Sender, traits: ReplicaTraits): Transaction {
@@ -47,8 +46,8 @@ export function recordReplica({ replica, peer, life }: Sender, traits: ReplicaTr
   const { domain, isWitness } = traits;
   const record: ReplicaRecord = { replica, peer, domain, life, ...(isWitness && { isWitness }) };
   return {
-    compare: [{ target: 'create', key, is: '=', to: 0 }],
-    success: [{ type: 'put', key, value: JSON.stringify(record) }],
+    compare: [absentKey(key)],
+    success: [storedReplicas.at(String(replica)).put(record)],
   };
 }
 
@@ -60,10 +59,10 @@ export function recordIncarnation(
 ): Transaction {
   const key = replicaKey(replica);
   const kv = view.get(key)!;
-  const record: ReplicaRecord = { ...parse(kv), life: incarnation };
+  const record: ReplicaRecord = { ...storedReplicas.decode(kv), life: incarnation };
   return {
-    compare: [{ target: 'mod', key, is: '=', to: kv.modRevision }],
-    success: [{ type: 'put', key, value: JSON.stringify(record) }],
+    compare: [atRevision(key, kv.modRevision)],
+    success: [storedReplicas.at(String(replica)).put(record)],
   };
 }
 
@@ -77,7 +76,7 @@ export function onlyReplica(before: ReplicaRecord | undefined, replica: ReplicaI
   if (before === undefined) return { compare: [], success: others };
   const { life: _, ...kept } = before;
   const record: ReplicaRecord = { ...kept, replica };
-  return { compare: [], success: [...others, { type: 'put', key, value: JSON.stringify(record) }] };
+  return { compare: [], success: [...others, storedReplicas.at(String(replica)).put(record)] };
 }
 
 /**

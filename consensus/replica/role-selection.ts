@@ -3,7 +3,9 @@
 //   joins --the zone has too few full peers, and the state fits--> full --state too large, or too many--> light
 //     '--otherwise--> light --the zone has too few full peers, and the state fits easily--> full
 
+import { z } from 'zod';
 import type { StoreView } from '../store/store.ts';
+import { defineRecord } from '../store/typed-record.ts';
 
 /** In a zone of up to this many peers, every peer with enough memory is a full peer. Larger zones keep as many. */
 const FULL_PEERS = 48;
@@ -20,13 +22,14 @@ const REPLACE_AFTER_MS = 150_000;
 /** The state's size as a fraction of a peer's limit. The gaps keep a peer from changing its role back and forth. */
 const FILL = { promoteBelow: 0.5, admitBelow: 0.7, releaseAbove: 0.8 } as const;
 
-export const fullPeersKey = '/skein/zone/full-peers';
+export const fullPeersRecord = defineRecord(
+  '/skein/zone/full-peers',
+  z.object({ count: z.number().optional() }),
+);
 
 /** The number of full peers that an administrator has set; undefined if the zone chooses it. */
-export function fullPeersSetting(view: Pick<StoreView, 'get'>): number | undefined {
-  const kv = view.get(fullPeersKey);
-  return kv && (JSON.parse(kv.value) as { readonly count?: number }).count;
-}
+export const fullPeersSetting = (view: Pick<StoreView, 'get'>): number | undefined =>
+  fullPeersRecord.read(view)?.count;
 
 export const wantedFullPeers = (peers: number, setting: number | undefined): number =>
   Math.max(setting ?? FULL_PEERS, Math.ceil(peers / PEERS_PER_FULL_PEER));

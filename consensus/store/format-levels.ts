@@ -10,6 +10,7 @@
 // To store something in a new way, add it to the newest level here, if that was not released yet. Keep reading and
 // writing the old way, and write the new one where `hasLevelFeature(view, 'its-name')`.
 
+import { unchangedKey } from './compares.ts';
 import type { StoreView, Transaction } from './store.ts';
 
 /** The features that each level introduces, and the commit that first wrote each. */
@@ -111,6 +112,6 @@ export const hasLevelFeature = (view: Records, novelty: LevelFeature): boolean =
 
 /** Raises the zone's level, unless it was changed meanwhile. The first release can apply this, too. */
 export const raiseLevel = (view: Records, level: number): Transaction => ({
-  compare: [{ target: 'mod', key: levelKey, is: '=', to: view.get(levelKey)?.modRevision ?? 0 }],
+  compare: [unchangedKey(view, levelKey)],
   success: [{ type: 'put', key: levelKey, value: String(level) }],
 });

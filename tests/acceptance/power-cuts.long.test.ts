@@ -3,18 +3,14 @@
 
 import assert from 'node:assert/strict';
 import { eventually } from '../until.ts';
-import {
-  followFailoverTutorial,
-  LOSS_LIMIT_MS,
-  OUTAGE_LIMIT_MS,
-  PAUSE_LIMIT_MS,
-} from './failover-tutorial.ts';
+import { followFailoverTutorial, LOSS_LIMIT_MS, OUTAGE_LIMIT_MS } from './failover-tutorial.ts';
 import { checkLoss, longestPauseMs, missingOrders, moveStatus } from './order-checks.ts';
 import type { Customer, Order } from './order-checks.ts';
 import { ZONES } from './shop-checks.ts';
 import { useSite } from './site-fixture.ts';
 import type { Site } from './site.ts';
 
+const PAUSE_LIMIT_MS = 15_000;
 const ROUNDS = Number(process.env['SKEIN_ROUNDS'] ?? 100);
 const ROUNDS_PER_POWER_CUT = 5;
 const ROUND_TIMEOUT_MS = 180_000;

@@ -1,7 +1,7 @@
 // `skein doctor` against an API server whose diagnosis the test supplies: its output, exit codes and values.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import { diagnosisText, type Diagnosis, type Finding } from '../../cli/commands/doctor.ts';
+import { diagnosisText, type Diagnosis, type ShownResult } from '../../cli/commands/doctor.ts';
 import { ok } from '../../runtime/index.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
 
@@ -15,12 +15,12 @@ const healthy: Diagnosis['status'] = {
   omitted: 0,
 };
 
-const fault: Finding = {
+const fault: ShownResult = {
   severity: 'fault',
   sentence: 'a and c have no link (a to c: h:1: no answer)',
   remedy: 'let TCP in at h:1',
 };
-const note: Finding = { severity: 'note', sentence: 'no two peers exchange datagrams' };
+const note: ShownResult = { severity: 'note', sentence: 'no two peers exchange datagrams' };
 
 describe('the doctor', function () {
   let api: ApiServer;

@@ -229,7 +229,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   ],
   'a token or certificate is refused': [
     ['actors/objects/users/credentials', 'revokedAtMs === undefined', 'true', 'actors/peer/users/feature'],
-    ['actors/objects/users/credentials', '?? credentialIn(view, id, zone)', '', 'actors/peer/users/feature'],
+    ['actors/objects/users/credentials', '?? revocationIn(view, id, zone)', '', 'actors/peer/users/feature'],
     ['actors/zone/users/user-mirror', "type === 'certificate' &&", 'false &&', 'actors/peer/users/feature'],
     ['actors/api/users/credential-checks', '[`X509=${idOf(hash)}`]', '[]', 'actors/peer/users/feature'],
     ['actors/zone/pki/bearer-token', 'claims.expiresAtMs > nowMs', 'true', 'actors/zone/pki/bearer-token'],

@@ -14,6 +14,7 @@ import {
   type Signal,
   type SimulatedPeer,
   type Simulation,
+  type Spawn,
 } from '../../runtime/index.ts';
 
 export interface World {
@@ -84,3 +85,16 @@ export const fall =
 export function at<M>(system: ActorSystem, path: string, peer = system.peer): ActorRef<M> {
   return system.ref<M>(formatAddress({ peer, path }));
 }
+
+/** The `spawn` of a new actor system on a simulated peer, for tests of reconcile loops. */
+export const spawnOn = ({ clock, random, dispatcher }: SimulatedPeer): Spawn =>
+  createActorSystem({
+    peer: 'loops',
+    clock,
+    random,
+    dispatcher,
+    log: createRingLogger(clock, 10),
+    onFailure: (path, error) => {
+      throw new Error(`${path} failed`, { cause: error });
+    },
+  }).spawn;

@@ -5,16 +5,16 @@ import { holdAuthority, type AuthorityHolder } from '../../actors/zone/pki/autho
 import { authorityPurpose, encodeAuthority } from '../../actors/zone/pki/certificate-authority.ts';
 import {
   clusterKey,
-  parseCluster,
+  clusterRecord,
   peerKey,
   rotationKey,
   sealedAuthorityKey,
 } from '../../actors/zone/pki/records.ts';
-import type { ClusterRecord, RotationRequest } from '../../actors/zone/pki/records.ts';
+import type { ClusterRecord, RotationAction } from '../../actors/zone/pki/records.ts';
 import { createAuthority, prolongAuthority } from '../../actors/zone/pki/new-authority.ts';
 import type { NewAuthority } from '../../actors/zone/pki/new-authority.ts';
-import { leadRotation } from '../../actors/zone/pki/rotation/rotation-leader.ts';
-import { followRotation } from '../../actors/zone/pki/rotation/rotation-follower.ts';
+import { rotationLeader } from '../../actors/zone/pki/rotation/rotation-leader.ts';
+import { rotationFollower } from '../../actors/zone/pki/rotation/rotation-follower.ts';
 import { keysOf, signersOf } from '../../actors/zone/pki/rotation/rotation.ts';
 import {
   createApiAuthority,
@@ -22,6 +22,7 @@ import {
   periodOf,
 } from '../../actors/zone/pki/x509-authority.ts';
 import { generateSealingKey, seal } from '../../mesh/index.ts';
+import { spawnLoop } from '../../runtime/index.ts';
 import { createCluster, type Cluster, type UpMember } from './cluster.ts';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
@@ -48,25 +49,29 @@ async function zone({ seed, size, given }: Zone) {
   const holding = new Map<string, AuthorityHolder>();
   /** The last cluster record that each peer applied. */
   const taken = new Map<string, ClusterRecord>();
-  cluster.onUp(({ name }, { store, objects, mesh }) => {
+  cluster.onUp(({ name }, { store, objects, mesh, system }) => {
     const { clock } = cluster.up().find((member) => member.name === name)!.life.host;
     const parts = { store, objects, clock, log: cluster.log };
     const keeping = holdAuthority({ ...parts, self: name, sealingKey: sealing.get(name)! });
     holding.set(name, keeping);
     const isAlive = (peer: string): boolean =>
       peer === name || mesh.member(peer)?.status === 'alive';
-    leadRotation({
-      ...parts,
-      authority: keeping.current,
-      create: () => Promise.resolve(second),
-      prolong: () => Promise.resolve(later),
-      isAlive,
-    });
+    spawnLoop(
+      system.spawn,
+      'rotation-leader',
+      rotationLeader({
+        ...parts,
+        authority: keeping.current,
+        create: () => Promise.resolve(second),
+        prolong: () => Promise.resolve(later),
+        isAlive,
+      }),
+    );
     const take = (): Promise<boolean> => {
-      taken.set(name, parseCluster(store.view.get(clusterKey)!.value));
+      taken.set(name, clusterRecord.read(store.view)!);
       return Promise.resolve(true);
     };
-    followRotation({ store, self: name, clock, take });
+    spawnLoop(system.spawn, 'rotation-follower', rotationFollower({ store, self: name, take }));
   });
   for (const member of cluster.members()) cluster.start(member);
   const until = async (holds: () => boolean): Promise<void> => {
@@ -101,8 +106,7 @@ async function zone({ seed, size, given }: Zone) {
     assert.ok(isDone);
   };
   await write(put(clusterKey, JSON.stringify(record)), ...boxes.flat());
-  const clusterAt = ({ life }: UpMember) =>
-    parseCluster(life.peer.store.view.get(clusterKey)!.value);
+  const clusterAt = ({ life }: UpMember) => clusterRecord.read(life.peer.store.view)!;
   return {
     cluster,
     first,
@@ -110,7 +114,7 @@ async function zone({ seed, size, given }: Zone) {
     clusterAt,
     heldBy: ({ name: peer }: UpMember) => holding.get(peer)!.current(),
     takenBy: ({ name: peer }: UpMember) => taken.get(peer),
-    wish: (wish: RotationRequest['wish']) => write(put(rotationKey, JSON.stringify({ wish }))),
+    wish: (wish: RotationAction) => write(put(rotationKey, JSON.stringify({ wish }))),
   };
 }
 

@@ -5,8 +5,7 @@
 
 import { SkeinError } from '../../../runtime/index.ts';
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
-import { charterKey, charterOf, ownZone } from '../../objects/federation/charter.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import { charterOf, charterRecord, ownZone } from '../../objects/federation/charter.ts';
 import { createTokenReview } from '../accounts/token-review.ts';
 import type { ApiHandler, UpgradeOutcome } from '../api-server.ts';
 import { authenticate, isAnonymous } from '../authentication.ts';
@@ -133,11 +132,7 @@ export function withAllZones(
     clock,
     charterVersion: () => charterOf(store.view)?.version,
     onChange: (changed) => {
-      const watcher = { events: changed, skipped: changed };
-      const stops = [
-        links.onZones(changed),
-        watchAlways(store, charterKey, `${charterKey}\0`, watcher),
-      ];
+      const stops = [links.onZones(changed), charterRecord.watch(store, changed)];
       return () => stops.forEach((stop) => stop());
     },
   };

@@ -8,9 +8,9 @@ import { isObject } from '../../../runtime/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
 import { requestFromZone, type FederationLinks } from '../../../mesh/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
+import { syncedNamespacesOf } from '../../objects/federation/mirror-cursors.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
 import { ownZone, spreadOf } from '../../objects/federation/charter.ts';
-import { syncedNamespacesPrefix } from '../../objects/federation/home-zone.ts';
 import { originsPrefix, readOrigin } from '../../objects/federation/mirror-origins.ts';
 import { answer, answerObject, type Exchange } from '../exchange.ts';
 import { warningHeader } from '../reads/revisions.ts';
@@ -122,8 +122,7 @@ function askedOf(
  * zone has published all objects.
  */
 function isOfHome({ store }: Exchange['gateway'], home: string, namespace: string): boolean {
-  const synced = store.view.get(syncedNamespacesPrefix + home)?.value ?? '{}';
-  const [term] = (JSON.parse(synced) as Record<string, readonly number[]>)[namespace] ?? [];
+  const [term] = syncedNamespacesOf(store.view, home)[namespace] ?? [];
   return term !== undefined && term === spreadOf(store.view, namespace)?.term;
 }
 

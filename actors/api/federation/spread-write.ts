@@ -1,7 +1,7 @@
 // Decides which writes belong to another zone: those of objects in a spread namespace with a remote home zone.
 
 import { isObject } from '../../../runtime/index.ts';
-import type { Compare, Operation } from '../../../consensus/index.ts';
+import { unchangedKey, type Compare, type Operation } from '../../../consensus/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { objectKey, storeKey } from '../../objects/store/object-keys.ts';
 import { isOptionalKind, RUNS_ONCE } from '../../objects/federation/mirrored-kinds.ts';
@@ -73,10 +73,7 @@ export function heldHome(exchange: Exchange): readonly Compare[] {
     if (isOwn(exchange)) return [];
     throw unavailable(`the home zone is now ${spread.home}: nothing was changed, try again`);
   }
-  return [charterKey, handoverKey].map((key) => {
-    const to = view.get(key)?.modRevision ?? 0;
-    return { target: 'mod', key, is: '=', to };
-  });
+  return [charterKey, handoverKey].map((key) => unchangedKey(view, key));
 }
 
 /** Records that another zone runs the workload whose creation that zone replays. */

@@ -1,10 +1,9 @@
 // Authenticates invited users, refuses revoked credentials, and cuts the open connections of those revoked later.
 
 import { z } from 'zod';
-import { hasLevelFeature, prefixEnd, type Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, watchPrefix, type Store } from '../../../consensus/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import {
   credentialsOf,
   loginId,
@@ -96,7 +95,7 @@ function createConnectionGuard(store: Store): (user: User, connection: OpenConne
       if (whyRevoked(store.view, user) !== undefined) connection.cut();
     }
   };
-  watchAlways(store, usersRoot, prefixEnd(usersRoot), { events: check, skipped: check });
+  watchPrefix(store, usersRoot, check);
   return (user, connection) => {
     const entry = { user, connection };
     open.add(entry);

@@ -1,7 +1,7 @@
 // POST of a new object.
 
 import type { Pod, Service } from 'kubernetes-types/core/v1.d.ts';
-import { hasLevelFeature } from '../../../consensus/index.ts';
+import { atRevision, hasLevelFeature } from '../../../consensus/index.ts';
 import { isObject, SkeinError } from '../../../runtime/index.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
 import { isCustom, type KubernetesObject } from '../../kinds/kinds.ts';
@@ -82,7 +82,7 @@ function inNamespace(exchange: Exchange, caughtUp: number | undefined): Also | u
   }
   const key = storeKey({ kind: 'Namespace', namespace: '', name: route.namespace });
   const to = Number(namespace.metadata?.resourceVersion);
-  return { compare: [{ target: 'mod', key, is: '=', to }], success: [] };
+  return { compare: [atRevision(key, to)], success: [] };
 }
 
 /** Makes the new object, again for each attempt. May throw a StatusError. */

@@ -1,7 +1,12 @@
 // Writes and CustomResourceDefinitions: a definition gets its accepted names when it is written, and a custom resource
 // is written under the definition that it was validated against, or not at all.
 
-import { prefixEnd, type Compare, type Transaction } from '../../../consensus/index.ts';
+import {
+  atRevision,
+  noWritesAfter,
+  type Compare,
+  type Transaction,
+} from '../../../consensus/index.ts';
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { withAcceptedNames } from '../../kinds/custom/accepted-names.ts';
 import { isCustom, type KubernetesObject } from '../../kinds/kinds.ts';
@@ -50,13 +55,7 @@ export function namedDefinition(
   const definition = object as CustomResourceDefinition;
   if (definition.status?.acceptedNames === undefined) checkDefinitionLimits(exchange, object);
   const key = storePrefix(KIND);
-  const unchanged: Compare = {
-    target: 'mod',
-    key,
-    end: prefixEnd(key),
-    is: '<',
-    to: view.revision() + 1,
-  };
+  const unchanged: Compare = noWritesAfter(key, view.revision());
   const now = timestamp(gateway.clock.wallMs());
   return {
     object: withAcceptedNames(definition, definitionsOfGroup(view, definition.spec.group), now),
@@ -70,7 +69,7 @@ const definitionKey = (name: string): string => storeKey({ kind: KIND, namespace
 export function underDefinition({ definition }: Exchange): readonly Compare[] {
   const { id, definedAt } = definition;
   if (!isCustom(id) || definedAt === undefined) return [];
-  return [{ target: 'mod', key: definitionKey(id), is: '=', to: definedAt }];
+  return [atRevision(definitionKey(id), definedAt)];
 }
 
 /** Thrown when a definition, a webhook or a policy changed meanwhile. The request is handled again. */

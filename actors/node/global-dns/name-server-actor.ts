@@ -6,14 +6,13 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
-import { charterKey, charterOf, ownZone } from '../../objects/federation/charter.ts';
+import { charterOf, charterRecord, ownZone } from '../../objects/federation/charter.ts';
 import type { DelegatedDomain } from '../../objects/global-dns/delegated-domain.ts';
 import { challengeRecords } from '../../objects/global-dns/dns-challenges.ts';
 import { domainsOf, type ZoneEndpoint } from '../../objects/global-dns/domains.ts';
 import { CHALLENGES_SECRET } from '../../objects/ingress/acme-challenges.ts';
 import type { RouteWatch } from '../../objects/ingress/route-watch.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import { domainData, groupNames, targetsOf, type NameGroup } from './domain-plan.ts';
 import { healthAfter, targetKey, type HealthTable } from './endpoint-selection.ts';
 import type { DomainData, NameServerHost, ProbeTarget, RunningNameServer } from './name-server.ts';
@@ -77,7 +76,6 @@ type Ctx = Context<NameServerMessage>;
 export const nameServerActor: Actor<NameServerMessage, NameServerState, NameServerOptions> = {
   start: (options, ctx) => {
     const changed = (): void => ctx.self.tell({ type: 'changed' });
-    const watcher = { events: changed, skipped: changed };
     changed();
     ctx.run(
       () => options.caughtUp,
@@ -85,7 +83,7 @@ export const nameServerActor: Actor<NameServerMessage, NameServerState, NameServ
     );
     return {
       ...options,
-      stops: [watchAlways(options.store, charterKey, `${charterKey}\0`, watcher)],
+      stops: [charterRecord.watch(options.store, changed)],
       stopWatching: undefined,
       addresses: [],
       server: undefined,

@@ -1,5 +1,6 @@
 // Runs all checks on one examination. To add a check, write a file in checks/ and name it here.
 
+import type { CheckResult } from '../../objects/health/finding.ts';
 import { apiServiceCheck } from './checks/api-service-check.ts';
 import { backupCheck } from './checks/backup-check.ts';
 import { certificateCheck } from './checks/certificate-check.ts';
@@ -32,8 +33,7 @@ import { heldVolumeCheck, lostClaimCheck, volumeCheck } from './checks/volume-ch
 import { watchCheck } from './checks/watch-check.ts';
 import { webhookCheck } from './checks/webhook-check.ts';
 import { zoneCheck } from './checks/zone-check.ts';
-import type { Examination } from './examination.ts';
-import type { Check, Finding } from './finding.ts';
+import type { Check, Examination } from './examination.ts';
 import type { MachineSurvey } from './machine-survey.ts';
 import { hasPassed } from './probe-result.ts';
 
@@ -103,7 +103,7 @@ export interface Diagnosis {
   readonly direct: number;
   readonly relayed: number;
   readonly slowestMs?: number;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly CheckResult[];
   /** The number of findings beyond the limit. */
   readonly omitted: number;
   /** The last probe of each node that was probed, the newest first. Absent if none was. */
@@ -142,7 +142,7 @@ export function diagnose(examination: Examination): Diagnosis {
 }
 
 /** Preflight: finds what would stop a peer from working on this machine. */
-export function diagnoseMachine(name: string, machine: MachineSurvey): readonly Finding[] {
+export function diagnoseMachine(name: string, machine: MachineSurvey): readonly CheckResult[] {
   const links = { direct: 0, relayed: 0, crooked: [], omitted: 0, datagrams: 0, noDatagrams: [] };
   const clock = { wallMs: 0, aheadMs: 0, inexactMs: 0 };
   const peer = { peer: name, name, version: '', addresses: [], ...clock, ...links, machine };

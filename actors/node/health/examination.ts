@@ -1,5 +1,6 @@
 // Gathers the data for `skein doctor`: asks every member for its report, many at a time and with a timeout.
 
+import type { CheckResult } from '../../objects/health/finding.ts';
 import { VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
 import type { Member, Mesh, PeerId } from '../../../mesh/index.ts';
 import { formatAddress, mapConcurrently } from '../../../runtime/index.ts';
@@ -55,14 +56,11 @@ interface PendingRollback {
   readonly zone: string;
 }
 
-/** A finding that concerns no peer of this zone. */
-export interface FederationProblem {
-  readonly check: string;
-  readonly severity: 'fault' | 'note';
-  readonly about?: string;
-  readonly sentence: string;
-  readonly remedy?: string;
-}
+/** A check for one kind of problem. Pure. */
+export type Check = (examination: Examination) => readonly CheckResult[];
+
+/** A result that concerns no peer of this zone. */
+export type FederationProblem = Omit<CheckResult, 'peers'>;
 
 /** The data for all checks. */
 export interface Examination {

@@ -1,10 +1,9 @@
-// The actor that replicates loaded images to two peers: fetches the blobs that this peer should store, and deletes
+// The loop that replicates loaded images to two peers: fetches the blobs that this peer should store, and deletes
 // unused ones.
 //
 //   reconcile each minute, or when images are added or removed --> fetch blobs one by one --> reconcile again
 
-import { unreachable } from '../../../runtime/index.ts';
-import type { Actor, Context, Result, SkeinError } from '../../../runtime/index.ts';
+import { asSkeinError, type LoopDefinition, type SkeinError } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import { fetchImage, type FetchBlob } from './blob-fetcher.ts';
 import { holdsLoadedImage } from './blob-sources.ts';
@@ -25,95 +24,47 @@ export interface LoadedImagesOptions {
   readonly watch: (changed: () => void) => () => void;
 }
 
-type LoadedImagesMessage =
-  | { readonly type: 'reconcile' }
-  | { readonly type: 'reconciled'; readonly outcome: Result<void> };
-
-interface LoadedImagesState extends LoadedImagesOptions {
+export function loadedImagesLoop(options: LoadedImagesOptions): LoopDefinition {
+  const { loadedBlobs, self, fetchBlob } = options;
   /** Since when each peer has been down. */
-  readonly goneMs: Map<string, number>;
-  isBusy: boolean;
-  /** Whether images have changed during the current pass. */
-  isStale: boolean;
-  /** The last logged reason why an image was missing. */
-  lastReported: string | undefined;
-  readonly stop: () => void;
-}
+  const goneMs = new Map<string, number>();
+  let lastReported: string | undefined;
 
-export const loadedImagesActor: Actor<LoadedImagesMessage, LoadedImagesState, LoadedImagesOptions> =
-  {
-    start: (options, ctx) => {
-      ctx.self.tell({ type: 'reconcile' });
-      const stop = options.watch(() => ctx.self.tell({ type: 'reconcile' }));
-      return {
-        ...options,
-        goneMs: new Map(),
-        isBusy: false,
-        isStale: false,
-        lastReported: undefined,
-        stop,
-      };
-    },
-    receive: (state, message, ctx) => {
-      switch (message.type) {
-        case 'reconcile':
-          reconcile(state, ctx);
-          return state;
-        case 'reconciled':
-          state.isBusy = false;
-          logOnce(state, message.outcome, ctx);
-          if (state.isStale) reconcile(state, ctx);
-          return state;
-        default:
-          return unreachable(message);
-      }
-    },
-    stopped: ({ stop }) => stop(),
+  const presentPeers = (nowMs: number): readonly string[] => {
+    const peers = options.peers();
+    for (const { peer, isAlive } of peers) {
+      if (isAlive) goneMs.delete(peer);
+      else if (!goneMs.has(peer)) goneMs.set(peer, nowMs);
+    }
+    return peers
+      .map(({ peer }) => peer)
+      .filter((peer) => nowMs - (goneMs.get(peer) ?? nowMs) < HOLDER_TIMEOUT_MS);
   };
 
-/** In a zone restored from a backup, an image may be missing until a user loads it again. */
-function logOnce(
-  state: LoadedImagesState,
-  outcome: Result<void>,
-  { log }: Context<LoadedImagesMessage>,
-): void {
-  const why = outcome.ok ? undefined : outcome.error.message;
-  if (why !== undefined && why !== state.lastReported)
-    log.warn('failed to replicate a loaded image to this peer; retrying', { why });
-  state.lastReported = why;
-}
+  /** Resolves with the first error. An image that no peer has any more does not block the others. */
+  const replicate = async (nowMs: number): Promise<SkeinError | undefined> => {
+    const present = presentPeers(nowMs);
+    const all = options.loaded();
+    await loadedBlobs.removeOthers(
+      new Set(all.flatMap(({ blobs }) => blobs.map(({ digest }) => digest))),
+    );
+    let first: SkeinError | undefined;
+    for (const image of all.filter(({ digest }) => holdsLoadedImage(digest, self, present))) {
+      const fetched = await fetchImage(fetchBlob, image);
+      if (!fetched.ok) first ??= fetched.error;
+    }
+    return first;
+  };
 
-function reconcile(state: LoadedImagesState, ctx: Context<LoadedImagesMessage>): void {
-  ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
-  state.isStale = state.isBusy;
-  if (state.isBusy) return;
-  const { loadedBlobs, self, goneMs } = state;
-  const nowMs = ctx.clock.monotonicMs();
-  const present = state.peers().flatMap(({ peer, isAlive }) => {
-    if (isAlive) goneMs.delete(peer);
-    else if (!goneMs.has(peer)) goneMs.set(peer, nowMs);
-    return isAlive || nowMs - goneMs.get(peer)! < HOLDER_TIMEOUT_MS ? [peer] : [];
-  });
-  const all = state.loaded();
-  const own = all.filter(({ digest }) => holdsLoadedImage(digest, self, present));
-  state.isBusy = true;
-  ctx.run(
-    async () => {
-      await loadedBlobs.removeOthers(
-        new Set(all.flatMap(({ blobs }) => blobs.map(({ digest }) => digest))),
-      );
-      await completeAll(state, own);
+  return {
+    watch: ({ wake }) => [options.watch(wake)],
+    step: async ({ clock, log }) => {
+      const why = (await replicate(clock.monotonicMs()).catch(asSkeinError))?.message;
+      // In a zone restored from a backup, an image may be missing until a user loads it again.
+      if (why !== undefined && why !== lastReported)
+        log.warn('failed to replicate a loaded image to this peer; retrying', { why });
+      lastReported = why;
+      return RECONCILE_INTERVAL_MS;
     },
-    (outcome) => ({ type: 'reconciled', outcome }),
-  );
-}
-
-/** An image that no peer has any more does not block the others. Throws the first error. */
-async function completeAll(state: LoadedImagesState, own: readonly LoadedImage[]): Promise<void> {
-  const missing: SkeinError[] = [];
-  for (const image of own) {
-    const fetched = await fetchImage(state.fetchBlob, image);
-    if (!fetched.ok) missing.push(fetched.error);
-  }
-  if (missing[0] !== undefined) throw missing[0];
+  };
 }

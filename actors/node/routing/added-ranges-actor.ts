@@ -6,8 +6,7 @@
 import type { Store } from '../../../consensus/index.ts';
 import { ok, type Actor, type Context, type Result } from '../../../runtime/index.ts';
 import { widestRanges } from '../../values/cidr.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
-import { addedRanges, addedRangesKey } from '../../objects/routing/added-ranges.ts';
+import { addedRanges, addedRangesRecord } from '../../objects/routing/added-ranges.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
 import type { RulesetChange, Ruleset } from './nftables/ruleset.ts';
 import { PROXY_LISTENERS } from './policies/base-rules.ts';
@@ -59,10 +58,9 @@ interface AddedRangesState extends AddedRangesOptions {
 export const addedRangesActor: Actor<AddedRangesMessage, AddedRangesState, AddedRangesOptions> = {
   start: (options, ctx) => {
     const changed = (): void => ctx.self.tell({ type: 'changed' });
-    const watcher = { events: changed, skipped: changed };
     changed();
     ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
-    const stop = watchAlways(options.store, addedRangesKey, `${addedRangesKey}\0`, watcher);
+    const stop = addedRangesRecord.watch(options.store, changed);
     return { ...options, stop, refused: new Set() };
   },
   receive: (state, message, ctx) => {

@@ -1,6 +1,6 @@
 // Removes several pods from their node's allocation record, in the transaction that deletes them or after it.
 
-import type { StoreView, Transaction } from '../../../consensus/index.ts';
+import { atRevision, type StoreView, type Transaction } from '../../../consensus/index.ts';
 import { allocationKey, readAllocation } from '../scheduling/allocation.ts';
 
 /**
@@ -17,7 +17,7 @@ export function releasePods(
   const remaining = held.filter(([uid]) => !uids.includes(uid));
   if (record === undefined || remaining.length === held.length) return { compare: [], success: [] };
   return {
-    compare: [{ target: 'mod', key, is: '=', to: record.modRevision }],
+    compare: [atRevision(key, record.modRevision)],
     success: [
       remaining.length === 0
         ? { type: 'delete', key }

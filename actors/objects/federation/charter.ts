@@ -3,8 +3,10 @@
 // Each zone stores the newest decided charter, and acts on no other. zone/federation/charter/ implements how zones
 // agree on the next one.
 
-import type { KeyValue, StoreView } from '../../../consensus/index.ts';
+import type { z } from 'zod';
+import { defineRecord, type StoreView } from '../../../consensus/index.ts';
 import type { Result } from '../../../runtime/index.ts';
+import { charterShape } from './charter-schema.ts';
 import type { AskWriterLease } from './zone-writer-leases.ts';
 import type { DelegatedDomain } from '../global-dns/delegated-domain.ts';
 
@@ -158,17 +160,11 @@ export const ownZoneKey = `${zonesPrefix}self`;
 
 type Records = Pick<StoreView, 'get'>;
 
-/** Caches parsed charters: controllers read the charter for every decision, and it changes a few times a month. */
-const readBefore = new WeakMap<KeyValue, Charter>();
+export const charterSchema = charterShape as z.ZodType<Charter>;
+export const charterRecord = defineRecord(charterKey, charterSchema);
 
 /** Undefined in a zone that is not federated. */
-export function charterOf(view: Records): Charter | undefined {
-  const kv = view.get(charterKey);
-  if (kv === undefined) return undefined;
-  const known = readBefore.get(kv) ?? (JSON.parse(kv.value) as Charter);
-  readBefore.set(kv, known);
-  return known;
-}
+export const charterOf = charterRecord.read;
 
 export const ownZone = (view: Records): string | undefined => view.get(ownZoneKey)?.value;
 

@@ -14,7 +14,7 @@ import { hash32 } from '../../kinds/values/stable-hash.ts';
 import type { ObjectView } from '../objects.ts';
 import type { ZoneNetwork } from '../routing/zone-network.ts';
 import { podAtAddress } from './local-endpoints.ts';
-import { countsKey } from './zone-records.ts';
+import { countsKey, readReport } from './zone-records.ts';
 
 /** The most groups, and the most pods, in one report. */
 export const REPORTED_LIMIT = 256;
@@ -91,17 +91,9 @@ export function serviceRecordOf(
 ): ServiceRecord {
   const kv = records.get(countsKey(zone, { resource: 'services', namespace, name }));
   if (kv === undefined) return { ready: 0 };
-  const record = parsed.get(kv) ?? parseRecord(kv.value);
+  const record = parsed.get(kv) ?? readReport(records, kv.key, recordSchema) ?? { ready: 0 };
   parsed.set(kv, record);
   return record;
-}
-
-function parseRecord(text: string): ServiceRecord {
-  try {
-    return recordSchema.parse(JSON.parse(text));
-  } catch {
-    return { ready: 0 };
-  }
 }
 
 const validPorts = (ports: readonly unknown[]): ReportedPort[] =>

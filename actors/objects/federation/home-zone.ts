@@ -9,7 +9,13 @@
 // The store learns of changes some seconds late. So this decides only writes and their warnings; anything that must
 // never run twice tracks the leases directly.
 
-import type { StoreView } from '../../../consensus/index.ts';
+import { z } from 'zod';
+import {
+  defineRecord,
+  defineRecords,
+  type RecordValue,
+  type StoreView,
+} from '../../../consensus/index.ts';
 import { charterOf, ownZone, zonesPrefix, type Charter } from './charter.ts';
 
 /**
@@ -21,10 +27,7 @@ export const reachableKey = (zone: string): string => `${reachablePrefix}${zone}
 /** The prefix of keys that are written when this zone sees another zone's lease expire. */
 export const unreachablePrefix = `${zonesPrefix}silent/`;
 export const unreachableKey = (zone: string): string => `${unreachablePrefix}${zone}`;
-/** How far this zone has mirrored a home zone: JSON with the epoch and revision of that zone's Raft log. */
-export const cursorsPrefix = `${zonesPrefix}followed/`;
-/** The namespaces of a home zone that this zone has mirrored completely: JSON with the namespaces as keys. */
-export const syncedNamespacesPrefix = `${zonesPrefix}covered/`;
+
 /**
  * The key that lists the namespaces this zone is handing over, from before it proposes the handover until it learns a
  * newer charter.
@@ -36,11 +39,18 @@ export const handoverKey = `${zonesPrefix}given`;
  */
 export const confirmedKey = `${zonesPrefix}confirmed`;
 
-export interface Handover {
+const handoverSchema = z.object({
   /** The version of the charter under which this zone was the home zone. */
-  readonly version: number;
-  readonly namespaces: readonly string[];
-}
+  version: z.number(),
+  namespaces: z.array(z.string()),
+});
+export type Handover = RecordValue<typeof handoverSchema>;
+
+export const handoverRecord = defineRecord<Handover>(handoverKey, handoverSchema);
+
+const since = z.object({ sinceMs: z.number() });
+export const reachableRecords = defineRecords(reachablePrefix, since);
+export const unreachableRecords = defineRecords(unreachablePrefix, since);
 
 export type HomeRight = 'surely' | 'alone' | 'no';
 
@@ -68,16 +78,11 @@ export function homeRight(
 
 type Records = Pick<StoreView, 'get'>;
 
-export function handoverOf(view: Records): Handover | undefined {
-  const kv = view.get(handoverKey);
-  return kv === undefined ? undefined : (JSON.parse(kv.value) as Handover);
-}
-
 /** Whether this zone may write the namespace. Also `no` for a namespace that is not shared. */
 export function holdsHome(view: Records, namespace: string): HomeRight {
   const charter = charterOf(view);
   const self = ownZone(view);
   if (charter === undefined || self === undefined) return 'no';
   const isConfirmed = view.get(confirmedKey) !== undefined;
-  return homeRight({ self, charter, given: handoverOf(view), isConfirmed }, namespace);
+  return homeRight({ self, charter, given: handoverRecord.read(view), isConfirmed }, namespace);
 }

@@ -8,16 +8,22 @@
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import { z } from 'zod';
-import { hasLevelFeature, levelKey, prefixEnd } from '../../../consensus/index.ts';
-import type { Compare, KeyValue, Store, StoreView } from '../../../consensus/index.ts';
+import {
+  hasLevelFeature,
+  levelKey,
+  prefixEnd,
+  watchAlways,
+  watchPrefix,
+} from '../../../consensus/index.ts';
+import type { KeyValue, Store, StoreView } from '../../../consensus/index.ts';
 import { isManagedHere } from '../../kinds/batch/job.ts';
 import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { PLACEMENT_NAME } from '../../kinds/skein/placement.ts';
 import type { Placement } from '../../kinds/skein/placement-fields.ts';
 import type { ObjectView } from '../objects.ts';
+import { parseObject } from '../store/object-codec.ts';
 import { objectKey, storeKey, storePrefix } from '../store/object-keys.ts';
-import { watchAlways } from '../store/resumable-watch.ts';
 import { charterKey, charterOf, ownZone, spreadOf } from './charter.ts';
 import { runsElsewhere } from './mirror-origins.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
@@ -124,14 +130,6 @@ export function wasPassedOn(
   return kind === 'Job' || Object.hasOwn(namespaces, workload.metadata?.namespace ?? '');
 }
 
-/** Makes a transaction fail if the key has been written since. */
-export const unchangedKey = (records: Records, key: string): Compare => ({
-  target: 'mod',
-  key,
-  is: '=',
-  to: records.get(key)?.modRevision ?? 0,
-});
-
 export const jobKey = ({ metadata }: KubernetesObject): string =>
   storeKey({ kind: 'Job', namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' });
 
@@ -139,14 +137,14 @@ export const jobKey = ({ metadata }: KubernetesObject): string =>
 export const isNewJob = ({ status }: Job): boolean => Object.keys(status ?? {}).length === 0;
 
 const jobsSettingIn = (placement: KeyValue | undefined): string | undefined =>
-  placement && (JSON.parse(placement.value) as Placement).spec?.jobs;
+  placement && (parseObject(placement) as Placement).spec?.jobs;
 
 /** Whether the Job belongs to a CronJob that follows the home zone. */
 export function isRunOfFollowingCronJob(records: Records, namespace: string, job: Job): boolean {
   const owner = controllerOf(job);
   if (owner?.kind !== 'CronJob' || spreadOf(records, namespace) === undefined) return false;
   const kv = records.get(storeKey({ kind: 'CronJob', namespace, name: owner.name }));
-  const cronJob = kv && (JSON.parse(kv.value) as KubernetesObject);
+  const cronJob = kv && parseObject(kv);
   return cronJob !== undefined && assignmentOf(records, 'CronJob', cronJob) !== undefined;
 }
 
@@ -217,9 +215,7 @@ export function watchAssignments(
         all();
       },
     }),
-    ...[charterKey, levelKey].map((prefix) =>
-      watchAlways(store, prefix, prefixEnd(prefix), { events: all, skipped: all }),
-    ),
+    ...[charterKey, levelKey].map((prefix) => watchPrefix(store, prefix, all)),
     watchAlways(store, ALL_COUNTS_PREFIX, prefixEnd(ALL_COUNTS_PREFIX), {
       events: (events) => {
         for (const { kv } of events) {

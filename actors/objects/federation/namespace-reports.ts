@@ -9,8 +9,13 @@
 // They are stored among the counts, which peers of 0.2.0 mirror without reading them.
 
 import { z } from 'zod';
-import { prefixEnd, type KeyValue, type Store, type StoreView } from '../../../consensus/index.ts';
-import { watchAlways } from '../store/resumable-watch.ts';
+import {
+  prefixEnd,
+  watchAlways,
+  type KeyValue,
+  type Store,
+  type StoreView,
+} from '../../../consensus/index.ts';
 import { ALL_COUNTS_PREFIX, countsPrefix, readReport } from './zone-records.ts';
 
 const REPORTS_RESOURCE = 'reports';

@@ -4,7 +4,9 @@
 //
 // Pod ranges of zones may overlap, so DNS answers with an alias, and the userspace proxy forwards its connections.
 
-import type { KeyValue, StoreView } from '../../../consensus/index.ts';
+import { z } from 'zod';
+import { defineRecords, type RecordValue, type StoreView } from '../../../consensus/index.ts';
+import { isObject } from '../../../runtime/index.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import { zonesPrefix } from './charter.ts';
 import type { ReachablePort } from './endpoint-reports.ts';
@@ -12,21 +14,23 @@ import type { ReachablePort } from './endpoint-reports.ts';
 /** The duty that reports this zone's endpoints, and allocates aliases for those of other zones. */
 export const SERVING_DUTY = 'zone-serving';
 
-export interface PodAlias {
-  readonly zone: string;
-  readonly pod: string;
-  readonly hostname?: string | undefined;
-  readonly isReady: boolean;
+const podAliasSchema = z.object({
+  zone: z.string(),
+  pod: z.string(),
+  hostname: z.string().optional(),
+  isReady: z.boolean(),
   /** One address for each IP family of the Service. */
-  readonly addresses: readonly string[];
-  readonly ports: readonly ReachablePort[];
-}
+  addresses: z.array(z.string()),
+  ports: z.array(z.custom<ReachablePort>(isObject)),
+});
+export type PodAlias = RecordValue<typeof podAliasSchema>;
 
-export interface ServiceAliases {
+const serviceAliasesSchema = z.object({
   /** The uid of the Service, which holds the addresses like cluster IPs. */
-  readonly uid: string;
-  readonly aliases: readonly PodAlias[];
-}
+  uid: z.string(),
+  aliases: z.array(podAliasSchema),
+});
+export type ServiceAliases = RecordValue<typeof serviceAliasesSchema>;
 
 export const aliasesPrefix = `${zonesPrefix}aliases/`;
 export const aliasesKey = (namespace: string, service: string): string =>
@@ -48,19 +52,10 @@ export const aliasesRule: RecordRule = {
       : `only the duty ${SERVING_DUTY} may write it`,
 };
 
-const parsed = new WeakMap<KeyValue, ServiceAliases>();
+export const aliasRecords = defineRecords<ServiceAliases>(aliasesPrefix, serviceAliasesSchema);
 
-export function parseAliases(kv: KeyValue): ServiceAliases {
-  const record = parsed.get(kv) ?? (JSON.parse(kv.value) as ServiceAliases);
-  parsed.set(kv, record);
-  return record;
-}
-
-export function aliasesOf(
+export const aliasesOf = (
   records: Pick<StoreView, 'get'>,
   namespace: string,
   service: string,
-): ServiceAliases | undefined {
-  const kv = records.get(aliasesKey(namespace, service));
-  return kv && parseAliases(kv);
-}
+): ServiceAliases | undefined => aliasRecords.at(`${namespace}/${service}`).read(records);

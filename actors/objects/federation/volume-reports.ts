@@ -4,10 +4,17 @@
 //
 // They are stored among the counts, which peers of 0.2.0 mirror without reading them. Zones of 0.2.0 report nothing.
 
-import { prefixEnd, type Store, type StoreView } from '../../../consensus/index.ts';
+import { z } from 'zod';
+import {
+  defineRecords,
+  prefixEnd,
+  watchAlways,
+  type RecordValue,
+  type Store,
+  type StoreView,
+} from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
-import { watchAlways } from '../store/resumable-watch.ts';
 import { SELECTED_NODE } from '../storage/volume-claims.ts';
 import { charterKey, zonesPrefix } from './charter.ts';
 import { ALL_COUNTS_PREFIX, countsPrefix } from './zone-records.ts';
@@ -15,11 +22,16 @@ import { ALL_COUNTS_PREFIX, countsPrefix } from './zone-records.ts';
 type Claim = Stored<'PersistentVolumeClaim'>;
 type Records = Pick<StoreView, 'get' | 'range'>;
 
-export interface VolumeReport {
+const volumeReportSchema = z.object({
   /** The claim's creation timestamp. */
-  readonly created: string;
-  readonly hasVolume: boolean;
-}
+  created: z.string(),
+  hasVolume: z.boolean(),
+});
+export type VolumeReport = RecordValue<typeof volumeReportSchema>;
+
+const reportRecords = defineRecords<VolumeReport>(ALL_COUNTS_PREFIX, volumeReportSchema, {
+  ifInvalid: 'absent',
+});
 
 const CLAIM_RECORD = /^(?:counts\/[^/]+\/([^/]+)\/claims|shares\/([^/]+))\//;
 
@@ -50,6 +62,13 @@ function reportingZones(records: Records): readonly string[] {
   }
 }
 
+/** A zone's reports about a namespace, by the name of the claim. */
+export const volumeReportsOf = (
+  records: Records,
+  zone: string,
+  namespace: string,
+): ReadonlyMap<string, VolumeReport> => reportRecords.list(records, `${zone}/${namespace}/claims/`);
+
 /** The reports about the claim with this name, by zone. */
 export const volumeReports = (
   records: Records,
@@ -58,8 +77,8 @@ export const volumeReports = (
 ): ReadonlyMap<string, VolumeReport> =>
   new Map(
     reportingZones(records).flatMap((zone) => {
-      const kv = records.get(reportsPrefix(zone, namespace) + name);
-      return kv === undefined ? [] : [[zone, JSON.parse(kv.value) as VolumeReport]];
+      const report = reportRecords.at(`${zone}/${namespace}/claims/${name}`).read(records);
+      return report === undefined ? [] : [[zone, report]];
     }),
   );
 

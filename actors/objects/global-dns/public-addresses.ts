@@ -4,20 +4,19 @@
 //   own status --public addresses only--> report --mirrored--> status in other zones, while this zone is reachable
 
 import { z } from 'zod';
-import { hasLevelFeature, prefixEnd } from '../../../consensus/index.ts';
+import { hasLevelFeature, prefixEnd, watchAlways } from '../../../consensus/index.ts';
 import type { Store, StoreView } from '../../../consensus/index.ts';
 import { ENDPOINTS_LIMIT, PUBLIC_ADDRESSES_LIMIT } from '../../../mesh/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
 import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { isIpAddress } from '../../values/ip-addresses.ts';
-import { charterKey, charterOf, spreadOf } from '../federation/charter.ts';
+import { charterOf, charterRecord, spreadOf } from '../federation/charter.ts';
 import { namespaceReport, reportedName } from '../federation/namespace-reports.ts';
 import type { NamespaceReport } from '../federation/namespace-reports.ts';
 import { ALL_COUNTS_PREFIX } from '../federation/zone-records.ts';
 import { GATEWAY_KINDS } from '../ingress/gateway/gateway-kinds.ts';
 import type { ObjectView } from '../objects.ts';
 import { publicAddressesOf } from '../routing/machine-ports.ts';
-import { watchAlways } from '../store/resumable-watch.ts';
 import { interleave } from './interleave.ts';
 import { PROBE_PATH } from './delegated-domain.ts';
 
@@ -93,7 +92,7 @@ export const createRemoteAddresses = (
   watch: (changed) => {
     const stops = [
       links.onZones(changed),
-      watchAlways(store, charterKey, `${charterKey}\0`, { events: changed, skipped: changed }),
+      charterRecord.watch(store, changed),
       watchAlways(store, ALL_COUNTS_PREFIX, prefixEnd(ALL_COUNTS_PREFIX), {
         events: (events) => {
           if (events.some(({ kv }) => addressesReport.namespaceOf(kv.key) !== undefined)) changed();

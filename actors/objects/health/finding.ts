@@ -1,5 +1,7 @@
-// A finding: one root cause with its evidence, its consequences and its remedies. The diagnoser produces findings, and
-// `skein why`, `skein doctor`, alerts and the dashboard show them.
+// A finding: one problem with its evidence, its consequences and its remedies. Symptoms of objects and the doctor's
+// checks both become findings, and `skein why`, `skein doctor`, alerts and the dashboard show them.
+//
+// The dashboard's page imports these types, so this file imports nothing.
 
 /** An object that a finding names. */
 export interface Subject {
@@ -51,19 +53,45 @@ export interface Remedy {
   readonly edit?: Subject;
 }
 
-export interface FindingStatus {
-  /** The object that is at fault. Its kind is `Doctor` for a finding about no single object. */
-  readonly subject: Subject;
-  /** The rule that detected the fault, such as `crashing`. */
+/** Its subject is the object that is at fault. The kind is `Doctor` for a finding about no single object. */
+export interface Finding extends Subject {
+  /** The rule that detected the fault, such as `crashing`. Silences name rules. */
   readonly rule: string;
   readonly impact: Impact;
+  /** The severity of its alert. Default: warning. */
+  readonly severity?: 'warning' | 'critical';
   /** Names the subject and its fault, in one line. */
   readonly title: string;
-  readonly cause?: string;
-  readonly evidence: readonly Evidence[];
-  readonly affects: readonly Consequence[];
+  readonly why?: string | undefined;
+  readonly evidence?: readonly Evidence[];
+  readonly affects?: readonly Consequence[];
   /** The most likely remedy is first. */
   readonly remedies: readonly Remedy[];
+  readonly machines?: readonly string[] | undefined;
+  /** When the fault began; undefined if unknown. */
+  readonly sinceMs?: number | undefined;
+}
+
+/** The result of one of the doctor's checks, in the form that `skein doctor -o json` prints. */
+export interface CheckResult {
+  /** The name of the check. */
+  readonly check: string;
+  /** A fault needs action; a note is only information. */
+  readonly severity: 'fault' | 'note';
+  /** The names of the peers concerned. */
+  readonly peers: readonly string[];
+  /** Identifies the subject if `peers` is not enough. It stays the same for as long as the same problem lasts. */
+  readonly about?: string | undefined;
+  readonly sentence: string;
+  readonly remedy?: string;
+}
+
+/** A finding as the API serves it. */
+export interface FindingStatus extends Required<
+  Pick<Finding, 'rule' | 'impact' | 'title' | 'evidence' | 'affects' | 'remedies'>
+> {
+  readonly subject: Subject;
+  readonly cause?: string;
   /** When the fault began, in RFC 3339. */
   readonly since?: string;
   /** Whether an alert fires for this finding. */

@@ -1,7 +1,7 @@
 // A zone's image settings: registry mirrors, and what happens while a registry is unreachable. Pure.
 
 import { z } from 'zod';
-import type { StoreView } from '../../../consensus/index.ts';
+import { defineRecord, type RecordValue, type StoreView } from '../../../consensus/index.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 
 export const imageSettingsKey = '/skein/images/settings';
@@ -11,25 +11,29 @@ export const IMAGE_SETTINGS = 'imagesettings';
 const REGISTRIES_LIMIT = 64;
 const MIRRORS_LIMIT = 8;
 
-export interface ImageSettings {
+const imageSettingsSchema = z.object({
   /** The URLs of the mirrors to try before a registry, by registry name. */
-  readonly mirrors: Readonly<Record<string, readonly string[]>>;
+  mirrors: z.record(z.string(), z.array(z.string())),
   /** The default pull secret, as NAMESPACE/NAME, for pods without credentials of their own. */
-  readonly credentials?: string | undefined;
+  credentials: z.string().optional(),
   /** The Secret with credentials for mirrors and with `ca.crt`, as NAMESPACE/NAME. */
-  readonly mirrorSecret?: string | undefined;
+  mirrorSecret: z.string().optional(),
   /**
    * The image to use when a pod requires a fresh pull and its registry is unreachable: the last known image, or none.
    */
-  readonly whenAway: 'known' | 'none';
-}
+  whenAway: z.enum(['known', 'none']),
+});
+export type ImageSettings = RecordValue<typeof imageSettingsSchema>;
+
+export const imageSettingsRecord = defineRecord<ImageSettings>(
+  imageSettingsKey,
+  imageSettingsSchema,
+);
 
 const FIRST: ImageSettings = { mirrors: {}, whenAway: 'known' };
 
-export function imageSettings(records: Pick<StoreView, 'get'>): ImageSettings {
-  const kv = records.get(imageSettingsKey);
-  return kv === undefined ? FIRST : { ...FIRST, ...(JSON.parse(kv.value) as ImageSettings) };
-}
+export const imageSettings = (records: Pick<StoreView, 'get'>): ImageSettings =>
+  imageSettingsRecord.read(records) ?? FIRST;
 
 const mirror = z
   .url({ protocol: /^https?$/, error: 'write a URL such as https://mirror.example' })

@@ -3,7 +3,14 @@
 // Only names that pods use are recorded, once per change, and the oldest records are evicted for new ones.
 
 import { z } from 'zod';
-import { prefixEnd, type StoreView, type Transaction } from '../../../consensus/index.ts';
+import {
+  defineRecords,
+  prefixEnd,
+  type RecordValue,
+  type StoreView,
+  type Transaction,
+  type TypedRecord,
+} from '../../../consensus/index.ts';
 import { fullImageName } from '../../kinds/values/image-reference.ts';
 import { podImages } from '../../kinds/pod/pod-images.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
@@ -27,28 +34,18 @@ const schema = z.object({
    */
   openTo: z.array(z.string().max(128)).max(SOURCES_LIMIT),
 });
-export type KnownImage = Readonly<z.infer<typeof schema>>;
-
-function read(value: string): KnownImage | undefined {
-  try {
-    return schema.safeParse(JSON.parse(value)).data;
-  } catch {
-    return undefined;
-  }
-}
+export type KnownImage = RecordValue<typeof schema>;
+const imageRecords = defineRecords<KnownImage>(PREFIX, schema, { ifInvalid: 'absent' });
 
 /** Machines whose engine selects other servers for a registry have their own records, under that `via`. */
-const keyOf = (image: string, via?: string): string =>
-  `${PREFIX}${fullImageName(image)}${via === undefined ? '' : `#${via}`}`;
+const recordOf = (image: string, via?: string): TypedRecord<KnownImage> =>
+  imageRecords.at(`${fullImageName(image)}${via === undefined ? '' : `#${via}`}`);
 
-export function knownImage(
+export const knownImage = (
   records: Pick<StoreView, 'get'>,
   image: string,
   via?: string,
-): KnownImage | undefined {
-  const kv = records.get(keyOf(image, via));
-  return kv === undefined ? undefined : read(kv.value);
-}
+): KnownImage | undefined => recordOf(image, via).read(records);
 
 /** `source` is the pod's pull secret; undefined if it has none. */
 export const isOpenTo = ({ openTo }: KnownImage, source: string | undefined): boolean =>
@@ -66,16 +63,14 @@ export function rememberImage(
   const before = known?.digest === digest ? known.openTo : [];
   const added = sources.map((one) => one ?? EVERYBODY).filter((one) => !before.includes(one));
   if (known?.digest === digest && added.length === 0) return undefined;
-  const key = keyOf(image, via);
+
   const value: KnownImage = { digest, openTo: [...added, ...before].slice(0, SOURCES_LIMIT) };
   const isNew = known === undefined;
   const oldest = isNew && isFull(records) ? oldestOf(records) : undefined;
+  const { compare, success } = recordOf(image, via).swap(records, value);
   return {
-    compare: [{ target: 'mod', key, is: '=', to: records.get(key)?.modRevision ?? 0 }],
-    success: [
-      { type: 'put', key, value: JSON.stringify(value) },
-      ...(oldest === undefined ? [] : [{ type: 'delete', key: oldest } as const]),
-    ],
+    compare,
+    success: oldest === undefined ? success : [...success, { type: 'delete', key: oldest }],
   };
 }
 
@@ -97,11 +92,11 @@ export const knownImagesRule = (records: Pick<StoreView, 'range' | 'count'>): Re
         ? undefined
         : 'only the oldest record may be deleted, and only when the limit is reached';
     }
-    if (read(value) === undefined) return 'the value is not a valid image record';
+    if (imageRecords.parse(value) === undefined) return 'the value is not a valid image record';
     const isUsed = view
       .podsOnNode(node)
       .some((pod) =>
-        podImages(pod).some((image) => keyOf(image) === key.replace(/#[0-9a-f]{16}$/, '')),
+        podImages(pod).some((image) => recordOf(image).key === key.replace(/#[0-9a-f]{16}$/, '')),
       );
     return isUsed ? undefined : `no pod on ${node} uses this image`;
   },

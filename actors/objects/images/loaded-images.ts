@@ -1,7 +1,7 @@
 // Images that users loaded from a file, and the blobs they consist of. The zone retains them until a user removes them.
 
 import { z } from 'zod';
-import { prefixEnd, type StoreView } from '../../../consensus/index.ts';
+import { defineRecords, type StoreView } from '../../../consensus/index.ts';
 import { fullImageName, parseImageReference } from '../../kinds/values/image-reference.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import { isDigest } from './engine-content.ts';
@@ -27,13 +27,15 @@ export interface LoadedImage extends Readonly<z.infer<typeof loadedImageSchema>>
   readonly name: string;
 }
 
+export const loadedImageRecords = defineRecords<Omit<LoadedImage, 'name'>>(
+  LOADED_PREFIX,
+  loadedImageSchema,
+);
+
 export const loadedKey = (image: string): string => `${LOADED_PREFIX}${fullImageName(image)}`;
 
 export const loadedImages = (records: Pick<StoreView, 'range'>): readonly LoadedImage[] =>
-  records.range(LOADED_PREFIX, prefixEnd(LOADED_PREFIX)).kvs.map(({ key, value }) => ({
-    ...(JSON.parse(value) as Omit<LoadedImage, 'name'>),
-    name: key.slice(LOADED_PREFIX.length),
-  }));
+  [...loadedImageRecords.list(records)].map(([name, image]) => ({ ...image, name }));
 
 /** Finds a loaded image by name, or by digest under any tag. */
 export function loadedImage(
@@ -66,8 +68,8 @@ export const loadedImagesRule: RecordRule = {
       return 'images can be loaded only through their resource';
     }
     if (value === undefined) return undefined;
-    return loadedImageSchema.safeParse(JSON.parse(value)).success
-      ? undefined
-      : 'the value is not a valid image record';
+    return loadedImageRecords.parse(value) === undefined
+      ? 'the value is not a valid image record'
+      : undefined;
   },
 };

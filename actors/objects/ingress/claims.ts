@@ -4,7 +4,8 @@
 // in which release 0.2.0 serves them, and they keep the rights that they had there. So an upgrade moves no traffic.
 
 import { createHash } from 'node:crypto';
-import type { StoreView } from '../../../consensus/index.ts';
+import { z } from 'zod';
+import { defineRecord, defineRecords, type StoreView } from '../../../consensus/index.ts';
 
 /**
  * The key that stores each namespace's budget usage from before claims were recorded. It exists once all claims from
@@ -31,16 +32,17 @@ export const NO_CLAIMS: ClaimRecords = { inheritedUsage: new Map(), tickets: new
 
 export const formatNumbers = (numbers: ReadonlyMap<string, number>): string =>
   JSON.stringify([...numbers].sort(([a], [b]) => (a < b ? -1 : 1)));
-const parseNumbers = (text: string): ReadonlyMap<string, number> =>
-  new Map(JSON.parse(text) as [string, number][]);
+
+const numbers = z.array(z.tuple([z.string(), z.number()]));
+const usageRecord = defineRecord(CLAIMS_KEY, numbers);
+const ticketRecords = defineRecords(claimsKeyOf(''), numbers);
 
 export function readClaimRecords(records: Pick<StoreView, 'get' | 'range'>): ClaimRecords {
-  const usage = records.get(CLAIMS_KEY)?.value;
-  const prefix = claimsKeyOf('');
-  const { kvs } = records.range(prefix, CLAIMS_END);
+  const usage = usageRecord.read(records);
+  const tickets = [...ticketRecords.list(records)];
   return {
-    inheritedUsage: usage === undefined ? undefined : parseNumbers(usage),
-    tickets: new Map(kvs.map(({ key, value }) => [key.slice(prefix.length), parseNumbers(value)])),
+    inheritedUsage: usage && new Map(usage),
+    tickets: new Map(tickets.map(([namespace, pairs]) => [namespace, new Map(pairs)])),
   };
 }
 

@@ -1,16 +1,15 @@
 // Caches the route table for the zone's duties, and notifies them of objects whose problems have changed.
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
-import type { Store, WatchEvent } from '../../../consensus/index.ts';
+import { watchAlways, type Store, type WatchEvent } from '../../../consensus/index.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
-import { watchAlways } from '../store/resumable-watch.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
 import { CLAIMS_END, CLAIMS_KEY, claimsKeyOf, formatNumbers, readClaimRecords } from './claims.ts';
 import { GATEWAY_KINDS } from './gateway/gateway-kinds.ts';
 import { ownerKey, type RouteOwner, type RouteProblem } from './http-routes.ts';
 import { servingAddressesOf } from './ingress-readiness.ts';
-import { ingressConfigKey, readIngressConfig } from './nginx/zone-config.ts';
+import { ingressConfigRecord, readIngressConfig } from './nginx/zone-config.ts';
 import { readRejections, rejectionText } from './rejections.ts';
 import { httpRoutes, type RouteTable } from './route-table.ts';
 
@@ -34,10 +33,7 @@ export function watchRouteInputs(
     view.watch(['Secret', 'ConfigMap'], ({ kind, key }) => {
       if (current()?.references.has(`${kind}/${key.namespace}/${key.name}`) === true) changed();
     }),
-    watchAlways(store, ingressConfigKey, `${ingressConfigKey}\0`, {
-      events: () => changed(),
-      skipped: changed,
-    }),
+    ingressConfigRecord.watch(store, changed),
     watchAlways(store, CLAIMS_KEY, CLAIMS_END, { events: changed, skipped: changed }),
   ];
   return () => stops.forEach((stop) => stop());

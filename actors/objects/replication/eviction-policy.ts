@@ -1,7 +1,7 @@
 // The zone's eviction policy: how long the pods of an unreachable node wait before they are replaced and deleted. Pure.
 
 import { z } from 'zod';
-import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
+import { defineRecord, hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 
 export const evictionPolicyKey = '/skein/eviction-policy';
@@ -32,6 +32,11 @@ const policySchema = z.strictObject({
 });
 
 export type EvictionPolicy = Readonly<z.infer<typeof policySchema>>;
+
+export const evictionPolicyRecord = defineRecord<EvictionPolicy>(
+  evictionPolicyKey,
+  policySchema.loose(),
+);
 
 const DEFAULT_POLICY: EvictionPolicy = {
   replacementDelaySeconds: 30,
@@ -74,8 +79,7 @@ export const changedPolicy = (
  */
 export function evictionPolicy(records: Pick<StoreView, 'get'>): EvictionPolicy {
   if (!hasLevelFeature(records, 'eviction-policy')) return { ...DEFAULT_POLICY, ...NO_WAITING };
-  const stored = records.get(evictionPolicyKey)?.value;
-  return { ...DEFAULT_POLICY, ...(JSON.parse(stored ?? '{}') as Partial<EvictionPolicy>) };
+  return evictionPolicyRecord.read(records) ?? DEFAULT_POLICY;
 }
 
 export const evictionPolicyRule: RecordRule = {

@@ -1,6 +1,7 @@
 // The Service IP ranges that users add to the zone's own, as ServiceCIDRs. Pure.
 
-import type { StoreView } from '../../../consensus/index.ts';
+import { z } from 'zod';
+import { defineRecord, type StoreView } from '../../../consensus/index.ts';
 import { cidrContains, parseAddress, parseCidr, type Cidr } from '../../values/cidr.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import { networkOf } from './zone-network.ts';
@@ -12,6 +13,10 @@ export const addedRangesKey = '/skein/added-service-ranges';
 
 /** Each range, and whether Services may still get addresses in it. */
 export type AddedRanges = Readonly<Record<string, 'open' | 'closed'>>;
+export const addedRangesRecord = defineRecord<AddedRanges>(
+  addedRangesKey,
+  z.record(z.string(), z.enum(['open', 'closed'])),
+);
 
 export const addedRangesRule: RecordRule = {
   prefix: addedRangesKey,
@@ -22,7 +27,7 @@ export const addedRangesRule: RecordRule = {
 };
 
 export const addedRanges = (records: Pick<StoreView, 'get'>): AddedRanges =>
-  JSON.parse(records.get(addedRangesKey)?.value ?? '{}') as AddedRanges;
+  addedRangesRecord.read(records) ?? {};
 
 /** The zone's own ranges come first. One range may contain another. */
 export const allServiceRanges = (records: Pick<StoreView, 'get'>): readonly string[] => [

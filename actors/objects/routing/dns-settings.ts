@@ -1,7 +1,7 @@
 // The zone's DNS settings: custom host names, and domains that are forwarded to other resolvers. Pure.
 
 import { z } from 'zod';
-import type { StoreView } from '../../../consensus/index.ts';
+import { defineRecord, type RecordValue, type StoreView } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { canonicalAddress } from '../../values/cidr.ts';
 import { isIpAddress } from '../../values/ip-addresses.ts';
@@ -20,28 +20,23 @@ const LIMITS = {
   forwards: { entries: 100, values: 3 },
 } as const;
 
-type Entries = Readonly<Record<string, readonly string[]>>;
+const entriesSchema = z.record(z.string(), z.array(z.string()));
 
-export interface DnsSettings {
+const dnsSettingsSchema = z.object({
   /** By name, which may begin with `*.`: its addresses, or one other name for which it is an alias. */
-  readonly hosts: Entries;
+  hosts: entriesSchema,
   /** By domain: its resolvers, as `ADDRESS` or `ADDRESS:PORT`. */
-  readonly forwards: Entries;
-}
-
-export const dnsSettings = (records: Pick<StoreView, 'get'>): DnsSettings => ({
-  hosts: {},
-  forwards: {},
-  ...(JSON.parse(records.get(dnsSettingsKey)?.value ?? '{}') as Partial<DnsSettings>),
+  forwards: entriesSchema,
 });
+export type DnsSettings = RecordValue<typeof dnsSettingsSchema>;
 
-const changedEntries = z.record(z.string(), z.array(z.string())).optional();
+export const dnsSettingsRecord = defineRecord<DnsSettings>(dnsSettingsKey, dnsSettingsSchema);
+
+export const dnsSettings = (records: Pick<StoreView, 'get'>): DnsSettings =>
+  dnsSettingsRecord.read(records) ?? { hosts: {}, forwards: {} };
 
 /** What users send: the entries to set. An empty list removes its entry. */
-export const dnsSettingsChange = z.strictObject({
-  hosts: changedEntries,
-  forwards: changedEntries,
-});
+export const dnsSettingsChange = z.strictObject(dnsSettingsSchema.shape).partial();
 
 /** Parses `192.0.2.1`, `192.0.2.1:8600`, `2001:db8::1` or `[2001:db8::1]:8600`. */
 export function parseResolver(text: string): { readonly host: string; readonly port?: number } {

@@ -3,7 +3,8 @@
 // The lower ticket owns the port. Claims from before the record existed have negative tickets, in the order in which
 // release 0.2.0 serves them, so an upgrade moves no port.
 
-import type { StoreView } from '../../../consensus/index.ts';
+import { z } from 'zod';
+import { defineRecord, type RecordValue } from '../../../consensus/index.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import { LOAD_BALANCER_DUTY } from './address-pool.ts';
 import { WORKLOAD, type PortClaim } from './port-claims.ts';
@@ -15,9 +16,12 @@ export const portOrderKey = '/skein/ports/order';
 export const WORKLOAD_GRACE_MS = 60_000;
 
 /** The ticket of each port claim, keyed by `claimKey`. The lower ticket owns the port. */
-export type PortOrder = Readonly<
-  Record<string, { readonly ticket: number; readonly releasedAtMs?: number }>
->;
+const portOrderSchema = z.record(
+  z.string(),
+  z.object({ ticket: z.number(), releasedAtMs: z.number().exactOptional() }),
+);
+export type PortOrder = RecordValue<typeof portOrderSchema>;
+export const portOrderRecord = defineRecord<PortOrder>(portOrderKey, portOrderSchema);
 
 export const portOrderRule: RecordRule = {
   prefix: portOrderKey,
@@ -26,11 +30,6 @@ export const portOrderRule: RecordRule = {
       ? undefined
       : `only the duty ${LOAD_BALANCER_DUTY} records the order of port claims`,
 };
-
-export function readPortOrder(records: Pick<StoreView, 'get'>): PortOrder | undefined {
-  const kv = records.get(portOrderKey);
-  return kv === undefined ? undefined : (JSON.parse(kv.value) as PortOrder);
-}
 
 export const portKey = ({ protocol, port }: Pick<PortClaim, 'protocol' | 'port'>): string =>
   `${protocol}/${port}`;

@@ -1,17 +1,16 @@
 // Keeps the port table up to date, one changed object at a time.
 
-import type { Store } from '../../../consensus/index.ts';
+import { watchKey, type Store } from '../../../consensus/index.ts';
 import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import { GATEWAY_KINDS, listGateway, type Gateway } from '../ingress/gateway/gateway-kinds.ts';
-import { watchAlways } from '../store/resumable-watch.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
 import { addressesOfNode, isExcludedFromBalancers } from './machine-ports.ts';
 import { gatewayClaims, ingressClaims, podClaims, serviceClaims } from './port-claims.ts';
 import type { PortClaim } from './port-claims.ts';
-import { claimKey, portKey, portOrderKey, readPortOrder } from './port-order.ts';
+import { claimKey, portKey, portOrderKey, portOrderRecord } from './port-order.ts';
 import { portTableOf, type PortTable } from './port-table.ts';
-import { networkKey } from './zone-network.ts';
+import { networkRecord } from './zone-network.ts';
 
 export interface PortWatch {
   readonly table: () => PortTable;
@@ -82,7 +81,7 @@ export function createPortWatch(
       updateAll('Ingress', view.list('Ingress'));
       updateGateways();
     }
-    return portTableOf([...claims.values()].flat(), readPortOrder(store.view), () =>
+    return portTableOf([...claims.values()].flat(), portOrderRecord.read(store.view), () =>
       view.list('Node'),
     );
   };
@@ -119,11 +118,8 @@ export function createPortWatch(
             if (claims !== undefined && apply(change)) invalidate();
           },
         ),
-        watchAlways(store, portOrderKey, `${portOrderKey}\0`, {
-          events: invalidate,
-          skipped: invalidate,
-        }),
-        watchAlways(store, networkKey, `${networkKey}\0`, { events: reload, skipped: reload }),
+        watchKey(store, portOrderKey, invalidate),
+        networkRecord.watch(store, reload),
       ];
       return () => {
         isWatched = false;

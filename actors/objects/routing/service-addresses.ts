@@ -1,7 +1,7 @@
 // Allocates cluster IPs and node ports of Services: each is a key, written in the Service's transaction.
 
 import type { Service, ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
-import { hasLevelFeature } from '../../../consensus/index.ts';
+import { atRevision, hasLevelFeature, unchangedKey } from '../../../consensus/index.ts';
 import type { Compare, Operation, StoreView } from '../../../consensus/index.ts';
 import {
   addressAt,
@@ -135,12 +135,12 @@ function take(context: AllocationContext, key: string): Allocation | undefined {
   const held = context.view.get(key);
   const put: Operation = { type: 'put', key, value: context.uid };
   if (held === undefined) {
-    return { compare: [{ target: 'mod', key, is: '=', to: 0 }], success: [put] };
+    return { compare: [atRevision(key, 0)], success: [put] };
   }
   if (held.value === context.uid) return { compare: [], success: [] };
   if (context.isAlive(held.value)) return undefined;
   // The key was left behind by a Service that was not deleted through the API, so it can be taken over.
-  return { compare: [{ target: 'mod', key, is: '=', to: held.modRevision }], success: [put] };
+  return { compare: [atRevision(key, held.modRevision)], success: [put] };
 }
 
 /** The first free of `count` candidates, starting at a position that the seed determines. */
@@ -229,9 +229,7 @@ export function allocateAlias(
 function openRanges(view: StoreView): readonly [readonly string[], Allocation] {
   const added = addedRanges(view);
   const open = Object.keys(added).filter((range) => added[range] === 'open');
-  const to = view.get(addedRangesKey)?.modRevision ?? 0;
-  const still = { target: 'mod', key: addedRangesKey, is: '=', to } as const;
-  const compare = open.length > 0 ? [still] : [];
+  const compare = open.length > 0 ? [unchangedKey(view, addedRangesKey)] : [];
   return [[...networkOf(view).services, ...open], { compare, success: [] }];
 }
 

@@ -1,6 +1,7 @@
 // A zone's network settings: the Service and pod ranges, and how packets travel between machines. Pure.
 
-import type { StoreView } from '../../../consensus/index.ts';
+import { z } from 'zod';
+import { defineRecord, type RecordValue, type StoreView } from '../../../consensus/index.ts';
 import { addressAt, formatAddress, parseCidr } from '../../values/cidr.ts';
 
 /**
@@ -8,28 +9,29 @@ import { addressAt, formatAddress, parseCidr } from '../../values/cidr.ts';
  */
 export const networkKey = '/skein/network';
 
-export interface ZoneNetwork {
+const zoneNetworkSchema = z.object({
   /** The cluster IP ranges, the primary family first. They never change. */
-  readonly services: readonly string[];
+  services: z.array(z.string()),
   /** The ranges from which each node's pod CIDR is allocated. */
-  readonly pods: readonly string[];
+  pods: z.array(z.string()),
   /** Whether the zone adds pod ranges by itself. Earlier releases did not store it: read it with `growsPodRanges`. */
-  readonly growsPods?: boolean | undefined;
+  growsPods: z.boolean().optional(),
   /** Whether pod traffic may cross the LAN unencrypted. */
-  readonly trustsLan: boolean;
+  trustsLan: z.boolean(),
   /** The UDP port for pod traffic between machines. */
-  readonly podPort: number;
+  podPort: z.number(),
   /**
    * Addresses and ranges for Services of type LoadBalancer. If the pool is empty, these Services get the machines'
    * addresses.
    */
-  readonly pool: readonly string[];
+  pool: z.array(z.string()),
   /**
    * Which controller assigns addresses to LoadBalancer Services that name no class: Skein's, or a controller that users
    * installed.
    */
-  readonly loadBalancers: 'skein' | 'others';
-}
+  loadBalancers: z.enum(['skein', 'others']),
+});
+export type ZoneNetwork = RecordValue<typeof zoneNetworkSchema>;
 
 /** The settings of a zone that has none stored. They match the first release. */
 export const FIRST_NETWORK: ZoneNetwork = {
@@ -41,10 +43,14 @@ export const FIRST_NETWORK: ZoneNetwork = {
   loadBalancers: 'skein',
 };
 
+export const networkRecord = defineRecord<Partial<ZoneNetwork>>(
+  networkKey,
+  zoneNetworkSchema.partial() as z.ZodType<Partial<ZoneNetwork>>,
+);
+
 export function networkOf(records: Pick<StoreView, 'get'>): ZoneNetwork {
-  const kv = records.get(networkKey);
-  if (kv === undefined) return FIRST_NETWORK;
-  return { ...FIRST_NETWORK, ...(JSON.parse(kv.value) as Partial<ZoneNetwork>) };
+  const stored = networkRecord.read(records);
+  return stored === undefined ? FIRST_NETWORK : { ...FIRST_NETWORK, ...stored };
 }
 
 /** The address of the Service `kubernetes`, by which containers reach the API. */

@@ -1,8 +1,15 @@
 // The allocation record of a node: the resources that its pods have been promised. Only bind, mirror and release write it.
 
 import type { PodStatus } from 'kubernetes-types/core/v1.d.ts';
-import type { Compare, KeyValue, Operation } from '../../../consensus/index.ts';
-import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import { z } from 'zod';
+import {
+  atRevision,
+  defineRecords,
+  type Compare,
+  type KeyValue,
+  type Operation,
+} from '../../../consensus/index.ts';
+import { failed, isObject, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { withCondition } from '../../kinds/meta/conditions.ts';
 import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 import { nodeAllocatable } from '../../kinds/core/node-status.ts';
@@ -27,23 +34,15 @@ export interface ObjectTransaction {
   readonly also: { readonly compare: readonly Compare[]; readonly success: readonly Operation[] };
 }
 
-/** Caches parsed records: a record is read several times for each pod, as it is scheduled, bound and released. */
-const readBefore = new WeakMap<KeyValue, NodeAllocation>();
+/** The pods' fields are not checked: the record changes with every pod that is bound or released. */
+export const allocationRecords = defineRecords<NodeAllocation>(
+  ALLOCATIONS_PREFIX,
+  z.record(z.string(), z.custom<PodAllocation>(isObject)),
+);
 
-/** The record; empty for a node without one. Throws `corrupt` for an invalid value. */
-export function readAllocation(record: KeyValue | undefined): NodeAllocation {
-  if (record === undefined) return {};
-  const known = readBefore.get(record);
-  if (known !== undefined) return known;
-  try {
-    const allocation = JSON.parse(record.value) as NodeAllocation;
-    readBefore.set(record, allocation);
-    return allocation;
-  } catch (error) {
-    const message = `${record.key} is not a valid allocation record: delete it while no pod is bound to that node`;
-    throw new SkeinError('corrupt', message, { key: record.key }, error);
-  }
-}
+/** Empty for a node without a record. Throws `corrupt` for an invalid value. */
+export const readAllocation = (record: KeyValue | undefined): NodeAllocation =>
+  record === undefined ? {} : allocationRecords.decode(record);
 
 /** The sum of all pods in a record. */
 export const allocated = (allocation: NodeAllocation): Allocated =>
@@ -250,12 +249,8 @@ export const hasAllocation = (record: KeyValue | undefined, uid: string): boolea
   Object.hasOwn(readAllocation(record), uid);
 
 /** A comparison that holds as long as no pod is bound to the node or released from it. */
-export const unchangedRecord = (node: string, record: KeyValue | undefined): Compare => ({
-  target: 'mod',
-  key: allocationKey(node),
-  is: '=',
-  to: record?.modRevision ?? 0,
-});
+export const unchangedRecord = (node: string, record: KeyValue | undefined): Compare =>
+  atRevision(allocationKey(node), record?.modRevision);
 
 const putRecord = (node: string, allocation: NodeAllocation): Operation => ({
   type: 'put',

@@ -1,7 +1,7 @@
 // The store's record of a replicated volume: where its replicas are, which are current, and which node may write.
 
 import { z } from 'zod';
-import { prefixEnd, type Compare, type StoreView } from '../../../consensus/index.ts';
+import { atRevision, prefixEnd, type Compare, type StoreView } from '../../../consensus/index.ts';
 
 export const VOLUME_REPLICAS_PREFIX = '/skein/copies/';
 
@@ -102,9 +102,4 @@ export function soleSnapshotRefusal(
 export const unchangedVolumeReplicas = (
   volume: string,
   { revision }: ReadVolumeReplicas,
-): Compare => ({
-  target: 'mod',
-  key: volumeReplicasKey(volume),
-  is: '=',
-  to: revision,
-});
+): Compare => atRevision(volumeReplicasKey(volume), revision);

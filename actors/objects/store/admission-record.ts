@@ -3,7 +3,12 @@
 //   a webhook or policy is written --> the record is written with it
 //   any other write                --> succeeds only if the record is as it was when the write was decided
 
-import type { Compare, Operation, StoreView } from '../../../consensus/index.ts';
+import {
+  atRevision,
+  type Compare,
+  type Operation,
+  type StoreView,
+} from '../../../consensus/index.ts';
 import type { KindId, KindName } from '../../kinds/kinds.ts';
 import type { RecordRule } from './proposed-writes.ts';
 
@@ -32,7 +37,7 @@ export const admissionRevision = (records: Records): number => records.get(KEY)?
  * `decidedAt`. Empty in a zone that has never had a webhook or policy.
  */
 export const underAdmission = (records: Records, decidedAt: number): readonly Compare[] =>
-  admissionRevision(records) === 0 ? [] : [{ target: 'mod', key: KEY, is: '=', to: decidedAt }];
+  admissionRevision(records) === 0 ? [] : [atRevision(KEY, decidedAt)];
 
 export const isUnderAdmission = (compare: readonly Compare[]): boolean =>
   compare.some(({ key }) => key === KEY);

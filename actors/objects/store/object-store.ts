@@ -1,6 +1,8 @@
 // Typed objects on top of the store: a view that follows it, and writes that fail if the object changed meanwhile.
 
 import {
+  absentKey,
+  atRevision,
   OPERATIONS_LIMIT,
   type Compare,
   type KeyValue,
@@ -136,7 +138,7 @@ function prepareWrite(write: ObjectWrite): PreparedWrite | SkeinError {
   if (key.name === '') {
     return new SkeinError('invalid', `a ${write.kind} without metadata.name cannot be written`);
   }
-  const compare = write.type === 'create' ? mustNotExist(at) : mustBeNewest(at, write);
+  const compare = write.type === 'create' ? absentKey(at) : mustBeNewest(at, write);
   if (compare === undefined) {
     const message = `${formatObjectKey(key)} has no metadata.resourceVersion: read it before you ${write.type} it`;
     return new SkeinError('invalid', message);
@@ -148,12 +150,10 @@ function prepareWrite(write: ObjectWrite): PreparedWrite | SkeinError {
   return { key, storeKey: at, type: write.type, compare, operation };
 }
 
-const mustNotExist = (key: string): Compare => ({ target: 'create', key, is: '=', to: 0 });
-
 function mustBeNewest(key: string, { object }: ObjectWrite): Compare | undefined {
   const revision = Number(object.metadata?.resourceVersion ?? '');
   if (!Number.isSafeInteger(revision) || revision <= 0) return undefined;
-  return { target: 'mod', key, is: '=', to: revision };
+  return atRevision(key, revision);
 }
 
 function refuse(prepared: readonly PreparedWrite[]): SkeinError | undefined {

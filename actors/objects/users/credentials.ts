@@ -2,7 +2,7 @@
 
 import type { X509Certificate } from 'node:crypto';
 import type { Requester } from '../../kinds/kind-definition.ts';
-import { credentialIn, hashOf, idOf, otherZones, userIn } from './records.ts';
+import { credentialIn, hashOf, idOf, otherZones, revocationIn, userIn } from './records.ts';
 import type { CredentialRecord, Records } from './records.ts';
 
 /** Kubernetes' extra field. Skein's values are `X509=ID`, `TOKEN=ID` and `LOGIN=ID/NAME`. */
@@ -83,7 +83,7 @@ function whyEnded(view: Records, text: string, zone: string): string | undefined
     return isThere ? undefined : signedOut(login.name);
   }
   const [kind, id = ''] = text.split('=');
-  const { revokedAtMs } = credentialIn(view, id) ?? credentialIn(view, id, zone) ?? {};
+  const { revokedAtMs } = credentialIn(view, id) ?? revocationIn(view, id, zone) ?? {};
   if (revokedAtMs === undefined) return undefined;
   const what = kind === 'X509' ? 'client certificate' : 'token';
   return `the ${what} ${id} was revoked on ${timeOf(revokedAtMs)}: ask an administrator for new access`;

@@ -2,6 +2,7 @@
 
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
+import { parseObject } from '../store/object-codec.ts';
 import { storeKey } from '../store/object-keys.ts';
 
 /** The Ingress and its Service. Unlike the Service `kubernetes`, they are out of reach for the users of `default`. */
@@ -12,7 +13,7 @@ const INGRESS = storeKey({ kind: 'Ingress', ...DASHBOARD });
 
 export function publishedHost(view: Pick<StoreView, 'get'>): string | undefined {
   const kv = view.get(INGRESS);
-  return kv && (JSON.parse(kv.value) as Ingress).spec?.rules?.[0]?.host;
+  return kv && (parseObject(kv) as Ingress).spec?.rules?.[0]?.host;
 }
 
 /** The dashboard's URL: under its published name, or else at the peer's `api`. */

@@ -1,12 +1,12 @@
 // Writes the records of users and credentials, each by compare-and-swap.
 
-import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, type Store, type TypedRecord } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { inNameOf } from '../store/object-store.ts';
 import type { Behalf } from '../store/write-origin.ts';
 import { withRenewal } from './logins.ts';
-import { credentialKey, recordsUnder, userKey } from './records.ts';
-import type { CredentialRecord, UserRecord } from './records.ts';
+import { credentialKey, credentialRecords, recordsUnder, userRecords } from './records.ts';
+import type { CredentialRecord } from './records.ts';
 
 export type RecordStore = Pick<Store, 'view' | 'transact' | 'barrier'>;
 
@@ -22,7 +22,7 @@ export const CATCH_UP_TIMEOUT_MS = 1_000;
  */
 export async function changeRecord<T>(
   store: RecordStore,
-  key: string,
+  record: TypedRecord<T>,
   change: (present: T | undefined) => Result<T | undefined>,
   behalf?: Behalf,
 ): Promise<Result<T | undefined>> {
@@ -34,22 +34,15 @@ export async function changeRecord<T>(
   const current = await store.barrier(BARRIER_TIMEOUT_MS);
   if (!current.ok) return current;
   for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
-    const kv = store.view.get(key);
-    const next = change(kv && (JSON.parse(kv.value) as T));
+    const next = change(record.read(store.view));
     if (!next.ok) return next;
-    const value = next.value === undefined ? undefined : JSON.stringify(next.value);
-    if (value === kv?.value) return next;
-    const written = await store.transact(
-      {
-        compare: [{ target: 'mod', key, is: '=', to: kv?.modRevision ?? 0 }],
-        success: [value === undefined ? { type: 'delete', key } : { type: 'put', key, value }],
-      },
-      behalf && inNameOf(behalf),
-    );
+    const transaction = record.swap(store.view, next.value);
+    if (transaction.success.length === 0) return next;
+    const written = await store.transact(transaction, behalf && inNameOf(behalf));
     if (!written.ok) return written;
     if (written.value.succeeded) return next;
   }
-  return failed(new SkeinError('overloaded', `${key} was changed concurrently: try again`));
+  return failed(new SkeinError('overloaded', `${record.key} was changed concurrently: try again`));
 }
 
 /** Lists a credential, unless it is listed already. */
@@ -58,7 +51,7 @@ export const recordCredential = (
   id: string,
   record: CredentialRecord,
 ): Promise<Result<unknown>> =>
-  changeRecord<CredentialRecord>(store, credentialKey(id), (present) => {
+  changeRecord(store, credentialRecords.at(id), (present) => {
     if (present !== undefined) return ok(present);
     if (recordsUnder(store.view, credentialKey('')).length < CREDENTIALS_LIMIT) return ok(record);
     const why = `the zone has ${CREDENTIALS_LIMIT} tokens and certificates: reuse them, or wait until some have expired`;
@@ -70,6 +63,4 @@ export const renewLogin = (
   { name, id }: { readonly name: string; readonly id: string },
   nowMs: number,
 ): Promise<Result<unknown>> =>
-  changeRecord<UserRecord>(store, userKey(name), (user) =>
-    ok(user && withRenewal(user, id, nowMs)),
-  );
+  changeRecord(store, userRecords.at(name), (user) => ok(user && withRenewal(user, id, nowMs)));

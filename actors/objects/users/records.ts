@@ -2,7 +2,13 @@
 
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { prefixEnd, type KeyValue, type StoreView } from '../../../consensus/index.ts';
+import {
+  defineRecords,
+  prefixEnd,
+  type KeyValue,
+  type RecordValue,
+  type StoreView,
+} from '../../../consensus/index.ts';
 import { charterOf, ownZone } from '../federation/charter.ts';
 import { ROLES } from './grants.ts';
 
@@ -18,7 +24,7 @@ const login = z.object({
 });
 export type Login = z.infer<typeof login>;
 
-export const userRecord = z.object({
+export const userSchema = z.object({
   role: z.enum(ROLES),
   /** Empty for the whole zone. */
   namespace: z.string().max(63),
@@ -30,19 +36,20 @@ export const userRecord = z.object({
   createdAtMs: z.number(),
   logins: z.array(login),
 });
-export type UserRecord = z.infer<typeof userRecord>;
+export type UserRecord = z.infer<typeof userSchema>;
 
 /** An API token or a client certificate. Both are signed, and therefore valid without a record. */
-export interface CredentialRecord {
-  readonly type: 'token' | 'certificate';
-  readonly user: string;
-  readonly groups: readonly string[];
-  readonly createdAtMs: number;
-  readonly expiresAtMs: number;
-  readonly revokedAtMs?: number;
+const credentialSchema = z.object({
+  type: z.enum(['token', 'certificate']),
+  user: z.string(),
+  groups: z.array(z.string()),
+  createdAtMs: z.number(),
+  expiresAtMs: z.number(),
+  revokedAtMs: z.number().exactOptional(),
   /** The credentials with which a token was created. It ends with any of them. */
-  readonly parents?: readonly string[];
-}
+  parents: z.array(z.string()).exactOptional(),
+});
+export type CredentialRecord = RecordValue<typeof credentialSchema>;
 
 export const usersRoot = '/skein/users/';
 export const ownPrefix = `${usersRoot}own/`;
@@ -62,33 +69,43 @@ export type Records = Pick<StoreView, 'get' | 'range'>;
 export const recordsUnder = (view: Pick<Records, 'range'>, prefix: string): readonly KeyValue[] =>
   view.range(prefix, prefixEnd(prefix)).kvs;
 
-/** Every request of a user reads their record, so each version is parsed once. */
-const parsedBefore = new WeakMap<KeyValue, unknown>();
+/** By name. */
+export const userRecords = defineRecords<UserRecord>(userKey(''), userSchema);
+/** By id. */
+export const credentialRecords = defineRecords<CredentialRecord>(
+  credentialKey(''),
+  credentialSchema,
+);
 
-function parsed(kv: KeyValue | undefined): unknown {
-  if (kv !== undefined && !parsedBefore.has(kv)) parsedBefore.set(kv, JSON.parse(kv.value));
-  return kv && parsedBefore.get(kv);
-}
+/** The records of any zone, by key. */
+const allUsers = defineRecords<UserRecord>('', userSchema);
+const allRevocations = defineRecords('', credentialSchema.pick({ revokedAtMs: true }));
 
 export const userIn = (view: Records, name: string, zone = ''): UserRecord | undefined =>
-  parsed(view.get(userKey(name, zone))) as UserRecord | undefined;
+  allUsers.at(userKey(name, zone)).read(view);
 
-/** Of another zone's credential, only `revokedAtMs` is known. */
-export const credentialIn = (view: Records, id: string, zone = ''): CredentialRecord | undefined =>
-  parsed(view.get(credentialKey(id, zone))) as CredentialRecord | undefined;
+export const credentialIn = (view: Records, id: string): CredentialRecord | undefined =>
+  credentialRecords.at(id).read(view);
+
+/** Of another zone's credential, only the time of its revocation is known. */
+export const revocationIn = (
+  view: Records,
+  id: string,
+  zone: string,
+): Pick<CredentialRecord, 'revokedAtMs'> | undefined =>
+  allRevocations.at(credentialKey(id, zone)).read(view);
 
 type Entries<T> = readonly (readonly [string, T])[];
 
-const entriesUnder = <T>(view: Records, prefix: string): Entries<T> =>
-  recordsUnder(view, prefix).map((kv) => [kv.key.slice(prefix.length), parsed(kv) as T]);
-
 /** By name. */
-export const usersIn = (view: Records, zone = ''): Entries<UserRecord> =>
-  entriesUnder(view, userKey('', zone));
+export const usersIn = (view: Records, zone = ''): Entries<UserRecord> => [
+  ...allUsers.list(view, userKey('', zone)),
+];
 
 /** By id. */
-export const credentialsIn = (view: Records): Entries<CredentialRecord> =>
-  entriesUnder(view, credentialKey(''));
+export const credentialsIn = (view: Records): Entries<CredentialRecord> => [
+  ...credentialRecords.list(view),
+];
 
 /** The other zones of the federation. */
 export const otherZones = (view: Records): readonly string[] =>

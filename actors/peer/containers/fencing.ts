@@ -44,7 +44,12 @@ export async function startFencing(
       void work.then(resolve).finally(() => timer.cancel());
     });
   const own = { store, objects, driver, node, peer: mesh.self, sinceBootMs: machine.sinceBootMs };
-  const zoneFence = createZoneFence({ ...own, askWriterLease: charter.askWriterLease, clock, log });
+  const zoneFence = createZoneFence({
+    ...own,
+    askWriterLease: charter.askWriterLease,
+    clock,
+    spawn: system.spawn,
+  });
   const args = { ...own, zoneDeadlines: zoneFence };
   const renew = async (isCrashLoop: boolean): ReturnType<typeof renewAfterCrash> => {
     const opened = await driver.open();

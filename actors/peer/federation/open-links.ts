@@ -1,6 +1,6 @@
 // Opens a peer's federation links, to the zones that the charter lists.
 
-import { hasLevelFeature, levelOf, type Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, levelOf, watchKey, type Store } from '../../../consensus/index.ts';
 import { createFederationLinks, ownZoneReport, standaloneLinks } from '../../../mesh/index.ts';
 import type {
   KnownZone,
@@ -10,7 +10,6 @@ import type {
   ZoneStatusReport,
 } from '../../../mesh/index.ts';
 import { charterKey, charterOf, ownZone, ownZoneKey } from '../../objects/federation/charter.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 
 /** A leader that has not heard from a quorum for this long counts as having none. */
@@ -49,9 +48,7 @@ export function openFederationLinks(
         }));
     },
     onOthers: (changed) => {
-      const stops = [charterKey, ownZoneKey].map((key) =>
-        watchAlways(store, key, `${key}\0`, { events: changed, skipped: changed }),
-      );
+      const stops = [charterKey, ownZoneKey].map((key) => watchKey(store, key, changed));
       // Only voters dial other zones, and a peer that has just started does not know yet whether it is a voter.
       stops.push(store.onStatus(changed));
       return () => stops.forEach((stop) => stop());

@@ -4,7 +4,7 @@ import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ZoneEntry } from '../../objects/federation/charter.ts';
-import { clusterKey, parseCluster, parsePeer, peerKey } from '../../zone/pki/records.ts';
+import { clusterKey, clusterRecord, readPeer } from '../../zone/pki/records.ts';
 import { currentAddresses, observedAddresses } from '../../zone/federation/charter/own-entry.ts';
 
 /** Errors: unavailable, in a zone without its own certificate authority. */
@@ -17,11 +17,10 @@ export function zoneEntry(
     const sentence = 'this zone has no keys of its own, so it cannot be federated';
     return failed(new SkeinError('unavailable', sentence));
   }
-  const { name, membershipKey, apiAuthority, next } = parseCluster(record.value);
+  const { name, membershipKey, apiAuthority, next } = clusterRecord.decode(record);
   const voters = [...status().voters].sort().flatMap((peer) => mesh.member(peer) ?? []);
   const addresses = voters.flatMap(({ peer, addresses: gossiped, facts }) => {
-    const listed = view.get(peerKey(peer));
-    const recorded = listed === undefined ? [] : parsePeer(listed.value).addresses;
+    const recorded = readPeer(view, peer)?.addresses ?? [];
     return [...new Set([...observedAddresses(facts), ...currentAddresses(gossiped, recorded)])];
   });
   return ok({

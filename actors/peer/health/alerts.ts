@@ -4,7 +4,7 @@ import type { Clock } from '../../../runtime/index.ts';
 import { diagnose } from '../../node/health/diagnosis.ts';
 import { examine } from '../../node/health/examination.ts';
 import { dashboardUrl } from '../../objects/users/published-host.ts';
-import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
+import { clusterKey, clusterRecord } from '../../zone/pki/records.ts';
 import type { AlertWork } from '../../zone/health/alert-duties.ts';
 import type { NotificationSource } from '../../zone/health/notification.ts';
 import type { NotifyReceiver } from '../../zone/health/receivers/receiver.ts';
@@ -28,7 +28,7 @@ export function clusterIdentityOf({
   // The zone's name is used, unless it is the default.
   const isNamed = cluster === undefined || zone !== DEFAULT_ZONE;
   const dashboard = dashboardUrl(store.view, api);
-  return { cluster: isNamed ? zone : parseCluster(cluster.value).name, dashboard };
+  return { cluster: isNamed ? zone : clusterRecord.decode(cluster).name, dashboard };
 }
 
 export const alertWork = (

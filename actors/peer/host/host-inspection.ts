@@ -2,8 +2,8 @@
 
 import { createSystemRandom } from '../../../runtime/index.ts';
 import { diagnoseMachine } from '../../node/health/diagnosis.ts';
-import type { Finding } from '../../node/health/finding.ts';
 import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
+import type { CheckResult } from '../../objects/health/finding.ts';
 import { chooseRanges } from '../../objects/routing/range-choice.ts';
 import { hostLabel, surveyHost, usablePort } from './host-machine.ts';
 import type { HostOptions } from './host-options.ts';
@@ -12,7 +12,7 @@ import type { HostOptions } from './host-options.ts';
  * Throws `unavailable` when another program uses one of the peer's ports, and the errors of `chooseRanges` for the
  * address ranges of a new zone.
  */
-export async function inspectMachine(options: HostOptions): Promise<readonly Finding[]> {
+export async function inspectMachine(options: HostOptions): Promise<readonly CheckResult[]> {
   await usablePort(options.meshListen, '--mesh-listen');
   await usablePort(options.apiListen, '--api-listen');
   const { name = hostLabel(), isWitness, drivers, ranges = {}, join, restore } = options;

@@ -3,7 +3,7 @@
 import { bypassProxyFor, SkeinError, type Logger } from '../../../runtime/index.ts';
 import type { ApiServer } from '../../api/http/https-server.ts';
 import { createIssuer } from '../../zone/pki/certificate-issuer.ts';
-import { parsePeer, peerKey } from '../../zone/pki/records.ts';
+import { decodePeer, peerKey } from '../../zone/pki/records.ts';
 import { federateOnStart, otherZones } from './federating.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import { startPeer, type Peer } from '../peer.ts';
@@ -172,7 +172,7 @@ function peerOptions(prepared: Prepared, { admission, twin, end }: Member): Peer
     onParts: async (deps) => {
       const { view } = deps.store;
       const listed = view.get(peerKey(prepared.identity.peer));
-      if (listed !== undefined) twin.checkAddresses(parsePeer(listed.value).addresses);
+      if (listed !== undefined) twin.checkAddresses(decodePeer(listed).addresses);
       await admission.begin(deps);
       warnOfOtherRanges(options, view);
     },

@@ -1,9 +1,12 @@
 // The images feature: peers share pulled images, and keep replicas of loaded ones.
 
-import { prefixEnd } from '../../../consensus/index.ts';
+import { watchPrefix } from '../../../consensus/index.ts';
+import { spawnLoop } from '../../../runtime/index.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
-import { loadedImagesActor } from '../../node/images/loaded-images-actor.ts';
-import type { LoadedImagesOptions } from '../../node/images/loaded-images-actor.ts';
+import {
+  loadedImagesLoop,
+  type LoadedImagesOptions,
+} from '../../node/images/loaded-images-actor.ts';
 import { openImages, type SharedImages } from '../../node/images/open-images.ts';
 import { watchReports } from '../../objects/federation/namespace-reports.ts';
 import { keptImages } from '../../objects/federation/spread-images.ts';
@@ -11,11 +14,9 @@ import { imageSettingsRule } from '../../objects/images/image-settings.ts';
 import type { ImageStore } from '../../objects/images/image-store.ts';
 import { knownImagesRule } from '../../objects/images/known-images.ts';
 import { LOADED_PREFIX, loadedImagesRule } from '../../objects/images/loaded-images.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import type { Feature } from '../feature.ts';
 import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
-import { supervision } from '../supervision.ts';
 import { imageResource } from '../../resources/images/image-resource.ts';
 import { loadedImagesResource } from '../../resources/images/loaded-image-resource.ts';
 import { imageSettingsResource } from '../../resources/images/settings-resource.ts';
@@ -80,17 +81,11 @@ function spawnLoadedImages(parts: OpenedParts, { images }: NodeParts): void {
         .map(({ peer, status }) => ({ peer, isAlive: peer === mesh.self || status === 'alive' })),
     fetchBlob: images.fetchBlob,
     watch: (changed) => {
-      const stops = [
-        watchAlways(store, LOADED_PREFIX, prefixEnd(LOADED_PREFIX), {
-          events: changed,
-          skipped: changed,
-        }),
-        watchReports(store, changed),
-      ];
+      const stops = [watchPrefix(store, LOADED_PREFIX, changed), watchReports(store, changed)];
       return () => stops.forEach((stop) => stop());
     },
   };
-  system.spawn('kept-images', loadedImagesActor, options, supervision);
+  spawnLoop(system.spawn, 'kept-images', loadedImagesLoop(options));
 }
 
 function withImages(driver: ContainerDriver, images: ImageStore): ContainerDriver {

@@ -1,7 +1,7 @@
 // The light peers feature: a full peer serves light peers, and an administrator may set the number of full peers.
 
 import { z } from 'zod';
-import { fullPeersKey, fullPeersSetting, wantedFullPeers } from '../../../consensus/index.ts';
+import { fullPeersRecord, fullPeersSetting, wantedFullPeers } from '../../../consensus/index.ts';
 import { ok } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
@@ -15,7 +15,7 @@ import { serveLightPeers } from '../../light-peers/partial-replica-server.ts';
 const PLURAL = 'fullpeersettings';
 
 const settingsRule: RecordRule = {
-  prefix: fullPeersKey,
+  prefix: fullPeersRecord.key,
   refuse: (_record, { behalf }) =>
     behalf?.type === 'user' && behalf.action.resource === PLURAL && behalf.action.verb === 'create'
       ? undefined
@@ -30,7 +30,7 @@ const fullPeerSettings = ({ store, mesh }: OpenedParts, zone: string): ExtraReso
     description:
       'How many peers hold the whole state; one object, named `zone`. Without `count` the zone chooses. ' +
       '[Large zones](../concepts/large-zones.md) explains the roles.',
-    key: fullPeersKey,
+    record: fullPeersRecord,
     feature: 'light-peers',
     spec: z.strictObject({ count: z.number().int().min(1).max(10_000).optional() }),
     show: () => {

@@ -2,7 +2,7 @@
 
 import { frontProxyDuty } from '../../zone/pki/front-proxy/front-proxy-actor.ts';
 import { pkiRules } from '../../zone/pki/record-rules.ts';
-import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
+import { clusterRecord } from '../../zone/pki/records.ts';
 import { publishedApis } from '../../zone/pki/rotation/rotation.ts';
 import { signingDuty } from '../../zone/pki/signing/signing-actor.ts';
 import { tokenSecretDuty } from '../../zone/pki/token-secrets/token-secret-actor.ts';
@@ -22,8 +22,8 @@ export const pkiFeature: Feature = {
       objects,
       tokens,
       authority: () => {
-        const cluster = store.view.get(clusterKey);
-        return cluster === undefined ? '' : publishedApis(parseCluster(cluster.value));
+        const cluster = clusterRecord.read(store.view);
+        return cluster === undefined ? '' : publishedApis(cluster);
       },
     }),
   ],

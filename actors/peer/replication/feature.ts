@@ -3,14 +3,14 @@
 import { hasLevelFeature, maxStoreBytes, sharesOf, type Store } from '../../../consensus/index.ts';
 import { createUsageCollection } from '../../node/metrics/telemetry/usage-collection.ts';
 import {
-  evictionPolicyRule,
   changedPolicy,
   EVICTION_POLICIES,
   evictionPolicy,
   evictionPolicyChange,
-  evictionPolicyKey,
+  evictionPolicyRecord,
+  evictionPolicyRule,
 } from '../../objects/replication/eviction-policy.ts';
-import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
+import { clusterRecord } from '../../zone/pki/records.ts';
 import { publishedApis } from '../../zone/pki/rotation/rotation.ts';
 import { storageMigrationDuty } from '../../zone/replication/definitions/storage-migration-actor.ts';
 import { nodeLifecycleActor } from '../../zone/replication/node-lifecycle/node-lifecycle-actor.ts';
@@ -33,7 +33,7 @@ const evictionPolicies = (store: Pick<Store, 'view' | 'transact'>): ExtraResourc
       'When the pods of an unreachable node are replaced and deleted; one object, named `zone`. ' +
       '[Safety](../concepts/safety.md) explains each time. `preset` is applied before the other ' +
       'fields.',
-    key: evictionPolicyKey,
+    record: evictionPolicyRecord,
     feature: 'eviction-policy',
     spec: evictionPolicyChange,
     show: () => ({
@@ -53,8 +53,8 @@ export const replicationFeature: Feature = {
     convert,
   }) => {
     const apiAuthority = (): string | undefined => {
-      const cluster = store.view.get(clusterKey);
-      return cluster === undefined ? undefined : publishedApis(parseCluster(cluster.value));
+      const cluster = clusterRecord.read(store.view);
+      return cluster === undefined ? undefined : publishedApis(cluster);
     };
     return [
       ...replicationDuties(

@@ -1,5 +1,6 @@
 // The storage feature: binds claims to volumes, provisions local volumes, and mounts volumes for this node's pods.
 
+import { spawnQueue } from '../../../runtime/index.ts';
 import { createNodeVolumes } from '../../node/containers/volumes/node-volumes.ts';
 import { localProvisioner } from '../../node/storage/local/local-provisioner.ts';
 import { directoryBackend } from '../../node/storage/local/volume-backend.ts';
@@ -43,17 +44,16 @@ export const storageFeature: Feature = {
     if (node === undefined) return { prepareStop };
     const { disk, volumes } = node;
     const provisioning = { nodeName, objects, store, volumes };
-    system.spawn(
+    spawnQueue(
+      system.spawn,
       'local-provisioner',
-      localProvisioner,
-      { ...provisioning, backend: directoryBackend(disk) },
-      supervision,
+      localProvisioner({ ...provisioning, backend: directoryBackend(disk) }),
     );
     const { snapshotStore: snapshots } = ports.pods;
     if (snapshots !== undefined) {
       const backend = geoBackend(snapshots);
       system.spawn('geo-space-guard', spaceGuard, { nodeName, objects, snapshots }, supervision);
-      system.spawn('geo-provisioner', localProvisioner, { ...provisioning, backend }, supervision);
+      spawnQueue(system.spawn, 'geo-provisioner', localProvisioner({ ...provisioning, backend }));
       system.spawn(
         'geo-capability',
         geoCapability,

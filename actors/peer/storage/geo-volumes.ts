@@ -79,6 +79,7 @@ export function replicateGeoVolumes({ options, ports, parts, node }: RunningPeer
             proof: node.fencing.zoneFence.proof,
             isClaimUsed: node.volumes.isClaimUsed,
             sinceBootMs: machine.sinceBootMs,
+            spawn: system.spawn,
             log: ports.log.child({ part: 'volumes' }),
           },
           (statuses) => system.spawn(statusProtocol.path, volumeStatusActor, statuses, supervision),

@@ -6,7 +6,11 @@ import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { ApiOptions } from '../../api/options.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { createCredentialChecks } from '../../api/users/credential-checks.ts';
-import { authenticationIn, createOidcAuthenticators } from '../../api/users/oidc/authenticators.ts';
+import {
+  authenticationIn,
+  authenticationRecord,
+  createOidcAuthenticators,
+} from '../../api/users/oidc/authenticators.ts';
 import { compileClaimMapping } from '../../api/users/oidc/claim-mapping.ts';
 import { authenticationSpec } from '../../api/users/oidc/configuration.ts';
 import { createSignIn } from '../../api/users/sign-in.ts';
@@ -14,8 +18,8 @@ import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import { serverNameOf } from '../../objects/federation/server-names.ts';
 import { ACCOUNT_ISSUER } from '../../objects/pki/account-claims.ts';
 import { dashboardUrl, publishedHost } from '../../objects/users/published-host.ts';
-import { hashOf, oidcKey } from '../../objects/users/records.ts';
-import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
+import { hashOf } from '../../objects/users/records.ts';
+import { clusterRecord } from '../../zone/pki/records.ts';
 import { trustedApis } from '../../zone/pki/rotation/rotation.ts';
 import { serveUsers } from '../../zone/users/user-mirror.ts';
 import { keepUsers } from '../../zone/users/user-upkeep.ts';
@@ -36,8 +40,8 @@ const CONTEXTS_LIMIT = 8;
 const PIN_LENGTH = 32;
 
 function authorityIn(view: Pick<StoreView, 'get'>): string {
-  const cluster = view.get(clusterKey);
-  return cluster === undefined ? '' : trustedApis(parseCluster(cluster.value));
+  const cluster = clusterRecord.read(view);
+  return cluster === undefined ? '' : trustedApis(cluster);
 }
 
 /** A link to a peer's own address pins the keys of the cluster's CAs, since no client knows them yet. */
@@ -81,7 +85,7 @@ const authenticationConfigurations = ({ store, link }: UserDependencies): ExtraR
     description:
       "The zone's OIDC providers. `spec.jwt` is the list of that name in Kubernetes' AuthenticationConfiguration, " +
       'and `status.link` is where their users sign in.',
-    key: oidcKey,
+    record: authenticationRecord,
     feature: 'users',
     spec: authenticationSpec,
     show: () => ({ spec: authenticationIn(store.view), status: { link: link({}) } }),
@@ -113,7 +117,7 @@ export const usersFeature: Feature = {
       link: (fields) => linkTo(peer, fields),
       endpoints: () => endpointsOf(peer),
     };
-    const stops = [serveUsers(ports), keepUsers(ports)];
+    const stops = [serveUsers(ports), keepUsers(ports, peer.parts.system.spawn)];
     return {
       resources: [users, invitations, logins, clientCertificates, authenticationConfigurations].map(
         (resource) => resource(ports),

@@ -1,10 +1,9 @@
 // Lists the certificate of this machine's administrator, and has it replaced once it is revoked.
 
-import { hasLevelFeature, levelKey, prefixEnd, type Store } from '../../../consensus/index.ts';
-import { createReconcileLoop, type Clock, type Logger } from '../../../runtime/index.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
+import { hasLevelFeature, levelKey, watchKey, type Store } from '../../../consensus/index.ts';
+import type { LoopDefinition } from '../../../runtime/index.ts';
 import { recordCredential } from '../../objects/users/record-changes.ts';
-import { credentialIn, credentialKey, idOf } from '../../objects/users/records.ts';
+import { credentialIn, credentialRecords, idOf } from '../../objects/users/records.ts';
 import type { Renewing } from '../../zone/pki/certificate-renewal.ts';
 import { adminCertificate, type KubeconfigLocation } from '../../zone/pki/file-kubeconfig.ts';
 import { MASTERS } from '../../zone/pki/signing-rights.ts';
@@ -15,13 +14,12 @@ const CHECK_INTERVAL_MS = 3_600_000;
 
 export interface OwnCertificate {
   readonly isRevoked: () => boolean;
-  /** Returns a function that stops watching. */
-  readonly start: (renewing: Renewing) => () => void;
+  readonly loop: (renewing: Renewing) => LoopDefinition;
 }
 
 export function watchOwnCertificate(
   store: Store,
-  ports: { readonly clock: Clock; readonly log: Logger },
+
   location: () => KubeconfigLocation,
 ): OwnCertificate {
   const isRevoked = (): boolean => {
@@ -41,13 +39,9 @@ export function watchOwnCertificate(
   };
   return {
     isRevoked,
-    start: (renewing) => {
-      const { wake, stop } = createReconcileLoop(ports, () => reconcile(renewing));
-      const stops = [credentialKey(''), levelKey].map((prefix) =>
-        watchAlways(store, prefix, prefixEnd(prefix), { events: wake, skipped: wake }),
-      );
-      wake();
-      return () => [stop, ...stops].forEach((one) => one());
-    },
+    loop: (renewing) => ({
+      watch: ({ wake }) => [credentialRecords.watch(store, wake), watchKey(store, levelKey, wake)],
+      step: () => reconcile(renewing),
+    }),
   };
 }

@@ -4,23 +4,26 @@ import { mayFederate, mayManage, whyNotInvite } from '../../api/users/inviter-ri
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { loginOf, zoneOfUser } from '../../objects/users/credentials.ts';
-import { credentialKey, mirrorsPrefix, oidcKey, userKey } from '../../objects/users/records.ts';
-import type { UserRecord } from '../../objects/users/records.ts';
+import {
+  credentialKey,
+  mirrorsPrefix,
+  oidcKey,
+  userKey,
+  userRecords,
+} from '../../objects/users/records.ts';
 import type { GuardContext } from '../feature.ts';
 
 const unless = (isSo: boolean): string | undefined =>
   isSo ? undefined : 'the write does not match the request';
-
-const parseUser = (text: string | undefined): UserRecord | undefined =>
-  text === undefined ? undefined : (JSON.parse(text) as UserRecord);
 
 /** Peers sign users in and out, and renew their logins. Only users grant roles and remove users. */
 const userRule = ({ authorization }: GuardContext): RecordRule => ({
   prefix: userKey(''),
   refuse: ({ key, before, value, isPinned }, { behalf, view }) => {
     const name = key.slice(userKey('').length);
-    const old = parseUser(before?.value);
-    const next = parseUser(value);
+    const old = before && userRecords.decode(before);
+    const next = value === undefined ? undefined : userRecords.parse(value);
+    if (value !== undefined && next === undefined) return 'the value is not a valid user';
     const isSameGrant = !!old && sameValue({ ...old, logins: [] }, { ...next, logins: [] });
     if (!isPinned || behalf?.type !== 'user') return unless(isPinned && !behalf && isSameGrant);
     const { user, action } = behalf;

@@ -11,10 +11,8 @@ import { encodeAuthority, type Authority } from '../../zone/pki/certificate-auth
 import { base64 } from '../../zone/pki/base64.ts';
 import {
   clusterKey,
-  parseCluster,
-  parsePeer,
-  peersEnd,
-  peersPrefix,
+  clusterRecord,
+  storedPeers,
   type ClusterRecord,
 } from '../../zone/pki/records.ts';
 import type { BackupLock } from '../../zone/backup/backup-key.ts';
@@ -66,7 +64,7 @@ export async function takeBackup(
   if (held === undefined || cluster === undefined) return failed(withoutAuthority());
   // Everything is read in one turn of the event loop, so it is consistent.
   const manifest: BackupManifest = {
-    cluster: parseCluster(cluster.value),
+    cluster: clusterRecord.decode(cluster),
     authority: base64(encodeAuthority(held)),
     secretKeys: (secretKeys?.all() ?? []).map(({ id, key }) => ({ id, key: base64(key) })),
     term: store.status().term,
@@ -95,9 +93,7 @@ const withoutAuthority = (): SkeinError =>
 
 /** A peer's record has the addresses with which it joined; the mesh knows the current ones. */
 const membersIn = (view: StoreView, mesh: Pick<Mesh, 'member'>): BackupManifest['peers'] =>
-  view
-    .range(peersPrefix, peersEnd)
-    .kvs.map(({ value }) => parsePeer(value))
+  storedPeers(view)
     .filter(({ endedAtMs }) => endedAtMs === undefined)
     .map(({ peer, name, addresses }) => ({
       name,

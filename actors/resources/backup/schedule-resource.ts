@@ -5,11 +5,11 @@ import { hasLevelFeature, type Operation, type Store } from '../../../consensus/
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import {
+  backupReportRecord,
   backupSchedule,
-  reportIn,
   reportKey,
-  scheduleIn,
   scheduleKey,
+  scheduleRecord,
   SCHEDULES,
 } from '../../zone/backup/backup-schedule.ts';
 import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
@@ -24,10 +24,15 @@ export interface ScheduleDependencies {
 
 export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraResource {
   const objects = (): readonly object[] => {
-    const schedule = scheduleIn(store.view);
+    const schedule = scheduleRecord.read(store.view);
     if (schedule === undefined) return [];
     const { setAtMs, ...spec } = schedule;
-    const { madeAtMs, failedAtMs, making: _making, ...told } = reportIn(store.view) ?? {};
+    const {
+      madeAtMs,
+      failedAtMs,
+      making: _making,
+      ...told
+    } = backupReportRecord.read(store.view) ?? {};
     const times = { madeAt: timeText(madeAtMs), failedAt: timeText(failedAtMs) };
     const metadata = { name: NAME, creationTimestamp: timeText(setAtMs) };
     return [{ kind, apiVersion, metadata, spec, status: { ...times, ...told } }];

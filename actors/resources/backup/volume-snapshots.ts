@@ -19,7 +19,7 @@ import type { ObjectView } from '../../objects/objects.ts';
 import { nodeOfGeoVolume } from '../../objects/storage/geo-volumes.ts';
 import type { SnapshotStore } from '../../objects/storage/snapshot-store.ts';
 import { snapshotPrefix } from '../../zone/backup/backup-chains.ts';
-import { scheduleIn, watchSchedule } from '../../zone/backup/backup-schedule.ts';
+import { scheduleRecord } from '../../zone/backup/backup-schedule.ts';
 import type { SnapshotReader } from '../../zone/backup/volume-backups.ts';
 import { sealedAuthorityKey } from '../../zone/pki/records.ts';
 import type { OpenedParts } from '../peer-parts.ts';
@@ -130,7 +130,7 @@ export const snapshotReader =
 export function removeStaleSnapshots(store: Store, snapshots: SnapshotStore): () => void {
   const sweep = async (prefix: string): Promise<void> => {
     const isStale = (name: string): boolean => {
-      const schedule = scheduleIn(store.view);
+      const schedule = scheduleRecord.read(store.view);
       const isCurrent = schedule !== undefined && name.startsWith(snapshotPrefix(schedule));
       return name.startsWith(prefix) && !isCurrent;
     };
@@ -141,7 +141,7 @@ export function removeStaleSnapshots(store: Store, snapshots: SnapshotStore): ()
     }
   };
   void sweep(BACKUP_PREFIX);
-  return watchSchedule(store, () => void sweep(SCHEDULED_PREFIX));
+  return scheduleRecord.watch(store, () => void sweep(SCHEDULED_PREFIX));
 }
 
 /** Passes the chunks of an upload to `consume`. `over` is called once the filling has ended, whatever the outcome. */

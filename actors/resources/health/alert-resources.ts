@@ -8,21 +8,23 @@ import type { ExtraRequest, ExtraResource, ExtraResources } from '../../api/extr
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { firingIn, idOf, isOrphan, type Alert } from '../../zone/health/alert.ts';
-import { topicsOf, type AlertDelivery } from '../../zone/health/pending-notifications.ts';
+import {
+  deliveryRecords,
+  topicsOf,
+  type AlertDelivery,
+} from '../../zone/health/pending-notifications.ts';
 import { testNotification, type NotificationSource } from '../../zone/health/notification.ts';
 import { QUORUM_TIMEOUT_MS, quorumAlert } from '../../zone/health/quorum-watch-actor.ts';
 import { receiverOf, type NotifyReceiver } from '../../zone/health/receivers/receiver.ts';
 import {
   silencedBy,
-  silenceKey,
+  silenceRecords,
+  silenceRequest,
   SILENCES,
   SILENCES_LIMIT,
-  silencesIn,
-  silenceRequest,
   withdrawnNodes,
   type Silence,
 } from '../../zone/health/silences.ts';
-import { deliveriesIn } from '../../zone/health/delivery.ts';
 import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
 
 export interface AlertDependencies {
@@ -61,7 +63,7 @@ function alerts({ store, mesh, objects, clock }: AlertDependencies): ExtraResour
     namespace: string,
   ): readonly { readonly metadata: { readonly name: string } }[] => {
     const nowMs = clock.wallMs();
-    const set = [...silencesIn(store.view).values()];
+    const set = [...silenceRecords.list(store.view).values()];
     const withdrawn = withdrawnNodes(objects.view.list('Node'));
     const why = (alert: Alert): string | undefined => silencedBy(alert, set, withdrawn, nowMs);
     const firing = new Map(
@@ -75,7 +77,7 @@ function alerts({ store, mesh, objects, clock }: AlertDependencies): ExtraResour
       const lost = quorumAlert({ store, mesh }, nowMs - forMs, nowMs);
       firing.set(idOf(lost), lost);
     }
-    const told = deliveriesIn(store);
+    const told = deliveryRecords.list(store.view);
     const isSilenced = (alert: Alert): boolean => why(alert) !== undefined;
     const causes = new Map(
       topicsOf({ firing, isSilenced }).flatMap(({ id, followers }) =>
@@ -164,7 +166,7 @@ function silences({ store, clock }: AlertDependencies): ExtraResource {
     status: { by },
   });
   const all = () =>
-    [...silencesIn(store.view)].filter(([, { untilMs }]) => untilMs > clock.wallMs());
+    [...silenceRecords.list(store.view)].filter(([, { untilMs }]) => untilMs > clock.wallMs());
 
   /** Fails on a concurrent write. */
   const write = async (
@@ -195,7 +197,7 @@ function silences({ store, clock }: AlertDependencies): ExtraResource {
     const silence: Silence = { ...meant, untilMs, setAtMs, by: request.user.name };
     const value = JSON.stringify(silence);
     const name = hash64(value).slice(0, 8);
-    const refusal = await write({ type: 'put', key: silenceKey(name), value }, request);
+    const refusal = await write({ type: 'put', key: silenceRecords.at(name).key, value }, request);
     return refusal ?? reply(objectOf(name, silence));
   };
 
@@ -228,7 +230,10 @@ function silences({ store, clock }: AlertDependencies): ExtraResource {
       if (found === undefined) return refuse('not-found', `there is no silence "${name}"`);
       const object = objectOf(...found);
       if (verb === 'get') return reply(object);
-      return (await write({ type: 'delete', key: silenceKey(name) }, request)) ?? reply(object);
+      return (
+        (await write({ type: 'delete', key: silenceRecords.at(name).key }, request)) ??
+        reply(object)
+      );
     },
   };
 }

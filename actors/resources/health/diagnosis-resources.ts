@@ -6,13 +6,17 @@ import { isNodeReady } from '../../kinds/core/node-status.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { diagnose, type Diagnosis } from '../../node/health/diagnosis.ts';
 import { examine, type ExaminationDependencies } from '../../node/health/examination.ts';
-import type { FindingObject } from '../../objects/health/finding.ts';
+import type { Finding, FindingObject } from '../../objects/health/finding.ts';
 import { firingIn, idOf } from '../../zone/health/alert.ts';
 import { diagnoseObjects } from '../../zone/health/diagnoser.ts';
 import type { DiagnoserDependencies, DiagnosisQuery } from '../../zone/health/diagnoser.ts';
-import { asCheckResults, withChecks } from '../../zone/health/doctor-findings.ts';
-import type { ListedFinding } from '../../zone/health/doctor-findings.ts';
-import { silencedBy, silencesIn, withdrawnNodes } from '../../zone/health/silences.ts';
+import { addsToChecks, withChecks } from '../../zone/health/doctor-findings.ts';
+import {
+  alertProblemOf,
+  checkResultOf,
+  findingStatusOf,
+} from '../../zone/health/finding-formats.ts';
+import { silencedBy, silenceRecords, withdrawnNodes } from '../../zone/health/silences.ts';
 import { apiVersion, refuse, reply } from '../extra-replies.ts';
 
 /** An examination queries every machine, so lists of findings share it for this long. */
@@ -69,7 +73,7 @@ const diagnoses = (
         ? diagnoseObjects(sources, { namespace: '', ...logAccess(may) })
         : [],
     ]);
-    const all = [...diagnosis.findings, ...asCheckResults(ofObjects)];
+    const all = [...diagnosis.findings, ...ofObjects.filter(addsToChecks).map(checkResultOf)];
     const faultsFirst = all.toSorted(
       (a, b) => Number(a.severity === 'note') - Number(b.severity === 'note'),
     );
@@ -91,18 +95,19 @@ function parseAbout(text: string | null, namespace: string): DiagnosisQuery['abo
 }
 
 function findingObjects(
-  listed: readonly ListedFinding[],
+  listed: readonly Finding[],
   { view, clock }: DiagnoserDependencies,
   store: Records,
 ): readonly FindingObject[] {
   const firing = firingIn(store.view);
-  const silences = [...silencesIn(store.view).values()];
+  const silences = [...silenceRecords.list(store.view).values()];
   const withdrawn = withdrawnNodes(view.list('Node'));
-  return listed.map(({ problem, status }) => {
+  return listed.map((finding) => {
+    const status = findingStatusOf(finding);
     const { subject, affects } = status;
     const alerts = [subject, ...affects].flatMap((one) => firing.get(idOf(one)) ?? []);
     const sinceMs = firing.get(idOf(subject))?.sinceMs;
-    const silence = silencedBy(problem, silences, withdrawn, clock.wallMs());
+    const silence = silencedBy(alertProblemOf(finding), silences, withdrawn, clock.wallMs());
     return {
       kind: 'Finding',
       apiVersion,

@@ -4,19 +4,15 @@ import { epochOf, foundingEpoch, type Store } from '../../../consensus/index.ts'
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExaminationDependencies } from '../../node/health/examination.ts';
 import { proxyReport } from '../../objects/ingress/proxy-report.ts';
-import { parsePeer, peersEnd, peersPrefix, type PeerRecord } from '../../zone/pki/records.ts';
+import { storedPeers, type PeerRecord } from '../../zone/pki/records.ts';
 import { backupProblemOf } from '../../zone/backup/backup-schedule.ts';
 import { pendingRollbacks } from '../../zone/federation/mirroring/rollback.ts';
 import { lossesExceedingCapacity } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import { federationFindings } from '../federation/federation-findings.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 
-/** The membership records of current and former members. */
-export const recordsIn = ({ view }: Pick<Store, 'view'>): readonly PeerRecord[] =>
-  view.range(peersPrefix, peersEnd).kvs.map(({ value }) => parsePeer(value));
-
 export const membersIn = (store: Pick<Store, 'view'>): readonly PeerRecord[] =>
-  recordsIn(store).filter(({ endedAtMs }) => endedAtMs === undefined);
+  storedPeers(store.view).filter(({ endedAtMs }) => endedAtMs === undefined);
 
 interface Examiner {
   readonly system: ExaminationDependencies['system'];

@@ -9,7 +9,7 @@ import {
   IMAGE_SETTINGS,
   imageSettings,
   imageSettingsChange,
-  imageSettingsKey,
+  imageSettingsRecord,
 } from '../../objects/images/image-settings.ts';
 
 export const imageSettingsResource = ({
@@ -27,7 +27,7 @@ export const imageSettingsResource = ({
       'NAMESPACE/NAME, and `mirrorSecret` the Secret with credentials and `ca.crt` for mirrors. ' +
       '`whenAway` says whether pods get the last known image during a registry ' +
       'outage.',
-    key: imageSettingsKey,
+    record: imageSettingsRecord,
     feature: 'images',
     spec: imageSettingsChange,
     show: () => ({ spec: imageSettings(store.view) }),

@@ -9,7 +9,7 @@ import { findSupport } from '../../objects/ingress/nginx/support.ts';
 import {
   configProblems,
   INGRESS_SETTINGS,
-  ingressConfigKey,
+  ingressConfigRecord,
   readIngressConfig,
   type IngressConfig,
 } from '../../objects/ingress/nginx/zone-config.ts';
@@ -40,7 +40,7 @@ export const ingressSettings = (store: Pick<Store, 'view' | 'transact'>): ExtraR
     description:
       'The settings of the ingress proxies, such as trusted load balancers; one object, named ' +
       '`zone`. [ingress-nginx compatibility](ingress-nginx.md#settings) lists the keys.',
-    key: ingressConfigKey,
+    record: ingressConfigRecord,
     feature: 'ingress-settings',
     spec: settingsChange,
     show: () => {

@@ -7,7 +7,7 @@ import {
   DNS_SETTINGS,
   dnsSettings,
   dnsSettingsChange,
-  dnsSettingsKey,
+  dnsSettingsRecord,
 } from '../../objects/routing/dns-settings.ts';
 import { dnsAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
 import { zoneSettings } from '../zone-settings.ts';
@@ -21,7 +21,7 @@ export const dnsResource = (store: Pick<Store, 'view' | 'transact'>): ExtraResou
       'Custom host names and forwarded domains of [cluster DNS](../concepts/services.md#custom-names); one ' +
       'object, named `zone`. `hosts` maps a name to its addresses or to one other name, and `forwards` maps a ' +
       'domain to its resolvers. An empty list removes an entry.',
-    key: dnsSettingsKey,
+    record: dnsSettingsRecord,
     feature: 'cluster-dns',
     spec: dnsSettingsChange,
     show: () => ({ spec: dnsSettings(store.view) }),

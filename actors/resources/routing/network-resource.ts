@@ -13,8 +13,9 @@ import { freeNodeRanges, heldRanges } from '../../objects/routing/node-ranges.ts
 import {
   apiAddressOf,
   dnsAddressOf,
-  networkKey,
   networkOf,
+  networkRecord,
+  type ZoneNetwork,
 } from '../../objects/routing/zone-network.ts';
 import { growsPodRanges } from '../../objects/routing/pod-range-growth.ts';
 import { takenByMachines } from '../../objects/routing/reserved-addresses.ts';
@@ -53,7 +54,7 @@ export function networks({
     };
   };
 
-  const change = (fields: z.infer<typeof networkChange>): Result<object> => {
+  const change = (fields: z.infer<typeof networkChange>): Result<ZoneNetwork> => {
     const old = networkOf(view);
     const given = Object.entries(fields).filter(([, value]) => value !== undefined);
     const isChosen = fields.pods !== undefined && fields.pods.join() !== old.pods.join();
@@ -83,7 +84,7 @@ export function networks({
       'pod ranges by itself; a change of `pods` turns that off unless it is given too. `trustsLan` leaves pod traffic on ' +
       'the LAN unencrypted, and `podPort` is its UDP port. With `loadBalancers: others`, another ' +
       'controller serves LoadBalancer Services. The status lists the ranges and addresses in use.',
-    key: networkKey,
+    record: networkRecord,
     feature: 'networks',
     spec: networkChange,
     show,

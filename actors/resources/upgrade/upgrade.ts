@@ -3,10 +3,10 @@
 //   peers replaced one by one     the zone stays at its level: each peer may go back to its old program
 //   `skein upgrade finish`        one key in the log: from then on what is new is used, and older programs are refused
 
-import { levelKey, NEWEST_LEVEL, raiseLevel } from '../../../consensus/index.ts';
+import { levelKey, NEWEST_LEVEL, noWritesAfter, raiseLevel } from '../../../consensus/index.ts';
 import type { StoreView, Transaction } from '../../../consensus/index.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
-import { peersEnd, peersPrefix } from '../../zone/pki/records.ts';
+import { peersPrefix } from '../../zone/pki/records.ts';
 
 export interface UpgradingPeer {
   readonly name: string;
@@ -36,13 +36,7 @@ export function missingFor(level: number, peers: readonly UpgradingPeer[]): stri
 /** Raises the zone's level, unless a peer was admitted since this view. */
 export function finishing(view: StoreView, level: number): Transaction {
   const { compare, success } = raiseLevel(view, level);
-  const noneCame = {
-    target: 'mod',
-    key: peersPrefix,
-    end: peersEnd,
-    is: '<',
-    to: view.revision() + 1,
-  } as const;
+  const noneCame = noWritesAfter(peersPrefix, view.revision());
   return { compare: [...compare, noneCame], success };
 }
 

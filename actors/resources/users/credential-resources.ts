@@ -3,7 +3,7 @@
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { CATCH_UP_TIMEOUT_MS, changeRecord } from '../../objects/users/record-changes.ts';
-import { credentialKey, credentialsIn } from '../../objects/users/records.ts';
+import { credentialRecords, credentialsIn } from '../../objects/users/records.ts';
 import type { CredentialRecord } from '../../objects/users/records.ts';
 import { announceUsers, type UserMirrorDependencies } from '../../zone/users/user-mirror.ts';
 import { apiVersion, reply, timeText } from '../extra-replies.ts';
@@ -48,7 +48,7 @@ export const credentialHandler =
       present?.type === type
         ? ok({ ...present, revokedAtMs: present.revokedAtMs ?? nowMs })
         : failed(new SkeinError('not-found', `no ${type} has the id ${id}: see \`${command}\``));
-    const written = await changeRecord(store, credentialKey(id), revoke, behalf);
+    const written = await changeRecord(store, credentialRecords.at(id), revoke, behalf);
     if (!written.ok) return written;
     const revoked = credentialObject(id, written.value!, nowMs);
     const pendingZones = type === 'certificate' ? await announceUsers(ports) : [];

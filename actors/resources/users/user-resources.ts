@@ -15,7 +15,14 @@ import {
   withoutLogin,
 } from '../../objects/users/logins.ts';
 import { CATCH_UP_TIMEOUT_MS, changeRecord } from '../../objects/users/record-changes.ts';
-import { hashOf, idOf, otherZones, userIn, userKey, usersIn } from '../../objects/users/records.ts';
+import {
+  hashOf,
+  idOf,
+  otherZones,
+  userIn,
+  userRecords,
+  usersIn,
+} from '../../objects/users/records.ts';
 import type { Login, UserRecord } from '../../objects/users/records.ts';
 import { announceUsers } from '../../zone/users/user-mirror.ts';
 import type { UpkeepDependencies } from '../../zone/users/user-upkeep.ts';
@@ -107,7 +114,7 @@ async function invite(ports: UserDependencies, request: ExtraRequest): Reply {
     const hash = hashOf(token);
     return ok(withLogin(next.value, { type: 'invitation', hash, createdAtMs, expiresAtMs }));
   };
-  const written = await changeRecord(ports.store, userKey(name), change, request.behalf);
+  const written = await changeRecord(ports.store, userRecords.at(name), change, request.behalf);
   if (!written.ok) return written;
   const { role, namespace } = written.value!;
   return reply({
@@ -161,7 +168,7 @@ async function signIn(ports: UserDependencies, request: ExtraRequest): Reply {
   const createdAtMs = ports.clock.wallMs();
   const type = certificate === undefined ? 'browser' : 'terminal';
   const login: Login = { type, hash, createdAtMs, expiresAtMs: createdAtMs + LOGIN_IDLE_MS };
-  const written = await changeRecord<UserRecord>(ports.store, userKey(name), (present) =>
+  const written = await changeRecord<UserRecord>(ports.store, userRecords.at(name), (present) =>
     present?.logins.some((one) => one.type === 'invitation' && idOf(one.hash) === id) === true
       ? ok(dryRun ? present : withLogin(withoutLogin(present, id), login))
       : failed(new SkeinError('unauthorized', 'signing in takes an unused link: ask for one')),
@@ -180,8 +187,10 @@ async function signOut(ports: UserDependencies, { user, name }: ExtraRequest): R
     return refuse('not-found', 'only an invited user has a login, and its name is `current`');
   if (zoneOfUser(user) !== '')
     return refuse('invalid', `this login belongs to zone ${zoneOfUser(user)}: sign out there`);
-  const written = await changeRecord<UserRecord>(ports.store, userKey(login.name), (present) =>
-    ok(present && withoutLogin(present, login.id)),
+  const written = await changeRecord<UserRecord>(
+    ports.store,
+    userRecords.at(login.name),
+    (present) => ok(present && withoutLogin(present, login.id)),
   );
   if (!written.ok) return written;
   const status = { pendingZones: await announceUsers(ports) };
@@ -247,7 +256,7 @@ async function removeUser(ports: UserDependencies, { user, name, behalf }: Extra
         : `${name} was invited in zone ${zone}: remove them with --zone ${zone}`;
     return failed(new SkeinError('not-found', why));
   };
-  const written = await changeRecord<UserRecord>(store, userKey(name), change, behalf);
+  const written = await changeRecord<UserRecord>(store, userRecords.at(name), change, behalf);
   if (!written.ok) return written;
   const status = { pendingZones: await announceUsers(ports) };
   return reply({ kind: 'User', apiVersion, metadata: { name }, status });

@@ -6,13 +6,18 @@
 // A backup's name is recorded before the file is written. If this peer dies before it reports completion, the next
 // holder finds the file. The duty waits only for the destination, so an unreachable destination harms nothing else.
 
-import type { KeyValue, Store, TransactionResult } from '../../../consensus/index.ts';
-import type { Actor, Clock, Context, Result } from '../../../runtime/index.ts';
+import {
+  atRevision,
+  type KeyValue,
+  type Store,
+  type TransactionResult,
+} from '../../../consensus/index.ts';
+import type { Clock, LoopDefinition, Result, StepContext } from '../../../runtime/index.ts';
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Objects, ObjectWrite } from '../../objects/objects.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { DutyDefinition, DutyLock } from '../duties/duty.ts';
-import { WORK_SUPERVISION, lockCompare, workName } from '../duties/duty.ts';
+import { lockCompare, loopWork } from '../duties/duty.ts';
 import { removeOutdated } from './backup-chains.ts';
 import type { BackupLabel } from './backup-file.ts';
 import type { BackupLock } from './backup-key.ts';
@@ -23,14 +28,12 @@ import type {
 } from './backup-destination.ts';
 import {
   BACKUP_DUTY,
+  backupReportRecord,
   clusterOf,
   fileName,
-  reportIn,
-  reportKey,
-  scheduleIn,
   scheduleKey,
+  scheduleRecord,
   waitMs,
-  watchSchedule,
 } from './backup-schedule.ts';
 import type { BackupReport, BackupSchedule, MadeBackup } from './backup-schedule.ts';
 import { saveVolumes, type ReadClaim, type SnapshotReader } from './volume-backups.ts';
@@ -60,46 +63,7 @@ interface BackupArguments extends BackupWork {
   readonly dutyLock: DutyLock;
 }
 
-interface Attempt {
-  readonly schedule: KeyValue;
-  readonly outcome: Result<MadeBackup>;
-}
-
-type BackupMessage =
-  | { readonly type: 'reconcile' }
-  /** The schedule has changed, so a backup that failed before may succeed now. */
-  | { readonly type: 'changed' }
-  | ({ readonly type: 'done' } & Attempt);
-
-interface BackupState extends BackupArguments {
-  readonly isBusy: boolean;
-  /** The number of consecutive failures. */
-  readonly failures: number;
-  /** After a failure, the earliest time for the next attempt. */
-  readonly restsUntilMs: number;
-  readonly stop: () => void;
-}
-
 const BEHALF = { type: 'duty', duty: BACKUP_DUTY } as const;
-const CHECK: BackupMessage = { type: 'reconcile' };
-
-function checkSchedule(state: BackupState, ctx: Context<BackupMessage>): BackupState {
-  const { view } = state.store;
-  const schedule = scheduleIn(view);
-  const kv = view.get(scheduleKey);
-  if (state.isBusy || schedule === undefined || kv === undefined) return state;
-  const restMs = state.restsUntilMs - ctx.clock.monotonicMs();
-  const leftMs = Math.max(restMs, waitMs(schedule, reportIn(view), ctx.clock.wallMs()));
-  if (leftMs > 0) {
-    ctx.after('reconcile', Math.min(leftMs, CHECK_INTERVAL_MS), CHECK);
-    return state;
-  }
-  ctx.run(
-    (signal) => makeBackup(state, kv, schedule, { clock: ctx.clock, signal }),
-    (outcome) => ({ type: 'done', schedule: kv, outcome }),
-  );
-  return { ...state, isBusy: true };
-}
 
 /** Writes a report, provided that its schedule is still current: it would be meaningless for another schedule. */
 function writeReport(
@@ -107,8 +71,8 @@ function writeReport(
   schedule: KeyValue,
   report: BackupReport,
 ): Promise<Result<TransactionResult>> {
-  const same = { target: 'mod', key: scheduleKey, is: '=', to: schedule.modRevision } as const;
-  const put = { type: 'put', key: reportKey, value: JSON.stringify(report) } as const;
+  const same = atRevision(scheduleKey, schedule.modRevision);
+  const put = backupReportRecord.put(report);
   const transaction = { compare: [lockCompare(dutyLock), same], success: [put] };
   return store.transact(transaction, inNameOf(BEHALF));
 }
@@ -122,7 +86,7 @@ async function makeBackup(
   const { open, objects, store, dutyLock, readClaim, snapshotsOf } = work;
   try {
     const destination = open(schedule.to, accessIn(objects, schedule.secret), signal);
-    const begun = reportIn(store.view)?.making;
+    const begun = backupReportRecord.read(store.view)?.making;
     const isWritten = begun !== undefined && (await destination.list()).includes(begun.name);
     if (isWritten && begun.label === undefined) return ok(begun);
     // Ignore errors: some buckets forbid this cleanup, and skipping it only wastes space.
@@ -167,7 +131,7 @@ async function writeState(
   const atMs = Date.parse(label.createdAt);
   const making = { name: fileName(label.cluster, atMs), atMs, ...(volumes === true && { label }) };
   const noted = await writeReport(work, kv, {
-    ...reportIn(work.store.view),
+    ...backupReportRecord.read(work.store.view),
     making,
     by: work.name,
   });
@@ -195,46 +159,59 @@ function accessIn({ view }: BackupArguments['objects'], secret: string | undefin
   return Object.fromEntries(texts) as BucketAccess;
 }
 
-function done(
-  state: BackupState,
-  { schedule, outcome }: Attempt,
-  ctx: Context<BackupMessage>,
-): BackupState {
-  const { store, name: by } = state;
-  const failedAtMs = ctx.clock.wallMs();
-  const report: BackupReport = outcome.ok
-    ? { madeAtMs: outcome.value.atMs, name: outcome.value.name, by }
-    : { ...reportIn(store.view), failedAtMs, why: outcome.error.message, by };
-  ctx.run(
-    () => writeReport(state, schedule, report),
-    () => CHECK,
-  );
-  if (outcome.ok) {
-    ctx.log.info('backup completed', { name: outcome.value.name });
-    return { ...state, isBusy: false, failures: 0 };
-  }
-  ctx.log.warn('backup failed; retrying', { why: outcome.error.message });
-  const restMs = Math.min(RETRY_LIMIT_MS, RETRY_MS * 2 ** state.failures);
-  const restsUntilMs = ctx.clock.monotonicMs() + restMs;
-  return { ...state, isBusy: false, failures: state.failures + 1, restsUntilMs };
+async function reportOutcome(
+  args: BackupArguments,
+  schedule: KeyValue,
+  made: Result<MadeBackup>,
+  { clock, log }: StepContext,
+): Promise<void> {
+  const { store, name: by } = args;
+  if (made.ok) log.info('backup completed', { name: made.value.name });
+  else log.warn('backup failed; retrying', { why: made.error.message });
+  const report: BackupReport = made.ok
+    ? { madeAtMs: made.value.atMs, name: made.value.name, by }
+    : {
+        ...backupReportRecord.read(store.view),
+        failedAtMs: clock.wallMs(),
+        why: made.error.message,
+        by,
+      };
+  await writeReport(args, schedule, report);
 }
 
-const backupActor: Actor<BackupMessage, BackupState, BackupArguments> = {
-  start: (args, ctx) => {
-    const stop = watchSchedule(args.store, () => ctx.self.tell({ type: 'changed' }));
-    ctx.self.tell(CHECK);
-    return { ...args, isBusy: false, failures: 0, restsUntilMs: -Infinity, stop };
-  },
-  receive: (state, message, ctx) => {
-    if (message.type === 'done') return done(state, message, ctx);
-    // Another peer takes over the duty, or it is no longer needed.
-    const isNeeded = scheduleIn(state.store.view) !== undefined && state.isFit();
-    if (!isNeeded && !state.isBusy) ctx.stop(ctx.self);
-    if (message.type === 'reconcile') return checkSchedule(state, ctx);
-    return checkSchedule({ ...state, failures: 0, restsUntilMs: -Infinity }, ctx);
-  },
-  stopped: ({ stop }) => stop(),
-};
+function backupLoop(args: BackupArguments): LoopDefinition {
+  const { store } = args;
+  /** The consecutive failures under one revision of the schedule. With another schedule, a backup may succeed at once. */
+  let failure:
+    | { readonly revision: number; readonly count: number; readonly retryAtMs: number }
+    | undefined;
+  return {
+    watch: ({ wake }) => [scheduleRecord.watch(store, wake)],
+    step: async (ctx) => {
+      const { clock } = ctx;
+      const kv = store.view.get(scheduleKey);
+      if (kv === undefined || !args.isFit()) {
+        // Another peer takes over the duty, or it is no longer needed.
+        ctx.stop();
+        return undefined;
+      }
+      if (failure?.revision !== kv.modRevision) failure = undefined;
+      const schedule = scheduleRecord.decode(kv);
+      const leftMs = Math.max(
+        failure === undefined ? 0 : failure.retryAtMs - clock.monotonicMs(),
+        waitMs(schedule, backupReportRecord.read(store.view), clock.wallMs()),
+      );
+      if (leftMs > 0) return Math.min(leftMs, CHECK_INTERVAL_MS);
+      const made = await makeBackup(args, kv, schedule, ctx);
+      if (ctx.signal.aborted) return undefined;
+      await reportOutcome(args, kv, made, ctx);
+      const { count = 0 } = failure ?? {};
+      const retryAtMs = clock.monotonicMs() + Math.min(RETRY_LIMIT_MS, RETRY_MS * 2 ** count);
+      failure = made.ok ? undefined : { revision: kv.modRevision, count: count + 1, retryAtMs };
+      return 0;
+    },
+  };
+}
 
 export const backupDuty = (
   store: Store,
@@ -245,17 +222,11 @@ export const backupDuty = (
   // The duty creates pods to mount the claims that no other pod has mounted.
   writes: { Pod: ['create', 'delete'] },
   need: {
-    exists: () => scheduleIn(store.view) !== undefined && work.isFit(),
+    exists: () => scheduleRecord.read(store.view) !== undefined && work.isFit(),
     watch: (changed) => {
-      const stops = [watchSchedule(store, changed), store.onStatus(changed)];
+      const stops = [scheduleRecord.watch(store, changed), store.onStatus(changed)];
       return () => stops.forEach((stop) => stop());
     },
   },
-  spawn: (spawn, dutyLock) =>
-    spawn(
-      workName(BACKUP_DUTY, dutyLock),
-      backupActor,
-      { ...work, store, objects, dutyLock },
-      WORK_SUPERVISION,
-    ),
+  spawn: loopWork(BACKUP_DUTY, (dutyLock) => backupLoop({ ...work, store, objects, dutyLock })),
 });

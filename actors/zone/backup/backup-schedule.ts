@@ -4,7 +4,8 @@
 //   report     a second record with the outcome of the last attempts, written by the duty
 
 import { z } from 'zod';
-import type { Store, StoreView } from '../../../consensus/index.ts';
+import { defineRecord, type RecordValue, type StoreView } from '../../../consensus/index.ts';
+import { isObject } from '../../../runtime/index.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import type { BackupLabel } from './backup-file.ts';
 import { backupLock } from './backup-key.ts';
@@ -45,40 +46,35 @@ export const backupSchedule = z.object({
 export type BackupSchedule = z.infer<typeof backupSchedule>;
 
 /** A backup's name, and the time that it captures. */
-export interface MadeBackup {
-  readonly name: string;
-  readonly atMs: number;
+const madeBackupSchema = z.object({
+  name: z.string(),
+  atMs: z.number(),
   /** Set only for backups with volumes, whose files carry the label too. */
-  readonly label?: BackupLabel;
-}
+  label: z.custom<BackupLabel>(isObject).exactOptional(),
+});
+export type MadeBackup = RecordValue<typeof madeBackupSchema>;
 
-export interface BackupReport {
+const backupReportSchema = z.object({
   /** The time and name of the last complete backup. */
-  readonly madeAtMs?: number;
-  readonly name?: string;
+  madeAtMs: z.number().exactOptional(),
+  name: z.string().exactOptional(),
   /** Recorded before the backup is written, so that the duty's next holder can recognise the file if it exists. */
-  readonly making?: MadeBackup;
+  making: madeBackupSchema.exactOptional(),
   /** Set while the last attempt failed. */
-  readonly failedAtMs?: number;
-  readonly why?: string;
+  failedAtMs: z.number().exactOptional(),
+  why: z.string().exactOptional(),
   /** The peer that made the last attempt. */
-  readonly by: string;
-}
+  by: z.string(),
+});
+export type BackupReport = RecordValue<typeof backupReportSchema>;
 
 type Records = Pick<StoreView, 'get'>;
 
-const read = (view: Records, key: string): unknown => {
-  const kv = view.get(key);
-  return kv === undefined ? undefined : JSON.parse(kv.value);
-};
-
-interface SetAt {
-  readonly setAtMs: number;
-}
-
-export const scheduleIn = (view: Records) =>
-  read(view, scheduleKey) as (BackupSchedule & SetAt) | undefined;
-export const reportIn = (view: Records) => read(view, reportKey) as BackupReport | undefined;
+export const scheduleRecord = defineRecord(
+  scheduleKey,
+  backupSchedule.extend({ setAtMs: z.number() }),
+);
+export const backupReportRecord = defineRecord<BackupReport>(reportKey, backupReportSchema);
 
 type Rhythm = Pick<BackupSchedule, 'everySeconds' | 'atSeconds'>;
 
@@ -112,9 +108,9 @@ const GRACE_MS = 3_600_000;
 
 /** Undefined while all is well, or nothing is scheduled. */
 export function backupProblemOf(view: Records, nowMs: number): BackupProblem | undefined {
-  const schedule = scheduleIn(view);
+  const schedule = scheduleRecord.read(view);
   if (schedule === undefined) return undefined;
-  const report = reportIn(view);
+  const report = backupReportRecord.read(view);
   const ageMs = nowMs - (report?.madeAtMs ?? schedule.setAtMs);
   const isLate = ageMs > schedule.everySeconds * 1_000 + GRACE_MS;
   const { why, by = '' } = report ?? {};
@@ -144,9 +140,6 @@ export const outdated = (
   cluster: string,
   keep: number,
 ): readonly string[] => backupsOf(names, cluster).slice(0, -keep);
-
-export const watchSchedule = ({ watch, view }: Store, changed: () => void): (() => void) =>
-  watch(scheduleKey, `${scheduleKey}\0`, view.revision(), { events: changed, ended: changed });
 
 /**
  * The schedule is written through the `backupschedules` resource. The leader has already checked that the user may use

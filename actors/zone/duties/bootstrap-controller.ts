@@ -1,6 +1,6 @@
 // Bootstraps an object once per zone. If a user deletes or changes it, it stays that way.
 
-import type { StoreView } from '../../../consensus/index.ts';
+import { absentKey, type StoreView } from '../../../consensus/index.ts';
 import { randomUuid } from '../../../runtime/index.ts';
 import type { KindName, ObjectTypes } from '../../kinds/kinds.ts';
 import { prepareCreate } from '../../kinds/write-preparation.ts';
@@ -49,7 +49,7 @@ function planBootstrap<K extends KindName>(
   { nowMs, random }: Moment,
 ): Plan {
   const also = {
-    compare: [{ target: 'create', key, is: '=', to: 0 }],
+    compare: [absentKey(key)],
     success: [{ type: 'put', key, value: name }],
   } as const;
   // A user has already created an object with this name.

@@ -10,7 +10,7 @@
 //
 // When the lag of the zone changes, a holder moves its lock to a lease with another term, and renews both meanwhile.
 
-import { hasLevelFeature } from '../../../consensus/index.ts';
+import { absentKey, hasLevelFeature } from '../../../consensus/index.ts';
 import type { Compare, Lease, Store, Transaction } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, ActorRef, Context, Result } from '../../../runtime/index.ts';
@@ -239,7 +239,7 @@ function granted(
     moveLock(moving, ctx);
     return moving;
   }
-  const isFree: Compare = { target: 'create', key: dutyKey(args.definition.name), is: '=', to: 0 };
+  const isFree: Compare = absentKey(dutyKey(args.definition.name));
   ctx.run(
     () => args.store.transact(lockTransaction(args, tenure.id, [isFree])),
     (written) => ({ type: 'taken', isOurs: written.ok && written.value.succeeded }),

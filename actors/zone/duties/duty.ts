@@ -1,8 +1,15 @@
 // Duties, the singletons of a zone: their type, and their lock in the log, which guards the holder's writes.
 
+import { z } from 'zod';
 import type { Compare, KeyValue, LevelFeature, StoreView } from '../../../consensus/index.ts';
-import { prefixEnd } from '../../../consensus/index.ts';
-import type { ActorRef, Context, Supervision } from '../../../runtime/index.ts';
+import { defineRecords, prefixEnd } from '../../../consensus/index.ts';
+import {
+  spawnLoop,
+  type ActorRef,
+  type LoopDefinition,
+  type Spawn,
+  type Supervision,
+} from '../../../runtime/index.ts';
 import type { KindName, ObjectKey } from '../../kinds/kinds.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 
@@ -79,11 +86,17 @@ export interface DutyDefinition {
    * Starts the work as a child actor, which is stopped before the lease can end. Name the child with `workName`, since
    * an earlier one may still be stopping.
    */
-  readonly spawn: (spawn: Context<never>['spawn'], lock: DutyLock) => ActorRef<never>;
+  readonly spawn: (spawn: Spawn, lock: DutyLock) => ActorRef<never>;
 }
 
 /** The name of the child actor, which differs each time the duty is taken. */
 export const workName = (name: string, lock: DutyLock): string => `${name}-${lock.createRevision}`;
+
+/** The `spawn` of a duty whose work is one reconcile loop. */
+export const loopWork =
+  (name: string, define: (lock: DutyLock) => LoopDefinition): DutyDefinition['spawn'] =>
+  (spawn, lock) =>
+    spawnLoop(spawn, workName(name, lock), define(lock)).ref;
 
 /** Work that fails is restarted, a few times per minute. */
 export const WORK_SUPERVISION: Supervision = {
@@ -93,23 +106,14 @@ export const WORK_SUPERVISION: Supervision = {
   backoffMs: 200,
 };
 
-/** The value of a duty's lock. */
-export interface DutyHolder {
-  /** The peer id of the holder. */
-  readonly peer: string;
-  readonly leaseId: number;
-}
+/** The value of a duty's lock names the peer id of the holder. */
+export const dutyLockRecords = defineRecords(
+  DUTY_PREFIX,
+  z.object({ peer: z.string(), leaseId: z.number() }),
+);
 
 /** Undefined when the value is invalid. */
-export function parseHolder(value: string): DutyHolder | undefined {
-  try {
-    const holder = JSON.parse(value) as Partial<DutyHolder> | null;
-    if (typeof holder?.peer !== 'string' || typeof holder.leaseId !== 'number') return undefined;
-    return { peer: holder.peer, leaseId: holder.leaseId };
-  } catch {
-    return undefined;
-  }
-}
+export const parseHolder = dutyLockRecords.parse;
 
 /** The locks that this peer holds. The leader deletes them in the transaction that sets its node to NotReady. */
 export function dutiesHeldBy(view: StoreView, peer: string): readonly KeyValue[] {

@@ -1,7 +1,7 @@
 // Holds back duties that the first release does not know, until the format level allows them. A leader of that release
 // would refuse their writes.
 
-import { levelKey, hasLevelFeature, type Store } from '../../../consensus/index.ts';
+import { hasLevelFeature, levelKey, watchKey, type Store } from '../../../consensus/index.ts';
 import type { DutyDefinition, DutyNeed } from './duty.ts';
 
 /** The duties of the first release. */
@@ -40,10 +40,7 @@ export function gatedByFormatLevel(
   const waiting: DutyNeed = {
     exists: () => hasLevelFeature(view, levelFeature) && need?.exists() !== false,
     watch: (changed) => {
-      const stops = [
-        need?.watch(changed),
-        watch(levelKey, `${levelKey}\0`, view.revision(), { events: changed, ended: changed }),
-      ];
+      const stops = [need?.watch(changed), watchKey({ view, watch }, levelKey, changed)];
       return () => stops.forEach((stop) => stop?.());
     },
   };

@@ -6,7 +6,7 @@
 //
 // A symptom's age is read from the objects, so the duty's next holder continues where this one stopped.
 
-import type { Operation, StoreView } from '../../../consensus/index.ts';
+import type { StoreView } from '../../../consensus/index.ts';
 import type { Subject } from '../../objects/health/finding.ts';
 import { uidOfNamespace } from '../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../objects/objects.ts';
@@ -14,19 +14,18 @@ import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { NO_PLAN, type Controller, type Moment, type Plan } from '../duties/controller.ts';
 import {
   alertOf,
+  alertRecords,
   firingIn,
-  firingKey,
   firingPrefix,
   hasAlertCapacity,
   idOf,
   isOrphan,
-  parseAlert,
 } from './alert.ts';
-import type { Alert, AlertProblem } from './alert.ts';
+import type { Alert } from './alert.ts';
 import { observe, type ObservationDependencies } from './diagnoser.ts';
+import { alertProblemOf } from './finding-formats.ts';
 import { PORT_RETRY_MS } from './port-checks.ts';
 import { createCauseFinder, type CauseFinder } from './root-causes.ts';
-import { remedyText } from './symptoms/remedies.ts';
 import { NEVER, subjectOf as subjectOfObject, type Symptom } from './symptoms/symptom.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
 import {
@@ -60,24 +59,6 @@ function subjectOf(key: string): Subject {
 export const hasReceivers = (view: Pick<ObjectView, 'list'>): boolean =>
   view.list('AlertReceiver').length > 0;
 
-/** What an alert stores of a symptom. Notifications look up the evidence when they are sent. */
-export function problemOf(symptom: Symptom, causes: readonly Subject[] = []): AlertProblem {
-  const { kind, namespace, name, rule, severity = 'warning', title, why, machines } = symptom;
-  const [remedy] = symptom.remedies;
-  return {
-    kind,
-    namespace,
-    name,
-    rule,
-    severity,
-    title,
-    why,
-    machines,
-    remedy: remedy && remedyText(remedy),
-    ...(causes.length > 0 && { because: [...new Set(causes.map(idOf))] }),
-  };
-}
-
 /** The objects whose alerts would explain this symptom: its chain of causes, and its other possible causes. */
 const causesOf = (symptom: Symptom, finder: CauseFinder): readonly Subject[] => [
   ...(finder.chainsOf([symptom])[0]?.slice(1) ?? []),
@@ -106,9 +87,8 @@ export function alertController(
       return NO_PLAN;
     }
     const thing = subjectOf(key);
-    const recordKey = firingKey(idOf(thing));
-    const kv = records.get(recordKey);
-    const before = kv && parseAlert(kv);
+    const record = alertRecords.at(idOf(thing));
+    const before = record.read(records);
     const finder = createCauseFinder(observe(sources, nowMs), {
       namespace: '',
       includesNormal: false,
@@ -119,32 +99,28 @@ export function alertController(
     // An alert continues as long as its rule matches, whatever other symptoms appear.
     const found = lasting.find(({ rule }) => rule === before?.rule) ?? lasting[0];
     const checkMs = nextCheck(symptoms, ages, nowMs);
-    const write = (operation: Operation): Plan => ({
+    const write = (alert: Alert | undefined): Plan => ({
       writes: [],
-      also: {
-        compare: [{ target: 'mod', key: recordKey, is: '=', to: kv?.modRevision ?? 0 }],
-        success: [operation],
-      },
+      also: record.swap(records, alert),
       requeueAfterMs: checkMs,
     });
     if (before !== undefined && isOrphan(before, view)) {
       // A problem in a new namespace of the same name gets an alert of its own.
-      return { ...write({ type: 'delete', key: recordKey }), requeueAfterMs: LEAST_MS };
+      return { ...write(undefined), requeueAfterMs: LEAST_MS };
     }
-    const put = (alert: Alert): Plan =>
-      write({ type: 'put', key: recordKey, value: JSON.stringify(alert) });
+
     if (found === undefined) {
       if (before === undefined) return { ...NO_PLAN, requeueAfterMs: checkMs };
       const pauseMs = before.rule === MACHINE_LOST ? MACHINE_RESOLVE_AFTER_MS : RESOLVE_AFTER_MS;
       const leftMs = (before.recoveredAtMs ?? nowMs) + pauseMs - nowMs;
-      if (leftMs <= 0) return write({ type: 'delete', key: recordKey });
+      if (leftMs <= 0) return write(undefined);
       const plan =
-        before.recoveredAtMs === undefined ? put({ ...before, recoveredAtMs: nowMs }) : NO_PLAN;
+        before.recoveredAtMs === undefined ? write({ ...before, recoveredAtMs: nowMs }) : NO_PLAN;
       return { ...plan, requeueAfterMs: Math.min(checkMs ?? Infinity, Math.max(leftMs, LEAST_MS)) };
     }
     if (before?.rule === found.rule && before.severity === (found.severity ?? 'warning')) {
       const { recoveredAtMs, ...again } = before;
-      return recoveredAtMs === undefined ? { ...NO_PLAN, requeueAfterMs: checkMs } : put(again);
+      return recoveredAtMs === undefined ? { ...NO_PLAN, requeueAfterMs: checkMs } : write(again);
     }
     // A user who creates many broken pods must not crowd out alerts about lost machines.
     if (
@@ -154,9 +130,9 @@ export function alertController(
     ) {
       return { ...NO_PLAN, requeueAfterMs: FULL_MS };
     }
-    return put({
+    return write({
       ...alertOf(
-        problemOf(found, causesOf(found, finder)),
+        alertProblemOf(found, causesOf(found, finder)),
         ages.get(found)!,
         before?.firedAtMs ?? nowMs,
       ),

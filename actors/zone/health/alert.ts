@@ -4,37 +4,50 @@
 //   alert      a symptom that has lasted: one record in the store for each subject
 //   delivery   a second record (`told/`) of which receivers were notified, written by the notifier
 
-import { prefixEnd, type KeyValue, type StoreView } from '../../../consensus/index.ts';
+import { z } from 'zod';
+import {
+  defineRecords,
+  prefixEnd,
+  type RecordValue,
+  type StoreView,
+} from '../../../consensus/index.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
 import type { Subject } from '../../objects/health/finding.ts';
 import { uidOfNamespace } from '../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 
-export interface AlertProblem extends Subject {
+export const severitySchema = z.enum(['warning', 'critical']);
+
+const alertProblemSchema = z.object({
+  kind: z.string(),
+  namespace: z.string(),
+  name: z.string(),
   /**
    * The rule that detected the problem, such as `machine-lost`. Alerts with the same rule and namespace are sent
    * together.
    */
-  readonly rule: string;
-  readonly severity: AlertSeverity;
+  rule: z.string(),
+  severity: severitySchema,
   /** Names the subject and its problem, in one line. */
-  readonly title: string;
-  readonly why?: string | undefined;
-  readonly remedy?: string | undefined;
+  title: z.string(),
+  why: z.string().optional(),
+  remedy: z.string().optional(),
   /** The machines concerned. */
-  readonly machines?: readonly string[] | undefined;
+  machines: z.array(z.string()).optional(),
   /** The ids of the alerts that would explain this problem if they are firing. */
-  readonly because?: readonly string[] | undefined;
-}
+  because: z.array(z.string()).optional(),
+});
+export type AlertProblem = RecordValue<typeof alertProblemSchema>;
 
-export interface Alert extends AlertProblem {
-  readonly sinceMs: number;
-  readonly firedAtMs: number;
+export const alertSchema = alertProblemSchema.extend({
+  sinceMs: z.number(),
+  firedAtMs: z.number(),
   /** Set while the problem is gone, and the alert waits whether it returns. */
-  readonly recoveredAtMs?: number | undefined;
+  recoveredAtMs: z.number().optional(),
   /** Distinguishes the namespace from a later namespace of the same name. */
-  readonly namespaceUid?: string | undefined;
-}
+  namespaceUid: z.string().optional(),
+});
+export type Alert = RecordValue<typeof alertSchema>;
 
 const PREFIX = '/skein/alerts/';
 export const firingPrefix = `${PREFIX}firing/`;
@@ -49,17 +62,11 @@ export const idOf = ({ kind, namespace, name }: Subject): string =>
 
 export const firingKey = (id: string): string => `${firingPrefix}${id}`;
 
-export const parseAlert = ({ value }: Pick<KeyValue, 'value'>): Alert => JSON.parse(value) as Alert;
-
-type Records = Pick<StoreView, 'range'>;
+export const alertRecords = defineRecords<Alert>(firingPrefix, alertSchema);
 
 /** All alerts by their ids. */
-export const firingIn = (records: Records): ReadonlyMap<string, Alert> =>
-  new Map(
-    records
-      .range(firingPrefix, prefixEnd(firingPrefix))
-      .kvs.map((kv) => [kv.key.slice(firingPrefix.length), parseAlert(kv)]),
-  );
+export const firingIn = (records: Pick<StoreView, 'range'>): ReadonlyMap<string, Alert> =>
+  alertRecords.list(records);
 
 /** The maximum number of firing alerts. More would not help, and each is a record in the store. */
 export const FIRING_LIMIT = 500;

@@ -1,7 +1,6 @@
 // Alert delivery: sends a notification to one receiver, and records in the store that it was sent.
 
 import type { Operation, Store, TransactionResult } from '../../../consensus/index.ts';
-import { prefixEnd } from '../../../consensus/index.ts';
 import { ok, wait, type Clock, type Result } from '../../../runtime/index.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
 import type { Objects } from '../../objects/objects.ts';
@@ -9,8 +8,8 @@ import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import { lockCompare, type DutyLock } from '../duties/duty.ts';
 import { deliveriesPrefix } from './alert.ts';
-import { deliveriesAfter } from './pending-notifications.ts';
-import type { Listener, PendingNotification, AlertDelivery } from './pending-notifications.ts';
+import { deliveriesAfter, deliveryRecords } from './pending-notifications.ts';
+import type { Listener, PendingNotification } from './pending-notifications.ts';
 import { diagnoseObjects, type DiagnoserDependencies } from './diagnoser.ts';
 import { notificationOf, type NotificationSource } from './notification.ts';
 import { receiverOf, type NotifyReceiver } from './receivers/receiver.ts';
@@ -33,17 +32,6 @@ export interface Notifier extends NotifierWork {
   readonly objects: Objects;
   readonly lock: DutyLock;
 }
-
-/** The delivery records, by alert id. */
-export const deliveriesIn = ({ view }: Pick<Store, 'view'>): ReadonlyMap<string, AlertDelivery> =>
-  new Map(
-    view
-      .range(deliveriesPrefix, prefixEnd(deliveriesPrefix))
-      .kvs.map(({ key, value }) => [
-        key.slice(deliveriesPrefix.length),
-        JSON.parse(value) as AlertDelivery,
-      ]),
-  );
 
 /** The receivers of alerts, as opposed to those that get only heartbeats. */
 export const listenersOf = ({ view }: Pick<Objects, 'view'>): readonly Listener[] =>
@@ -91,12 +79,15 @@ async function recordDelivery(
 ): Promise<void> {
   while (!signal.aborted) {
     const receivers = new Set(listenersOf(notifier.objects).map(({ name }) => name));
-    const after = deliveriesAfter(pending, deliveriesIn(notifier.store), receivers, clock.wallMs());
-    const operations = [...after].map(([id, record]): Operation => {
-      const key = `${deliveriesPrefix}${id}`;
-      return record === undefined
-        ? { type: 'delete', key }
-        : { type: 'put', key, value: JSON.stringify(record) };
+    const after = deliveriesAfter(
+      pending,
+      deliveryRecords.list(notifier.store.view),
+      receivers,
+      clock.wallMs(),
+    );
+    const operations = [...after].map(([id, delivery]): Operation => {
+      const record = deliveryRecords.at(id);
+      return delivery === undefined ? { type: 'delete', key: record.key } : record.put(delivery);
     });
     if (await writeAll(notifier, operations)) return;
     await wait(clock, RECORD_RETRY_MS);

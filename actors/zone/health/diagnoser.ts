@@ -3,11 +3,10 @@
 
 import { wait, type Clock } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { timestamp } from '../../kinds/meta/meta.ts';
-import { compareFindings } from '../../objects/health/finding.ts';
-import type { Evidence, FindingStatus, Subject } from '../../objects/health/finding.ts';
+import type { Evidence, Finding, Subject } from '../../objects/health/finding.ts';
 import type { RouteWatch, ZoneRoutes } from '../../objects/ingress/route-watch.ts';
 import { idOf } from './alert.ts';
+import { sortFindings } from './finding-formats.ts';
 import { lastLines, type LogReaders } from './log-evidence.ts';
 import type { PortChecks } from './port-checks.ts';
 import { createCauseFinder, rootCauses, type RootCause } from './root-causes.ts';
@@ -46,9 +45,6 @@ export interface DiagnosisQuery {
   readonly includesNormal?: boolean;
   readonly mayReadLogs: (namespace: string) => boolean;
 }
-
-/** A finding, with the symptom of its root cause. */
-export type Diagnosed = FindingStatus & { readonly symptom: Symptom };
 
 export function observe(
   { routes, ports, ...sources }: ObservationDependencies,
@@ -98,16 +94,10 @@ async function findCauses(
   );
 }
 
-function findingOf({ symptom, consequences, impact }: RootCause): Diagnosed {
-  const { kind, namespace, name, rule, title, why, evidence = [], remedies, sinceMs } = symptom;
+function findingOf({ symptom, consequences, impact }: RootCause): Symptom {
   return {
-    symptom,
-    subject: { kind, namespace, name },
-    rule,
+    ...symptom,
     impact,
-    title,
-    ...(why !== undefined && why !== '' && { cause: why }),
-    evidence,
     affects: consequences.slice(0, CONSEQUENCES_LIMIT).map((effect) => ({
       kind: effect.kind,
       namespace: effect.namespace,
@@ -117,17 +107,15 @@ function findingOf({ symptom, consequences, impact }: RootCause): Diagnosed {
           ? effect.title
           : `${effect.title}: ${effect.why}`,
     })),
-    remedies,
-    ...(sinceMs !== undefined && { since: timestamp(sinceMs) }),
   };
 }
 
 async function withEvidence(
-  finding: Diagnosed,
+  finding: Symptom,
   sources: DiagnoserDependencies,
   query: DiagnosisQuery,
-): Promise<Diagnosed> {
-  const { log, pendingPod, namespace } = finding.symptom;
+): Promise<Finding> {
+  const { log, pendingPod, namespace } = finding;
   const found: readonly Evidence[] = [
     {
       label: 'Last log lines',
@@ -138,7 +126,7 @@ async function withEvidence(
   ];
   return {
     ...finding,
-    evidence: [...finding.evidence, ...found.filter(({ lines }) => lines.length > 0)],
+    evidence: [...(finding.evidence ?? []), ...found.filter(({ lines }) => lines.length > 0)],
   };
 }
 
@@ -146,7 +134,7 @@ async function withEvidence(
 export async function diagnoseObjects(
   sources: DiagnoserDependencies,
   query: DiagnosisQuery,
-): Promise<readonly Diagnosed[]> {
+): Promise<readonly Finding[]> {
   let causes = await findCauses(sources, query);
   // A pass asks about ports. After a closed port, the next pass asks which other port is open.
   for (let pass = 0; pass < 2; pass++) {
@@ -157,11 +145,11 @@ export async function diagnoseObjects(
       break;
     causes = await findCauses(sources, query);
   }
-  const findings = causes.map(findingOf).sort(compareFindings).slice(0, FINDINGS_LIMIT);
+  const findings = sortFindings(causes.map(findingOf)).slice(0, FINDINGS_LIMIT);
   let lookups = 0;
   return Promise.all(
     findings.map(async (finding) =>
-      (finding.symptom.log ?? finding.symptom.pendingPod) && lookups++ < LOOKUPS_LIMIT
+      (finding.log ?? finding.pendingPod) && lookups++ < LOOKUPS_LIMIT
         ? withEvidence(finding, sources, query)
         : finding,
     ),

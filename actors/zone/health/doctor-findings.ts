@@ -1,19 +1,12 @@
-// Merges the results of the doctor's checks of machines and links with the findings about objects. Pure.
+// Turns the results of the doctor's checks into findings, and merges them with the findings about objects. Pure.
 
-import { compareFindings } from '../../objects/health/finding.ts';
-import type { FindingStatus, Impact, Remedy } from '../../objects/health/finding.ts';
-import type { AlertProblem } from './alert.ts';
-import { problemOf as problemOfSymptom } from './alert-controller.ts';
-import type { Diagnosed } from './diagnoser.ts';
-import { problemOf, type Finding as CheckResult } from './finding-alerts.ts';
+import { hash64 } from '../../kinds/values/stable-hash.ts';
+import type { CheckResult, Finding, Impact, Remedy } from '../../objects/health/finding.ts';
+import { sortFindings } from './finding-formats.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
-import { remedyText } from './symptoms/remedies.ts';
 
-/** A finding, with the alert that it would raise. */
-export interface ListedFinding {
-  readonly status: FindingStatus;
-  readonly problem: AlertProblem;
-}
+/** The kind of the subject of a check's finding. */
+export const DOCTOR = 'Doctor';
 
 /** The impact of a fault by check. Other faults are risks. */
 const IMPACTS: Readonly<Record<string, Impact>> = {
@@ -27,87 +20,75 @@ const IMPACTS: Readonly<Record<string, Impact>> = {
   'zone unreachable': 'degraded',
 };
 
+/** The checks whose faults are critical, because they mean that writes have stopped or may stop soon. */
+const CRITICAL = new Set(['margin', 'room']);
+
 /** Checks whose results about a lost machine only repeat that it is lost. */
 const REPEATS = new Set(['answers', 'members', 'links']);
 
-const remediesOf = ({ remedy }: CheckResult): readonly Remedy[] =>
+const capitalised = (text: string): string => text.slice(0, 1).toUpperCase() + text.slice(1);
+
+const remediesOf = (remedy: string | undefined): readonly Remedy[] =>
   remedy === undefined
     ? []
-    : [
-        {
-          text: /^(skein|kubectl) /.test(remedy)
-            ? `Run \`${remedy}\``
-            : remedy.replace(/^./, (first) => first.toUpperCase()),
-        },
-      ];
+    : [{ text: /^(skein|kubectl) /.test(remedy) ? `Run \`${remedy}\`` : capitalised(remedy) }];
 
-function findingOfCheck(result: CheckResult): ListedFinding {
-  const problem = problemOf([result]);
-  const { kind, namespace, name, rule, title } = problem;
-  const impact = result.severity === 'note' ? 'note' : (IMPACTS[result.check] ?? 'risk');
-  const status = {
-    subject: { kind, namespace, name },
+export function findingOfCheck({
+  check,
+  severity,
+  peers,
+  about,
+  sentence,
+  remedy,
+}: CheckResult): Finding {
+  const rule = check.replaceAll(' ', '-');
+  return {
+    kind: DOCTOR,
+    namespace: '',
+    name: `${rule}.${hash64(about ?? [...peers].sort().join()).slice(0, 8)}`,
     rule,
-    impact,
-    title,
-    evidence: [],
-    affects: [],
-    remedies: remediesOf(result),
+    impact: severity === 'note' ? 'note' : (IMPACTS[check] ?? 'risk'),
+    severity: CRITICAL.has(check) ? 'critical' : 'warning',
+    // The name of a machine keeps its spelling.
+    title: peers.some((name) => sentence.startsWith(name)) ? sentence : capitalised(sentence),
+    remedies: remediesOf(remedy),
+    machines: peers,
   };
-  return { problem, status };
 }
+
+const isAbout = ({ check, peers, about }: CheckResult, { kind, name, rule }: Finding): boolean =>
+  kind === 'Zone'
+    ? check === 'zone unreachable' && about === name
+    : rule === MACHINE_LOST && check !== 'quorum' && peers.includes(name);
 
 /** A lost machine or zone absorbs the results that are about it. The loss of the quorum stays a finding of its own. */
 export function withChecks(
-  findings: readonly Diagnosed[],
+  findings: readonly Finding[],
   results: readonly CheckResult[],
-): readonly ListedFinding[] {
-  const left = new Set(results);
-  const merged = findings.map(({ symptom, ...status }): ListedFinding => {
-    const { kind, name } = status.subject;
-    const own = [...left].filter(({ check, peers, about }) =>
-      kind === 'Zone'
-        ? check === 'zone unreachable' && about === name
-        : status.rule === MACHINE_LOST && check !== 'quorum' && peers.includes(name),
-    );
-    for (const result of own) left.delete(result);
-    const effects = own.filter(
-      ({ check, severity }) => kind === 'Node' && severity === 'fault' && !REPEATS.has(check),
-    );
-    const affects = effects
-      .map(findingOfCheck)
-      .map(({ status: { subject, title } }) => ({ ...subject, text: title }));
-    const remedies = effects.filter(({ check }) => check !== 'margin').flatMap(remediesOf);
+): readonly Finding[] {
+  const absorbers = results.map((result) => findings.find((finding) => isAbout(result, finding)));
+  const merged = findings.map((finding): Finding => {
+    const effects = results
+      .filter((_, index) => absorbers[index] === finding && finding.kind === 'Node')
+      .filter(({ check, severity }) => severity === 'fault' && !REPEATS.has(check))
+      .map(findingOfCheck);
+    const affects = effects.map(({ kind, namespace, name, title }) => ({
+      kind,
+      namespace,
+      name,
+      text: title,
+    }));
+    const remedies = effects.flatMap((effect) => (effect.rule === 'margin' ? [] : effect.remedies));
     return {
-      problem: problemOfSymptom(symptom),
-      status: {
-        ...status,
-        affects: [...status.affects, ...affects],
-        remedies: [...status.remedies, ...remedies],
-      },
+      ...finding,
+      affects: [...(finding.affects ?? []), ...affects],
+      remedies: [...finding.remedies, ...remedies],
     };
   });
-  return [...merged, ...[...left].map(findingOfCheck)].sort((a, b) =>
-    compareFindings(a.status, b.status),
-  );
+  const others = results.filter((_, index) => absorbers[index] === undefined);
+  return sortFindings([...merged, ...others.map(findingOfCheck)]);
 }
 
-/** The findings about objects as lines of `skein doctor`, whose own checks already report lost machines and zones. */
-export const asCheckResults = (findings: readonly Diagnosed[]): readonly CheckResult[] =>
-  findings
-    .filter(
-      ({ subject, rule, affects }) =>
-        affects.length > 0 || (subject.kind !== 'Zone' && rule !== MACHINE_LOST),
-    )
-    .map(({ symptom, rule, impact, title, cause, evidence, affects, remedies: [remedy] }) => {
-      const quoted = evidence[0]?.lines.at(-1);
-      const effects = affects.slice(0, 3).map(({ text }) => text);
-      return {
-        check: rule,
-        severity: impact === 'note' ? 'note' : 'fault',
-        peers: symptom.machines ?? [],
-        about: `${symptom.kind}/${symptom.namespace}/${symptom.name}`,
-        sentence: `${title}${cause === undefined ? '' : `: ${cause.replace(/\.$/, '')}`}${quoted === undefined ? '' : ` (${quoted})`}${effects.length === 0 ? '' : `; as a result: ${effects.join('; ')}`}`,
-        ...(remedy !== undefined && { remedy: remedyText(remedy) }),
-      };
-    });
+/** Whether the doctor's own checks do not report the finding already, as they do for lost machines and zones. */
+export const addsToChecks = ({ kind, rule, affects = [] }: Finding): boolean =>
+  affects.length > 0 || (kind !== 'Zone' && rule !== MACHINE_LOST);

@@ -1,22 +1,20 @@
 // Turns lasting findings of `skein doctor` into alerts. Pure.
 
 import type { Operation } from '../../../consensus/index.ts';
-import { hash64 } from '../../kinds/values/stable-hash.ts';
-import { FIRING_LIMIT, firingKey, idOf, type Alert, type AlertProblem } from './alert.ts';
-
-/** A finding of `skein doctor`, limited to the fields that alerts need. */
-export interface Finding {
-  readonly check: string;
-  readonly severity: 'fault' | 'note';
-  readonly peers: readonly string[];
-  /** The finding's subject, if its peers do not identify it. */
-  readonly about?: string | undefined;
-  readonly sentence: string;
-  readonly remedy?: string;
-}
+import type { CheckResult } from '../../objects/health/finding.ts';
+import {
+  alertRecords,
+  FIRING_LIMIT,
+  firingKey,
+  idOf,
+  type Alert,
+  type AlertProblem,
+} from './alert.ts';
+import { DOCTOR, findingOfCheck } from './doctor-findings.ts';
+import { alertProblemOf } from './finding-formats.ts';
 
 export interface Findings {
-  readonly findings: readonly Finding[];
+  readonly findings: readonly CheckResult[];
   /** Machines that did not respond, so their health is unknown. */
   readonly absent: readonly string[];
 }
@@ -48,16 +46,11 @@ const AFTER_MS: Readonly<Record<string, number>> = {
   versions: HOUR_MS,
 };
 
-/** The checks whose faults are critical, because they mean that writes have stopped or may stop soon. */
-const CRITICAL = new Set(['margin', 'room']);
-
 /**
  * Checks that cause no alert: a peer without a quorum reports that itself, an unreachable receiver cannot be notified,
  * and lost zones have a duty of their own.
  */
 const CHECKS_WITHOUT_ALERTS = new Set(['quorum', 'receivers', 'zone unreachable']);
-
-export const DOCTOR = 'Doctor';
 
 /** An observed fault. These are tracked by alert id. */
 export interface ObservedFault {
@@ -85,27 +78,11 @@ export const seenBefore = (
       }),
   );
 
-/** Capitalises the sentence, unless it begins with the name of a machine. */
-const titleOf = (sentence: string, peers: readonly string[]): string =>
-  peers.some((name) => sentence.startsWith(name))
-    ? sentence
-    : sentence.slice(0, 1).toUpperCase() + sentence.slice(1);
-
-export function problemOf(findings: readonly Finding[]): AlertProblem {
-  const { check, peers, about, sentence, remedy } = findings[0]!;
-  const rule = check.replaceAll(' ', '-');
-  const more = findings.slice(1).map((one) => one.sentence);
-  return {
-    kind: DOCTOR,
-    namespace: '',
-    name: `${rule}.${hash64(about ?? [...peers].sort().join()).slice(0, 8)}`,
-    rule,
-    severity: CRITICAL.has(check) ? 'critical' : 'warning',
-    title: titleOf(sentence, peers),
-    ...(more.length > 0 && { why: more.join('; ') }),
-    remedy,
-    machines: peers,
-  };
+/** One alert for the results of one check about the same machines. It stores the remedy in the check's own words. */
+function problemOf([first, ...others]: readonly CheckResult[]): AlertProblem {
+  const why = others.length === 0 ? undefined : others.map(({ sentence }) => sentence).join('; ');
+  const { machines, ...problem } = alertProblemOf(findingOfCheck(first!));
+  return { ...problem, why, remedy: first!.remedy, machines };
 }
 
 /** The observed faults after an examination. Faults with the same machines and check are merged. */
@@ -115,10 +92,10 @@ export function seenAfter(
   firing: ReadonlyMap<string, Alert>,
   nowMs: number,
 ): ReadonlyMap<string, ObservedFault> {
-  const faults = new Map<string, Finding[]>();
+  const faults = new Map<string, CheckResult[]>();
   for (const finding of findings) {
     if (finding.severity !== 'fault' || CHECKS_WITHOUT_ALERTS.has(finding.check)) continue;
-    const id = idOf(problemOf([finding]));
+    const id = idOf(findingOfCheck(finding));
     faults.set(id, [...(faults.get(id) ?? []), finding]);
   }
   const next = new Map<string, ObservedFault>();
@@ -158,7 +135,7 @@ export function findingWrites(
       ...(before ?? { ...one.problem, sinceMs: one.sinceMs, firedAtMs: nowMs }),
       recoveredAtMs: isRecovering ? nowMs : undefined,
     };
-    return [{ type: 'put', key: firingKey(id), value: JSON.stringify(alert) }];
+    return [alertRecords.at(id).put(alert)];
   });
   const deletes = [...firing].flatMap(([id, { kind }]): Operation[] =>
     kind === DOCTOR && !seen.has(id) ? [{ type: 'delete', key: firingKey(id) }] : [],

@@ -3,7 +3,7 @@
 
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
-import type { FindingStatus, Subject } from '../../objects/health/finding.ts';
+import type { Finding, Subject } from '../../objects/health/finding.ts';
 import { idOf, type Alert } from './alert.ts';
 import type { PendingNotification, Topic } from './pending-notifications.ts';
 import { remedyText } from './symptoms/remedies.ts';
@@ -56,15 +56,13 @@ export const linkTo = (
   `${dashboard}#/about/${[kind, namespace || '-', name].map(encodeURIComponent).join('/')}`;
 
 /** The diagnoser's current finding is preferred to the alert's stored text, because it has the root cause. */
-function topicText(
-  { id, alert, followers }: Topic,
-  findings: readonly FindingStatus[] = [],
-): string {
+function topicText({ id, alert, followers }: Topic, findings: readonly Finding[] = []): string {
   const finding =
-    findings.find(({ subject }) => idOf(subject) === id) ??
-    findings.find(({ affects }) => affects.some((one) => idOf(one) === id));
-  const { cause = alert.why, evidence = [], affects = [] } = finding ?? {};
-  const named = new Set([alert, finding?.subject ?? alert, ...affects].map(idOf));
+    findings.find((one) => idOf(one) === id) ??
+    findings.find(({ affects = [] }) => affects.some((one) => idOf(one) === id));
+  const { evidence = [], affects = [] } = finding ?? {};
+  const cause = finding?.why || alert.why;
+  const named = new Set([alert, finding ?? alert, ...affects].map(idOf));
   const consequences = [
     ...affects.filter((one) => idOf(one) !== id).map(({ text }) => text),
     ...followers.filter((one) => !named.has(idOf(one))).map(({ title }) => title),
@@ -73,7 +71,7 @@ function topicText(
   const lines = [
     ...(finding === undefined || finding.title === alert.title
       ? []
-      : [`${idOf(finding.subject) === id ? 'Now' : 'Cause'}: ${finding.title}`]),
+      : [`${idOf(finding) === id ? 'Now' : 'Cause'}: ${finding.title}`]),
     ...(cause ? [cause] : []),
     ...evidence.flatMap(({ label, lines: quoted }) => [
       `${label}:`,
@@ -93,7 +91,7 @@ const resolvedText = ({ sinceMs }: Alert, atMs: number): string =>
 export function notificationOf(
   { group, firing, over, known }: PendingNotification,
   source: NotificationSource,
-  findings: readonly FindingStatus[],
+  findings: readonly Finding[],
   atMs: number,
 ): AlertNotification {
   const fired = firing.map((topic) => ({

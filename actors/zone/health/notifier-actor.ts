@@ -3,26 +3,26 @@
 //   alerts, silences, receivers --> pending notifications --sent--> recorded, so the next holder does not resend them
 //                                     ^--exponential backoff-- receiver unreachable, as its status says --'
 
-import type { Store } from '../../../consensus/index.ts';
+import { watchPrefix, type Store } from '../../../consensus/index.ts';
 import { requestedWaitMs, type Actor, type Context, type Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { WORK_SUPERVISION, workName, type DutyDefinition } from '../duties/duty.ts';
 import { hasReceivers } from './alert-controller.ts';
-import { alertsEnd, alertsPrefix, firingIn, deliveriesPrefix } from './alert.ts';
+import { alertsPrefix, firingIn, deliveriesPrefix } from './alert.ts';
 import { recentlyResolved, repeatedNotification } from './alertmanager-repeats.ts';
 import type { ResolvedAlert } from './alertmanager-repeats.ts';
-import { deliver, listenersOf, remove, NOTIFIER_DUTY, deliveriesIn } from './delivery.ts';
+import { deliver, listenersOf, remove, NOTIFIER_DUTY } from './delivery.ts';
 import type { Notifier, NotifierWork } from './delivery.ts';
 import {
   aloneAfter,
-  staleDeliveries,
+  deliveryRecords,
   pendingNotifications,
+  staleDeliveries,
   topicsOf,
 } from './pending-notifications.ts';
 import type { PendingNotification, AlertSnapshot } from './pending-notifications.ts';
-import { silencedBy, silenceKey, silencesIn, withdrawnNodes } from './silences.ts';
+import { silencedBy, silenceRecords, withdrawnNodes } from './silences.ts';
 import { backoffAfter, type ReceiverBackoff } from './receivers/retry-backoff.ts';
 
 const HEARTBEAT_INTERVAL_MS = 60_000;
@@ -69,11 +69,11 @@ const isBackingOff = ({ rests }: NotifierState, receiver: string): boolean =>
 
 function snapshotOf(state: NotifierState, nowMs: number): AlertSnapshot {
   const { store, objects, aloneMs } = state;
-  const silences = [...silencesIn(store.view).values()];
+  const silences = [...silenceRecords.list(store.view).values()];
   const withdrawn = withdrawnNodes(objects.view.list('Node'));
   return {
     firing: firingIn(store.view),
-    deliveries: deliveriesIn(store),
+    deliveries: deliveryRecords.list(store.view),
     isSilenced: (alert) => silencedBy(alert, silences, withdrawn, nowMs) !== undefined,
     aloneMs,
   };
@@ -129,9 +129,9 @@ function tidy(
   const receivers = new Set(listenersOf(objects).map(({ name }) => name));
   const keys = [
     ...staleDeliveries(snapshot, receivers).map((id) => `${deliveriesPrefix}${id}`),
-    ...[...silencesIn(store.view)]
+    ...[...silenceRecords.list(store.view)]
       .filter(([, { untilMs }]) => untilMs <= nowMs)
-      .map(([name]) => silenceKey(name)),
+      .map(([name]) => silenceRecords.at(name).key),
   ];
   if (keys.length === 0) return;
   ctx.run(
@@ -207,7 +207,7 @@ const notifierActor: Actor<NotifierMessage, NotifierState, Notifier> = {
     const wake = (): void => ctx.after('reconcile', LEAST_MS, { type: 'reconcile' });
     const { view } = args.objects;
     const stops = [
-      watchAlways(args.store, alertsPrefix, alertsEnd, { events: wake, skipped: wake }),
+      watchPrefix(args.store, alertsPrefix, wake),
       view.watch(['Node'], ({ object, previous }) => {
         const isWithdrawn = (node: typeof object): boolean =>
           node !== undefined && withdrawnNodes([node as Stored<'Node'>]).size > 0;

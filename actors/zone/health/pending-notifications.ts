@@ -5,8 +5,10 @@
 //
 // An alert that a lost machine or another alert explains is sent with that cause, and not by itself.
 
+import { z } from 'zod';
+import { defineRecords, type RecordValue } from '../../../consensus/index.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
-import { isWorse, type Alert } from './alert.ts';
+import { alertSchema, deliveriesPrefix, isWorse, severitySchema, type Alert } from './alert.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
 
 /** Alerts with the same cause fire within this time, and are sent together. */
@@ -20,17 +22,19 @@ const BEFORE_MS = 60_000;
 const MACHINE_LOSS_RULES = new Set(['copies', 'volumes', 'margin']);
 
 /** The delivery record of an alert: what each receiver has been sent. */
-export interface AlertDelivery {
+const alertDeliverySchema = z.object({
   /** The alert as it was sent, for the later notification that it is resolved. */
-  readonly alert: Alert;
+  alert: alertSchema,
   /** For each receiver name: when the receiver was last notified, of which rule, and with which severity. */
-  readonly by: Readonly<
-    Record<
-      string,
-      { readonly atMs: number; readonly severity: AlertSeverity; readonly rule?: string }
-    >
-  >;
-}
+  by: z.record(
+    z.string(),
+    z.object({ atMs: z.number(), severity: severitySchema, rule: z.string().exactOptional() }),
+  ),
+});
+export type AlertDelivery = RecordValue<typeof alertDeliverySchema>;
+
+/** By alert id. */
+export const deliveryRecords = defineRecords<AlertDelivery>(deliveriesPrefix, alertDeliverySchema);
 
 /** An alert, with the alerts that it explains. */
 export interface Topic {

@@ -1,7 +1,7 @@
 // Silences: they suppress notifications for known alerts for a while. Pure.
 
 import { z } from 'zod';
-import { prefixEnd, type StoreView } from '../../../consensus/index.ts';
+import { defineRecords, type RecordValue } from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { matchesLabels, parseLabelSelector } from '../../kinds/values/label-selectors.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
@@ -31,25 +31,13 @@ export const silenceRequest = z.object({
   why: text(500).min(1),
 });
 
-export type SilenceRequest = z.infer<typeof silenceRequest>;
+const silenceSchema = silenceRequest
+  .omit({ seconds: true })
+  .extend({ untilMs: z.number(), setAtMs: z.number(), by: z.string() });
+export type Silence = RecordValue<typeof silenceSchema>;
 
-export interface Silence extends Omit<SilenceRequest, 'seconds'> {
-  readonly untilMs: number;
-  readonly setAtMs: number;
-  readonly by: string;
-}
-
-export const silenceKey = (name: string): string => `${silencesPrefix}${name}`;
-
-export const silencesIn = (records: Pick<StoreView, 'range'>): ReadonlyMap<string, Silence> =>
-  new Map(
-    records
-      .range(silencesPrefix, prefixEnd(silencesPrefix))
-      .kvs.map(({ key, value }) => [
-        key.slice(silencesPrefix.length),
-        JSON.parse(value) as Silence,
-      ]),
-  );
+/** By name. */
+export const silenceRecords = defineRecords<Silence>(silencesPrefix, silenceSchema);
 
 /** An alert's labels, as selectors and receiving programs see them. */
 export const labelsOf = (problem: AlertProblem): Readonly<Record<string, string>> => {

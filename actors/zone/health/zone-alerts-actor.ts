@@ -4,7 +4,7 @@
 // happened after a minute, any zone with a receiver does.
 
 import type { Operation, Store, StoreView } from '../../../consensus/index.ts';
-import type { Actor, Context, Result } from '../../../runtime/index.ts';
+import type { LoopDefinition, StepContext } from '../../../runtime/index.ts';
 import { ownZone } from '../../objects/federation/charter.ts';
 import { failoverReport, queryZones } from '../../objects/federation/zone-queries.ts';
 import type {
@@ -16,8 +16,8 @@ import type { ZoneOutage } from '../../objects/federation/failover-records.ts';
 import type { Objects, ObjectView } from '../../objects/objects.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { DutyDefinition, DutyNeed, DutyLock } from '../duties/duty.ts';
-import { lockCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
-import { alertOf, firingIn, firingKey, idOf } from './alert.ts';
+import { lockCompare, loopWork } from '../duties/duty.ts';
+import { alertOf, alertRecords, firingIn, firingKey, idOf } from './alert.ts';
 
 export const ZONE_ALERTS_DUTY = 'zone-alerts';
 
@@ -57,13 +57,6 @@ interface ZoneAlertState extends ZoneAlertArguments {
   readonly backMs: Map<string, number>;
 }
 
-type ZoneAlertMessage =
-  | { readonly type: 'check' }
-  | { readonly type: 'asked'; readonly outcome: Result<ZoneResponses<FailoverReport>> }
-  | { readonly type: 'written' };
-
-const CHECK: ZoneAlertMessage = { type: 'check' };
-
 function outagesOf({ objects, store, outages: read }: ZoneAlertState) {
   const { hasReceiver, alertsAbout } = alertReport(objects.view, store.view);
   const outages = hasReceiver ? read() : [];
@@ -80,8 +73,7 @@ function raise(outage: ZoneOutage, nowMs: number): Operation {
     why: effect,
     remedy,
   } as const;
-  const value = JSON.stringify(alertOf(symptom, sinceMs, nowMs));
-  return { type: 'put', key: firingKey(idOf(symptom)), value };
+  return alertRecords.at(idOf(symptom)).put(alertOf(symptom, sinceMs, nowMs));
 }
 
 /** The time since `sinceMs` got the zone. Zones that are not among `zones` are forgotten. */
@@ -94,7 +86,7 @@ function timers(sinceMs: Map<string, number>, zones: readonly string[], nowMs: n
 function decide(
   state: ZoneAlertState,
   { responses, missing }: ZoneResponses<FailoverReport>,
-  { clock }: Context<ZoneAlertMessage>,
+  { clock }: StepContext,
 ): readonly Operation[] {
   const { outages, alertsAbout, fresh } = outagesOf(state);
   const self = ownZone(state.store.view) ?? '';
@@ -119,47 +111,35 @@ function decide(
   ];
 }
 
-const zoneAlertsActor: Actor<ZoneAlertMessage, ZoneAlertState, ZoneAlertArguments> = {
-  start: (args, ctx) => {
-    ctx.self.tell(CHECK);
-    return { ...args, unclaimedMs: new Map(), backMs: new Map() };
-  },
-  receive: (state, message, ctx) => {
-    const { store, federation, lock } = state;
-    if (message.type === 'check') {
+function zoneAlertsLoop(args: ZoneAlertArguments): LoopDefinition {
+  const { store, federation, lock } = args;
+  const state: ZoneAlertState = { ...args, unclaimedMs: new Map(), backMs: new Map() };
+  return {
+    step: async (ctx) => {
       const { outages, fresh } = outagesOf(state);
       // Other zones are asked only while there is an alert to raise.
       const asked = (fresh.length === 0 ? [] : federation.zones())
         .map(({ name }) => name)
         .filter((name) => !outages.some(({ zone }) => zone === name));
-      const ports = { federation, clock: ctx.clock };
-      ctx.run(
-        () => queryZones(ports, asked, { query: 'failover' }, failoverReport),
-        (outcome) => ({ type: 'asked', outcome }),
+      const responses = await queryZones(
+        { federation, clock: ctx.clock },
+        asked,
+        { query: 'failover' },
+        failoverReport,
       );
-      return state;
-    }
-    const success =
-      message.type === 'asked' && message.outcome.ok
-        ? decide(state, message.outcome.value, ctx)
-        : [];
-    if (success.length === 0) ctx.after('check', CHECK_INTERVAL_MS, CHECK);
-    else {
+      const success = decide(state, responses, ctx);
       const behalf = inNameOf({ type: 'duty', duty: ZONE_ALERTS_DUTY });
-      ctx.run(
-        () => store.transact({ compare: [lockCompare(lock)], success }, behalf),
-        () => ({ type: 'written' }),
-      );
-    }
-    return state;
-  },
-};
+      if (success.length > 0)
+        await store.transact({ compare: [lockCompare(lock)], success }, behalf);
+      return CHECK_INTERVAL_MS;
+    },
+  };
+}
 
 export const zoneAlertsDuty = (deps: ZoneAlertDependencies, need: DutyNeed): DutyDefinition => ({
   name: ZONE_ALERTS_DUTY,
   writes: {},
   levelFeature: 'zone-reports',
   need,
-  spawn: (spawn, lock) =>
-    spawn(workName(ZONE_ALERTS_DUTY, lock), zoneAlertsActor, { ...deps, lock }, WORK_SUPERVISION),
+  spawn: loopWork(ZONE_ALERTS_DUTY, (lock) => zoneAlertsLoop({ ...deps, lock })),
 });

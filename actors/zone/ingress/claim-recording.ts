@@ -1,6 +1,6 @@
 // Plans the writes that record which object claimed each host, path and certificate first. Pure.
 
-import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
+import { hasLevelFeature, unchangedKey, type StoreView } from '../../../consensus/index.ts';
 import {
   CLAIMS_END,
   CLAIMS_KEY,
@@ -43,9 +43,7 @@ export function planClaims({ tickets, usage }: RouteTable, records: StoreView): 
   const batch = changed
     .slice(0, RECORDS_LIMIT)
     .filter(([, value = ''], i) => (bytes += value.length) <= BYTES_LIMIT || i === 0);
-  const compare = batch.map(
-    ([key]) => ({ target: 'mod', key, is: '=', to: records.get(key)?.modRevision ?? 0 }) as const,
-  );
+  const compare = batch.map(([key]) => unchangedKey(records, key));
   const success = batch.map(([key, value]) =>
     value === undefined
       ? ({ type: 'delete', key } as const)

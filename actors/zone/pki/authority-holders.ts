@@ -8,12 +8,15 @@
 // A peer may have saved the keys that it once had. Removing its copy keeps honest peers from holding keys without need,
 // but does not undo a theft.
 
-import type {
-  Compare,
-  KeyValue,
-  Store,
-  StoreStatus,
-  Transaction,
+import {
+  absentKey,
+  atRevision,
+  watchPrefix,
+  type Compare,
+  type KeyValue,
+  type Store,
+  type StoreStatus,
+  type Transaction,
 } from '../../../consensus/index.ts';
 import { seal, unseal, type PeerId, type SealingKey } from '../../../mesh/index.ts';
 import type { Clock, Logger, Timer } from '../../../runtime/index.ts';
@@ -21,14 +24,12 @@ import { inNameOf } from '../../objects/store/object-store.ts';
 import { authorityPurpose, decodeAuthority, encodeAuthority } from './certificate-authority.ts';
 import type { Authority } from './certificate-authority.ts';
 import { base64 } from './base64.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import {
   authorityEnd,
   authorityPrefix,
   clusterKey,
-  parsePeer,
+  decodePeer,
   peerKey,
-  peersEnd,
   peersPrefix,
   sealedAuthorityKey,
   type PeerRecord,
@@ -70,12 +71,7 @@ export function holdersOf({
   return [...voters, ...[...learners].sort().slice(0, more)];
 }
 
-const unchanged = ({ key, modRevision }: KeyValue): Compare => ({
-  target: 'mod',
-  key,
-  is: '=',
-  to: modRevision,
-});
+const unchanged = ({ key, modRevision }: KeyValue): Compare => atRevision(key, modRevision);
 
 export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder {
   const { store, self, sealingKey, log, clock } = options;
@@ -124,7 +120,7 @@ export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder 
       const record = store.view.get(peerKey(peer));
       if (record === undefined || inProgress.has(peer) || store.view.get(key) !== undefined)
         continue;
-      const parsed = parsePeer(record.value);
+      const parsed = decodePeer(record);
       const box = parsed.endedAtMs === undefined ? sealedTo(parsed, held) : undefined;
       if (box === undefined) continue;
       const cluster = store.view.get(clusterKey);
@@ -132,7 +128,7 @@ export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder 
         compare: [
           // Fails if the authority was replaced meanwhile.
           ...(cluster === undefined ? [] : [unchanged(cluster)]),
-          { target: 'create', key, is: '=', to: 0 },
+          absentKey(key),
           // Fails if the peer was removed meanwhile.
           unchanged(record),
         ],
@@ -156,7 +152,7 @@ export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder 
       const peer = key.slice(authorityPrefix.length);
       if (holders.includes(peer) || inProgress.has(peer)) continue;
       write(peer, 'leader', {
-        compare: [{ target: 'mod', key, is: '=', to: modRevision }],
+        compare: [atRevision(key, modRevision)],
         success: [{ type: 'delete', key }],
       });
     }
@@ -183,11 +179,10 @@ export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder 
     distribute();
     takeAway();
   };
-  const watcher = { events: check, skipped: check };
   const stops = [
     store.onStatus(check),
-    watchAlways(store, peersPrefix, peersEnd, watcher),
-    watchAlways(store, authorityPrefix, authorityEnd, watcher),
+    watchPrefix(store, peersPrefix, check),
+    watchPrefix(store, authorityPrefix, check),
   ];
   check();
   return {

@@ -1,6 +1,6 @@
 // Bootstraps a cluster: its certificate authority, its first member, and the first records in its store.
 
-import type { Operation, Store } from '../../../consensus/index.ts';
+import { absentKey, type Operation, type Store } from '../../../consensus/index.ts';
 import { seal, type Identity } from '../../../mesh/index.ts';
 import { randomHex, randomUuid, type Clock, type Random } from '../../../runtime/index.ts';
 import type { KindName } from '../../kinds/kinds.ts';
@@ -124,7 +124,7 @@ export async function writeFounding(
       ...SYSTEM_PRIORITY_CLASSES.map((one) => born('PriorityClass', one)),
     ],
     {
-      compare: [{ target: 'create', key: clusterKey, is: '=', to: 0 }],
+      compare: [absentKey(clusterKey)],
       success: [
         put(clusterKey, JSON.stringify(cluster)),
         put(networkKey, JSON.stringify({ ...FIRST_NETWORK, ...credentials.ranges })),

@@ -1,9 +1,8 @@
 // Watches the store for peers whose membership has ended, and reports each as soon as its end is applied.
 
-import type { Store } from '../../../consensus/index.ts';
+import { watchAlways, type Store } from '../../../consensus/index.ts';
 import type { PeerId } from '../../../mesh/index.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
-import { parsePeer, peersEnd, peersPrefix, type PeerRecord } from './records.ts';
+import { decodePeer, peersEnd, peersPrefix, storedPeers, type PeerRecord } from './records.ts';
 
 export interface EndedMembers {
   readonly has: (peer: PeerId) => boolean;
@@ -17,8 +16,7 @@ export function watchEndedMembers(
 ): EndedMembers {
   const known = new Set<PeerId>();
 
-  const take = (text: string): void => {
-    const record = parsePeer(text);
+  const take = (record: PeerRecord): void => {
     const { peer, endedAtMs } = record;
     if (endedAtMs === undefined) known.delete(peer);
     else if (!known.has(peer)) {
@@ -27,11 +25,11 @@ export function watchEndedMembers(
     }
   };
   const checkAll = (): void => {
-    for (const { value } of store.view.range(peersPrefix, peersEnd).kvs) take(value);
+    for (const record of storedPeers(store.view)) take(record);
   };
   const stop = watchAlways(store, peersPrefix, peersEnd, {
     events: (events) => {
-      for (const { type, kv } of events) if (type === 'put') take(kv.value);
+      for (const { type, kv } of events) if (type === 'put') take(decodePeer(kv));
     },
     skipped: checkAll,
   });

@@ -1,9 +1,15 @@
 // Builds the transaction that ends a membership: ends the peer's record, frees its name, and removes its CA keys and
 // its Raft replica. Pure.
 
-import { forgetReplicasOf } from '../../../consensus/index.ts';
+import { atRevision, forgetReplicasOf } from '../../../consensus/index.ts';
 import type { KeyValue, StoreView, Transaction } from '../../../consensus/index.ts';
-import { nameKey, parsePeer, sealedAuthorityKey, type PeerRecord } from './records.ts';
+import {
+  decodePeer,
+  nameKey,
+  peerRecords,
+  sealedAuthorityKey,
+  type PeerRecord,
+} from './records.ts';
 
 export interface MembershipEnd {
   readonly atMs: number;
@@ -18,7 +24,7 @@ export function endMembershipTransaction(
   kv: KeyValue,
   ending: MembershipEnd,
 ): Transaction {
-  const record = parsePeer(kv.value);
+  const record = decodePeer(kv);
   const ended: PeerRecord = {
     ...record,
     endedAtMs: Math.max(ending.atMs, record.admittedAtMs),
@@ -26,9 +32,9 @@ export function endMembershipTransaction(
     goneIncarnation: Math.max(ending.incarnation, record.goneIncarnation ?? 0),
   };
   return {
-    compare: [{ target: 'mod', key: kv.key, is: '=', to: kv.modRevision }],
+    compare: [atRevision(kv.key, kv.modRevision)],
     success: [
-      { type: 'put', key: kv.key, value: JSON.stringify(ended) },
+      peerRecords.at(record.peer).put(ended),
       { type: 'delete', key: nameKey(record.name) },
       { type: 'delete', key: sealedAuthorityKey(record.peer) },
       ...forgetReplicasOf(view, record.peer),

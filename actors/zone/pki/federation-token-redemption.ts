@@ -1,11 +1,11 @@
 // Redeems a federation token: decides from the token's record whether a zone may federate with this one, and returns a
 // transaction or a refusal. Pure.
 
-import type { KeyValue, Transaction } from '../../../consensus/index.ts';
+import { atRevision, type KeyValue, type Transaction } from '../../../consensus/index.ts';
 import type { FederationJoinRequest } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ZoneEntry } from '../../objects/federation/charter.ts';
-import { tokenKey, type TokenRecord } from './records.ts';
+import { tokenRecords, type TokenRecord } from './records.ts';
 import { usableToken } from './token-redemption.ts';
 
 export type FederationProofCheck = (
@@ -37,7 +37,7 @@ export function decideFederation(
   if (entry === undefined) {
     return failed(new SkeinError('invalid', `zone ${name} did not send a valid identity`));
   }
-  const known = found && (JSON.parse(found.value) as TokenRecord).newZone;
+  const known = found && tokenRecords.decode(found).newZone;
   const isRepeated = known?.tied.includes(entry.cluster) === true;
   const isProven = (publicKey: Uint8Array): boolean => checkProof(publicKey, request);
   const token = usableToken(id, found, isRepeated, isProven, nowMs);
@@ -50,15 +50,15 @@ export function decideFederation(
   const { isWitness } = newZone;
   const zone = { name, entry: { ...entry, ...(isWitness && { isWitness }) } };
   if (isRepeated) return ok({ zone });
-  const key = tokenKey(id);
+  const record = tokenRecords.at(id);
   const next: TokenRecord = {
     ...token.value,
     newZone: { ...newZone, tied: [...newZone.tied, entry.cluster] },
     usesLeft: usesLeft - 1,
   };
   const transaction: Transaction = {
-    compare: [{ target: 'mod', key, is: '=', to: found!.modRevision }],
-    success: [{ type: 'put', key, value: JSON.stringify(next) }],
+    compare: [atRevision(record.key, found!.modRevision)],
+    success: [record.put(next)],
   };
   return ok({ zone, transaction });
 }

@@ -1,12 +1,17 @@
 // Creates, lists and revokes join tokens. The store has only their public keys; only the user gets the token's text.
 
-import type { KeyValue, Store, StoreView, Transaction } from '../../../consensus/index.ts';
+import {
+  absentKey,
+  type Store,
+  type StoreView,
+  type Transaction,
+} from '../../../consensus/index.ts';
 import { formatToken, generateToken, tokenKey as keyOfSecret } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import { base64 } from './base64.ts';
-import { parseToken, tokenKey, tokensEnd, tokensPrefix } from './records.ts';
+import { tokenRecords, tokensEnd, tokensPrefix } from './records.ts';
 import type { MemberRights, TokenRecord } from './records.ts';
 
 /** The most tokens in the log, including those that expired within the last week. */
@@ -71,11 +76,8 @@ export async function createJoinToken(
     createdAtMs,
     expiresAtMs,
   };
-  const key = tokenKey(token.id);
-  const transaction: Transaction = {
-    compare: [{ target: 'create', key, is: '=', to: 0 }],
-    success: [{ type: 'put', key, value: JSON.stringify(record) }],
-  };
+  const write = tokenRecords.at(token.id).put(record);
+  const transaction: Transaction = { compare: [absentKey(write.key)], success: [write] };
   const written = await store.transact(transaction, inNameOf(request.behalf));
   if (!written.ok) return written;
   if (written.value.succeeded) return ok({ token: formatToken(token), expiresAtMs });
@@ -84,7 +86,7 @@ export async function createJoinToken(
 
 /** All tokens in the log, by id. */
 export const listJoinTokens = (view: StoreView, nowMs: number): readonly TokenSummary[] =>
-  view.range(tokensPrefix, tokensEnd).kvs.map((kv) => noteOf(kv, nowMs));
+  [...tokenRecords.list(view)].map(([id, token]) => summaryOf(id, token, nowMs));
 
 /** Revokes a token for every peer at once. Errors: not-found, conflict, and those of `transact`. */
 export async function revokeJoinToken(
@@ -93,31 +95,27 @@ export async function revokeJoinToken(
   id: string,
   behalf: Behalf,
 ): Promise<Result<TokenSummary>> {
-  const key = tokenKey(id);
+  const record = tokenRecords.at(id);
   for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
-    const kv = store.view.get(key);
-    if (kv === undefined) {
+    const token = record.read(store.view);
+    if (token === undefined) {
       return failed(new SkeinError('not-found', `no join token has the id ${id}`));
     }
-    const record = parseToken(kv.value);
-    if (record.revokedAtMs !== undefined) return ok(noteOf(kv, clock.wallMs()));
-    const value = JSON.stringify({ ...record, revokedAtMs: clock.wallMs() } satisfies TokenRecord);
-    const transaction: Transaction = {
-      compare: [{ target: 'mod', key, is: '=', to: kv.modRevision }],
-      success: [{ type: 'put', key, value }],
-    };
-    const written = await store.transact(transaction, inNameOf(behalf));
+    const nowMs = clock.wallMs();
+    if (token.revokedAtMs !== undefined) return ok(summaryOf(id, token, nowMs));
+    const revoked = { ...token, revokedAtMs: nowMs };
+    const written = await store.transact(record.swap(store.view, revoked), inNameOf(behalf));
     if (!written.ok) return written;
-    if (written.value.succeeded) return ok(noteOf({ key, value }, clock.wallMs()));
+    if (written.value.succeeded) return ok(summaryOf(id, revoked, nowMs));
   }
   return failed(
     new SkeinError('conflict', `too many peers are joining with the token ${id}: try again`),
   );
 }
 
-function noteOf({ key, value }: Pick<KeyValue, 'key' | 'value'>, nowMs: number): TokenSummary {
-  const { publicKey: _, ...record } = parseToken(value);
-  return { ...record, id: key.slice(tokensPrefix.length), state: stateOf(record, nowMs) };
+function summaryOf(id: string, record: TokenRecord, nowMs: number): TokenSummary {
+  const { publicKey: _, ...token } = record;
+  return { ...token, id, state: stateOf(token, nowMs) };
 }
 
 function stateOf(

@@ -24,9 +24,9 @@ import type { Issuer } from './certificate-issuer.ts';
 import { notReady } from './not-ready.ts';
 import {
   clusterKey,
+  clusterRecord,
+  decodePeer,
   nameKey,
-  parseCluster,
-  parsePeer,
   peerKey,
   peersEnd,
   peersPrefix,
@@ -153,8 +153,8 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
     const cluster = store.view.get(clusterKey);
     const record = store.view.get(peerKey(request.peer));
     if (cluster === undefined || record === undefined) return failed(notReady());
-    const { name } = parseCluster(cluster.value);
-    const { zone, admittedAtMs } = parsePeer(record.value);
+    const { name } = clusterRecord.decode(cluster);
+    const { zone, admittedAtMs } = decodePeer(record);
     const peers = introductionsFor(store.view, request.peer);
     const serving = await options.issuer.serving(authority, request, apiAddress());
     if (!serving.ok) return serving;
@@ -180,10 +180,10 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
     const cluster = store.view.get(clusterKey);
     const kv = store.view.get(peerKey(renewal.peer));
     if (cluster === undefined || kv === undefined) return failed(notReady());
-    const { zone, name, admittedAtMs, endedAtMs } = parsePeer(kv.value);
+    const { zone, name, admittedAtMs, endedAtMs } = decodePeer(kv);
     if (endedAtMs !== undefined) return failed(endedMembership(renewal.peer));
     const membership = options.issuer.membership(authority, {
-      cluster: parseCluster(cluster.value).name,
+      cluster: clusterRecord.decode(cluster).name,
       peer: renewal.peer,
       zone,
       notBeforeMs: admittedAtMs,
@@ -268,11 +268,8 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
 function introductionsFor(view: StoreView, joiner: PeerId): JoinGrant['peers'] {
   const own = peerKey(joiner);
   const found = [];
-  for (const { value } of [
-    ...view.range(`${own}\0`, peersEnd).kvs,
-    ...view.range(peersPrefix, own).kvs,
-  ]) {
-    const { peer, addresses, endedAtMs } = parsePeer(value);
+  for (const kv of [...view.range(`${own}\0`, peersEnd).kvs, ...view.range(peersPrefix, own).kvs]) {
+    const { peer, addresses, endedAtMs } = decodePeer(kv);
     if (endedAtMs === undefined) found.push({ peer, addresses });
     if (found.length === INTRODUCED_PEERS) break;
   }

@@ -2,7 +2,7 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { PeerId, MembershipState } from '../../../mesh/index.ts';
-import { clusterKey, parsePeer, peerKey } from './records.ts';
+import { clusterKey, decodePeer, peerKey } from './records.ts';
 
 /**
  * Looks up a peer in this Raft replica. The replica counts as up to date if it had contact with a leader within the
@@ -19,7 +19,7 @@ export function lookUpMembership(
   const keepsUp = store.status().leader !== undefined && view.get(clusterKey) !== undefined;
   const kv = view.get(peerKey(peer));
   if (kv === undefined) return keepsUp ? 'stranger' : 'unknown';
-  const { endedAtMs } = parsePeer(kv.value);
+  const { endedAtMs } = decodePeer(kv);
   if (endedAtMs === undefined) return 'member';
   // The certificate is newer than the end of the membership, so the peer may have joined again after this replica's
   // last update.

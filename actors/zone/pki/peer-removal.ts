@@ -11,7 +11,7 @@ import type { Behalf } from '../../objects/store/write-origin.ts';
 import { dutiesHeldBy } from '../duties/duty.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { endMembershipTransaction } from './ended-membership.ts';
-import { nameKey, parsePeer, peerKey } from './records.ts';
+import { nameKey, peerKey, readPeer } from './records.ts';
 
 const BARRIER_TIMEOUT_MS = 3_500;
 /** A running peer often writes its own Node. If that was faster, the removal is decided again. */
@@ -153,6 +153,5 @@ function zoneView(store: Store, mesh: RemovalDependencies['mesh']): ZoneView {
 }
 
 function nameIn({ view }: Store, mesh: RemovalDependencies['mesh'], peer: PeerId): string {
-  const kv = view.get(peerKey(peer));
-  return kv === undefined ? (mesh.member(peer)?.facts.name ?? peer) : parsePeer(kv.value).name;
+  return readPeer(view, peer)?.name ?? mesh.member(peer)?.facts.name ?? peer;
 }

@@ -3,20 +3,21 @@
 // Holders of the authority admit peers, users make and revoke tokens and remove peers. The leader writes all other
 // changes of members, and its writes are not checked.
 
+import { storedReplicas } from '../../../consensus/index.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
 import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { ProposedRecord, RecordRule } from '../../objects/store/proposed-writes.ts';
 import {
   authorityPrefix,
+  decodePeer,
   nameKey,
-  parsePeer,
-  parseToken,
+  peerRecords,
   peersPrefix,
-  replicasPrefix,
   rightsOf,
   rotationKey,
   stepsPrefix,
   tokenKey,
+  tokenRecords,
   tokensPrefix,
 } from './records.ts';
 
@@ -54,9 +55,9 @@ const rules: readonly (readonly [string, isOfAdmission: boolean, RefuseUser])[] 
       unless(
         isPinned &&
           before !== undefined &&
-          isRemovalOf(action, parsePeer(before.value).name) &&
+          isRemovalOf(action, decodePeer(before).name) &&
           value !== undefined &&
-          parsePeer(value).endedAtMs !== undefined,
+          peerRecords.parse(value)?.endedAtMs !== undefined,
       ),
   ],
   [
@@ -72,10 +73,10 @@ const rules: readonly (readonly [string, isOfAdmission: boolean, RefuseUser])[] 
       unless(value === undefined && isRemovalOf(action, nodeOf(key.slice(authorityPrefix.length)))),
   ],
   [
-    replicasPrefix,
+    storedReplicas.prefix,
     false,
     (action, { before, value }, nodeOf) => {
-      const peer = before && (JSON.parse(before.value) as { readonly peer: string }).peer;
+      const peer = before && storedReplicas.decode(before).peer;
       return unless(
         value === undefined && (peer === undefined || isRemovalOf(action, nodeOf(peer))),
       );
@@ -103,9 +104,13 @@ const stepRule: RecordRule = {
 /** A member has the rights that its token grants, whichever peer admitted it. */
 function hasMore({ key, value }: ProposedRecord, records: readonly ProposedRecord[]): boolean {
   if (!key.startsWith(peersPrefix) || value === undefined) return false;
-  const { rights, token = '' } = parsePeer(value);
+  const { rights, token = '' } = peerRecords.decode({ key, value });
   const used = records.find((one) => one.key === tokenKey(token))?.value;
-  return rights === 'administrator' && used !== undefined && parseToken(used).rights === 'node';
+  return (
+    rights === 'administrator' &&
+    used !== undefined &&
+    tokenRecords.decode({ key: tokenKey(token), value: used }).rights === 'node'
+  );
 }
 
 /** Creating a token that admits administrators must not give its creator more rights than they have. */
@@ -113,7 +118,7 @@ const isForAdministrators = ({ key, before, value }: ProposedRecord): boolean =>
   key.startsWith(tokensPrefix) &&
   before === undefined &&
   value !== undefined &&
-  rightsOf(parseToken(value)) === 'administrator';
+  rightsOf(tokenRecords.decode({ key, value })) === 'administrator';
 
 /** `nodeOf` returns the names of members, and `mayAll` says whether a user may do everything. */
 export const pkiRules = (

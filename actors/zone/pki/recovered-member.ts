@@ -2,13 +2,11 @@
 // be gone.
 
 import type { Operation, StoreView } from '../../../consensus/index.ts';
-import { parsePeer, peerKey, rightsOf, type PeerRecord } from './records.ts';
+import { peerRecords, readPeer, rightsOf } from './records.ts';
 
 /** The operations to write to the recovered store. */
 export function makeAdministrator(view: StoreView, peer: string): readonly Operation[] {
-  const kv = view.get(peerKey(peer));
-  const record = kv && parsePeer(kv.value);
+  const record = readPeer(view, peer);
   if (record === undefined || rightsOf(record) === 'administrator') return [];
-  const value = JSON.stringify({ ...record, rights: 'administrator' } satisfies PeerRecord);
-  return [{ type: 'put', key: peerKey(peer), value }];
+  return [peerRecords.at(peer).put({ ...record, rights: 'administrator' })];
 }

@@ -7,10 +7,23 @@
 // No key is ever discarded: its Secrets can be decrypted as long as any peer that stores it can be found.
 
 import type { Compare, KeyValue, Operation, Store } from '../../../consensus/index.ts';
-import { levelKey, hasLevelFeature } from '../../../consensus/index.ts';
+import {
+  atRevision,
+  hasLevelFeature,
+  levelKey,
+  unchangedKey,
+  watchKey,
+} from '../../../consensus/index.ts';
 import { unseal, type PeerId, type SealingKey } from '../../../mesh/index.ts';
-import { failed, ok, randomHex, wait } from '../../../runtime/index.ts';
-import type { Clock, Logger, Random, Result, Timer } from '../../../runtime/index.ts';
+import { failed, ok, randomHex, spawnLoop, wait } from '../../../runtime/index.ts';
+import type {
+  Clock,
+  Logger,
+  Random,
+  ReconcileLoop,
+  Result,
+  Spawn,
+} from '../../../runtime/index.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import { newSecretKey, sealedWith, sealSecret } from '../../objects/store/sealing/secret-cipher.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
@@ -21,15 +34,14 @@ import {
   SECRETS_PREFIX,
   type SecretKeys,
 } from '../../objects/store/sealing/sealing-store.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import {
   boxOf,
   isKeyDue,
   keyHoldersOf,
   keyIdsIn,
   lastEndIn,
-  newestKeyIn,
   newestKeyKey,
+  newestKeyRecord,
   SECRET_KEY_PURPOSE,
   secretBoxKey,
   type NewestKey,
@@ -66,7 +78,7 @@ export interface SecretKeyring extends SecretKeys {
   /** Whether this peer can decrypt the Secrets that are written now. */
   readonly isReady: () => boolean;
   /** Starts managing the keys. `ask` fetches the keys from a peer that stores them, and may fail with `unavailable`. */
-  readonly begin: (ask: AskForKeys) => void;
+  readonly begin: (ask: AskForKeys, spawn: Spawn) => void;
   readonly stop: () => void;
 }
 
@@ -76,9 +88,9 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
   const known = new Map<string, SecretKey>();
   let ask: AskForKeys = () => Promise.resolve(failed(closed()));
   let asking: Promise<void> | undefined;
-  let timer: Timer | undefined;
+  let loop: ReconcileLoop | undefined;
   let isStopped = false;
-  let isReconciling = false;
+
   let lostSinceMs: number | undefined;
 
   /** Decrypts this peer's copy of a key. */
@@ -109,11 +121,11 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
 
   const newest: SecretKeys['newest'] = async () => {
     const untilMs = clock.monotonicMs() + FIRST_KEY_TIMEOUT_MS;
-    while (newestKeyIn(view) === undefined && hasLevelFeature(view, 'sealed-secrets')) {
+    while (newestKeyRecord.read(view) === undefined && hasLevelFeature(view, 'sealed-secrets')) {
       if (isStopped || clock.monotonicMs() > untilMs) return failed(closed());
       await wait(clock, RETRY_MS / 10);
     }
-    const record = newestKeyIn(view);
+    const record = newestKeyRecord.read(view);
     if (record === undefined) return ok('plain');
     if (find(record.id) === undefined) await learn();
     const key = find(record.id);
@@ -126,10 +138,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
   };
 
   const putRecord = (record: NewestKey, ...also: Operation[]): Promise<boolean> =>
-    write(
-      [{ target: 'mod', key: newestKeyKey, is: '=', to: view.get(newestKeyKey)?.modRevision ?? 0 }],
-      [...also, { type: 'put', key: newestKeyKey, value: JSON.stringify(record) }],
-    );
+    write([unchangedKey(view, newestKeyKey)], [...also, newestKeyRecord.put(record)]);
 
   const makeKey = async (before: NewestKey | undefined): Promise<boolean> => {
     const key = newSecretKey(randomHex(random, 8));
@@ -173,9 +182,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
       late.push(kv);
       sealed.push({ type: 'put', key: kv.key, value: sealSecret(text, kv.key, key) });
     }
-    const compare = late.map(
-      ({ key: at, modRevision: to }) => ({ target: 'mod', key: at, is: '=', to }) as const,
-    );
+    const compare = late.map((kv) => atRevision(kv.key, kv.modRevision));
     return late.length > 0 && write(compare, sealed);
   };
 
@@ -194,7 +201,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
 
   /** Returns the delay after which there may be more to do. */
   const lead = async (): Promise<number> => {
-    const record = newestKeyIn(view);
+    const record = newestKeyRecord.read(view);
     if (record === undefined) return (await makeKey(undefined)) ? 0 : RETRY_MS / 10;
     if (record.next !== undefined) {
       await wait(clock, LEARNED_MS);
@@ -210,48 +217,32 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
     return (await sealSome(key)) ? 0 : IDLE_INTERVAL_MS;
   };
 
-  const check = async (): Promise<void> => {
-    if (isReconciling || isStopped) return;
-    isReconciling = true;
-    let pauseMs = IDLE_INTERVAL_MS;
-    try {
-      if (!hasAll(newestKeyIn(view))) await learn();
-      if (!hasAll(newestKeyIn(view))) pauseMs = RETRY_MS;
-      if (store.status().role === 'leader' && hasLevelFeature(view, 'sealed-secrets')) {
-        pauseMs = Math.min(pauseMs, await lead());
-      }
-    } catch (error) {
-      log.error('failed to maintain the encryption keys for Secrets', { why: String(error) });
-    }
-    isReconciling = false;
-    scheduleCheck(pauseMs);
+  const check = async (): Promise<number> => {
+    if (!hasAll(newestKeyRecord.read(view))) await learn();
+    const pauseMs = hasAll(newestKeyRecord.read(view)) ? IDLE_INTERVAL_MS : RETRY_MS;
+    const isLeading = store.status().role === 'leader' && hasLevelFeature(view, 'sealed-secrets');
+    return isLeading ? Math.min(pauseMs, await lead()) : pauseMs;
   };
 
-  const scheduleCheck = (delayMs: number): void => {
-    timer?.cancel();
-    if (!isStopped) timer = clock.setTimer(delayMs, () => void check());
-  };
-
-  const soon = (): void => scheduleCheck(0);
-  const stops: (() => void)[] = [];
   return {
     find,
     newest,
-    isReady: () => hasAll(newestKeyIn(view)),
+    isReady: () => hasAll(newestKeyRecord.read(view)),
     all: () => keyIdsIn(view).flatMap((id) => find(id) ?? []),
-    begin: (asked) => {
+    begin: (asked, spawn) => {
       ask = asked;
-      const watcher = { events: soon, skipped: soon };
-      stops.push(
-        store.onStatus(soon),
-        ...[newestKeyKey, levelKey].map((key) => watchAlways(store, key, `${key}\0`, watcher)),
-      );
-      soon();
+      loop = spawnLoop(spawn, 'secret-keys', {
+        watch: ({ wake }) => [
+          store.onStatus(wake),
+          newestKeyRecord.watch(store, wake),
+          watchKey(store, levelKey, wake),
+        ],
+        step: check,
+      });
     },
     stop: () => {
       isStopped = true;
-      timer?.cancel();
-      stops.forEach((stop) => stop());
+      loop?.stop();
     },
   };
 }

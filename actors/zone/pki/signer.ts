@@ -13,7 +13,7 @@ import type { AuthorityKeys } from './certificate-authority.ts';
 import type { BearerClaims } from './bearer-token.ts';
 import type { Issuer } from './certificate-issuer.ts';
 import { notReady } from './not-ready.ts';
-import { parsePeer, peerKey, rightsOf, type PeerRecord } from './records.ts';
+import { readPeer, rightsOf, type PeerRecord } from './records.ts';
 import { subjectProblem, verdictOn } from './signing/request-decision.ts';
 import { grantedSubject, isForOwnPod } from './signing-rights.ts';
 import { subjectOf, type ClientSubject } from './x509-authority.ts';
@@ -67,8 +67,7 @@ export function createSigner(options: SignerOptions): Signer {
   const { self, store, objects, issuer, authority } = options;
 
   const memberOf = (peer: PeerId): PeerRecord | undefined => {
-    const kv = store.view.get(peerKey(peer));
-    const record = kv && parsePeer(kv.value);
+    const record = readPeer(store.view, peer);
     return record?.endedAtMs === undefined ? record : undefined;
   };
 

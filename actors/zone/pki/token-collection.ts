@@ -1,10 +1,9 @@
 // Removes join tokens from the log a week after they expired, at the leader.
 
 import type { Store } from '../../../consensus/index.ts';
-import type { Clock, Timer } from '../../../runtime/index.ts';
+import type { LoopDefinition } from '../../../runtime/index.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
-import { parseToken, tokensEnd, tokensPrefix } from './records.ts';
+import { tokenRecords } from './records.ts';
 
 /** An expired token is kept for this long, so that a late joiner learns that it has expired. */
 const RETENTION_MS = 7 * 86_400_000;
@@ -15,44 +14,22 @@ const RETRY_MS = 5_000;
 /** The most tokens deleted by one transaction; the rest follows at once. */
 const DELETED_AT_ONCE = 64;
 
-/** Starts deleting expired tokens. Returns a function that stops the deletion. */
-export function collectTokens(store: Store, clock: Clock): () => void {
-  let timer: Timer | undefined;
-  let isDeleting = false;
-  let isStopped = false;
-
-  const scheduleCheck = (delayMs: number): void => {
-    timer?.cancel();
-    timer = clock.setTimer(delayMs, check);
-  };
-
-  const check = (): void => {
-    if (isStopped || isDeleting || store.status().role !== 'leader') return;
+export const tokenCollection = (store: Store): LoopDefinition => ({
+  watch: ({ wake }) => [store.onStatus(wake), tokenRecords.watch(store, wake)],
+  step: async ({ clock }) => {
+    if (store.status().role !== 'leader') return undefined;
     const nowMs = clock.wallMs();
-    const all = store.view.range(tokensPrefix, tokensEnd).kvs;
-    const dueMs = all.map(({ value }) => parseToken(value).expiresAtMs + RETENTION_MS);
-    const due = all.filter((_, i) => dueMs[i]! <= nowMs).slice(0, DELETED_AT_ONCE);
-    if (due.length === 0) {
-      if (all.length > 0) scheduleCheck(Math.min(CHECK_INTERVAL_MS, Math.min(...dueMs) - nowMs));
-      return;
-    }
-    isDeleting = true;
-    const success = due.map(({ key }) => ({ type: 'delete', key }) as const);
-    const deletion = { compare: [], success };
-    void store.transact(deletion, inNameOf({ type: 'leader' })).then((deleted) => {
-      isDeleting = false;
-      if (!isStopped) scheduleCheck(deleted.ok ? 0 : RETRY_MS);
-    });
-  };
-
-  const stops = [
-    store.onStatus(check),
-    watchAlways(store, tokensPrefix, tokensEnd, { events: check, skipped: check }),
-  ];
-  check();
-  return () => {
-    isStopped = true;
-    timer?.cancel();
-    stops.forEach((stop) => stop());
-  };
-}
+    const all = [...tokenRecords.list(store.view)].map(([id, { expiresAtMs }]) => ({
+      id,
+      leftMs: expiresAtMs + RETENTION_MS - nowMs,
+    }));
+    if (all.length === 0) return undefined;
+    const due = all.filter(({ leftMs }) => leftMs <= 0).slice(0, DELETED_AT_ONCE);
+    if (due.length === 0) return Math.min(CHECK_INTERVAL_MS, ...all.map(({ leftMs }) => leftMs));
+    const success = due.map(
+      ({ id }) => ({ type: 'delete', key: tokenRecords.at(id).key }) as const,
+    );
+    const deleted = await store.transact({ compare: [], success }, inNameOf({ type: 'leader' }));
+    return deleted.ok ? 0 : RETRY_MS;
+  },
+});

@@ -1,11 +1,11 @@
 // Decides whether a join request is granted: from the log's records to a transaction or a refusal. Pure.
 
-import { FIRST_LEVEL } from '../../../consensus/index.ts';
+import { atRevision, FIRST_LEVEL } from '../../../consensus/index.ts';
 import type { KeyValue, Operation, Transaction } from '../../../consensus/index.ts';
 import type { JoinRequest } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { base64 } from './base64.ts';
-import { nameKey, parsePeer, parseToken, peerKey, tokenKey } from './records.ts';
+import { decodePeer, nameKey, peerKey, peerRecords, tokenKey, tokenRecords } from './records.ts';
 import type { PeerRecord, TokenRecord } from './records.ts';
 
 /** The records that the decision was based on; the transaction fails if any of them has changed. */
@@ -38,7 +38,7 @@ export function decideRedemption(
   checkProof: ProofCheck,
   nowMs: number,
 ): Result<Transaction> {
-  const before = found.peer && parsePeer(found.peer.value);
+  const before = found.peer && decodePeer(found.peer);
   const isRepeated = before?.endedAtMs === undefined && before?.token === request.tokenId;
   const isProven = (publicKey: Uint8Array): boolean => checkProof(publicKey, request);
   const token = usableToken(request.tokenId, found.token, isRepeated, isProven, nowMs);
@@ -60,13 +60,13 @@ export function decideRedemption(
   };
   return ok({
     compare: [
-      unchanged(tokenKey(request.tokenId), found.token),
-      unchanged(peerKey(request.peer), found.peer),
-      unchanged(nameKey(request.name), found.name),
+      atRevision(tokenKey(request.tokenId), found.token?.modRevision),
+      atRevision(peerKey(request.peer), found.peer?.modRevision),
+      atRevision(nameKey(request.name), found.name?.modRevision),
     ],
     success: [
       ...(isRepeated ? [] : [used(request.tokenId, token.value)]),
-      { type: 'put', key: peerKey(request.peer), value: JSON.stringify(record) },
+      peerRecords.at(request.peer).put(record),
       { type: 'put', key: nameKey(request.name), value: request.peer },
       ...freedName(before, request.name),
     ],
@@ -87,7 +87,7 @@ export function usableToken(
       `the token ${id} is unknown: it was not created in this cluster, or expired long ago; ${remedy}`,
     );
   }
-  const token = parseToken(found.value);
+  const token = tokenRecords.decode(found);
   if (!isProven(Buffer.from(token.publicKey, 'base64'))) {
     return unauthorized(
       `the token ${id} failed verification: its secret is wrong, or the proof was made for another handshake; copy the whole token, or ${remedy}`,
@@ -175,8 +175,5 @@ const freedName = (before: PeerRecord | undefined, name: string): readonly Opera
   before === undefined || before.endedAtMs !== undefined || before.name === name
     ? []
     : [{ type: 'delete', key: nameKey(before.name) }];
-
-const unchanged = (key: string, kv: KeyValue | undefined) =>
-  ({ target: 'mod', key, is: '=', to: kv?.modRevision ?? 0 }) as const;
 
 const at = (ms: number): string => new Date(ms).toISOString();

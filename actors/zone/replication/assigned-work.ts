@@ -1,6 +1,6 @@
 // Makes the Job and CronJob controllers obey job assignments (`jobs: anywhere`), which zone/federation/jobs/ writes.
 
-import type { Store, StoreView } from '../../../consensus/index.ts';
+import { unchangedKey, type Store, type StoreView } from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { spreadOf } from '../../objects/federation/charter.ts';
 import {
@@ -12,7 +12,6 @@ import {
   needsAssignment,
   ownAssignmentKey,
   runsJobsAnywhere,
-  unchangedKey,
   wasPassedOn,
   watchAssignments,
 } from '../../objects/federation/job-assignments.ts';

@@ -2,11 +2,10 @@
 // mirrored object.
 
 import type { KindName } from '../../kinds/kinds.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
-import { charterKey } from '../../objects/federation/charter.ts';
+import { charterRecord } from '../../objects/federation/charter.ts';
 import { originKey, runsElsewhere } from '../../objects/federation/mirror-origins.ts';
 import { storePrefix } from '../../objects/store/object-keys.ts';
-import { prefixEnd, type Store } from '../../../consensus/index.ts';
+import { prefixEnd, watchAlways, type Store } from '../../../consensus/index.ts';
 import { NO_PLAN, type Controller } from '../duties/controller.ts';
 
 /** The same controller, but ignoring mirrored objects of that kind. Its keys end in NAMESPACE/NAME. */
@@ -29,9 +28,7 @@ export function runningOnce(
           skipped: all,
         }),
         // A StatefulSet with geo-replicated claims follows their primary zone.
-        ...(kind === 'StatefulSet'
-          ? [watchAlways(store, charterKey, `${charterKey}\0`, { events: all, skipped: all })]
-          : []),
+        ...(kind === 'StatefulSet' ? [charterRecord.watch(store, all)] : []),
       ];
       return () => stops.forEach((stop) => stop());
     },

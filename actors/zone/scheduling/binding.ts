@@ -1,6 +1,6 @@
 // Turns the scheduler's decisions into writes: bindings in transactions by node, refusals as pod conditions.
 
-import type { Compare, Transaction } from '../../../consensus/index.ts';
+import { atRevision, type Compare, type Transaction } from '../../../consensus/index.ts';
 import { assert } from '../../../runtime/index.ts';
 import type { Note } from '../duties/controller.ts';
 import { BURST_BYTES, PLAN_LIMIT, sizeOf } from '../duties/plan-size.ts';
@@ -184,12 +184,8 @@ export function bindingsTogether(
  */
 const UNREADY_NODES_LIMIT = 16;
 
-const unchangedNode = ({ node }: NodeView): Compare => ({
-  target: 'mod',
-  key: storeKey(objectKey('Node', node)),
-  is: '=',
-  to: Number(node.metadata.resourceVersion),
-});
+const unchangedNode = ({ node }: NodeView): Compare =>
+  atRevision(storeKey(objectKey('Node', node)), Number(node.metadata.resourceVersion));
 
 const hasVictims = ({ rescue }: Unplaced): boolean => (rescue?.victims ?? []).length > 0;
 

@@ -1,11 +1,10 @@
 // Keeps the scheduler's queues, counts and view of the nodes up to date: loads them in steps, and follows each change.
 
-import { prefixEnd, type Store, type WatchEvent } from '../../../consensus/index.ts';
+import { prefixEnd, watchAlways, type Store, type WatchEvent } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { parseWorkKey, workKey } from '../duties/controller.ts';
 import { allocationKey, ALLOCATIONS_PREFIX } from '../../objects/scheduling/allocation.ts';
 import type { ObjectChange, Objects, ObjectView } from '../../objects/objects.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isPodActive } from '../../kinds/pod/pod-status.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';

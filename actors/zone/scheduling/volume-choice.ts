@@ -3,7 +3,7 @@
 //   bound claim      only nodes that its volume can be reached from
 //   open claim       a volume that is there and fits, else a new one where there is room; the first pod decides
 
-import type { Compare } from '../../../consensus/index.ts';
+import { absentKey, type Compare } from '../../../consensus/index.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -234,7 +234,7 @@ const isAllowed = (
  */
 export const choiceCompares = ({ claim, volume }: VolumeChoice): readonly Compare[] => {
   const key = storeKey({ kind: 'PersistentVolume', namespace: '', name: localVolumeName(claim) });
-  return volume === undefined ? [{ target: 'create', key, is: '=', to: 0 }] : [];
+  return volume === undefined ? [absentKey(key)] : [];
 };
 
 /**

@@ -4,7 +4,12 @@
 //                                       B writes the difference, unless another of its peers has written meanwhile
 
 import { z } from 'zod';
-import { hasLevelFeature, levelWith, type Operation } from '../../../consensus/index.ts';
+import {
+  atRevision,
+  hasLevelFeature,
+  levelWith,
+  type Operation,
+} from '../../../consensus/index.ts';
 import { respondToZone, type FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { BARRIER_TIMEOUT_MS, renewLogin } from '../../objects/users/record-changes.ts';
@@ -16,7 +21,7 @@ import {
   prefixOf,
   recordsUnder,
   userKey,
-  userRecord,
+  userSchema,
   usersIn,
   type Records,
 } from '../../objects/users/records.ts';
@@ -34,7 +39,7 @@ export interface UserMirrorDependencies {
 
 const name = z.string().regex(/^[\w.@-]{1,63}$/);
 const publication = z.object({
-  users: z.array(z.tuple([name, userRecord])),
+  users: z.array(z.tuple([name, userSchema])),
   /** The ids of revoked certificates, each with the time of its revocation. */
   revoked: z.array(z.tuple([name, z.int().min(0).max(8e15)])),
 });
@@ -84,7 +89,7 @@ async function writeMirror(
   do {
     const batch = writes.splice(0, WRITES_AT_ONCE);
     const written = await store.transact({
-      compare: [{ target: 'mod', key, is: '=', to: revision }],
+      compare: [atRevision(key, revision)],
       success: [...batch, { type: 'put', key, value: writes.length === 0 ? digest : '' }],
     });
     if (!written.ok || !written.value.succeeded) return false;

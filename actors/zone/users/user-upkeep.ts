@@ -1,12 +1,16 @@
 // The leader's upkeep of users: lists signed certificates, deletes obsolete records, and keeps other zones current.
 
 import { X509Certificate } from 'node:crypto';
-import { hasLevelFeature, prefixEnd, type Store } from '../../../consensus/index.ts';
+import {
+  hasLevelFeature,
+  unchangedKey,
+  watchPrefix,
+  type Store,
+} from '../../../consensus/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
-import { createReconcileLoop, type Logger } from '../../../runtime/index.ts';
+import { spawnLoop, type Logger, type Spawn } from '../../../runtime/index.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import { describeCertificate, type CertificateFacts } from '../../objects/users/credentials.ts';
 import { recordCredential } from '../../objects/users/record-changes.ts';
 import {
@@ -99,9 +103,7 @@ async function sweep(ports: UpkeepDependencies): Promise<number | undefined> {
   const { view } = store;
   const keys = obsoleteKeys(view, objects, clock.wallMs()).slice(0, DELETED_AT_ONCE);
   if (keys.length === 0) return listCertificates(ports);
-  const compare = keys.map(
-    (key) => ({ target: 'mod', key, is: '=', to: view.get(key)!.modRevision }) as const,
-  );
+  const compare = keys.map((key) => unchangedKey(view, key));
   const success = keys.map((key) => ({ type: 'delete', key }) as const);
   const deleted = await store.transact({ compare, success }, inNameOf({ type: 'leader' }));
   return deleted.ok ? 0 : RETRY_MS;
@@ -125,29 +127,29 @@ async function synchronize(ports: UpkeepDependencies): Promise<number | undefine
 }
 
 /** Returns a function that stops the upkeep. */
-export function keepUsers(ports: UpkeepDependencies): () => void {
+export function keepUsers(ports: UpkeepDependencies, spawn: Spawn): () => void {
   const { store, objects, federation } = ports;
   const isDue = (): boolean =>
     store.status().role === 'leader' && hasLevelFeature(store.view, 'users');
-  const loopOf = (step: typeof sweep): ReturnType<typeof createReconcileLoop> =>
-    createReconcileLoop(ports, async () => (isDue() ? step(ports) : undefined));
-  const sweeping = loopOf(sweep);
-  const syncing = loopOf(synchronize);
-  const wake = (): void => {
-    if (!isDue()) return;
-    sweeping.wake();
-    syncing.wake();
-  };
-  const stops = [
-    sweeping.stop,
-    syncing.stop,
+  const watchUsers = (wake: () => void): readonly (() => void)[] => [
     store.onStatus(wake),
     federation.onZones(wake),
-    watchAlways(store, ownPrefix, prefixEnd(ownPrefix), { events: wake, skipped: wake }),
-    objects.watch(['CertificateSigningRequest', 'Namespace'], ({ kind, object }) => {
-      if (isDue() && (kind !== 'Namespace' || object === undefined)) sweeping.wake();
+    watchPrefix(store, ownPrefix, wake),
+  ];
+  const loops = [
+    spawnLoop(spawn, 'user-sweep', {
+      watch: ({ wake }) => [
+        ...watchUsers(wake),
+        objects.watch(['CertificateSigningRequest', 'Namespace'], ({ kind, object }) => {
+          if (kind !== 'Namespace' || object === undefined) wake();
+        }),
+      ],
+      step: async () => (isDue() ? sweep(ports) : undefined),
+    }),
+    spawnLoop(spawn, 'user-mirror', {
+      watch: ({ wake }) => watchUsers(wake),
+      step: async () => (isDue() ? synchronize(ports) : undefined),
     }),
   ];
-  wake();
-  return () => stops.forEach((stop) => stop());
+  return () => loops.forEach((loop) => loop.stop());
 }

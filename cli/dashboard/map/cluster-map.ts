@@ -1,8 +1,9 @@
 // The model of the cluster map: zones, their machines, and the pods on each machine.
 
+import type { Subject } from '../../../actors/objects/health/finding.ts';
 import type { Health } from '../health.ts';
 import { byName, isMember, machineOf, quorumOf, type Machine, type Quorum } from '../machines.ts';
-import type { Peer, Subject } from '../objects.ts';
+import type { Peer } from '../objects.ts';
 import { hasEnded } from '../pod-state.ts';
 import type { SeenPod, Workload } from '../workloads.ts';
 import { zoneOf, type ShownZone } from '../zones.ts';

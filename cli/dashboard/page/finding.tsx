@@ -2,9 +2,10 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Finding, Remedy } from '../findings.ts';
+import type { Remedy, Subject } from '../../../actors/objects/health/finding.ts';
+import type { Finding } from '../findings.ts';
 import { asSentence } from '../health.ts';
-import { idOf, type Subject } from '../objects.ts';
+import { idOf } from '../objects.ts';
 import { plainText } from '../plain-text.ts';
 import { permissionFor } from '../requests.ts';
 import { aboutLink, apiPath } from '../route.ts';

@@ -2,7 +2,8 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { permissionFor, type ButtonRequest, type Permission } from '../requests.ts';
+import type { RemedyRequest } from '../../../actors/objects/health/finding.ts';
+import { permissionFor, type Permission } from '../requests.ts';
 import { ask } from './ask.ts';
 import { may } from './cluster.ts';
 import { refreshPolls } from './live.ts';
@@ -24,7 +25,7 @@ export function usePermission(permission: Partial<Permission> | undefined): bool
   return granted === key;
 }
 
-export async function sendRequest(request: ButtonRequest): Promise<void> {
+export async function sendRequest(request: RemedyRequest): Promise<void> {
   const { method, path, body, contentType } = request;
   await ask(path, { method, body, ...(contentType !== undefined && { type: contentType }) });
 }
@@ -33,7 +34,7 @@ export interface Sender {
   readonly state: 'idle' | 'sending' | 'done';
   readonly failure: string;
   /** Resolves with whether the request succeeded. */
-  readonly send: (request: ButtonRequest) => Promise<boolean>;
+  readonly send: (request: RemedyRequest) => Promise<boolean>;
 }
 
 export function useSender(): Sender {
@@ -43,7 +44,7 @@ export function useSender(): Sender {
     const timer = state === 'done' ? setTimeout(() => setState('idle'), DONE_MS) : undefined;
     return () => clearTimeout(timer);
   }, [state]);
-  const send = async (request: ButtonRequest): Promise<boolean> => {
+  const send = async (request: RemedyRequest): Promise<boolean> => {
     setState('sending');
     setFailure('');
     try {
@@ -105,7 +106,7 @@ export function Dialog(props: DialogProps): VNode {
 }
 
 interface ButtonProps {
-  readonly request: ButtonRequest;
+  readonly request: RemedyRequest;
   /** What the request does, for the confirmation of a deletion. */
   readonly effect?: string;
   readonly isStrong?: boolean;

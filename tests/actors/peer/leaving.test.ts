@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
-import { endMemberships } from '../../../actors/zone/pki/membership-ending.ts';
+import { membershipEnding } from '../../../actors/zone/pki/membership-ending.ts';
 import { peerKey } from '../../../actors/zone/pki/records.ts';
 import { leaveZone } from '../../../actors/peer/leaving.ts';
 import type { Store } from '../../../consensus/index.ts';
-import { createSimulation, failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { createSimulation, failed, ok, SkeinError, spawnLoop } from '../../../runtime/index.ts';
+import { spawnOn } from '../../runtime/simulated-system.ts';
+import { peerText } from '../objects/stored-values.ts';
 
 describe('a peer that leaves', () => {
   it('evicts a pod again when the first attempt was lost', async () => {
@@ -75,7 +77,7 @@ describe('a peer that leaves', () => {
     const key = peerKey('b');
     const kv = {
       key,
-      value: JSON.stringify({ peer: 'b', name: 'b', admittedAtMs: 0 }),
+      value: peerText({ peer: 'b', name: 'b', admittedAtMs: 0 }),
       modRevision: 3,
     };
     let tries = 0;
@@ -98,7 +100,11 @@ describe('a peer that leaves', () => {
       members: () => [{ peer: 'b', status: 'left', incarnation: 1 }],
       onMember: () => () => undefined,
     };
-    const stop = endMemberships(store, mesh as never, clock);
+    const { stop } = spawnLoop(
+      spawnOn(simulation.peer('leader')),
+      'ending',
+      membershipEnding(store, mesh as never),
+    );
     assert.ok(await simulation.run({ until: () => ended !== '', limitMs: 10_000 }));
     assert.match(ended, /endedAtMs/);
     stop();

@@ -2,9 +2,9 @@
 
 import { charterKey, charterOf, type Charter } from '../../../actors/objects/federation/charter.ts';
 import {
-  handoverOf,
-  reachableKey,
+  handoverRecord,
   homeRight,
+  reachableKey,
 } from '../../../actors/objects/federation/home-zone.ts';
 import {
   beginRound,
@@ -204,7 +204,7 @@ export function createSimulatedZone(parts: ZoneParts) {
     lookForSilence,
     isDead: () => isDead,
     isSilent: (zone: string): boolean => log.view.get(`/skein/zones/silent/${zone}`) !== undefined,
-    hasGiven: (): boolean => (handoverOf(log.view)?.version ?? 0) >= known().version,
+    hasGiven: (): boolean => (handoverRecord.read(log.view)?.version ?? 0) >= known().version,
     /** The namespaces that no other zone writes, if the protocol is correct. */
     sureHomes: (): readonly string[] => {
       if (isDead) return [];
@@ -213,7 +213,7 @@ export function createSimulatedZone(parts: ZoneParts) {
       if (homes.length === 0) return [];
       const valid = [...held].filter(([, untilMs]) => untilMs > clockMs()).map(([zone]) => zone);
       const isConfirmed = isQuorum(charter, new Set(valid));
-      const facts = { self: name, charter, given: handoverOf(log.view), isConfirmed };
+      const facts = { self: name, charter, given: handoverRecord.read(log.view), isConfirmed };
       return homes.map(([one]) => one).filter((one) => homeRight(facts, one) === 'surely');
     },
     change: (wish: CharterEdit): void => {

@@ -1,13 +1,13 @@
 // The zone's JWT authenticators, which follow its AuthenticationConfiguration.
 
-import type { StoreView } from '../../../../consensus/index.ts';
+import { defineRecord, type StoreView } from '../../../../consensus/index.ts';
 import { unverifiedClaims } from '../../../objects/users/credentials.ts';
 import { oidcKey } from '../../../objects/users/records.ts';
 import type { User } from '../../request/api-request.ts';
 import { unauthorized, unavailable, type StatusError } from '../../status.ts';
 import type { Result, SkeinError } from '../../../../runtime/index.ts';
 import { compileClaimMapping, type ClaimMapping } from './claim-mapping.ts';
-import type { AuthenticationSpec } from './configuration.ts';
+import { authenticationSpec, type AuthenticationSpec } from './configuration.ts';
 import type { OidcProvider, OpenOidcProvider } from './provider.ts';
 
 interface Authenticator {
@@ -22,8 +22,10 @@ export interface OidcAuthenticators {
   readonly userOf: (token: string) => Promise<User | undefined>;
 }
 
+export const authenticationRecord = defineRecord(oidcKey, authenticationSpec);
+
 export const authenticationIn = (view: Pick<StoreView, 'get'>): AuthenticationSpec =>
-  JSON.parse(view.get(oidcKey)?.value ?? '{"jwt":[]}') as AuthenticationSpec;
+  authenticationRecord.read(view) ?? { jwt: [] };
 
 export const oidcRefusal = (what: string, { code, message }: SkeinError): StatusError =>
   code === 'unavailable' ? unavailable(message) : unauthorized(`${what}: ${message}`);

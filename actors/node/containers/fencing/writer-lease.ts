@@ -6,7 +6,13 @@
 // A node has two keys, and the zone waits until both are gone. A longer or shorter lease is put under the other key, so
 // that no write can ever shorten a lease on which a deadline relies.
 
-import type { Lease, Store, StoreView } from '../../../../consensus/index.ts';
+import { z } from 'zod';
+import {
+  defineRecords,
+  type Lease,
+  type Store,
+  type StoreView,
+} from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../../runtime/index.ts';
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
@@ -64,12 +70,12 @@ export const writerLeaseRules: readonly RecordRule[] = [fenceKey, extensionKey].
   prefix: keyOf(''),
   refuse: ({ key, before, isPinned, value }, { peer, node, behalf }) => {
     const isOwnNode = behalf === undefined && key === keyOf(node ?? '');
-    const isHolder = holderOf(before?.value)?.peer === peer;
+    const isHolder = holderRecords.parse(before?.value ?? '')?.peer === peer;
     if (value === undefined) {
       return isOwnNode && isHolder ? undefined : 'a peer may release only its own leases';
     }
     const isFree = isPinned && (before === undefined || (keyOf === extensionKey && isHolder));
-    return isOwnNode && isFree && holderOf(value)?.peer === peer
+    return isOwnNode && isFree && holderRecords.parse(value)?.peer === peer
       ? undefined
       : 'a peer may acquire only the lease of its own node, and only while it is free';
   },
@@ -124,8 +130,14 @@ export async function putLease(
   return failed(new SkeinError('conflict', sentence));
 }
 
+/** By key. */
+const holderRecords = defineRecords<FenceHolder>(
+  '',
+  z.object({ peer: z.string(), leaseId: z.number() }),
+);
+
 export function ownLeaseId({ store, peer }: LeaseSource, key: string): number | undefined {
-  const holder = holderOf(store.view.get(key)?.value);
+  const holder = holderRecords.at(key).read(store.view);
   return holder?.peer === peer ? holder.leaseId : undefined;
 }
 
@@ -139,12 +151,8 @@ export async function awaitFormerHolder(
   signal: AbortSignal,
 ): Promise<void> {
   const isHeldByOther = (): boolean =>
-    leaseKeys(node).some((key) => (holderOf(view.get(key)?.value)?.peer ?? peer) !== peer);
+    leaseKeys(node).some((key) => (holderRecords.at(key).read(view)?.peer ?? peer) !== peer);
   if (isHeldByOther())
     log.info('waiting for the lease of an earlier machine with this name to expire');
   while (isHeldByOther() && !signal.aborted) await wait(clock, RENEW_INTERVAL_MS);
-}
-
-function holderOf(value: string | undefined): FenceHolder | undefined {
-  return value === undefined ? undefined : (JSON.parse(value) as FenceHolder);
 }

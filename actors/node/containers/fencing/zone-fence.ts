@@ -5,12 +5,12 @@
 //   another zone has taken over   they are killed at once
 
 import type { Store } from '../../../../consensus/index.ts';
-import { createReconcileLoop, failed, SkeinError, wait } from '../../../../runtime/index.ts';
-import type { Clock, Logger, Result } from '../../../../runtime/index.ts';
+import { failed, SkeinError, spawnLoop, wait } from '../../../../runtime/index.ts';
+import type { Clock, Result, Spawn } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { isExemptFromLease } from '../../../kinds/pod/single-writer.ts';
-import { charterKey, charterOf, ownZone } from '../../../objects/federation/charter.ts';
+import { charterOf, charterRecord, ownZone } from '../../../objects/federation/charter.ts';
 import type { PrimaryRecord } from '../../../objects/federation/charter.ts';
 import { isQuorum } from '../../../objects/federation/quorum.ts';
 import {
@@ -25,7 +25,6 @@ import {
 } from '../../../objects/federation/primary-record.ts';
 import { isGeoVolume, nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import { localVolumesOf } from '../../../objects/storage/local-claims.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { setDeadline, uidOf, type FenceArgs, type ZoneDeadlines } from './writer-deadlines.ts';
 import { gracefulStopMs, killTimeOf } from './writer-lease.ts';
 import { phaseOf } from '../../../objects/federation/move-phases.ts';
@@ -57,7 +56,7 @@ export interface ZoneFenceDependencies extends Pick<
   readonly store: Pick<Store, 'view' | 'watch' | 'barrier'>;
   readonly askWriterLease: AskWriterLease;
   readonly clock: Clock;
-  readonly log: Logger;
+  readonly spawn: Spawn;
 }
 
 interface Leases {
@@ -75,7 +74,7 @@ const STOP_WITHIN_MS = gracefulStopMs(WRITER_LEASE_MS);
 const NOW = { killAtMs: 0, stopWithinMs: 0 };
 
 export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
-  const { store, objects, node, peer, sinceBootMs, clock, log } = deps;
+  const { store, objects, node, peer, sinceBootMs, clock } = deps;
   const records = store.view;
   const leases = new Map<string, Leases>();
   /** When this run of the peer last had a current view of its zone's store. */
@@ -190,7 +189,7 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
   const requestWithin = (namespace: string, action: 'renew' | 'extend'): Promise<void> =>
     Promise.race([request(namespace, action), wait(clock, LEASE_TIMEOUT_MS)]);
 
-  const loop = createReconcileLoop({ clock, log }, async () => {
+  const renewAll = async (): Promise<number | undefined> => {
     const namespaces = namespacesHere();
     for (const known of leases.keys()) if (!namespaces.includes(known)) leases.delete(known);
     if (namespaces.length === 0) return undefined;
@@ -208,7 +207,7 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     });
     if (fenced.length === 0) return undefined;
     return fenced.every((one) => proof(one).isLeaseHeld) ? RENEW_INTERVAL_MS : RETRY_MS;
-  });
+  };
 
   const proof: ZoneFence['proof'] = (namespace) => {
     const primary = primaryOf(records, namespace);
@@ -217,19 +216,20 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
       : { fence: leasesOf(namespace, primary).armed, isLeaseHeld: isHeld(namespace, primary) };
   };
 
-  const stops = [
-    watchAlways(store, charterKey, `${charterKey}\0`, { events: loop.wake, skipped: loop.wake }),
-    objects.view.watch(['PersistentVolume'], ({ key }) => {
-      const volume = objects.view.get('PersistentVolume', '', key.name);
-      if (volume !== undefined && nodeOfGeoVolume(volume) === node) loop.wake();
-    }),
-    loop.stop,
-  ];
+  const loop = spawnLoop(deps.spawn, 'writer-leases', {
+    watch: ({ wake }) => [
+      charterRecord.watch(store, wake),
+      objects.view.watch(['PersistentVolume'], ({ key }) => {
+        const volume = objects.view.get('PersistentVolume', '', key.name);
+        if (volume !== undefined && nodeOfGeoVolume(volume) === node) wake();
+      }),
+    ],
+    step: renewAll,
+  });
   const stop = (): void => {
     isRetired = true;
-    stops.forEach((one) => one());
+    loop.stop();
   };
-  loop.wake();
 
   return {
     governs,

@@ -1,6 +1,6 @@
 // Registers a peer's Node when the peer starts: takes an address range for its pods, then creates or updates the Node.
 
-import type { Store } from '../../../../consensus/index.ts';
+import { absentKey, type Store } from '../../../../consensus/index.ts';
 import type { Clock, Logger, Random } from '../../../../runtime/index.ts';
 import { randomUuid, wait } from '../../../../runtime/index.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
@@ -96,7 +96,7 @@ async function take(store: Store, range: string, peerId: string): Promise<boolea
   const key = podRangeKey(range);
   if (store.view.get(key)?.value === peerId) return true;
   const taken = await store.transact({
-    compare: [{ target: 'create', key, is: '=', to: 0 }],
+    compare: [absentKey(key)],
     success: [{ type: 'put', key, value: peerId }],
   });
   return taken.ok && taken.value.succeeded;

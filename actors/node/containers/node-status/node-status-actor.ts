@@ -1,7 +1,7 @@
 // The actor that keeps this peer's Node up to date. It writes only when something changed.
 
 import { isDeepStrictEqual } from 'node:util';
-import { unreachable, type Actor, type Context, type Result } from '../../../../runtime/index.ts';
+import { spawnLoop, type Actor } from '../../../../runtime/index.ts';
 import type { IngressReadiness } from '../../../objects/ingress/ingress-readiness.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
@@ -21,67 +21,44 @@ type EngineStatusUpdate = Omit<NodeReport, 'pressures' | 'ingress'>;
 
 export type NodeStatusMessage =
   | { readonly type: 'pressures'; readonly pressures: ReadonlySet<Pressure> }
-  | { readonly type: 'ingress'; readonly ingress: IngressReadiness | undefined }
-  /** The Node has changed: somebody may have overwritten this peer's values. */
-  | { readonly type: 'poll' }
-  | { readonly type: 'ask-engine' }
-  | { readonly type: 'engine'; readonly outcome: Result<EngineStatusUpdate> }
-  | { readonly type: 'written'; readonly outcome: Result<unknown> };
+  | { readonly type: 'ingress'; readonly ingress: IngressReadiness | undefined };
 
-interface NodeStatusState extends NodeStatusOptions {
-  readonly report: NodeReport;
-  readonly isWriting: boolean;
-  readonly stop: () => void;
-}
+/** Merges a change into the report, and has it written. */
+type Report = (change: Partial<NodeReport>) => void;
 
-type ActorContext = Context<NodeStatusMessage>;
-
-export const nodeStatusActor: Actor<NodeStatusMessage, NodeStatusState, NodeStatusOptions> = {
-  start: (options, ctx) => {
-    const { name, objects } = options;
-    const stop = objects.view.watch(['Node'], ({ key }) => {
-      if (key.name === name) ctx.self.tell({ type: 'poll' });
+export const nodeStatusActor: Actor<NodeStatusMessage, Report, NodeStatusOptions> = {
+  start: (options, { spawn }) => {
+    const { name, objects, driver } = options;
+    const hasEngine = driver.images !== undefined;
+    let report: NodeReport = {
+      pressures: undefined,
+      images: undefined,
+      isEngineAway: hasEngine ? undefined : false,
+    };
+    const writer = spawnLoop(spawn, 'write', {
+      // Somebody may have overwritten this peer's values.
+      watch: ({ wake }) => [
+        objects.view.watch(['Node'], ({ key }) => {
+          if (key.name === name) wake();
+        }),
+      ],
+      step: ({ clock }) => writeStatus(options, report, clock.wallMs()),
     });
-    const hasEngine = options.driver.images !== undefined;
-    if (hasEngine) ctx.self.tell({ type: 'ask-engine' });
-    const isEngineAway = hasEngine ? undefined : false;
-    const report = { pressures: undefined, images: undefined, isEngineAway };
-    return { ...options, report, isWriting: false, stop };
+    const update: Report = (change) => {
+      report = { ...report, ...change };
+      writer.wake();
+    };
+    const pollEngine = async (): Promise<number> => {
+      update(await queryEngine(driver, report));
+      return ENGINE_POLL_INTERVAL_MS;
+    };
+    if (hasEngine) spawnLoop(spawn, 'engine', { step: pollEngine });
+    return update;
   },
-  receive: (state, message, ctx) => {
-    const { report, driver } = state;
-    switch (message.type) {
-      case 'pressures':
-        return writeStatus({ ...state, report: { ...report, pressures: message.pressures } }, ctx);
-      case 'ingress':
-        return writeStatus({ ...state, report: { ...report, ingress: message } }, ctx);
-      case 'poll':
-        return writeStatus(state, ctx);
-      case 'ask-engine':
-        ctx.run(
-          () => queryEngine(driver, report),
-          (outcome) => ({ type: 'engine', outcome }),
-        );
-        return state;
-      case 'engine': {
-        ctx.after('engine', ENGINE_POLL_INTERVAL_MS, { type: 'ask-engine' });
-        const { outcome } = message;
-        return outcome.ok
-          ? writeStatus({ ...state, report: { ...report, ...outcome.value } }, ctx)
-          : state;
-      }
-      case 'written': {
-        const { ok: written } = message.outcome;
-        if (!written) ctx.after('poll', RETRY_MS, { type: 'poll' });
-        return written
-          ? writeStatus({ ...state, isWriting: false }, ctx)
-          : { ...state, isWriting: false };
-      }
-      default:
-        return unreachable(message);
-    }
+  receive: (update, message) => {
+    update(message.type === 'pressures' ? { pressures: message.pressures } : { ingress: message });
+    return update;
   },
-  stopped: ({ stop }) => stop(),
 };
 
 /** An engine that is down still has its images, so the last known list stays. */
@@ -97,16 +74,16 @@ async function queryEngine(
   };
 }
 
-/** Only one write at a time, each based on the newest revision of the Node. */
-function writeStatus(state: NodeStatusState, ctx: ActorContext): NodeStatusState {
-  const { objects, name, report, isWriting } = state;
+/** Each write is based on the newest revision of the Node. Resolves with the delay of a retry. */
+async function writeStatus(
+  { objects, name }: NodeStatusOptions,
+  report: NodeReport,
+  nowMs: number,
+): Promise<number | undefined> {
   const node = objects.view.get('Node', '', name);
-  if (isWriting || node === undefined) return state;
-  const object = reportedNode(node, report, ctx.clock.wallMs());
-  if (isDeepStrictEqual(object, node)) return state;
-  ctx.run(
-    () => objects.write([{ type: 'update', kind: 'Node', object }]),
-    (outcome) => ({ type: 'written', outcome }),
-  );
-  return { ...state, isWriting: true };
+  if (node === undefined) return undefined;
+  const object = reportedNode(node, report, nowMs);
+  if (isDeepStrictEqual(object, node)) return undefined;
+  const written = await objects.write([{ type: 'update', kind: 'Node', object }]);
+  return written.ok ? undefined : RETRY_MS;
 }

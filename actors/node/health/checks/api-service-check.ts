@@ -1,9 +1,10 @@
 // Finds aggregated API servers (APIServices) that do not answer, which breaks discovery for clients.
 
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check } from '../examination.ts';
 
 export const apiServiceCheck: Check = ({ servers = [] }) =>
-  servers.flatMap(({ object, away }): readonly Finding[] => {
+  servers.flatMap(({ object, away }): readonly CheckResult[] => {
     if (away === undefined) return [];
     const since = away.since === undefined ? '' : ` since ${away.since}`;
     const why = away.why === undefined ? '' : ` (${away.why})`;

@@ -1,6 +1,6 @@
 // Finds scheduled backups that fail or are too old.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const backupCheck: Check = ({ backup }) => {
   if (backup === undefined) return [];

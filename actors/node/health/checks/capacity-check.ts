@@ -1,6 +1,7 @@
 // Finds machines with too little memory or disk for a peer and its zone's data.
 
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check } from '../examination.ts';
 
 const mebibyte = 1 << 20;
 /** A peer without pods takes some 130 MB, and the system and the container engine about as much. */
@@ -13,9 +14,9 @@ const CRITICAL_DISK_BYTES = 512 * mebibyte;
 const inMebibytes = (bytes: number): string => `${Math.floor(bytes / mebibyte)} MiB`;
 
 export const capacityCheck: Check = ({ peers }) =>
-  peers.flatMap(({ name, machine }): readonly Finding[] => {
+  peers.flatMap(({ name, machine }): readonly CheckResult[] => {
     const { memoryBytes = MIN_MEMORY_BYTES, freeBytes = MIN_DISK_BYTES } = machine ?? {};
-    const note = (sentence: string, remedy: string): Finding => ({
+    const note = (sentence: string, remedy: string): CheckResult => ({
       check: 'room',
       severity: 'note',
       peers: [name],

@@ -1,7 +1,8 @@
 // Finds admission webhooks, conversion webhooks and aggregated API servers whose certificates expire soon.
 
 import { timestamp } from '../../../kinds/meta/meta.ts';
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check } from '../examination.ts';
 
 const SOON_MS = 14 * 24 * 60 * 60_000;
 /** Automatic renewal happens before only this fraction of a certificate's lifetime is left. */
@@ -10,7 +11,7 @@ const LATE_PART = 1 / 4;
 const NAMED_LIMIT = 3;
 
 export const certificateCheck: Check = ({ peers, servers = [] }) =>
-  [...new Set(servers.map(({ server }) => server))].flatMap((server): readonly Finding[] => {
+  [...new Set(servers.map(({ server }) => server))].flatMap((server): readonly CheckResult[] => {
     const seen = peers.flatMap(({ name, wallMs, extensions }) =>
       (extensions?.certificates ?? [])
         .filter((one) => one.server === server)

@@ -1,6 +1,6 @@
 // Finds machines that cannot enforce the resource limits of pods.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 const NEEDED = ['cpu', 'memory', 'pids'];
 

@@ -1,6 +1,6 @@
 // Finds machines whose clock differs from most others, which confuses certificates, leases and logs.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 /** The tolerated clock skew. A machine with time synchronisation stays far below this. */
 const TOLERATED_MS = 1_000;

@@ -1,6 +1,6 @@
 // Finds direct links on which datagrams do not work: probes take a slower path, and a lost peer is detected later.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const datagramCheck: Check = ({ peers, nameOf }) => {
   const without = new Map<string, readonly [string, string]>();

@@ -1,6 +1,7 @@
 // Finds disks with slow fsync: every write in the zone waits for the disks of a majority of its voters.
 
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check } from '../examination.ts';
 
 /** Thresholds for fsync latency. Above the first, a zone feels slow; above the second, elections and leases suffer. */
 const SLOW_MS = 25;
@@ -15,7 +16,7 @@ const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
 /** Reports past slow writes to the Raft log, which a measurement during `skein doctor` would miss. */
 export const slowWriteCheck: Check = ({ peers }) =>
-  peers.flatMap(({ name, slowDisk }): readonly Finding[] => {
+  peers.flatMap(({ name, slowDisk }): readonly CheckResult[] => {
     if (slowDisk === undefined || slowDisk.recent === 0) return [];
     const { hangingMs, recent, longestMs } = slowDisk;
     const writes = recent === 1 ? 'a slow write' : `${recent} slow writes`;

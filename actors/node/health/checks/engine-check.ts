@@ -1,6 +1,7 @@
 // Finds machines whose container engine is missing, unused, does not answer, or runs pods of an unknown peer.
 
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check } from '../examination.ts';
 
 const told = { check: 'engine' } as const;
 
@@ -8,7 +9,7 @@ export const ENGINE_REMEDY =
   'run `skein install --driver cri` on that machine, which sets up containerd; with `--driver process`, pods are programs of the machine';
 
 export const engineCheck: Check = ({ peers }) =>
-  peers.flatMap(({ name, machine }): readonly Finding[] => {
+  peers.flatMap(({ name, machine }): readonly CheckResult[] => {
     const { engines = [], sockets = [], noEngine, isEngineAway = false } = machine ?? {};
     if (noEngine !== undefined) {
       const sentence = `${name} cannot run images, because it has no container engine: ${noEngine.why}`;

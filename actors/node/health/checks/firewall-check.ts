@@ -1,9 +1,10 @@
 // Finds machines whose firewall denies by default, and has no rule for the peer's ports or for its pods.
 
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check } from '../examination.ts';
 
 export const forwardingCheck: Check = ({ peers }) =>
-  peers.flatMap(({ name, machine }): readonly Finding[] => {
+  peers.flatMap(({ name, machine }): readonly CheckResult[] => {
     // Pods that run as processes need no forwarding, since their addresses are local to the machine.
     if (machine?.refusesForwarding !== true || !machine.engines.includes('cri')) return [];
     const { blockingChain: chain } = machine;

@@ -1,6 +1,6 @@
 // Finds machines whose container engine cannot use the zone's mirrors, loaded images or other peers' images.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const imageSharingCheck: Check = ({ peers }) =>
   peers

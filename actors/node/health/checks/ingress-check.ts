@@ -1,9 +1,10 @@
 // Finds machines that should serve Ingresses and do not, and namespaces that fill the proxy's configuration.
 
+import type { CheckResult } from '../../../objects/health/finding.ts';
 import { NAMESPACE_ENTRIES_LIMIT, TOTAL_ENTRIES_LIMIT } from '../../../objects/ingress/budget.ts';
 import type { ProxyReport } from '../../../objects/ingress/proxy-report.ts';
 import { RESERVED_HOSTS } from '../../../objects/ingress/reservations.ts';
-import type { Check, Finding } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 const REMEDIES: Readonly<Record<string, string>> = {
   ProxyMissing: 'install the package haproxy there, version 2.6 or newer',
@@ -35,10 +36,18 @@ const listed = (names: readonly string[]): string =>
   names.slice(0, NAMED_LIMIT).join(', ') + (names.length > NAMED_LIMIT ? ' and others' : '');
 
 /** Problems caused by a single namespace are reported as notes: they do not make the cluster unhealthy. */
-function proxyFindings({ usage, rejected, invalidReservations }: ProxyReport): readonly Finding[] {
-  const findings: Finding[] = [];
-  const add = (severity: Finding['severity'], about: string, sentence: string, remedy: string) =>
-    findings.push({ check: 'ingress', severity, peers: [], about, sentence, remedy });
+function proxyFindings({
+  usage,
+  rejected,
+  invalidReservations,
+}: ProxyReport): readonly CheckResult[] {
+  const findings: CheckResult[] = [];
+  const add = (
+    severity: CheckResult['severity'],
+    about: string,
+    sentence: string,
+    remedy: string,
+  ) => findings.push({ check: 'ingress', severity, peers: [], about, sentence, remedy });
   const total = usage.reduce((sum, { entries }) => sum + entries, 0);
   const largest = usage.toSorted((a, b) => b.refused - a.refused || b.entries - a.entries);
   const isFilling =

@@ -1,6 +1,6 @@
 // Finds machines whose kernel lacks what containers need.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const kernelCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }) => {

@@ -1,8 +1,8 @@
 // Finds pairs of peers without a direct link: names, direction and reason, once for each pair.
 
 import { DIAL_REASON } from '../../../../mesh/index.ts';
-import type { Examination, ExaminedPeer } from '../examination.ts';
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check, Examination, ExaminedPeer } from '../examination.ts';
 
 /** A new link needs a moment, so shorter problems are ignored. */
 const GRACE_PERIOD_MS = 5_000;
@@ -26,7 +26,7 @@ export const linkCheck: Check = (examination) => {
   const omitted = examination.peers.filter((peer) => peer.omitted > 0);
   return [
     ...findings,
-    ...omitted.map(({ name, omitted: more }): Finding => ({
+    ...omitted.map(({ name, omitted: more }): CheckResult => ({
       check: 'links',
       severity: 'fault',
       peers: [name],
@@ -49,7 +49,7 @@ function pairsOf({ peers }: Examination): readonly Pair[] {
   return [...pairs.values()];
 }
 
-function findingOf(examination: Examination, pair: Pair): readonly Finding[] {
+function findingOf(examination: Examination, pair: Pair): readonly CheckResult[] {
   const { nameOf } = examination;
   const reports = [...pair.said.values()];
   const names = [nameOf(pair.one), nameOf(pair.other)].sort();

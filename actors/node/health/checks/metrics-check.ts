@@ -1,6 +1,6 @@
 // Finds metrics that are not recorded: pods that export none or too many, and disks that cannot be written.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const metricsCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }) =>

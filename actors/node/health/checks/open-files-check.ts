@@ -1,6 +1,6 @@
 // Finds peers that are close to their limit of open files and connections.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 const FULL = 0.8;
 /** Enough for the links, watches and Services of a medium cluster. */

@@ -1,12 +1,13 @@
 // Finds machines on which an engine cannot give pods a network, and says why.
 
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check } from '../examination.ts';
 
 export const podNetworkCheck: Check = ({ peers }) =>
-  peers.flatMap(({ name, machine }): readonly Finding[] => {
+  peers.flatMap(({ name, machine }): readonly CheckResult[] => {
     // Processes use the machine's own network.
     if (machine?.engines.includes('cri') !== true) return [];
-    const fault = (sentence: string, remedy: string): Finding => ({
+    const fault = (sentence: string, remedy: string): CheckResult => ({
       check: 'pod network',
       severity: 'fault',
       peers: [name],
@@ -14,7 +15,7 @@ export const podNetworkCheck: Check = ({ peers }) =>
       remedy,
     });
     const { networks, forwards, serviceRange, podRange, podNetwork } = machine;
-    const findings: Finding[] = [];
+    const findings: CheckResult[] = [];
     if (podNetwork !== undefined) {
       const sentence = `pods of ${name} wait for a network: ${podNetwork}`;
       findings.push(fault(sentence, 'fix the cause; the peer retries automatically'));

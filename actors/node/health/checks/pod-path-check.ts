@@ -1,6 +1,7 @@
 // Finds pairs of machines whose pods cannot exchange MTU-sized packets, or can do so only through the mesh.
 
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check } from '../examination.ts';
 
 /** The network interface for pod traffic that is tunnelled over the mesh; see actors/node/routing/pod-network/. */
 const MESH_LINK = 'skein-mesh';
@@ -16,7 +17,7 @@ export const podPathCheck: Check = ({ peers }) => {
   const closed = peers.flatMap(({ name, machine }) =>
     (machine?.podWays ?? [])
       .filter(({ isOpen }) => !isOpen)
-      .map(({ node, link, mtu, port }): Finding => ({
+      .map(({ node, link, mtu, port }): CheckResult => ({
         check: 'pod ways',
         severity: 'fault',
         peers: [name, node],
@@ -31,7 +32,7 @@ export const podPathCheck: Check = ({ peers }) => {
   );
   // Lists each pair of machines once, although both ends report the path.
   const pairs = new Map(carried.map((one) => [[one.name, one.way.node].sort().join(), one]));
-  const slow = [...pairs.values()].map(({ name, way: { node, hasWire, port } }): Finding => ({
+  const slow = [...pairs.values()].map(({ name, way: { node, hasWire, port } }): CheckResult => ({
     check: 'pod ways',
     severity: 'note',
     peers: [name, node],

@@ -1,6 +1,6 @@
 // Finds machines whose ephemeral port range overlaps the NodePort range.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 /** Kubernetes' range for NodePorts. */
 const FIRST = 30_000;

@@ -1,11 +1,12 @@
 // Finds nodes on which pods cannot start, and repeats what failed in each node's last probe.
 
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check } from '../examination.ts';
 
 export const probeCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }) =>
     (machine?.lastProbe?.steps ?? []).flatMap(
-      ({ name: about, outcome, message, remedy }): readonly Finding[] => {
+      ({ name: about, outcome, message, remedy }): readonly CheckResult[] => {
         if (outcome !== 'failed' && outcome !== 'warning') return [];
         const again = `skein doctor --probe --node ${name}`;
         return [

@@ -1,7 +1,6 @@
 // Finds members that did not answer, and members that are considered dead.
 
-import { REPORT_TIMEOUT_MS } from '../examination.ts';
-import type { Check } from '../finding.ts';
+import { REPORT_TIMEOUT_MS, type Check } from '../examination.ts';
 
 export const reachabilityCheck: Check = ({ silent, dead, nameOf }) => [
   ...silent.map(({ peer, reason }) => ({

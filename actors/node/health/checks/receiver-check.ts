@@ -1,6 +1,6 @@
 // Finds alert receivers that cannot be reached.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const receiverCheck: Check = ({ unreached = [] }) =>
   unreached.map(({ receiver, why }) => ({

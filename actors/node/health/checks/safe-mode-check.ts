@@ -1,6 +1,6 @@
 // Finds peers that are in safe mode because they kept crashing.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const safeModeCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }) =>

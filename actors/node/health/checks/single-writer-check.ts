@@ -1,6 +1,6 @@
 // Finds single-writer pods that cannot be replaced until a person confirms that the old one has ended.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const singleWriterCheck: Check = ({ waiting }) =>
   waiting.map(({ pod, node, remedy }) => ({

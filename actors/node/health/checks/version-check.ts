@@ -1,6 +1,6 @@
 // Finds peers of different versions, which is fine during an upgrade but not for long.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const versionCheck: Check = ({ peers }) => {
   const byVersion = new Map<string, string[]>();

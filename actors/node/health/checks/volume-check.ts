@@ -4,7 +4,7 @@
 import { lostClaimRemedy } from '../../../objects/storage/lost-claims.ts';
 import { declareOffInstruction } from '../../../objects/storage/volume-holders.ts';
 import { VOLUME_PACKAGES } from '../../../objects/storage/volume-packages.ts';
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const volumeCheck: Check = ({ peers, volumeTypes = [] }) =>
   peers.flatMap(({ name, machine }) =>

@@ -1,6 +1,6 @@
 // Finds replicated volumes whose data is on only one machine, and machines that cannot hold volume replicas.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const volumeReplicaCheck: Check = ({ lonely = [], unfit = [] }) => [
   ...lonely.map(({ claim, why }) => ({

@@ -1,6 +1,6 @@
 // Names the namespaces and users that hold most of a peer's watches, once the largest is close to its share.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 const NEARLY = 0.8;
 

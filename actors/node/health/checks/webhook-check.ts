@@ -1,12 +1,13 @@
 // Finds admission and conversion webhooks that do not answer, which may block all writes that they handle.
 
 import { timestamp } from '../../../kinds/meta/meta.ts';
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check } from '../examination.ts';
 
 const requests = (count: number): string => (count === 1 ? '1 request' : `${count} requests`);
 
 export const webhookCheck: Check = ({ peers, servers = [] }) =>
-  servers.flatMap(({ webhook, object, isDispensable = false }): readonly Finding[] => {
+  servers.flatMap(({ webhook, object, isDispensable = false }): readonly CheckResult[] => {
     const seen = peers.flatMap(({ name, extensions }) =>
       (extensions?.webhooks ?? [])
         .filter(({ id }) => id === webhook?.id)

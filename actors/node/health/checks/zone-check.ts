@@ -1,14 +1,15 @@
 // Finds mismatches between the Raft membership and the live peers: members never seen, a lost quorum, machines without
 // a Node.
 
-import type { Check, Finding } from '../finding.ts';
+import type { CheckResult } from '../../../objects/health/finding.ts';
+import type { Check } from '../examination.ts';
 
 const names = (peers: readonly string[]): string => peers.join(', ');
 
 export const zoneCheck: Check = ({ zone, nameOf }) => {
   if (zone === undefined) return [];
   const { unseen, voters, missingVoters, hasLeader, nodeless } = zone;
-  const findings: Finding[] = unseen.map((peer) => ({
+  const findings: CheckResult[] = unseen.map((peer) => ({
     check: 'members',
     severity: 'fault',
     peers: [nameOf(peer)],
@@ -53,7 +54,7 @@ export const zoneCheck: Check = ({ zone, nameOf }) => {
   }
   return [
     ...findings,
-    ...nodeless.map((peer): Finding => ({
+    ...nodeless.map((peer): CheckResult => ({
       check: 'nodes',
       severity: 'fault',
       peers: [nameOf(peer)],

@@ -1,6 +1,6 @@
 // Finds zones that lack the capacity to take over another zone's replicas if it is lost, and pending rollbacks.
 
-import type { Check } from '../finding.ts';
+import type { Check } from '../examination.ts';
 
 export const zoneLossCheck: Check = ({ losses = [] }) =>
   losses.map(({ zone, other, missingMillis }) => ({

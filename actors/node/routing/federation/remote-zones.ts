@@ -1,6 +1,6 @@
 // What this peer knows about the pods that other zones have for a spread Service, and about their aliases.
 
-import { prefixEnd, type Store } from '../../../../consensus/index.ts';
+import { prefixEnd, watchAlways, type Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { charterKey, spreadOf, zonesPrefix } from '../../../objects/federation/charter.ts';
@@ -11,7 +11,6 @@ import { aliasesOf, serviceOfRecord } from '../../../objects/federation/pod-alia
 import type { PodAlias } from '../../../objects/federation/pod-aliases.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { addressKey } from '../../../objects/routing/service-addresses.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 
 type Service = Stored<'Service'>;
 type Slices = readonly Stored<'EndpointSlice'>[];

@@ -8,8 +8,11 @@
 import type { Actor, Result } from '../../../../runtime/index.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
-import { networkKey, networkOf, type ZoneNetwork } from '../../../objects/routing/zone-network.ts';
+import {
+  networkOf,
+  networkRecord,
+  type ZoneNetwork,
+} from '../../../objects/routing/zone-network.ts';
 import { peerOfNode } from '../../../objects/node-member.ts';
 import { readKernelState } from './kernel-drift.ts';
 import { createKnownPaths } from './known-paths.ts';
@@ -140,9 +143,9 @@ function follow(
     const isReady = isConditionTrue(node?.status?.conditions, 'Ready');
     return JSON.stringify([node?.spec?.podCIDRs, peerOfNode(node), isReady]);
   };
-  const settings = { events: () => changed([]), skipped: () => changed([]) };
+
   return [
-    watchAlways(store, networkKey, `${networkKey}\0`, settings),
+    networkRecord.watch(store, () => changed([])),
     view.watch(['Node'], ({ key, object, previous }) => {
       if (fingerprintOf(object) !== fingerprintOf(previous)) changed([key.name]);
     }),

@@ -4,10 +4,9 @@
 //   observe --> one step for each volume, concurrently --> observe
 //     ^ a second has passed, the store has changed, or a pod starts or ends
 
-import { prefixEnd, type Store } from '../../../../consensus/index.ts';
+import { prefixEnd, watchAlways, type Store } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { decide, lostIn } from '../../../objects/storage/replica-decisions.ts';
 import type { ReplicaDecision } from '../../../objects/storage/replica-decisions.ts';

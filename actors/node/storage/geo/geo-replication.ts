@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { z } from 'zod';
 import { joinStreams, type FederationLinks, type Mesh } from '../../../../mesh/index.ts';
 import { failed, receiverChecksOf, SkeinError, type Actor } from '../../../../runtime/index.ts';
-import { charterKey } from '../../../objects/federation/charter.ts';
+import { charterRecord } from '../../../objects/federation/charter.ts';
 import { standbysOf } from '../../../objects/federation/primary-record.ts';
 import {
   PULL_PROTOCOL,
@@ -17,7 +17,6 @@ import {
   type VolumeStatus,
 } from '../../../objects/storage/geo-protocol.ts';
 import { nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { sendSnapshot } from './snapshot-transfer.ts';
 import { createVolumeLoop, type VolumeLoop } from './volume-loop.ts';
 import { replicationOf, type GeoDependencies } from './volume-replication.ts';
@@ -36,7 +35,7 @@ export function startGeoReplication(
 ): GeoReplication {
   const { view, store, node } = deps;
   const loops = new Map<string, VolumeLoop>();
-  let hadVolume = false;
+  let started = 0;
   const statuses = (): readonly VolumeStatus[] =>
     [...loops.values()].flatMap((loop) => loop.status() ?? []);
   const track = (id: string): void => {
@@ -47,15 +46,14 @@ export function startGeoReplication(
       loops.delete(id);
       return;
     }
-    if (!hadVolume) onFirstVolume(statuses);
-    hadVolume = true;
-    if (!loops.has(id)) loops.set(id, createVolumeLoop(deps, { id, namespace, claim }));
-    loops.get(id)!.wake();
+    if (loops.has(id)) return loops.get(id)!.wake();
+    if (started === 0) onFirstVolume(statuses);
+    loops.set(id, createVolumeLoop(deps, { id, namespace, claim }, `${id}-${++started}`));
   };
   const wakeAll = (): void => loops.forEach((loop) => loop.wake());
   const stops = [
     view.watch(['PersistentVolume'], ({ key }) => track(key.name)),
-    watchAlways(store, charterKey, `${charterKey}\0`, { events: wakeAll, skipped: wakeAll }),
+    charterRecord.watch(store, wakeAll),
   ];
   for (const { metadata } of view.list('PersistentVolume')) track(metadata.name);
   return {

@@ -3,10 +3,10 @@
 import type { Duplex } from 'node:stream';
 import {
   asSkeinError,
-  createReconcileLoop,
   createTurns,
   failed,
   SkeinError,
+  spawnLoop,
   unwrap,
   type ReconcileLoop,
 } from '../../../../runtime/index.ts';
@@ -31,7 +31,7 @@ import type { GeoDependencies, LocalVolume } from './volume-replication.ts';
 const RETRY_MS = 1_000;
 const BARRIER_TIMEOUT_MS = 3_000;
 
-export interface VolumeLoop extends ReconcileLoop {
+export interface VolumeLoop extends Pick<ReconcileLoop, 'wake' | 'stop'> {
   readonly serve: (zone: string, request: PullRequest, stream: Duplex) => Promise<void>;
   /** Undefined until the volume has been read. */
   readonly status: () => VolumeStatus | undefined;
@@ -70,7 +70,12 @@ async function clearTrees(
   return isLeft;
 }
 
-export function createVolumeLoop(deps: GeoDependencies, volume: LocalVolume): VolumeLoop {
+/** `name` must differ from that of every earlier loop, which may still be stopping. */
+export function createVolumeLoop(
+  deps: GeoDependencies,
+  volume: LocalVolume,
+  name: string,
+): VolumeLoop {
   const { volumes, store, clock } = deps;
   const inTurn = createTurns();
   /** The view may be older than what an earlier run of the peer acted on, until a quorum has confirmed it. */
@@ -100,7 +105,7 @@ export function createVolumeLoop(deps: GeoDependencies, volume: LocalVolume): Vo
     return role;
   };
 
-  const replication = createReconcileLoop(deps, async () => {
+  const replicate = async (): Promise<number | undefined> => {
     if (!(await refresh())) return RETRY_MS;
     const { writers, claim } = replicationOf(deps, volume) ?? {};
     const { primary, standby } = currentRole();
@@ -112,10 +117,10 @@ export function createVolumeLoop(deps: GeoDependencies, volume: LocalVolume): Vo
       await inTurn('', () => primary.prune(writers === undefined ? [] : standbysOf(writers)));
     await refresh();
     return delayMs;
-  });
+  };
 
   /** Separate from replication, because a copy may take long. */
-  const cleanup = createReconcileLoop(deps, async () => {
+  const cleanUp = async (): Promise<number | undefined> => {
     if (replicationOf(deps, volume)?.claim.promoted === undefined) return undefined;
     if (!(await refresh())) return RETRY_MS;
     const { writers, claim } = replicationOf(deps, volume) ?? {};
@@ -125,11 +130,16 @@ export function createVolumeLoop(deps: GeoDependencies, volume: LocalVolume): Vo
       (await clearTrees(deps, volume, claim, stored?.terms ?? [], isPrimary));
     await refresh();
     return isLeft ? RETRY_MS : undefined;
-  });
+  };
+
+  const loops = [
+    spawnLoop(deps.spawn, `replication-${name}`, { step: replicate }),
+    spawnLoop(deps.spawn, `cleanup-${name}`, { step: cleanUp }),
+  ];
 
   return {
-    wake: () => [replication, cleanup].forEach((loop) => loop.wake()),
-    stop: () => [replication, cleanup].forEach((loop) => loop.stop()),
+    wake: () => loops.forEach((loop) => loop.wake()),
+    stop: () => loops.forEach((loop) => loop.stop()),
     serve: async (zone, request, stream) => {
       const offered = await inTurn('', async () => {
         const { primary } = currentRole();

@@ -2,7 +2,7 @@
 
 import type { Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
-import type { Clock, Logger } from '../../../../runtime/index.ts';
+import type { Clock, Logger, Spawn } from '../../../../runtime/index.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import type { ReplicatedClaim, PrimaryRecord } from '../../../objects/federation/charter.ts';
 import { replicatedClaim, primaryOf } from '../../../objects/federation/primary-record.ts';
@@ -22,6 +22,7 @@ export interface GeoDependencies extends Pick<ZoneFence, 'proof'> {
   readonly sinceBootMs: () => number;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly spawn: Spawn;
 }
 
 export interface LocalVolume {

@@ -3,9 +3,9 @@
 // If the peer stops halfway, its next run repeats the step: a directory may be created twice, and is removed before its
 // volume is.
 
-import type { Store } from '../../../../consensus/index.ts';
-import { failed, randomUuid, SkeinError, unreachable } from '../../../../runtime/index.ts';
-import type { Actor, Context, Random, Result } from '../../../../runtime/index.ts';
+import { atRevision, type Store } from '../../../../consensus/index.ts';
+import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts';
+import type { QueueDefinition, Random, Result } from '../../../../runtime/index.ts';
 import { recordEvent, type Occurrence } from '../../../objects/event-recording.ts';
 import type { KindId } from '../../../kinds/kinds.ts';
 import { objectKey, storeKey } from '../../../objects/store/object-keys.ts';
@@ -41,20 +41,10 @@ type Key = string;
 /** The sweep is queued like any other key, or it could remove a directory that is being created. */
 const SWEEP: Key = 'sweep';
 
-export type LocalProvisionerMessage =
-  | { readonly type: 'reconcile'; readonly key: Key }
-  | { readonly type: 'done'; readonly key: Key; readonly outcome: Result<unknown> };
-
 interface State extends LocalProvisionerArgs {
-  /** The keys to check; it contains only names, so its size is bounded by the number of claims and volumes. */
-  readonly waiting: Set<Key>;
   /** The capacity in bytes that this run has reserved for each volume. */
   readonly reserved: Map<string, number>;
-  isBusy: boolean;
-  readonly stopWatching: () => void;
 }
-
-type ActorContext = Context<LocalProvisionerMessage>;
 
 /** A failed step, or a directory that a pod still uses, is tried again after this time. */
 const RETRY_MS = 2_000;
@@ -62,48 +52,29 @@ const BARRIER_TIMEOUT_MS = 5_000;
 
 const keyOf = (kind: KindId, namespace = '', name = ''): Key => `${kind}/${namespace}/${name}`;
 
-export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvisionerArgs> = {
-  start: (args, ctx) => {
-    const { view } = args.objects;
-    const enqueue = (key: Key): void => ctx.self.tell({ type: 'reconcile', key });
-    const stopWatching = view.watch(['PersistentVolumeClaim', 'PersistentVolume'], (change) => {
-      for (const key of keysOf(change)) enqueue(key);
-    });
-    for (const kind of ['PersistentVolumeClaim', 'PersistentVolume'] as const) {
-      for (const { metadata } of view.list(kind)) {
-        enqueue(keyOf(kind, metadata.namespace, metadata.name));
+export function localProvisioner(args: LocalProvisionerArgs): QueueDefinition {
+  const state: State = { ...args, reserved: new Map() };
+  const { view } = args.objects;
+  const kinds = ['PersistentVolumeClaim', 'PersistentVolume'] as const;
+  return {
+    watch: (enqueue) => {
+      for (const kind of kinds) {
+        for (const { metadata } of view.list(kind))
+          enqueue(keyOf(kind, metadata.namespace, metadata.name));
       }
-    }
-    enqueue(SWEEP);
-    return { ...args, waiting: new Set(), reserved: new Map(), isBusy: false, stopWatching };
-  },
-  receive: (state, message, ctx) => {
-    switch (message.type) {
-      case 'reconcile':
-        state.waiting.add(message.key);
-        work(state, ctx);
-        return state;
-      case 'done': {
-        const { key, outcome } = message;
-        state.isBusy = false;
-        if (!outcome.ok) {
-          ctx.log.debug('failed to reconcile a local volume; retrying', {
-            key,
-            why: outcome.error.message,
-          });
-          ctx.after(`reconcile ${key}`, RETRY_MS, { type: 'reconcile', key });
-          // The claim may have been deleted or moved to another node while its directory was created.
-          ctx.after(`reconcile ${SWEEP}`, RETRY_MS, { type: 'reconcile', key: SWEEP });
-        }
-        work(state, ctx);
-        return state;
-      }
-      default:
-        return unreachable(message);
-    }
-  },
-  stopped: ({ stopWatching }) => stopWatching(),
-};
+      enqueue(SWEEP);
+      return [view.watch(kinds, (change) => keysOf(change).forEach(enqueue))];
+    },
+    step: async (key, { clock, random, log }) => {
+      const done = await reconcile(state, key, { nowMs: clock.wallMs(), random });
+      if (done.ok) return [];
+      log.debug('failed to reconcile a local volume; retrying', { key, why: done.error.message });
+      // The claim may have been deleted or moved to another node while its directory was created.
+      return [key, SWEEP];
+    },
+    retryMs: RETRY_MS,
+  };
+}
 
 /** When a claim is deleted, its volume may be released. */
 function keysOf({ kind, key, object, previous }: ObjectChange): readonly Key[] {
@@ -123,31 +94,16 @@ function stepFor({ objects, nodeName, backend }: State, key: Key): LocalStep | u
   return claim && stepForClaim(view, claim, nodeName, backend.provisioner);
 }
 
-function work(state: State, ctx: ActorContext): void {
-  for (const key of state.waiting) {
-    if (state.isBusy) return;
-    state.waiting.delete(key);
-    const task = taskFor(state, key, { nowMs: ctx.clock.wallMs(), random: ctx.random });
-    if (task === undefined) continue;
-    state.isBusy = true;
-    ctx.run(task, (outcome) => ({ type: 'done', key, outcome }));
-  }
-}
-
-function taskFor(
-  state: State,
-  key: Key,
-  stamp: Moment,
-): (() => Promise<Result<unknown>>) | undefined {
-  if (key === SWEEP) return () => sweep(state);
+async function reconcile(state: State, key: Key, stamp: Moment): Promise<Result<unknown>> {
+  if (key === SWEEP) return sweep(state);
   const step = stepFor(state, key);
-  if (step === undefined) return undefined;
+  if (step === undefined) return ok(undefined);
   if (step.type === 'reserve') {
     const bytes = storageBytes(step.volume.spec?.capacity);
     const isDone = state.backend.reserve === undefined || state.reserved.get(step.name) === bytes;
-    return isDone ? undefined : () => reserve(state, step, stamp);
+    return isDone ? ok(undefined) : reserve(state, step, stamp);
   }
-  return () => (step.type === 'make' ? make(state, step, stamp) : remove(state, step, stamp));
+  return step.type === 'make' ? make(state, step, stamp) : remove(state, step, stamp);
 }
 
 interface Moment {
@@ -199,7 +155,7 @@ async function make(
 ): Promise<Result<unknown>> {
   const { backend, objects, nodeName } = state;
   const { nowMs, random } = stamp;
-  const say = (type: 'Normal' | 'Warning', reason: string, message: string) =>
+  const eventOf = (type: 'Normal' | 'Warning', reason: string, message: string) =>
     eventWrites(
       state,
       { kind: 'PersistentVolumeClaim', regarding: claim, type, reason, message },
@@ -207,7 +163,7 @@ async function make(
     );
   const refuse = async (why: string): Promise<Result<never>> => {
     const message = `failed to provision volume on node ${nodeName}: ${why}`;
-    await objects.write(say('Warning', 'ProvisioningFailed', message));
+    await objects.write(eventOf('Warning', 'ProvisioningFailed', message));
     return failed(new SkeinError('unavailable', message));
   };
   if (claim.spec?.volumeMode === 'Block') return refuse('volumeMode Block is not supported');
@@ -218,16 +174,11 @@ async function make(
   const message = `Successfully provisioned volume ${name}`;
   const writes: readonly ObjectWrite[] = [
     { type: 'create', kind: 'PersistentVolume', object: volume },
-    ...say('Normal', 'ProvisioningSucceeded', message),
+    ...eventOf('Normal', 'ProvisioningSucceeded', message),
   ];
   // Fails unless the claim still selects this node.
   const key = storeKey(objectKey('PersistentVolumeClaim', claim));
-  const isSame = {
-    target: 'mod',
-    key,
-    is: '=',
-    to: Number(claim.metadata.resourceVersion),
-  } as const;
+  const isSame = atRevision(key, Number(claim.metadata.resourceVersion));
   return objects.write(writes, { compare: [isSame], success: [] });
 }
 

@@ -1,6 +1,7 @@
 // The zone's ingress settings, under the keys of ingress-nginx's ConfigMap: their record, validation and meaning. Pure.
 
-import type { StoreView } from '../../../../consensus/index.ts';
+import { z } from 'zod';
+import { defineRecord, type StoreView } from '../../../../consensus/index.ts';
 import type { RecordRule } from '../../store/proposed-writes.ts';
 import type { ProxyOptions } from '../http-routes.ts';
 import { AUTH_URL, LOCATION } from './auth-annotations.ts';
@@ -25,15 +26,14 @@ const TIMEOUT_LIMIT_SECONDS = 86_400;
 const GZIP_TYPES =
   'text/css text/plain text/javascript text/xml application/javascript application/json application/xml image/svg+xml';
 
-/** The same record gives the same object, so that parsed annotations stay cached. */
-const parsed = new WeakMap<object, IngressConfig>();
+export const ingressConfigRecord = defineRecord<IngressConfig>(
+  ingressConfigKey,
+  z.record(z.string(), z.string()),
+);
 
-export function readIngressConfig(records: Pick<StoreView, 'get'>): IngressConfig {
-  const record = records.get(ingressConfigKey);
-  if (record === undefined) return NO_CONFIG;
-  if (!parsed.has(record)) parsed.set(record, JSON.parse(record.value) as IngressConfig);
-  return parsed.get(record)!;
-}
+/** The same record gives the same object, so that parsed annotations stay cached. */
+export const readIngressConfig = (records: Pick<StoreView, 'get'>): IngressConfig =>
+  ingressConfigRecord.read(records) ?? NO_CONFIG;
 
 export const ingressConfigRule: RecordRule = {
   prefix: ingressConfigKey,

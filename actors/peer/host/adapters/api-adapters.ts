@@ -1,12 +1,11 @@
 // Connects this machine's API server to other zones: proxying to them, trusting their users, and the zone's TLS name.
 
 import type { Duplex } from 'node:stream';
-import type { Store, StoreView } from '../../../../consensus/index.ts';
+import { watchKey, type Store, type StoreView } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 import type { OtherZones } from '../../../api/http/zone-proxy.ts';
 import { dial } from '../../../node/containers/streams/local-pod-streams.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { charterKey, charterOf, ownZone, ownZoneKey } from '../../../objects/federation/charter.ts';
 import { apiAddressOf, networkOf } from '../../../objects/routing/zone-network.ts';
 import { connectToZone } from '../../../objects/federation/cross-zone-connection.ts';
@@ -41,9 +40,7 @@ export const remoteApis = (links: FederationLinks, clock: Clock): OtherZones => 
  * Calls `changed` when a zone is added or removed, or this zone gets its name. Returns a function that stops watching.
  */
 export function watchCharter(store: Store, changed: () => void): () => void {
-  const stops = [charterKey, ownZoneKey].map((key) =>
-    watchAlways(store, key, `${key}\0`, { events: changed, skipped: changed }),
-  );
+  const stops = [charterKey, ownZoneKey].map((key) => watchKey(store, key, changed));
   return () => stops.forEach((stop) => stop());
 }
 

@@ -1,12 +1,13 @@
 // Keeps a running peer's certificates and its administrator's kubeconfig current: by time, and when the zone changes.
 
+import { spawnLoop } from '../../../../runtime/index.ts';
 import type { ApiServer } from '../../../api/http/https-server.ts';
 import {
   ensureAdminKubeconfig,
   type KubeconfigLocation,
 } from '../../../zone/pki/file-kubeconfig.ts';
-import { parsePeer, peerKey, rightsOf } from '../../../zone/pki/records.ts';
-import { followRotation } from '../../../zone/pki/rotation/rotation-follower.ts';
+import { readPeer, rightsOf } from '../../../zone/pki/records.ts';
+import { rotationFollower } from '../../../zone/pki/rotation/rotation-follower.ts';
 import { trustedApis } from '../../../zone/pki/rotation/rotation.ts';
 import { watchCharter, zoneHosts } from '../adapters/api-adapters.ts';
 import { watchClock } from '../clock-watch.ts';
@@ -41,7 +42,7 @@ export async function keepCertificates({
   stops,
 }: Upkeep): Promise<void> {
   const { options, clock } = prepared;
-  const { store } = peer;
+  const { store, system } = peer;
   const { cluster } = admission;
   const renewTls = (): void => server.replaceCertificate(tlsOf(prepared, admission, peer));
   const renewal = {
@@ -57,17 +58,20 @@ export async function keepCertificates({
   stops.push(...renewing.map(({ stop }) => stop));
   await whenRegistered();
   await writeKubeconfig(prepared, admission);
-  const own = watchOwnCertificate(store, renewal, () => kubeconfigLocation(prepared, admission));
+  const own = watchOwnCertificate(store, () => kubeconfigLocation(prepared, admission));
   const administrator = keepAdministrator(
     renewal,
     () => kubeconfigLocation(prepared, admission),
     () => {
-      const record = store.view.get(peerKey(prepared.identity.peer));
-      return record === undefined ? 'node' : rightsOf(parsePeer(record.value));
+      const record = readPeer(store.view, prepared.identity.peer);
+      return record === undefined ? 'node' : rightsOf(record);
     },
     own.isRevoked,
   );
-  stops.push(administrator.stop, own.start(administrator));
+  stops.push(
+    administrator.stop,
+    spawnLoop(system.spawn, 'own-certificate', own.loop(administrator)).stop,
+  );
   const hurryAll = async (): Promise<boolean> => {
     const hold = await Promise.all([...renewing, administrator].map(({ hurry }) => hurry()));
     return hold.every(Boolean);
@@ -88,7 +92,11 @@ export async function keepCertificates({
   // Certificates that expired while this peer was off are renewed before it counts as ready.
   await hurryAll();
   stops.push(
-    followRotation({ store, self: prepared.identity.peer, clock, take }),
+    spawnLoop(
+      system.spawn,
+      'rotation-follower',
+      rotationFollower({ store, self: prepared.identity.peer, take }),
+    ).stop,
     watchCharter(store, () => {
       renewTls();
       void hurryAll();

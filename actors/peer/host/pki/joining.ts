@@ -13,7 +13,7 @@ import {
   type MemberVerdict,
   type PeerId,
 } from '../../../../mesh/index.ts';
-import { failed, SkeinError, wait } from '../../../../runtime/index.ts';
+import { failed, SkeinError, spawnLoop, wait } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../../runtime/index.ts';
 import { readAccountToken } from '../../../zone/pki/account-token.ts';
 import { joiningActor } from '../../../zone/pki/joining-actor.ts';
@@ -25,18 +25,21 @@ import { readBearerToken } from '../../../zone/pki/bearer-token.ts';
 import { watchEndedMembers, type EndedMembers } from '../../../zone/pki/ended-members.ts';
 import type { StoredCredentials } from '../../../zone/pki/file-credentials.ts';
 import { foundingAuthority, writeFounding } from '../../../zone/pki/bootstrap.ts';
+import { membershipEnding } from '../../../zone/pki/membership-ending.ts';
 import { createAuthority, prolongAuthority } from '../../../zone/pki/new-authority.ts';
 import type { Issuer } from '../../../zone/pki/certificate-issuer.ts';
 import { createJoinToken, listJoinTokens, revokeJoinToken } from '../../../zone/pki/join-tokens.ts';
 import type { NewToken, TokenSummary, TokenRequest } from '../../../zone/pki/join-tokens.ts';
-import { endMemberships } from '../../../zone/pki/membership-ending.ts';
 import { removePeer } from '../../../zone/pki/peer-removal.ts';
-import { clusterKey } from '../../../zone/pki/records.ts';
-import type { PeerRecord, PublicAuthority, RotationRequest } from '../../../zone/pki/records.ts';
-import { leadRotation } from '../../../zone/pki/rotation/rotation-leader.ts';
+import {
+  clusterRecord,
+  type PeerRecord,
+  type PublicAuthority,
+  type RotationAction,
+} from '../../../zone/pki/records.ts';
+import { rotationLeader } from '../../../zone/pki/rotation/rotation-leader.ts';
 import { keysOf, signersOf } from '../../../zone/pki/rotation/rotation.ts';
 import {
-  lastRead,
   rotationStatus,
   requestRotation,
   type RotationStatus,
@@ -44,7 +47,6 @@ import {
 } from '../../../zone/pki/rotation/rotation-requests.ts';
 import { createRefusalWatch } from '../../../zone/pki/refusal-watch.ts';
 import { createSigner, type SignerOptions } from '../../../zone/pki/signer.ts';
-import { collectTokens } from '../../../zone/pki/token-collection.ts';
 import { openAccountKey, ownAccountKey } from '../../../objects/pki/account-claims.ts';
 import type {
   AccountAlgorithm,
@@ -52,6 +54,7 @@ import type {
   AccountKey,
 } from '../../../objects/pki/account-claims.ts';
 import type { Behalf } from '../../../objects/store/write-origin.ts';
+import { tokenCollection } from '../../../zone/pki/token-collection.ts';
 import { generationOf, pointOf, verifyEs256 } from '../../../zone/pki/x509-authority.ts';
 import { pinOf } from './membership.ts';
 import { createJoinLimiter } from './join-rate-limit.ts';
@@ -92,10 +95,7 @@ export interface HostAdmission
   readonly cluster: () => TrustedCluster;
   readonly rotation: () => RotationStatus;
   /** Errors: forbidden (nothing to finish yet), conflict. */
-  readonly requestRotation: (
-    request: RotationRequest['wish'],
-    behalf: Behalf,
-  ) => Promise<Result<void>>;
+  readonly requestRotation: (request: RotationAction, behalf: Behalf) => Promise<Result<void>>;
   /** The keys of the cluster, while this peer holds them. */
   readonly authority: () => Authority | undefined;
   /** The other peers that hold the cluster's keys, best first. */
@@ -154,10 +154,8 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
   };
 
   /** The cluster's record in this peer's replica; before the log is open, what this peer knew when it stopped. */
-  const cluster = lastRead(
-    () => working?.parts.store.view.get(clusterKey),
-    () => kept.current(),
-  );
+  const cluster = (): TrustedCluster =>
+    (working && clusterRecord.read(working.parts.store.view)) ?? kept.current();
 
   const begin: HostAdmission['begin'] = async (deps) => {
     const { store, system, mesh, objects } = deps;
@@ -188,7 +186,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
       holders,
     });
     working = { admission, parts: deps, keeping };
-    deps.secretKeys?.begin(admission.secretKeys);
+    deps.secretKeys?.begin(admission.secretKeys, system.spawn);
     system.spawn(joiningProtocol.path, joiningActor, { admission, signer });
     endedMembers = watchEndedMembers(store, (record) => {
       if (record.peer === identity.peer) return selfEnded(record);
@@ -197,18 +195,21 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
       });
       stops.push(cut.cancel);
     });
-    stops.push(keeping.stop, endMemberships(store, mesh, clock), collectTokens(store, clock));
+    const rotation = {
+      ...deps,
+      clock,
+      log,
+      authority: keeping.current,
+      create: createAuthority,
+      prolong: prolongAuthority,
+      isAlive,
+    };
     stops.push(
+      keeping.stop,
       endedMembers.stop,
-      leadRotation({
-        ...deps,
-        clock,
-        log,
-        authority: keeping.current,
-        create: createAuthority,
-        prolong: prolongAuthority,
-        isAlive,
-      }),
+      spawnLoop(system.spawn, 'membership-ending', membershipEnding(store, mesh)).stop,
+      spawnLoop(system.spawn, 'token-collection', tokenCollection(store)).stop,
+      spawnLoop(system.spawn, 'rotation-leader', rotationLeader(rotation)).stop,
     );
     if (founded !== undefined) await writeBeginning(deps);
   };

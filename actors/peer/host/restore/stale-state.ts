@@ -27,8 +27,8 @@ import { VOLUME_REPLICAS_PREFIX } from '../../../objects/storage/volume-replicas
 import { isProvisionedHere, unbound } from '../../../objects/storage/volume-claims.ts';
 import {
   authorityPrefix,
+  decodePeer,
   nameKey,
-  parsePeer,
   peersEnd,
   peersPrefix,
   type PeerRecord,
@@ -85,7 +85,7 @@ const put = (kind: KindName, { key }: KeyValue, object: KubernetesObject): Opera
 });
 
 function endedMember(kv: KeyValue, nowMs: number): readonly Operation[] {
-  const record = parsePeer(kv.value);
+  const record = decodePeer(kv);
   if (record.endedAtMs !== undefined) return [];
   const endedAtMs = Math.max(nowMs, record.admittedAtMs);
   const ended: PeerRecord = { ...record, endedAtMs, endedBy: 'removal' };

@@ -2,12 +2,18 @@
 // to this zone's store.
 
 import { isDeepStrictEqual } from 'node:util';
-import { hasLevelFeature } from '../../../../consensus/index.ts';
+import { hasLevelFeature, unchangedKey } from '../../../../consensus/index.ts';
 import type { Compare, Operation, Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, randomHex, SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../../runtime/index.ts';
-import { charterKey, charterOf, ownZone, ownZoneKey } from '../../../objects/federation/charter.ts';
+import {
+  charterKey,
+  charterOf,
+  charterRecord,
+  ownZone,
+  ownZoneKey,
+} from '../../../objects/federation/charter.ts';
 import type { Charter, CharterClient, ZoneEntry } from '../../../objects/federation/charter.ts';
 import { confirmedKey, handoverKey } from '../../../objects/federation/home-zone.ts';
 import { createCharterServer } from './charter-server.ts';
@@ -20,7 +26,7 @@ import { validateCharter } from './charter-validation.ts';
 import { compareCharters } from './lineage.ts';
 import { nextCharter, type CharterEdit } from './next-charter.ts';
 import { recoverCharter } from './recovery.ts';
-import { blankVote, unchanged, voteKey, voteOf } from './vote.ts';
+import { blankVote, voteKey, voteOf } from './vote.ts';
 import type { VoteAnswer, VoteRequest } from './vote.ts';
 
 /** If this zone's store does not respond within this time, the zone has no quorum. */
@@ -71,9 +77,9 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
     const first = validateCharter({ epoch: 1, version: 1, voters: [name], zones, namespaces: {} });
     if (!first.ok) return first;
     return write(
-      [charterKey, ownZoneKey, voteKey].map((key) => unchanged(view, key)),
+      [charterKey, ownZoneKey, voteKey].map((key) => unchangedKey(view, key)),
       [
-        { type: 'put', key: charterKey, value: JSON.stringify(first.value) },
+        charterRecord.put(first.value),
         { type: 'put', key: ownZoneKey, value: name },
         blankVote(view),
       ],
@@ -208,9 +214,9 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
       if (why !== undefined) return failed(why);
       const stale = [handoverKey, confirmedKey].filter((key) => view.get(key) !== undefined);
       const written = await write(
-        [charterKey, ownZoneKey, voteKey].map((key) => unchanged(view, key)),
+        [charterKey, ownZoneKey, voteKey].map((key) => unchangedKey(view, key)),
         [
-          { type: 'put', key: charterKey, value: JSON.stringify(read.value) },
+          charterRecord.put(read.value),
           { type: 'put', key: ownZoneKey, value: self },
           blankVote(view),
           ...stale.map((key) => ({ type: 'delete', key }) as const),

@@ -5,12 +5,12 @@
 //
 // Nothing is written while nothing changes.
 
-import { hasLevelFeature } from '../../../../consensus/index.ts';
+import { hasLevelFeature, unchangedKey } from '../../../../consensus/index.ts';
 import type { Store, TransactionResult } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import { charterKey, charterOf, ownZone } from '../../../objects/federation/charter.ts';
+import { charterOf, charterRecord, ownZone } from '../../../objects/federation/charter.ts';
 import type { Charter, CharterClient } from '../../../objects/federation/charter.ts';
 import { confirmedKey } from '../../../objects/federation/home-zone.ts';
 import { inNameOf } from '../../../objects/store/object-store.ts';
@@ -23,7 +23,6 @@ import { stampOf } from './lineage.ts';
 import type { MirrorProgressByHome } from './home-failover.ts';
 import { electorateAfter, isQuorum } from '../../../objects/federation/quorum.ts';
 import { CHARTER_DUTY } from './record-rules.ts';
-import { unchanged } from './vote.ts';
 import {
   newlyUnreachable,
   leaseAnswer,
@@ -158,7 +157,7 @@ function dueTransaction(state: CharterState, watch: LeaseWatch, { clock }: Chart
   const valid = [...state.held].filter(([, untilMs]) => untilMs > nowMs).map(([zone]) => zone);
   const isConfirmed = isQuorum(charter, new Set(valid));
   const lease = view.get(state.lock.key)?.lease;
-  const compare = [unchanged(view, confirmedKey)];
+  const compare = [unchangedKey(view, confirmedKey)];
   if (isConfirmed !== (view.get(confirmedKey) !== undefined) && lease !== undefined) {
     const operation = isConfirmed
       ? { ...put, lease }
@@ -280,7 +279,7 @@ function tried(state: CharterState, outcome: Result<Charter>, ctx: CharterContex
 }
 
 const watchCharter = ({ watch, view }: Store, changed: () => void): (() => void) =>
-  watch(charterKey, `${charterKey}\0`, view.revision(), { events: changed, ended: changed });
+  charterRecord.watch({ view, watch }, changed);
 
 const charterActor: Actor<CharterMessage, CharterState, CharterDutyArguments> = {
   start: (args, ctx) => {

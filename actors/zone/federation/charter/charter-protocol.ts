@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { respondToZone, requestFromZone, type FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
+import { charterSchema } from '../../../objects/federation/charter.ts';
 import {
   writerLeaseRequest,
   writerLeaseResponse,
@@ -10,7 +11,6 @@ import {
 } from '../../../objects/federation/zone-writer-leases.ts';
 import type { CharterServer } from './charter-server.ts';
 import type { MirrorProgressByHome } from './home-failover.ts';
-import { charterSchema } from './charter-validation.ts';
 import type { CharterStamp } from './lineage.ts';
 import type { VoteAnswer, VoteRequest } from './vote.ts';
 import type { LeaseAnswer } from './zone-lease.ts';

@@ -1,13 +1,10 @@
 // The charter server, on every peer: votes for this zone, renews other zones' leases, and reports mirroring progress.
 
-import { prefixEnd, type Store } from '../../../../consensus/index.ts';
+import type { Store } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Clock, type Result } from '../../../../runtime/index.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
-import {
-  syncedNamespacesPrefix,
-  cursorsPrefix,
-  reachableKey,
-} from '../../../objects/federation/home-zone.ts';
+import { reachableKey } from '../../../objects/federation/home-zone.ts';
+import { cursorRecords, syncedNamespacesOf } from '../../../objects/federation/mirror-cursors.ts';
 import type { AskWriterLease } from '../../../objects/federation/zone-writer-leases.ts';
 import type { MirrorProgressByHome, MirrorProgress } from './home-failover.ts';
 import type { CharterStamp } from './lineage.ts';
@@ -87,14 +84,12 @@ export function createCharterServer(store: Store, clock: Clock): CharterServer {
     renew,
     writerLease: (from, request) => respondToWriterLease(store, from, request),
     followed: () => {
-      const cursors = view.range(cursorsPrefix, prefixEnd(cursorsPrefix)).kvs;
-      const all = cursors.map(({ key, value }): [string, MirrorProgress] => {
-        const home = key.slice(cursorsPrefix.length);
-        const { epoch = 0, revision = 0 } = JSON.parse(value) as Partial<MirrorProgress>;
-        const synced = view.get(`${syncedNamespacesPrefix}${home}`)?.value ?? '{}';
-        const namespaces = Object.keys(JSON.parse(synced) as object);
-        return [home, { epoch, revision, namespaces }];
-      });
+      const all = [...cursorRecords.list(view)].map(
+        ([home, { epoch, revision }]): [string, MirrorProgress] => {
+          const namespaces = Object.keys(syncedNamespacesOf(view, home));
+          return [home, { epoch, revision, namespaces }];
+        },
+      );
       return Object.fromEntries(all);
     },
   };

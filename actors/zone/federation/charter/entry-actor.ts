@@ -1,12 +1,12 @@
 // The duty that keeps this zone's charter entry current, so that other zones accept its peers and can dial them.
 
-import { prefixEnd, type Store } from '../../../../consensus/index.ts';
+import { watchPrefix, type Store } from '../../../../consensus/index.ts';
 import type { Mesh, FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import type { LoopDefinition, Result } from '../../../../runtime/index.ts';
 import { charterKey, charterOf, ownZone } from '../../../objects/federation/charter.ts';
 import type { CharterClient, ZoneEntry } from '../../../objects/federation/charter.ts';
-import { WORK_SUPERVISION, workName, type DutyDefinition } from '../../duties/duty.ts';
+import { loopWork, type DutyDefinition } from '../../duties/duty.ts';
 import { whileFederated } from '../while-federated.ts';
 import { correctedEntry } from './own-entry.ts';
 import { electorateAfter, isQuorum } from '../../../objects/federation/quorum.ts';
@@ -29,78 +29,54 @@ export interface EntryDependencies {
   readonly from: readonly string[];
 }
 
-type EntryMessage =
-  | { readonly type: 'reconcile' }
-  | { readonly type: 'changed'; readonly outcome: Result<unknown> };
-
-interface EntryState extends EntryDependencies {
-  readonly isChanging: boolean;
-  readonly stops: readonly (() => void)[];
-}
-
-const CHECK: EntryMessage = { type: 'reconcile' };
-
-function checkEntry(state: EntryState, ctx: Context<EntryMessage>): EntryState {
-  const { store, charter, entry, isChanging, federation } = state;
-  ctx.after('reconcile', CHECK_INTERVAL_MS, CHECK);
+async function correctEntry({
+  store,
+  charter,
+  entry,
+  federation,
+}: EntryDependencies): Promise<Result<unknown>> {
   const self = ownZone(store.view);
   const present = entry();
   const written = self === undefined ? undefined : charterOf(store.view)?.zones[self];
-  if (isChanging || self === undefined || written === undefined || !present.ok) return state;
-  if (correctedEntry(written, present.value) === undefined) return state;
+  if (self === undefined || written === undefined || !present.ok) return ok(undefined);
+  if (correctedEntry(written, present.value) === undefined) return ok(undefined);
   // Try only if enough voting zones are reachable: each attempt writes to the Raft log, and would fail without them.
   const reachable = federation
     .zones()
     .flatMap(({ name, isReachable }) => (isReachable ? [name] : []));
   const electorate = electorateAfter(charterOf(store.view)!);
-  if (!isQuorum(electorate, new Set([self, ...reachable]))) return state;
-  ctx.run(
-    () =>
-      charter.change((before) => {
-        const known = before.zones[self];
-        if (known === undefined) {
-          return failed(new SkeinError('not-found', `zone ${self} is no longer in the charter`));
-        }
-        const corrected = correctedEntry(known, present.value) ?? known;
-        return ok({ ...before, zones: { ...before.zones, [self]: corrected } });
-      }),
-    (outcome) => ({ type: 'changed', outcome }),
-  );
-  return { ...state, isChanging: true };
+  if (!isQuorum(electorate, new Set([self, ...reachable]))) return ok(undefined);
+  return charter.change((before) => {
+    const known = before.zones[self];
+    if (known === undefined) {
+      return failed(new SkeinError('not-found', `zone ${self} is no longer in the charter`));
+    }
+    const corrected = correctedEntry(known, present.value) ?? known;
+    return ok({ ...before, zones: { ...before.zones, [self]: corrected } });
+  });
 }
 
-const entryActor: Actor<EntryMessage, EntryState, EntryDependencies> = {
-  start: (deps, ctx) => {
-    const { store, from } = deps;
-    const wake = (): void => ctx.self.tell(CHECK);
-    const stops = [charterKey, ...from].map((prefix) =>
-      store.watch(prefix, prefixEnd(prefix), store.view.revision(), { events: wake, ended: wake }),
-    );
-    const stopMembers = deps.mesh.onMember((event) => {
+const entryLoop = (deps: EntryDependencies): LoopDefinition => ({
+  watch: ({ wake }) => [
+    ...[charterKey, ...deps.from].map((prefix) => watchPrefix(deps.store, prefix, wake)),
+    deps.mesh.onMember((event) => {
       if (event.type === 'facts' && event.keys.includes('ties')) wake();
-    });
-    wake();
-    return { ...deps, isChanging: false, stops: [...stops, stopMembers] };
+    }),
+  ],
+  step: async ({ log }) => {
+    const corrected = await correctEntry(deps);
+    if (!corrected.ok) {
+      const message =
+        "failed to publish this zone's current keys or addresses to the other zones; retrying";
+      log.warn(message, { why: corrected.error.message });
+    }
+    return CHECK_INTERVAL_MS;
   },
-  receive: (state, message, ctx) => {
-    if (message.type === 'reconcile') return checkEntry(state, ctx);
-    const { outcome } = message;
-    const rested = { ...state, isChanging: false };
-    if (outcome.ok) return checkEntry(rested, ctx);
-    ctx.log.warn(
-      "failed to publish this zone's current keys or addresses to the other zones; retrying",
-      {
-        why: outcome.error.message,
-      },
-    );
-    return rested;
-  },
-  stopped: ({ stops }) => stops.forEach((stop) => stop()),
-};
+});
 
 export const entryDuty = (deps: EntryDependencies): DutyDefinition => ({
   name: NAME,
   writes: {},
   need: whileFederated(deps.store),
-  spawn: (spawn, lock) => spawn(workName(NAME, lock), entryActor, deps, WORK_SUPERVISION),
+  spawn: loopWork(NAME, () => entryLoop(deps)),
 });

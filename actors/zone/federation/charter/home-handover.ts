@@ -1,10 +1,13 @@
 // Home zone handover. The old home zone stops accepting writes first, whatever the outcome of the change, and resumes
 // only under a newer charter.
 
-import type { StoreView, Transaction } from '../../../../consensus/index.ts';
+import { unchangedKey, type StoreView, type Transaction } from '../../../../consensus/index.ts';
 import { charterKey, type Charter } from '../../../objects/federation/charter.ts';
-import { handoverOf, handoverKey, type Handover } from '../../../objects/federation/home-zone.ts';
-import { unchanged } from './vote.ts';
+import {
+  handoverKey,
+  handoverRecord,
+  type Handover,
+} from '../../../objects/federation/home-zone.ts';
 
 /** The namespaces whose home moves away from `self` in the next charter. */
 export const handedOverNamespaces = (
@@ -26,11 +29,11 @@ export function handoverTransaction(
   { version }: Charter,
   namespaces: readonly string[],
 ): Transaction {
-  const before = handoverOf(view);
+  const before = handoverRecord.read(view);
   const known = before?.version === version ? before.namespaces : [];
   const given: Handover = { version, namespaces: [...new Set([...known, ...namespaces])] };
   return {
-    compare: [unchanged(view, charterKey), unchanged(view, handoverKey)],
-    success: [{ type: 'put', key: handoverKey, value: JSON.stringify(given) }],
+    compare: [unchangedKey(view, charterKey), unchangedKey(view, handoverKey)],
+    success: [handoverRecord.put(given)],
   };
 }

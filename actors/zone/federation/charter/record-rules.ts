@@ -3,7 +3,7 @@
 // Every peer may answer for its zone, so peers write votes and decisions themselves. Only the duty records which zones
 // are unreachable, and whether this zone is confirmed.
 
-import { charterKey, ownZoneKey } from '../../../objects/federation/charter.ts';
+import { charterKey, charterRecord, ownZoneKey } from '../../../objects/federation/charter.ts';
 import {
   confirmedKey,
   handoverKey,
@@ -15,9 +15,6 @@ import { WRITER_RECORDS_PREFIX } from './takeover-rule.ts';
 import { voteKey } from './vote.ts';
 
 export const CHARTER_DUTY = 'charter';
-
-const versionOf = (value: string): number =>
-  (JSON.parse(value) as { readonly version: number }).version;
 
 const DUTY_ONLY = `only the duty ${CHARTER_DUTY} may write it`;
 const PEERS_ONLY = 'only peers may write it, to store what the zones agreed on';
@@ -43,7 +40,9 @@ const ofPeers = (
 export const charterRules: readonly RecordRule[] = [
   ofPeers(charterKey, ({ before, value }, records) => {
     if (value === undefined) return 'the charter cannot be deleted';
-    const isNewer = before === undefined || versionOf(value) > versionOf(before.value);
+    const next = charterRecord.parse(value);
+    if (next === undefined) return 'the value is not a valid charter';
+    const isNewer = before === undefined || next.version > charterRecord.decode(before).version;
     return isNewer || isJoining(records) ? undefined : 'a newer charter is already stored';
   }),
   ofPeers(ownZoneKey, ({ value }, records) =>

@@ -1,12 +1,22 @@
 // Charter recovery: continues with one zone as the only voter, when an operator declares most voting zones permanently
 // lost. Pure.
 
-import { prefixEnd, type StoreView, type Transaction } from '../../../../consensus/index.ts';
-import { charterKey, type Charter } from '../../../objects/federation/charter.ts';
+import {
+  noWritesAfter,
+  prefixEnd,
+  unchangedKey,
+  type StoreView,
+  type Transaction,
+} from '../../../../consensus/index.ts';
+import {
+  charterKey,
+  charterRecord,
+  charterSchema,
+  type Charter,
+} from '../../../objects/federation/charter.ts';
 import { unreachablePrefix } from '../../../objects/federation/home-zone.ts';
-import { charterSchema } from './charter-validation.ts';
 import { compareCharters } from './lineage.ts';
-import { blankVote, unchanged, voteKey, voteOf } from './vote.ts';
+import { blankVote, voteKey, voteOf } from './vote.ts';
 
 /**
  * Starts a new epoch with `self` as the only voter. The lost zones may have decided the charter that this zone accepted
@@ -33,12 +43,12 @@ export function recoverCharter(
     charter,
     transaction: {
       compare: [
-        unchanged(view, charterKey),
-        unchanged(view, voteKey),
-        { target: 'mod', key: unreachablePrefix, end, is: '<', to: view.revision() + 1 },
+        unchangedKey(view, charterKey),
+        unchangedKey(view, voteKey),
+        noWritesAfter(unreachablePrefix, view.revision()),
       ],
       success: [
-        { type: 'put', key: charterKey, value: JSON.stringify(charter) },
+        charterRecord.put(charter),
         blankVote(view),
         ...view
           .range(unreachablePrefix, end)

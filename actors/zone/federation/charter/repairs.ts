@@ -5,12 +5,12 @@
 //   vote     give up a vote that this zone may have lost
 //   given    name this zone as the home zone again after a handover that did not happen
 
-import { prefixEnd, type StoreView } from '../../../../consensus/index.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
 import { ownZone, type Charter } from '../../../objects/federation/charter.ts';
 import {
-  handoverOf,
-  reachablePrefix,
-  unreachablePrefix,
+  handoverRecord,
+  reachableRecords,
+  unreachableRecords,
   type Handover,
 } from '../../../objects/federation/home-zone.ts';
 import { moveHomesFrom, type MirroringZones } from './home-failover.ts';
@@ -38,18 +38,13 @@ export interface ZoneObservations {
 type Records = Pick<StoreView, 'get' | 'range'>;
 
 export function observationsIn(view: Records, nowMs: number): ZoneObservations {
-  const under = (prefix: string) =>
-    view.range(prefix, prefixEnd(prefix)).kvs.map(({ key, value }) => {
-      const { sinceMs } = JSON.parse(value) as { readonly sinceMs: number };
-      return { zone: key.slice(prefix.length), sinceMs };
-    });
-  const unreachable = under(unreachablePrefix);
-  const names = (all: readonly { readonly zone: string }[]) => new Set(all.map(({ zone }) => zone));
+  const unreachable = unreachableRecords.list(view);
+  const lost = [...unreachable].filter(([, { sinceMs }]) => nowMs - sinceMs > LOST_MS);
   return {
-    reachable: names(under(reachablePrefix)),
-    unreachable: names(unreachable),
-    lost: names(unreachable.filter(({ sinceMs }) => nowMs - sinceMs > LOST_MS)),
-    given: handoverOf(view),
+    reachable: new Set(reachableRecords.list(view).keys()),
+    unreachable: new Set(unreachable.keys()),
+    lost: new Set(lost.map(([zone]) => zone)),
+    given: handoverRecord.read(view),
     self: ownZone(view) ?? '',
     isForgetful: mayHaveLostVotes(view),
   };

@@ -1,6 +1,11 @@
 // The acceptor's rule for a failover of geo-replicated volumes: the old writers must be provably fenced. Pure.
 
-import { prefixEnd, type Compare, type StoreView } from '../../../../consensus/index.ts';
+import {
+  atRevision,
+  prefixEnd,
+  type Compare,
+  type StoreView,
+} from '../../../../consensus/index.ts';
 import { ownZone, zonesPrefix, type Charter } from '../../../objects/federation/charter.ts';
 import { primaryIn } from '../../../objects/federation/primary-record.ts';
 import { areWritersStopped } from '../../../objects/federation/move-phases.ts';
@@ -53,7 +58,7 @@ export function takeoverConditions(
     if (freeAt === undefined || grantedAt > freeAt) {
       return `the writers of namespace ${namespace} in zone ${before.zone} ${NOT_FENCED_TEXT}`;
     }
-    compares.push({ target: 'mod', key, is: '=', to: grantedAt });
+    compares.push(atRevision(key, grantedAt));
   }
   return compares;
 }

@@ -6,17 +6,25 @@
 //
 // The vote is one key. Each change compares that key, so any peer of the zone may answer, even several at once.
 
+import { z } from 'zod';
 import type {
-  Compare,
-  KeyValue,
   Operation,
+  RecordValue,
   StoreView,
   Transaction,
 } from '../../../../consensus/index.ts';
-import { epochOf, prefixEnd } from '../../../../consensus/index.ts';
+import {
+  defineRecord,
+  epochOf,
+  noWritesAfter,
+  prefixEnd,
+  unchangedKey,
+} from '../../../../consensus/index.ts';
 import {
   charterKey,
   charterOf,
+  charterRecord,
+  charterSchema,
   ownZone,
   zonesPrefix,
   type Charter,
@@ -32,11 +40,12 @@ import { NOT_FENCED, takeoverConditions } from './takeover-rule.ts';
 export const voteKey = `${zonesPrefix}vote`;
 
 /** Identifies one attempt to change the charter. The higher ballot wins. */
-export interface Ballot {
-  readonly counter: number;
+const ballotSchema = z.object({
+  counter: z.number(),
   /** Unique to each attempt. */
-  readonly id: string;
-}
+  id: z.string(),
+});
+export type Ballot = RecordValue<typeof ballotSchema>;
 
 export const isAfter = (one: Ballot, other: Ballot): boolean =>
   one.counter === other.counter ? one.id > other.id : one.counter > other.counter;
@@ -54,12 +63,17 @@ export interface Accepted extends Proposal {
   readonly ballot: Ballot;
 }
 
-interface Vote {
+const voteSchema = z.object({
   /** The epoch of the zone's Raft log. A different epoch means that the log was recovered and may lack later votes. */
-  readonly log: number;
-  readonly promised: Ballot;
-  readonly accepted?: Accepted;
-}
+  log: z.number(),
+  promised: ballotSchema,
+  accepted: z
+    .object({ ballot: ballotSchema, by: z.string(), charter: charterSchema })
+    .exactOptional(),
+});
+
+const voteRecord = defineRecord(voteKey, voteSchema);
+export const voteOf = voteRecord.read;
 
 export type VoteRequest =
   | { readonly type: 'prepare'; readonly ballot: Ballot; readonly base: CharterStamp }
@@ -86,17 +100,6 @@ export interface VoteDecision {
 
 type Records = Pick<StoreView, 'get' | 'range' | 'revision'>;
 
-/** Caches parsed votes: a vote contains a whole charter, and is read on every lease renewal of another zone. */
-const readBefore = new WeakMap<KeyValue, Vote>();
-
-export function voteOf(view: Pick<StoreView, 'get'>): Vote | undefined {
-  const kv = view.get(voteKey);
-  if (kv === undefined) return undefined;
-  const vote = readBefore.get(kv) ?? (JSON.parse(kv.value) as Vote);
-  readBefore.set(kv, vote);
-  return vote;
-}
-
 /** The decided charter, followed by a newer one that this zone has accepted. Undefined in a zone without a charter. */
 export function newestCharters(view: Pick<StoreView, 'get'>): readonly (Charter | undefined)[] {
   const known = charterOf(view);
@@ -108,10 +111,10 @@ export function newestCharters(view: Pick<StoreView, 'get'>): readonly (Charter 
 
 /** The initial vote of a zone that has none yet, or that may start afresh because it is not currently a voter. */
 export const blankVote = (view: Pick<StoreView, 'get'>): Operation =>
-  put(voteKey, {
+  voteRecord.put({
     log: epochOf(view),
     promised: voteOf(view)?.promised ?? { counter: 0, id: '' },
-  } satisfies Vote);
+  });
 
 /**
  * Whether this zone may have lost its stored CASPaxos promises. If so, neither its vote nor its lease responses count.
@@ -120,20 +123,6 @@ export function mayHaveLostVotes(view: Pick<StoreView, 'get'>): boolean {
   const vote = voteOf(view);
   return vote !== undefined && vote.log !== epochOf(view);
 }
-
-/** A comparison that requires the key to be unchanged since this view. */
-export const unchanged = (view: Pick<StoreView, 'get'>, key: string): Compare => ({
-  target: 'mod',
-  key,
-  is: '=',
-  to: view.get(key)?.modRevision ?? 0,
-});
-
-const put = (key: string, value: unknown): Operation => ({
-  type: 'put',
-  key,
-  value: JSON.stringify(value),
-});
 
 export function decideVote(view: Records, request: VoteRequest): VoteDecision {
   const known = charterOf(view);
@@ -154,8 +143,8 @@ export function decideVote(view: Records, request: VoteRequest): VoteDecision {
   return {
     answer: { type: 'promised', accepted: vote?.accepted },
     transaction: {
-      compare: [unchanged(view, voteKey)],
-      success: [put(voteKey, { ...vote, log: epochOf(view), promised: ballot } satisfies Vote)],
+      compare: [unchangedKey(view, voteKey)],
+      success: [voteRecord.put({ ...vote, log: epochOf(view), promised: ballot })],
     },
   };
 }
@@ -164,7 +153,9 @@ const VOTES_LOST = 'its Raft log was recovered, and may lack its latest votes';
 const DIVERGED =
   'the zones were recovered separately and have diverged: join one side to the other';
 const unable = (why: string): VoteDecision => ({ answer: { type: 'unable', why } });
-const outbid = ({ promised }: Vote): VoteDecision => ({ answer: { type: 'outbid', promised } });
+const outbid = ({ promised }: { readonly promised: Ballot }): VoteDecision => ({
+  answer: { type: 'outbid', promised },
+});
 
 /** Whether the voters have changed, which invalidates what this zone observed of other zones under the old voters. */
 export const haveVotersChanged = (known: Charter, next: Charter): boolean =>
@@ -184,7 +175,7 @@ function learnTransaction(view: Records, known: Charter, charter: Charter): Tran
   const unreachable = haveVotersChanged(known, charter)
     ? view.range(unreachablePrefix, end).kvs
     : [];
-  const noneCame = { target: 'mod', key: unreachablePrefix, end, is: '<' } as const;
+
   const doomed = [...unreachable.map(({ key }) => key), handoverKey].filter(
     (key) => view.get(key) !== undefined,
   );
@@ -192,12 +183,12 @@ function learnTransaction(view: Records, known: Charter, charter: Charter): Tran
   const startsAfresh = mayHaveLostVotes(view) && !voting.includes(ownZone(view) ?? '');
   return {
     compare: [
-      unchanged(view, charterKey),
-      { ...noneCame, to: view.revision() + 1 },
-      ...(startsAfresh ? [unchanged(view, voteKey)] : []),
+      unchangedKey(view, charterKey),
+      noWritesAfter(unreachablePrefix, view.revision()),
+      ...(startsAfresh ? [unchangedKey(view, voteKey)] : []),
     ],
     success: [
-      put(charterKey, charter),
+      charterRecord.put(charter),
       ...(startsAfresh ? [blankVote(view)] : []),
       ...doomed.map((key): Operation => ({ type: 'delete', key })),
     ],
@@ -236,14 +227,14 @@ function accept(view: Records, known: Charter, base: Charter, accepted: Accepted
     answer: { type: 'accepted' },
     transaction: {
       compare: [
-        unchanged(view, voteKey),
-        ...(also?.compare ?? [unchanged(view, charterKey)]),
-        ...taken.map((zone) => unchanged(view, unreachableKey(zone))),
+        unchangedKey(view, voteKey),
+        ...(also?.compare ?? [unchangedKey(view, charterKey)]),
+        ...taken.map((zone) => unchangedKey(view, unreachableKey(zone))),
         ...fenced,
       ],
       success: [
         ...(also?.success ?? []),
-        put(voteKey, { log: epochOf(view), promised: accepted.ballot, accepted } satisfies Vote),
+        voteRecord.put({ log: epochOf(view), promised: accepted.ballot, accepted }),
       ],
     },
   };

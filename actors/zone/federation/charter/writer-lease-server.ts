@@ -1,6 +1,6 @@
 // The granting side of writer leases: a lease in this zone's store for each node that writes in another zone or this one.
 
-import type { Store } from '../../../../consensus/index.ts';
+import { unchangedKey, type Store } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { charterKey } from '../../../objects/federation/charter.ts';
 import {
@@ -11,7 +11,7 @@ import {
 } from '../../../objects/federation/zone-writer-leases.ts';
 import { primaryIn } from '../../../objects/federation/primary-record.ts';
 import { hasWriterLease, writerGrantKey, writerLeasesPrefix } from './takeover-rule.ts';
-import { mayHaveLostVotes, newestCharters, unchanged, voteKey } from './vote.ts';
+import { mayHaveLostVotes, newestCharters, voteKey } from './vote.ts';
 
 const STORE_TIMEOUT_MS = 3_500;
 
@@ -40,7 +40,7 @@ async function grant(
   if (!isPrimary(store, zone, request)) return refusal('another zone is taking over');
   const marker = writerGrantKey(request.namespace);
   const written = await store.transact({
-    compare: [charterKey, voteKey, key, marker].map((one) => unchanged(view, one)),
+    compare: [charterKey, voteKey, key, marker].map((one) => unchangedKey(view, one)),
     success: [
       { type: 'put', key, value: '', lease: lease.value.id },
       { type: 'put', key: marker, value: '' },

@@ -4,11 +4,16 @@
 //   holder          renews every 8 s, counts from before it sent the request, and stops 10 % early
 //   granting zone   an ordinary lease of 30 s in its store, with the key `heard`; after it expires, the key `silent`
 
-import type { StoreView, Transaction } from '../../../../consensus/index.ts';
+import { unchangedKey, type StoreView, type Transaction } from '../../../../consensus/index.ts';
 import { charterKey, charterOf, type Charter } from '../../../objects/federation/charter.ts';
-import { reachableKey, unreachableKey } from '../../../objects/federation/home-zone.ts';
+import {
+  reachableKey,
+  reachableRecords,
+  unreachableKey,
+  unreachableRecords,
+} from '../../../objects/federation/home-zone.ts';
 import { compareCharters, type CharterStamp } from './lineage.ts';
-import { mayHaveLostVotes, haveVotersChanged, newestCharters, unchanged } from './vote.ts';
+import { mayHaveLostVotes, haveVotersChanged, newestCharters } from './vote.ts';
 
 export const ZONE_LEASE_MS = 30_000;
 export const ZONE_RENEWAL_INTERVAL_MS = 8_000;
@@ -52,9 +57,9 @@ export const markReachable = (
   lease: number,
   nowMs: number,
 ): Transaction => ({
-  compare: [unchanged(view, reachableKey(zone)), unchanged(view, unreachableKey(zone))],
+  compare: [unchangedKey(view, reachableKey(zone)), unchangedKey(view, unreachableKey(zone))],
   success: [
-    { type: 'put', key: reachableKey(zone), value: JSON.stringify({ sinceMs: nowMs }), lease },
+    { ...reachableRecords.at(zone).put({ sinceMs: nowMs }), lease },
     ...(view.get(unreachableKey(zone)) === undefined
       ? []
       : [{ type: 'delete', key: unreachableKey(zone) } as const]),
@@ -95,7 +100,7 @@ export function newlyUnreachable(
 /** Marks a zone unreachable. The transaction commits only under the charter that was current during the watch. */
 export const markUnreachable = (view: Records, zone: string, nowMs: number): Transaction => ({
   compare: [charterKey, reachableKey(zone), unreachableKey(zone)].map((key) =>
-    unchanged(view, key),
+    unchangedKey(view, key),
   ),
-  success: [{ type: 'put', key: unreachableKey(zone), value: JSON.stringify({ sinceMs: nowMs }) }],
+  success: [unreachableRecords.at(zone).put({ sinceMs: nowMs })],
 });

@@ -1,11 +1,10 @@
 // The controller that distributes replicas over zones, for each Deployment whose namespace has its home zone here.
 
-import { prefixEnd, type Store, type StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd, watchAlways, type Store, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { isActive } from '../../../kinds/skein/placement-confirmation.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import {
@@ -19,11 +18,12 @@ import { templateClaims } from '../../../objects/federation/template-claims.ts';
 import { OFFER_REPLICAS_LIMIT } from '../../../objects/federation/capacity-offers.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
 import {
-  spreadNameOf,
   distributionKey,
   distributionOf,
   distributionPrefix,
+  distributionRecords,
   failoverStatesPrefix,
+  spreadNameOf,
 } from '../../../objects/federation/zone-records.ts';
 import type { SpreadName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
@@ -48,10 +48,7 @@ type Records = Pick<StoreView, 'get' | 'range' | 'revision'>;
 
 /** The hourly cost of all replicas in a namespace, at the prices of their distributions. */
 function spentIn(records: Records, namespace: string): number {
-  const prefix = `${distributionPrefix}${namespace}/`;
-  return records
-    .range(prefix, prefixEnd(prefix))
-    .kvs.map(({ value }) => JSON.parse(value) as ReplicaDistribution)
+  return [...distributionRecords.list(records, `${namespace}/`).values()]
     .flatMap(({ copies, prices = {} }) =>
       Object.entries(copies).map(([zone, count]) => count * (prices[zone] ?? 0)),
     )

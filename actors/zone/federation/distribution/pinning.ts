@@ -1,6 +1,6 @@
 // Pins a Deployment that mounts claims to the zone that has, or is going to have, their volumes. Pure.
 
-import { prefixEnd, type Compare, type StoreView } from '../../../../consensus/index.ts';
+import { noWritesAfter, type Compare, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { storePrefix } from '../../../objects/store/object-keys.ts';
@@ -189,11 +189,5 @@ export const pinCompares = (
   namespace: string,
 ): readonly Compare[] =>
   [`${distributionPrefix}${namespace}/`, storePrefix('PersistentVolumeClaim', namespace)].map(
-    (key) => ({
-      target: 'mod',
-      key,
-      end: prefixEnd(key),
-      is: '<',
-      to: records.revision() + 1,
-    }),
+    (key) => noWritesAfter(key, records.revision()),
   );

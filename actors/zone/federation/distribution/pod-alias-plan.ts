@@ -1,6 +1,6 @@
 // Allocates aliases for the pods that other zones report behind a headless Service, and releases them. Pure.
 
-import { hasLevelFeature, prefixEnd } from '../../../../consensus/index.ts';
+import { atRevision, hasLevelFeature, prefixEnd } from '../../../../consensus/index.ts';
 import type { Compare, Operation, StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { spreadOf } from '../../../objects/federation/charter.ts';
@@ -9,7 +9,7 @@ import {
   REPORTED_LIMIT,
   serviceRecordOf,
 } from '../../../objects/federation/endpoint-reports.ts';
-import { aliasesKey, aliasesOf, parseAliases } from '../../../objects/federation/pod-aliases.ts';
+import { aliasesKey, aliasesOf, aliasRecords } from '../../../objects/federation/pod-aliases.ts';
 import type { PodAlias } from '../../../objects/federation/pod-aliases.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { familyOf } from '../../../objects/routing/range-rules.ts';
@@ -81,7 +81,7 @@ function withinBudget(
   const others = records
     .range(prefix, prefixEnd(prefix))
     .kvs.filter(({ key }) => key !== prefix + name)
-    .flatMap((kv) => parseAliases(kv).aliases);
+    .flatMap((kv) => aliasRecords.decode(kv).aliases);
   let ports = others.reduce((sum, one) => sum + costOf(one), 0);
   const addresses = Math.floor(serviceAddressCount(networkOf(records)) * RANGE_SHARE);
   return wanted
@@ -147,7 +147,7 @@ function writeAliases(
   const stored = records.get(key);
   const value = aliases.length === 0 ? undefined : JSON.stringify({ uid, aliases });
   if (value === stored?.value) return NO_PLAN;
-  const unchanged: Compare = { target: 'mod', key, is: '=', to: stored?.modRevision ?? 0 };
+  const unchanged: Compare = atRevision(key, stored?.modRevision);
   const write: Operation =
     value === undefined ? { type: 'delete', key } : { type: 'put', key, value };
   return {

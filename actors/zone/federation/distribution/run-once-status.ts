@@ -5,7 +5,7 @@
 //   all other zones     show the reported status, or no ready pods while the running zone is lost
 
 import { z } from 'zod';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import { prefixEnd, watchAlways } from '../../../../consensus/index.ts';
 import type { Operation, Store, StoreView } from '../../../../consensus/index.ts';
 import { kindDefinition } from '../../../kinds/kind-table.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';
@@ -38,7 +38,6 @@ import {
 } from '../../../objects/federation/zone-records.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 
 export const RUN_ONCE_DUTY = 'zone-workloads';

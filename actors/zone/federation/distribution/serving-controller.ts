@@ -1,9 +1,14 @@
 // Reports to other zones which pods serve each spread Service here, and which claims have a volume here. It also gives
 // aliases to the pods that other zones report.
 
-import { hasLevelFeature, levelKey, prefixEnd } from '../../../../consensus/index.ts';
+import {
+  hasLevelFeature,
+  levelKey,
+  prefixEnd,
+  watchAlways,
+  watchKey,
+} from '../../../../consensus/index.ts';
 import type { Operation, Store, StoreView } from '../../../../consensus/index.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
@@ -151,7 +156,7 @@ export const servingController = (store: Pick<Store, 'view' | 'watch'>): Control
   watchRecords: (view, concerned) => {
     const all = (): void => concerned(allKeys(view, store.view));
     const stops = [
-      watchAlways(store, levelKey, `${levelKey}\0`, { events: all, skipped: all }),
+      watchKey(store, levelKey, all),
       watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
         events: (events) => {
           if (events.some(({ kv }) => kv.key === charterKey)) return all();

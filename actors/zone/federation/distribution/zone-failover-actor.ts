@@ -1,16 +1,21 @@
 // The duty that records which zones are unreachable and fails their replicas back in steps. It writes only changes.
 
-import { prefixEnd, type Operation, type Store } from '../../../../consensus/index.ts';
+import type { Operation, Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import {
+  loopGroup,
+  spawnLoop,
+  type Clock,
+  type Spawn,
+  type StepContext,
+} from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
-import { unreachableKey, unreachablePrefix } from '../../../objects/federation/home-zone.ts';
+import { unreachableKey, unreachableRecords } from '../../../objects/federation/home-zone.ts';
 import { failoverReport, queryZones } from '../../../objects/federation/zone-queries.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import {
-  failoverStateKey,
   failoverStateOf,
+  failoverStateRecords,
   failoverStatesOf,
   type FailoverState,
 } from '../../../objects/federation/zone-records.ts';
@@ -38,26 +43,9 @@ interface ZoneFailoverArguments extends ZoneFailoverDependencies {
   readonly lock: DutyLock;
 }
 
-type ZoneFailoverMessage =
-  | { readonly type: 'reconcile' }
-  | { readonly type: 'query' }
-  | { readonly type: 'queried'; readonly isSelfCovered: boolean }
-  | { readonly type: 'written'; readonly outcome: Result<unknown> };
-
-interface ZoneFailoverActorState extends ZoneFailoverArguments {
-  /** When each zone was last unreachable. */
-  readonly broken: Map<string, number>;
-  readonly isWriting: boolean;
-  /** Whether a query is scheduled or in flight. */
-  readonly isQuerying: boolean;
-  readonly stop: () => void;
-}
-
-const CHECK: ZoneFailoverMessage = { type: 'reconcile' };
-
 /** Starts the replicas of an unreachable zone one stage at a time. */
 function applyStages(
-  { objects, store }: ZoneFailoverActorState,
+  { objects, store }: ZoneFailoverArguments,
   zone: string,
   known: FailoverState | undefined,
   next: NextFailoverState,
@@ -76,44 +64,36 @@ function applyStages(
 }
 
 /** Asks the other zones whether one of them covers for this zone. */
-function query({ store, federation }: ZoneFailoverActorState, ctx: Context<ZoneFailoverMessage>) {
+async function isCoveredElsewhere(
+  { store, federation }: ZoneFailoverArguments,
+  clock: Clock,
+): Promise<boolean> {
   const zones = federation.zones().map(({ name }) => name);
-  const self = ownZone(store.view) ?? '';
-  ctx.run(
-    () =>
-      queryZones({ federation, clock: ctx.clock }, zones, { query: 'failover' }, failoverReport),
-    (outcome) => {
-      const reports = outcome.ok ? [...outcome.value.responses.values()] : [];
-      return {
-        type: 'queried',
-        isSelfCovered: reports.some(({ covers }) => covers.includes(self)),
-      };
-    },
+  const { responses } = await queryZones(
+    { federation, clock },
+    zones,
+    { query: 'failover' },
+    failoverReport,
   );
+  return [...responses.values()].some(({ covers }) => covers.includes(ownZone(store.view) ?? ''));
 }
 
-/** Keeps querying for as long as this zone runs replicas of a returning zone. */
-function scheduleQuery(
-  state: ZoneFailoverActorState,
-  delayMs: number,
-  ctx: Context<ZoneFailoverMessage>,
-): ZoneFailoverActorState {
-  const states = failoverStatesOf(state.store.view);
-  const isHolding = state.federation
-    .zones()
-    .some(({ name }) => states.get(name)?.state === 'returning');
-  if (state.isQuerying || !isHolding) return state;
-  ctx.after('query', delayMs, { type: 'query' });
-  return { ...state, isQuerying: true };
+/** Whether this zone runs replicas of a returning zone. */
+function isHolding({ store, federation }: ZoneFailoverArguments): boolean {
+  const states = failoverStatesOf(store.view);
+  return federation.zones().some(({ name }) => states.get(name)?.state === 'returning');
 }
 
-function checkZones(
-  state: ZoneFailoverActorState,
-  ctx: Context<ZoneFailoverMessage>,
-  isSelfCovered = false,
-): ZoneFailoverActorState {
-  const { store, objects, federation, lock } = state;
-  if (state.isWriting) return state;
+/** Writes the failover states that have changed. Resolves with the delay until one may change by itself. */
+async function checkZones(
+  args: ZoneFailoverArguments,
+  {
+    brokenMs,
+    isSelfCovered,
+  }: { readonly brokenMs: Map<string, number>; readonly isSelfCovered: boolean },
+  ctx: StepContext,
+): Promise<number | undefined> {
+  const { store, objects, federation, lock } = args;
   const monotonicMs = ctx.clock.monotonicMs();
   const nowMs = ctx.clock.wallMs();
   const changes: Operation[] = [];
@@ -125,15 +105,15 @@ function checkZones(
       isReachable &&
       report?.hasQuorum === false &&
       store.view.get(unreachableKey(name)) !== undefined;
-    if (!isReachable || isStalled) state.broken.set(name, nowMs);
+    if (!isReachable || isStalled) brokenMs.set(name, nowMs);
     const reachability = {
       isReachable: isReachable && !isStalled,
       forMs: isStalled ? FAILOVER_AFTER_MS : monotonicMs - sinceMs,
-      brokenMs: state.broken.get(name),
+      brokenMs: brokenMs.get(name),
       isSelfCovered,
     };
     const next = applyStages(
-      state,
+      args,
       name,
       known,
       nextFailoverState(known, reachability, nowMs),
@@ -141,9 +121,7 @@ function checkZones(
     );
     checkInMs = Math.min(checkInMs, next.recheckInMs ?? Infinity);
     if (next.state === known) continue;
-    const key = failoverStateKey(name);
-    const value = JSON.stringify(next.state);
-    changes.push(next.state === undefined ? { type: 'delete', key } : { type: 'put', key, value });
+    changes.push(...failoverStateRecords.at(name).update(store.view, next.state));
     const { state: failoverState = 'whole', covered = 0 } = next.state ?? {};
     ctx.log.info('the failover state of a zone changed', {
       zone: name,
@@ -151,50 +129,52 @@ function checkZones(
       covered,
     });
   }
-  // A fraction of a millisecond may not advance the clock, which would make the actor poll forever.
-  if (checkInMs < Infinity) ctx.after('reconcile', Math.max(1, Math.ceil(checkInMs)), CHECK);
-  if (changes.length === 0) return state;
+  // A fraction of a millisecond may not advance the clock, which would make the loop poll forever.
+  if (changes.length === 0)
+    return checkInMs < Infinity ? Math.max(1, Math.ceil(checkInMs)) : undefined;
   const also = { compare: [lockCompare(lock)], success: changes };
-  ctx.run(
-    () => objects.write([], also, { type: 'duty', duty: ZONE_FAILOVER_DUTY }),
-    (outcome) => ({ type: 'written', outcome }),
-  );
-  return { ...state, isWriting: true };
+  const written = await objects.write([], also, { type: 'duty', duty: ZONE_FAILOVER_DUTY });
+  if (written.ok) return 0;
+  ctx.log.warn('failed to write the failover state of zones; retrying', {
+    why: written.error.message,
+  });
+  return RETRY_MS;
 }
 
-const zoneFailoverActor: Actor<ZoneFailoverMessage, ZoneFailoverActorState, ZoneFailoverArguments> =
-  {
-    start: (args, ctx) => {
-      const check = (): void => ctx.self.tell(CHECK);
-      const leases = [unreachablePrefix, prefixEnd(unreachablePrefix)] as const;
-      const stops = [
-        args.federation.onZones(check),
-        watchAlways(args.store, ...leases, { events: check, skipped: check }),
-      ];
-      check();
-      const stop = (): void => stops.forEach((one) => one());
-      return { ...args, broken: new Map(), isWriting: false, isQuerying: false, stop };
+/** The query is a loop of its own, so that a zone that does not respond delays no failover. */
+function startLoops(args: ZoneFailoverArguments, spawn: Spawn): readonly (() => void)[] {
+  /** When each zone was last unreachable. */
+  const brokenMs = new Map<string, number>();
+  /** The result of the last query, which counts for one check only. */
+  let isSelfCovered = false;
+  const checks = spawnLoop(spawn, 'check', {
+    watch: ({ wake }) => [
+      args.federation.onZones(wake),
+      unreachableRecords.watch(args.store, wake),
+    ],
+    step: (ctx) => {
+      const observed = { brokenMs, isSelfCovered };
+      isSelfCovered = false;
+      return checkZones(args, observed, ctx);
     },
-    receive: (state, message, ctx) => {
-      if (message.type === 'reconcile') return scheduleQuery(checkZones(state, ctx), 1, ctx);
-      if (message.type === 'query') {
-        query(state, ctx);
-        return state;
-      }
-      if (message.type === 'queried') {
-        const checked = checkZones({ ...state, isQuerying: false }, ctx, message.isSelfCovered);
-        return scheduleQuery(checked, QUERY_INTERVAL_MS, ctx);
-      }
-      const rested = { ...state, isWriting: false };
-      if (message.outcome.ok) return scheduleQuery(checkZones(rested, ctx), 1, ctx);
-      ctx.log.warn('failed to write the failover state of zones; retrying', {
-        why: message.outcome.error.message,
-      });
-      ctx.after('reconcile', RETRY_MS, CHECK);
-      return rested;
+  });
+  let nextQueryMs = 0;
+  spawnLoop(spawn, 'query', {
+    watch: ({ wake }) => [
+      args.federation.onZones(wake),
+      failoverStateRecords.watch(args.store, wake),
+    ],
+    step: async ({ clock }) => {
+      if (!isHolding(args)) return undefined;
+      if (clock.monotonicMs() < nextQueryMs) return Math.ceil(nextQueryMs - clock.monotonicMs());
+      isSelfCovered = await isCoveredElsewhere(args, clock);
+      nextQueryMs = clock.monotonicMs() + QUERY_INTERVAL_MS;
+      checks.wake();
+      return QUERY_INTERVAL_MS;
     },
-    stopped: ({ stop }) => stop(),
-  };
+  });
+  return [];
+}
 
 export const zoneFailoverDuty = (deps: ZoneFailoverDependencies): DutyDefinition => ({
   name: ZONE_FAILOVER_DUTY,
@@ -203,8 +183,8 @@ export const zoneFailoverDuty = (deps: ZoneFailoverDependencies): DutyDefinition
   spawn: (spawn, lock) =>
     spawn(
       workName(ZONE_FAILOVER_DUTY, lock),
-      zoneFailoverActor,
-      { ...deps, lock },
+      loopGroup,
+      (ctx) => startLoops({ ...deps, lock }, ctx.spawn),
       WORK_SUPERVISION,
     ),
 });

@@ -2,12 +2,13 @@
 //
 // A move only changes the replica distribution. The old replica stops once the new one is available.
 
-import { prefixEnd, type StoreView } from '../../../../consensus/index.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import {
   countsOf,
   distributionPrefix,
+  distributionRecords,
   spreadNameOf,
 } from '../../../objects/federation/zone-records.ts';
 import type { ReplicaDistribution, SpreadName } from '../../../objects/federation/zone-records.ts';
@@ -41,12 +42,14 @@ export function mayMove(
   nowMs: number,
 ): boolean {
   const { namespace, name } = metadata;
-  const prefix = `${distributionPrefix}${namespace}/`;
-  const isMoving = records.range(prefix, prefixEnd(prefix)).kvs.some(({ key, value }) => {
-    const other = JSON.parse(value) as ReplicaDistribution;
+  const others = [...distributionRecords.list(records, `${namespace}/`)];
+  const isMoving = others.some(([path, other]) => {
     const ageMs = Math.abs(nowMs - (other.movedMs ?? -Infinity));
     if (ageMs >= MOVE_TIMEOUT_MS) return false;
-    return ageMs < MOVE_INTERVAL_MS || !isSettled(records, spreadNameOf(key)!, other);
+    return (
+      ageMs < MOVE_INTERVAL_MS ||
+      !isSettled(records, spreadNameOf(`${distributionPrefix}${namespace}/${path}`)!, other)
+    );
   });
   return (
     !isMoving &&

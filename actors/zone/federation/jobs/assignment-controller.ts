@@ -5,7 +5,12 @@
 //                      |     assigned by another zone                      |
 //                      '--> assigned to another zone <---------------------'
 
-import { prefixEnd, type Store, type StoreView } from '../../../../consensus/index.ts';
+import {
+  prefixEnd,
+  unchangedKey,
+  type Store,
+  type StoreView,
+} from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
@@ -30,7 +35,6 @@ import {
   parseAssignmentKey,
   readAssignment,
   runsJobsAnywhere,
-  unchangedKey,
   watchAssignments,
 } from '../../../objects/federation/job-assignments.ts';
 import type { AssignedKind, Assignment } from '../../../objects/federation/job-assignments.ts';

@@ -5,7 +5,7 @@
 // The Jobs of such a CronJob are mirrored. Mirrors have no owner references, so an annotation names the CronJob, and
 // each new home zone adopts the Jobs before it counts them.
 
-import type { Store, StoreView } from '../../../../consensus/index.ts';
+import { unchangedKey, type Store, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { controllerOf, parseTimestamp, timestamp } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
@@ -20,7 +20,6 @@ import {
   jobKey,
   ownAssignmentKey,
   runsJobsAnywhere,
-  unchangedKey,
   watchAssignments,
   type Assignment,
 } from '../../../objects/federation/job-assignments.ts';

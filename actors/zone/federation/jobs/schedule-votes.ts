@@ -4,14 +4,13 @@
 // home zone. Any two majorities share a zone, so no scheduled time is granted to two home zones, whatever their clocks.
 
 import { z } from 'zod';
-import type { Store, StoreView } from '../../../../consensus/index.ts';
+import { unchangedKey, type Store, type StoreView } from '../../../../consensus/index.ts';
 import {
   charterKey,
   charterOf,
   ownZone,
   zonesPrefix,
 } from '../../../objects/federation/charter.ts';
-import { unchangedKey } from '../../../objects/federation/job-assignments.ts';
 import {
   queryZones,
   type ZoneQueryDependencies,

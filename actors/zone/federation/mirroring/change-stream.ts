@@ -8,24 +8,16 @@
 // Keys are the same in both stores.
 
 import { z } from 'zod';
-
-/** A cursor: how far a zone has mirrored another zone. */
-export interface StreamCursor {
-  /** The epoch of the other zone's Raft log. Revisions from before and after a recovery are not comparable. */
-  readonly epoch: number;
-  readonly revision: number;
-}
-
-/**
- * For each namespace, the term of the home zone that sent it completely (or 0), and the epoch of that zone's Raft log.
- */
-export type SyncedNamespaces = Record<string, [term: number, epoch: number]>;
+import {
+  streamCursorSchema,
+  syncedNamespacesSchema,
+} from '../../../objects/federation/mirror-cursors.ts';
 
 export const followHeader = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('follow'),
-    place: z.object({ epoch: z.number(), revision: z.number() }).optional(),
-    covered: z.record(z.string(), z.tuple([z.number(), z.number()])),
+    place: streamCursorSchema.optional(),
+    covered: syncedNamespacesSchema,
   }),
   /** Answered once the receiving zone has mirrored the requesting zone up to this revision. */
   z.object({ type: z.literal('have'), revision: z.number() }),

@@ -3,8 +3,10 @@
 // This applies only to objects that the new home zone knew. Objects that were created here later exist in no other
 // zone, so they must not be deleted.
 
-import { epochKey, epochOf, type StoreView } from '../../../../consensus/index.ts';
+import { z } from 'zod';
+import { defineRecords, epochKey, epochOf, type StoreView } from '../../../../consensus/index.ts';
 import type { KindId } from '../../../kinds/kinds.ts';
+import { cursorRecords, syncedNamespacesOf } from '../../../objects/federation/mirror-cursors.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
   mirroredKinds,
@@ -15,7 +17,6 @@ import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import { storeKey, storePrefix } from '../../../objects/store/object-keys.ts';
 import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import type { Change } from './change-stream.ts';
-import { syncedNamespacesOf, cursorOf } from './stream-cursor.ts';
 import { rangeOf } from './published-keys.ts';
 
 /** Records from which zone this zone took over a namespace, and how far it had mirrored that zone by then. */
@@ -23,14 +24,16 @@ export const takenPrefix = `${zonesPrefix}taken/`;
 
 type Records = Pick<StoreView, 'get'>;
 
-interface TakeoverRecord {
-  readonly zone: string;
-  readonly revision: number;
+const takeoverSchema = z.object({
+  zone: z.string(),
+  revision: z.number(),
   /** The Raft log epoch of the previous home zone at the time it was mirrored; absent in records of release 0.2.0. */
-  readonly epoch?: number | undefined;
+  epoch: z.number().optional(),
   /** The optional kinds of which this zone had mirrors. */
-  readonly kinds?: KindId[] | undefined;
-}
+  kinds: z.array(z.string()).optional(),
+});
+
+const takeoverRecords = defineRecords(takenPrefix, takeoverSchema);
 
 interface KnownRevision {
   readonly known: number;
@@ -50,14 +53,10 @@ export const takenChange = (
   { zone, kinds }: FormerHome,
 ): Change => {
   const [, epoch] = syncedNamespacesOf(records, zone)[namespace] ?? [];
-  const revision = cursorOf(records, zone)?.revision ?? 0;
-  const taken: TakeoverRecord = {
-    zone,
-    revision,
-    epoch,
-    ...(kinds.size > 0 && { kinds: [...kinds] }),
-  };
-  return { key: takenPrefix + namespace, revision: 0, value: JSON.stringify(taken) };
+  const revision = cursorRecords.at(zone).read(records)?.revision ?? 0;
+  const taken = { zone, revision, epoch, ...(kinds.size > 0 && { kinds: [...kinds] }) };
+  const { key, value } = takeoverRecords.at(namespace).put(taken);
+  return { key, revision: 0, value };
 };
 
 /**
@@ -65,8 +64,7 @@ export const takenChange = (
  * previous home zone.
  */
 export function knownOf(records: Records, namespace: string, zone: string): KnownRevision {
-  const kv = records.get(takenPrefix + namespace);
-  const taken = kv === undefined ? undefined : (JSON.parse(kv.value) as TakeoverRecord);
+  const taken = takeoverRecords.at(namespace).read(records);
   if (taken?.zone !== zone) return { known: 0 };
   const { revision, epoch, kinds } = taken;
   return {

@@ -1,33 +1,33 @@
 // Conflicts that a zone found while mirroring a namespace. The zone stores them and publishes them to the home zone.
 
-import type { StoreView } from '../../../../consensus/index.ts';
+import { z } from 'zod';
+import { defineRecords, type RecordValue, type StoreView } from '../../../../consensus/index.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import type { Change } from './change-stream.ts';
 
 /** Names to show to users, at most `NAMES_LIMIT` of them. */
-export interface NameList {
-  readonly names: readonly string[];
-  readonly count: number;
-}
+const nameListSchema = z.object({ names: z.array(z.string()), count: z.number() });
+export type NameList = RecordValue<typeof nameListSchema>;
 
-export interface MirrorConflict {
+const mirrorConflictSchema = z.object({
   /** The zone has its own objects with these names, and mirrors nothing until an operator decides. */
-  readonly conflicts?: NameList | undefined;
+  conflicts: nameListSchema.optional(),
   /** The zone has its own objects of optional kinds with these names, and mirrors everything else. */
-  readonly shadowed?: NameList | undefined;
+  shadowed: nameListSchema.optional(),
   /** Objects that the home zone's list lacks. They stay until an operator accepts their deletion. */
-  readonly lacking?: NameList | undefined;
+  lacking: nameListSchema.optional(),
   /**
    * The home zone was restored or recovered, and `lacking` names the objects that it would roll back. Nothing is
    * mirrored meanwhile.
    */
-  readonly isRollback?: true | undefined;
+  isRollback: z.literal(true).optional(),
   /** Why some objects could not be written. */
-  readonly refused?: NameList | undefined;
+  refused: nameListSchema.optional(),
   /** Kinds that the zone's version of Skein does not know. */
-  readonly unknown?: NameList | undefined;
-}
+  unknown: nameListSchema.optional(),
+});
+export type MirrorConflict = RecordValue<typeof mirrorConflictSchema>;
 
 const NAMES_LIMIT = 5;
 
@@ -57,14 +57,18 @@ export const needsKey = (zone: string, namespace: string): string =>
 export const acceptedPrefix = `${zonesPrefix}accepted/`;
 export const acceptedKey = (namespace: string): string => `${acceptedPrefix}${namespace}`;
 
-export function conflictOf(
+const conflictRecords = defineRecords<MirrorConflict>(conflictsPrefix, mirrorConflictSchema, {
+  ifInvalid: 'absent',
+});
+export const needsRecords = defineRecords<NameList>(needsPrefix, nameListSchema, {
+  ifInvalid: 'absent',
+});
+
+export const conflictOf = (
   view: Pick<StoreView, 'get'>,
   zone: string,
   namespace: string,
-): MirrorConflict | undefined {
-  const kv = view.get(conflictKey(zone, namespace));
-  return kv === undefined ? undefined : (JSON.parse(kv.value) as MirrorConflict);
-}
+): MirrorConflict | undefined => conflictRecords.at(`${zone}/${namespace}`).read(view);
 
 export interface Found {
   /** The store keys of this zone's own objects that conflict with the home zone's objects. */

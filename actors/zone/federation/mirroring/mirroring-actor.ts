@@ -2,13 +2,21 @@
 //
 //   a zone is reachable --open--> mirroring --stream breaks--> growing backoff --> open again
 
-import { prefixEnd, type Store } from '../../../../consensus/index.ts';
+import { prefixEnd, watchAlways, type Store } from '../../../../consensus/index.ts';
 import { openMessageStream, type FederationLinks } from '../../../../mesh/index.ts';
-import { ok, type Actor, type Context, type Result } from '../../../../runtime/index.ts';
+import {
+  ok,
+  spawnLoop,
+  type Actor,
+  type Context,
+  type LoopDefinition,
+  type ReconcileLoop,
+  type Result,
+} from '../../../../runtime/index.ts';
+import { cursorRecords, syncedNamespacesOf } from '../../../objects/federation/mirror-cursors.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { charterKey, ownZone } from '../../../objects/federation/charter.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { countsPrefix } from '../../../objects/federation/zone-records.ts';
@@ -21,7 +29,6 @@ import {
 } from '../../duties/duty.ts';
 import { whileFederated } from '../while-federated.ts';
 import type { ChangeStreamHeader } from './change-stream.ts';
-import { syncedNamespacesOf, cursorOf } from './stream-cursor.ts';
 import { mirrorZone } from './subscriber.ts';
 import type { ReplayWrite } from './write-replay.ts';
 import { leaveNamespaces } from './mirror-removal.ts';
@@ -45,8 +52,6 @@ interface MirroringArguments extends MirroringDependencies {
 
 type MirroringMessage =
   | { readonly type: 'reconcile' }
-  | { readonly type: 'deleted' }
-  | { readonly type: 'left'; readonly outcome: Result<unknown> }
   | {
       readonly type: 'ended';
       readonly zone: string;
@@ -66,9 +71,7 @@ interface MirroringState extends MirroringArguments {
   readonly failures: Map<string, number>;
   /** The version of the charter under which the streams were opened. */
   charter: number;
-  isLeaving: boolean;
-  /** Whether another cleanup became due while one was running. */
-  isLeaveDue: boolean;
+  readonly cleanup: ReconcileLoop;
   readonly unsubscribe: () => void;
 }
 
@@ -80,7 +83,7 @@ function open(state: MirroringState, zone: string, ctx: MirroringContext): void 
   const { store, federation } = state;
   const header: ChangeStreamHeader = {
     type: 'follow',
-    place: cursorOf(store.view, zone),
+    place: cursorRecords.at(zone).read(store.view),
     covered: syncedNamespacesOf(store.view, zone),
   };
   let isStopped = false;
@@ -122,7 +125,7 @@ function reconcileStreams(state: MirroringState, ctx: MirroringContext): void {
     // The charter determines what is published and accepted, so the streams are reopened.
     for (const { stop } of followed.values()) stop();
     state.charter = charter;
-    leave(state, ctx);
+    state.cleanup.wake();
   }
   for (const { name, isReachable } of federation.zones()) {
     const isSpread = spreadTo(store.view, name).size > 0;
@@ -140,17 +143,29 @@ const leavesRecords = ({ store }: MirroringDependencies, { key, object }: Object
   (key.kind === 'Namespace' || store.view.get(originKey(storeKey(key))) !== undefined);
 
 /** Removes the mirrors of namespaces that this zone no longer has, and deletes stale records. */
-function leave(state: MirroringState, ctx: MirroringContext): void {
-  state.isLeaveDue = state.isLeaving;
-  if (state.isLeaving) return;
-  state.isLeaving = true;
-  ctx.run(
-    () => leaveNamespaces({ ...state, clock: ctx.clock }),
-    (outcome) => ({ type: 'left', outcome }),
-  );
+function cleanupLoop(args: MirroringArguments): LoopDefinition {
+  const { store, objects } = args;
+  const own = countsPrefix(ownZone(store.view) ?? '');
+  return {
+    watch: ({ wake }) => [
+      objects.view.watch(['Namespace', ...RUNS_ONCE], (change) => {
+        if (leavesRecords(args, change)) wake();
+      }),
+      watchAlways(store, own, prefixEnd(own), {
+        events: (events) => {
+          if (events.some(({ kv }) => kindsReport.namespaceOf(kv.key) !== undefined)) wake();
+        },
+        skipped: wake,
+      }),
+    ],
+    step: async ({ clock }) => {
+      await leaveNamespaces({ ...args, clock });
+      return undefined;
+    },
+  };
 }
 
-function again(
+function scheduleReopening(
   state: MirroringState,
   name: string,
   outcome: Result<unknown>,
@@ -171,31 +186,14 @@ const mirroringActor: Actor<MirroringMessage, MirroringState, MirroringArguments
   start: (args, ctx) => {
     const { store, federation } = args;
     const notify = (): void => ctx.self.tell(CHECK);
-    const stopDeletions = args.objects.view.watch(['Namespace', ...RUNS_ONCE], (change) => {
-      if (leavesRecords(args, change)) ctx.self.tell({ type: 'deleted' });
-    });
-    const own = countsPrefix(ownZone(store.view) ?? '');
-    const cleanUp = (): void => ctx.self.tell({ type: 'deleted' });
-    const stopReports = watchAlways(store, own, prefixEnd(own), {
-      events: (events) => {
-        if (events.some(({ kv }) => kindsReport.namespaceOf(kv.key) !== undefined)) cleanUp();
-      },
-      skipped: cleanUp,
-    });
-    const stops = [
-      whileFederated(store).watch(notify),
-      federation.onZones(notify),
-      stopDeletions,
-      stopReports,
-    ];
+    const stops = [whileFederated(store).watch(notify), federation.onZones(notify)];
     notify();
     return {
       ...args,
       followed: new Map(),
       failures: new Map(),
       charter: -1,
-      isLeaving: false,
-      isLeaveDue: false,
+      cleanup: spawnLoop(ctx.spawn, 'cleanup', cleanupLoop(args)),
       unsubscribe: () => stops.forEach((stop) => stop()),
     };
   },
@@ -203,15 +201,8 @@ const mirroringActor: Actor<MirroringMessage, MirroringState, MirroringArguments
     if (message.type === 'ended') {
       state.followed.delete(message.zone);
       if (message.lastedMs > RETRY_LIMIT_MS) state.failures.delete(message.zone);
-      again(state, message.zone, message.outcome, ctx);
-    } else if (message.type === 'left') {
-      state.isLeaving = false;
-      if (!message.outcome.ok) {
-        state.charter = -1;
-        again(state, '', message.outcome, ctx);
-      } else if (state.isLeaveDue) leave(state, ctx);
-    } else if (message.type === 'deleted') leave(state, ctx);
-    else reconcileStreams(state, ctx);
+      scheduleReopening(state, message.zone, message.outcome, ctx);
+    } else reconcileStreams(state, ctx);
     return state;
   },
   stopped: ({ followed, unsubscribe }) => {

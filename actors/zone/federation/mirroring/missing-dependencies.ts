@@ -5,9 +5,13 @@ import type { RoleBinding } from 'kubernetes-types/rbac/v1.d.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Operation, Store, StoreView } from '../../../../consensus/index.ts';
 import type { KindId, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { charterKey, charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
+import {
+  charterOf,
+  charterRecord,
+  ownZone,
+  spreadOf,
+} from '../../../objects/federation/charter.ts';
 import { GATEWAY_KINDS, type Gateway } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 import { named, needsKey } from './mirror-conflict.ts';
@@ -96,7 +100,7 @@ export const missingDependenciesController = (store: Pick<Store, 'view' | 'watch
     },
     watchRecords: (_view, concerned) => {
       const all = (): void => concerned(allKeys());
-      return watchAlways(store, charterKey, `${charterKey}\0`, { events: all, skipped: all });
+      return charterRecord.watch(store, all);
     },
     allKeys,
     reconcile: (view, namespace) => reconcile(view, store.view, namespace),

@@ -1,12 +1,11 @@
 // Maintains the status of Placements: which zones mirror the namespace, their conflicts, and which of them are lost.
 
-import { prefixEnd, type Store, type StoreView } from '../../../../consensus/index.ts';
+import { prefixEnd, watchAlways, type Store, type StoreView } from '../../../../consensus/index.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { charterKey, charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
@@ -16,8 +15,14 @@ import { protectionOf } from '../../../objects/federation/writer-status.ts';
 import { failoverStatesPrefix } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
-import type { MirrorConflict, NameList } from './mirror-conflict.ts';
-import { conflictOf, conflictsPrefix, listed, needsKey, needsPrefix } from './mirror-conflict.ts';
+import type { MirrorConflict } from './mirror-conflict.ts';
+import {
+  conflictOf,
+  conflictsPrefix,
+  listed,
+  needsPrefix,
+  needsRecords,
+} from './mirror-conflict.ts';
 import {
   activeCondition,
   imagesCondition,
@@ -88,9 +93,9 @@ function verdictOn(
   for (const zone of others) {
     const finding = conflictOf(records, zone, namespace);
     if (finding !== undefined) return describeConflict(zone, home, namespace, finding);
-    const needs = records.get(needsKey(zone, namespace))?.value;
+    const needs = needsRecords.at(`${zone}/${namespace}`).read(records);
     if (needs !== undefined) {
-      const missing = listed(JSON.parse(needs) as NameList);
+      const missing = listed(needs);
       return { reason: 'Missing', message: `${zone} has no ${missing}: create it there` };
     }
   }

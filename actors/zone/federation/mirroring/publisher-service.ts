@@ -4,10 +4,13 @@ import type { Duplex } from 'node:stream';
 import { prefixEnd, type Store } from '../../../../consensus/index.ts';
 import { respondToZone, openMessageStream, type FederationLinks } from '../../../../mesh/index.ts';
 import { asSkeinError, type Clock, type Logger } from '../../../../runtime/index.ts';
+import {
+  cursorRecords,
+  cursorsPrefix,
+  syncedNamespacesOf,
+} from '../../../objects/federation/mirror-cursors.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { followHeader } from './change-stream.ts';
-import { cursorsPrefix } from '../../../objects/federation/home-zone.ts';
-import { syncedNamespacesOf, cursorOf } from './stream-cursor.ts';
 import { publishToZone } from './publisher.ts';
 
 /** The longest that a `have` request waits for this zone to catch up. */
@@ -28,7 +31,8 @@ function hasMirrored(
   revision: number,
 ) {
   const key = cursorsPrefix + zone;
-  const isThere = (): boolean => (cursorOf(store.view, zone)?.revision ?? 0) >= revision;
+  const isThere = (): boolean =>
+    (cursorRecords.at(zone).read(store.view)?.revision ?? 0) >= revision;
   if (isThere()) return Promise.resolve(true);
   return new Promise<boolean>((resolve) => {
     const settle = (): void => {

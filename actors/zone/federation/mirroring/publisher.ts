@@ -9,6 +9,7 @@ import { epochOf, prefixEnd, type KeyValue, type Store } from '../../../../conse
 import type { MessageStream } from '../../../../mesh/index.ts';
 import { SkeinError, wait, type Clock } from '../../../../runtime/index.ts';
 import { adoptsAt, PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import type { StreamCursor, SyncedNamespaces } from '../../../objects/federation/mirror-cursors.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
@@ -20,8 +21,6 @@ import {
   subscriberMessage,
   type SubscriberMessage,
   type Change,
-  type SyncedNamespaces,
-  type StreamCursor,
   type PublisherMessage,
 } from './change-stream.ts';
 import { knownOf } from './former-home.ts';

@@ -1,6 +1,10 @@
 // Write rules for mirroring: what the mirroring duty may write, and that users may change mirrored objects only in
 // their home zone.
 
+import {
+  cursorsPrefix,
+  syncedNamespacesPrefix,
+} from '../../../objects/federation/mirror-cursors.ts';
 import type { Behalf } from '../../../objects/store/write-origin.ts';
 import type { ObjectWrite } from '../../../objects/objects.ts';
 import type {
@@ -18,7 +22,6 @@ import {
   RUNS_ONCE,
 } from '../../../objects/federation/mirrored-kinds.ts';
 import { spreadOf } from '../../../objects/federation/charter.ts';
-import { syncedNamespacesPrefix, cursorsPrefix } from '../../../objects/federation/home-zone.ts';
 import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
 import {
   formatOrigin,

@@ -1,7 +1,13 @@
 // Writes this zone's reports on each spread namespace: the kinds that it mirrors, what stays here, loaded images
 // and public addresses.
 
-import { hasLevelFeature, levelKey, prefixEnd } from '../../../../consensus/index.ts';
+import {
+  hasLevelFeature,
+  levelKey,
+  prefixEnd,
+  watchAlways,
+  watchPrefix,
+} from '../../../../consensus/index.ts';
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
@@ -27,7 +33,6 @@ import { imageSettings, imageSettingsKey } from '../../../objects/images/image-s
 import { LOADED_PREFIX } from '../../../objects/images/loaded-images.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 import { named } from './mirror-conflict.ts';
 
@@ -119,7 +124,7 @@ export const reportController = (store: Pick<Store, 'view' | 'watch'>): Controll
         });
       const stops = [
         ...[charterKey, levelKey, imageSettingsKey, LOADED_PREFIX].map((prefix) =>
-          watchAlways(store, prefix, prefixEnd(prefix), { events: all, skipped: all }),
+          watchPrefix(store, prefix, all),
         ),
         watch(ALL_COUNTS_PREFIX, kindsReport.namespaceOf),
         // An object becomes this zone's own when its origin is deleted, and a mirror when it gets one.

@@ -1,10 +1,17 @@
 // The duty that registers namespaces with a Placement in the charter, and removes them when the Placement is gone.
 
 import { z } from 'zod';
-import { epochKey, epochOf, prefixEnd, type Store } from '../../../../consensus/index.ts';
+import {
+  epochKey,
+  epochOf,
+  prefixEnd,
+  watchAlways,
+  type Store,
+  type WatchEvent,
+} from '../../../../consensus/index.ts';
 import { requestFromZone, type FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import type { LoopDefinition, Result, StepContext } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import {
   charterKey,
@@ -14,13 +21,7 @@ import {
   type CharterClient,
 } from '../../../objects/federation/charter.ts';
 import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
-import {
-  WORK_SUPERVISION,
-  workName,
-  type DutyDefinition,
-  type DutyLock,
-} from '../../duties/duty.ts';
+import { loopWork, type DutyDefinition } from '../../duties/duty.ts';
 import { whileFederated } from '../while-federated.ts';
 import type { ChangeStreamHeader } from './change-stream.ts';
 import { droppedBy, spreadIn, planSpread } from './spreading.ts';
@@ -37,25 +38,6 @@ export interface SpreadingDependencies {
   readonly federation: Pick<FederationLinks, 'open'>;
 }
 
-interface SpreadingArguments extends SpreadingDependencies {
-  readonly lock: DutyLock;
-}
-
-type SpreadingMessage =
-  | { readonly type: 'reconcile' }
-  | { readonly type: 'done'; readonly outcome: Result<boolean> };
-
-interface SpreadingState extends SpreadingArguments {
-  isBusy: boolean;
-  /** Whether something changed while the actor was busy. */
-  isStale: boolean;
-  readonly unsubscribe: () => void;
-}
-
-type SpreadingContext = Context<SpreadingMessage>;
-
-const CHECK: SpreadingMessage = { type: 'reconcile' };
-
 /** A zone's replica counts determine when it may leave a namespace. */
 const isCount = (key: string): boolean => key.startsWith(`${zonesPrefix}counts/`);
 
@@ -67,7 +49,7 @@ async function askMirror(
   deps: SpreadingDependencies,
   zone: string,
   namespace: string,
-  ctx: SpreadingContext,
+  ctx: StepContext,
 ) {
   const ask: ChangeStreamHeader = { type: 'lacks', namespace };
   const responseSchema = z.object({ has: z.boolean(), epoch: z.number().optional() });
@@ -89,7 +71,7 @@ async function mayDrop(
   deps: SpreadingDependencies,
   zones: readonly string[],
   namespace: string,
-  ctx: SpreadingContext,
+  ctx: StepContext,
 ): Promise<boolean> {
   const { view } = deps.store;
   if (view.get(epochKey) === undefined) return true;
@@ -102,7 +84,7 @@ async function mayDrop(
 async function spread(
   deps: SpreadingDependencies,
   namespace: string,
-  ctx: SpreadingContext,
+  ctx: StepContext,
 ): Promise<Result<boolean>> {
   const { store, objects, charter } = deps;
   const step = planSpread(objects.view, store.view, namespace);
@@ -135,7 +117,7 @@ function concerned({ store, objects }: SpreadingDependencies): readonly string[]
   return [...new Set([...placed, ...Object.keys(charterOf(store.view)?.namespaces ?? {})])];
 }
 
-async function spreadAll(deps: SpreadingDependencies, ctx: SpreadingContext): Promise<boolean> {
+async function spreadAll(deps: SpreadingDependencies, ctx: StepContext): Promise<boolean> {
   let isLeft = false;
   for (const namespace of concerned(deps)) {
     const done = await spread(deps, namespace, ctx);
@@ -146,55 +128,25 @@ async function spreadAll(deps: SpreadingDependencies, ctx: SpreadingContext): Pr
   return isLeft;
 }
 
-function reconcile(state: SpreadingState, ctx: SpreadingContext): void {
-  state.isStale = state.isBusy;
-  if (state.isBusy) return;
-  state.isBusy = true;
-  ctx.run(
-    () => spreadAll(state, ctx),
-    (outcome) => ({ type: 'done', outcome }),
-  );
-}
+const affectsSpread = ({ type, kv }: WatchEvent): boolean =>
+  kv.key === charterKey || isCount(kv.key) || endsOrigin(type, kv.key);
 
-const spreadingActor: Actor<SpreadingMessage, SpreadingState, SpreadingArguments> = {
-  start: (args, ctx) => {
-    const { store, objects } = args;
-    const notify = (): void => ctx.self.tell(CHECK);
-    const stops = [
-      objects.view.watch(['Placement', 'Namespace', 'PersistentVolumeClaim'], notify),
-      watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
-        events: (events) => {
-          if (
-            events.some(
-              ({ type, kv }) =>
-                kv.key === charterKey || isCount(kv.key) || endsOrigin(type, kv.key),
-            )
-          )
-            notify();
-        },
-        skipped: notify,
-      }),
-    ];
-    notify();
-    const unsubscribe = (): void => stops.forEach((stop) => stop());
-    return { ...args, isBusy: false, isStale: false, unsubscribe };
-  },
-  receive: (state, message, ctx) => {
-    if (message.type === 'done') {
-      state.isBusy = false;
-      const isLeft = !message.outcome.ok || message.outcome.value;
-      if (state.isStale) reconcile(state, ctx);
-      else if (isLeft) ctx.after('reconcile', RETRY_MS, CHECK);
-    } else reconcile(state, ctx);
-    return state;
-  },
-  stopped: ({ unsubscribe }) => unsubscribe(),
-};
+const spreadingLoop = (deps: SpreadingDependencies): LoopDefinition => ({
+  watch: ({ wake }) => [
+    deps.objects.view.watch(['Placement', 'Namespace', 'PersistentVolumeClaim'], wake),
+    watchAlways(deps.store, zonesPrefix, prefixEnd(zonesPrefix), {
+      events: (events) => {
+        if (events.some(affectsSpread)) wake();
+      },
+      skipped: wake,
+    }),
+  ],
+  step: async (ctx) => ((await spreadAll(deps, ctx)) ? RETRY_MS : undefined),
+});
 
 export const spreadingDuty = (deps: SpreadingDependencies): DutyDefinition => ({
   name: SPREADING_DUTY,
   writes: {},
   need: whileFederated(deps.store),
-  spawn: (spawn, lock) =>
-    spawn(workName(SPREADING_DUTY, lock), spreadingActor, { ...deps, lock }, WORK_SUPERVISION),
+  spawn: loopWork(SPREADING_DUTY, () => spreadingLoop(deps)),
 });

@@ -5,9 +5,11 @@
 //   no Placement --> all other zones leave, and then the namespace is this zone's own again
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
-import { prefixEnd, type StoreView } from '../../../../consensus/index.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
 import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import { volumeReportsOf } from '../../../objects/federation/volume-reports.ts';
+import { countsRecords } from '../../../objects/federation/zone-records.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
@@ -17,8 +19,6 @@ import type { Charter, SpreadNamespace } from '../../../objects/federation/chart
 import { chosenZones } from '../../../objects/federation/claim-zones.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
-import { reportsPrefix, type VolumeReport } from '../../../objects/federation/volume-reports.ts';
-import { countsPrefix, type ZoneCounts } from '../../../objects/federation/zone-records.ts';
 
 export type SpreadPlan =
   /** The charter is as it should be. */
@@ -53,19 +53,16 @@ function wantedOf(
 
 /** Whether `zone` has reported running replicas of the namespace's Deployments. */
 function runsIn(records: StoreView, zone: string, namespace: string): boolean {
-  const prefix = `${countsPrefix(zone)}${namespace}/deployments/`;
-  return records
-    .range(prefix, prefixEnd(prefix))
-    .kvs.some(({ value }) => (JSON.parse(value) as ZoneCounts).replicas > 0);
+  const counts = countsRecords.list(records, `${zone}/${namespace}/deployments/`);
+  return [...counts.values()].some(({ replicas }) => replicas > 0);
 }
 
 /** Whether `zone` has the volume of a claim that still exists, and for which the user has chosen no other zone. */
 function hasDataIn(view: ObjectView, records: StoreView, zone: string, namespace: string): boolean {
-  const prefix = reportsPrefix(zone, namespace);
-  return records.range(prefix, prefixEnd(prefix)).kvs.some(({ key, value }) => {
-    if (!(JSON.parse(value) as VolumeReport).hasVolume) return false;
+  return [...volumeReportsOf(records, zone, namespace)].some(([name, { hasVolume }]) => {
+    if (!hasVolume) return false;
     // The claims of a StatefulSet are only in the zone that runs it.
-    const claim = view.get('PersistentVolumeClaim', namespace, key.slice(prefix.length));
+    const claim = view.get('PersistentVolumeClaim', namespace, name);
     const chosen = claim === undefined ? [] : chosenZones(records, claim);
     return chosen.length === 0 || chosen.includes(zone);
   });

@@ -3,15 +3,17 @@
 // Their keys are names, so they would otherwise apply to a namespace that is shared again later.
 
 import type { StoreView } from '../../../../consensus/index.ts';
+import {
+  syncedNamespacesOf,
+  syncedNamespacesPrefix,
+} from '../../../objects/federation/mirror-cursors.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { charterOf, ownZone, isSpreadTo, spreadOf } from '../../../objects/federation/charter.ts';
-import { syncedNamespacesPrefix } from '../../../objects/federation/home-zone.ts';
 import { parseAssignmentKey, wasPassedOn } from '../../../objects/federation/job-assignments.ts';
 import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
 import { ALL_COUNTS_PREFIX, distributionPrefix } from '../../../objects/federation/zone-records.ts';
 import type { Change } from './change-stream.ts';
 import { acceptedPrefix, conflictsPrefix, needsPrefix } from './mirror-conflict.ts';
-import { syncedNamespacesOf } from './stream-cursor.ts';
 import { takenPrefix } from './former-home.ts';
 import { rangeOf } from './published-keys.ts';
 

@@ -10,6 +10,13 @@ import type { Logger, Timer } from '../../../../runtime/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import type { KindId } from '../../../kinds/kinds.ts';
+import {
+  cursorRecords,
+  syncedNamespacesOf,
+  updateSyncedNamespaces,
+  type StreamCursor,
+  type SyncedNamespaces,
+} from '../../../objects/federation/mirror-cursors.ts';
 import { isOptionalKind } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsAgreedBy } from '../../../objects/federation/optional-kinds.ts';
 import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
@@ -20,13 +27,10 @@ import {
   publisherMessage,
   type SubscriberMessage,
   type Change,
-  type SyncedNamespaces,
-  type StreamCursor,
   type PublisherMessage,
 } from './change-stream.ts';
 import { acceptedKey, acceptedPrefix, conflictChange, conflictOf } from './mirror-conflict.ts';
 import type { Found } from './mirror-conflict.ts';
-import { syncedNamespacesOf, syncedNamespacesPut, cursorOf, cursorPut } from './stream-cursor.ts';
 import { formerOriginals, lastKnown } from './former-home.ts';
 import { findUnreplicatedWrites } from './unreplicated-writes.ts';
 import { openReplays, replay, yieldedCreations, type ReplayWrite } from './write-replay.ts';
@@ -67,7 +71,7 @@ export async function mirrorZone(
   const records = store.view;
   const write = createMirrorWriter(deps);
   const self = ownZone(records) ?? '';
-  let cursor: StreamCursor | undefined = cursorOf(records, zone);
+  let cursor: StreamCursor | undefined = cursorRecords.at(zone).read(records);
   const synced = new Map(Object.entries(syncedNamespacesOf(records, zone)));
   const lists = new Map<string, Map<string, { revision: number; uid: string }>>();
   const arriving = new Map<string, Arriving>();
@@ -92,9 +96,9 @@ export async function mirrorZone(
     const now: SyncedNamespaces = Object.fromEntries(
       [...synced].sort(([a], [b]) => (a < b ? -1 : 1)),
     );
-    const puts = syncedNamespacesPut(records, zone, now);
+    const puts = updateSyncedNamespaces(records, zone, now);
     const hasChanges = puts.length > 0 && cursor !== undefined;
-    return write.records(hasChanges ? [...puts, cursorPut(zone, cursor!)] : puts);
+    return write.records(hasChanges ? [...puts, cursorRecords.at(zone).put(cursor!)] : puts);
   };
   const setSynced = (namespace: string, term: number, epoch: number): Promise<void> => {
     synced.set(namespace, [term, epoch]);
@@ -265,7 +269,7 @@ export async function mirrorZone(
     const refused = await write.changes({
       teller: zone,
       changes: taken.map(({ change }) => change),
-      last: next === undefined || next === cursor ? [] : [cursorPut(zone, next)],
+      last: next === undefined || next === cursor ? [] : [cursorRecords.at(zone).put(next)],
       isAdopting: (namespace) => adopting.has(namespace),
     });
     cursor = next;

@@ -1,7 +1,9 @@
 // Unreplicated writes: writes of a former home zone that its successor never saw. They are recorded when the former
 // home zone returns, so that nothing is lost unnoticed.
 
-import type { KeyValue, StoreView } from '../../../../consensus/index.ts';
+import { z } from 'zod';
+import { defineRecords, type KeyValue, type StoreView } from '../../../../consensus/index.ts';
+import { isObject } from '../../../../runtime/index.ts';
 import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -19,21 +21,25 @@ export const unreplicatedPrefix = `${zonesPrefix}late`;
 /** Unreplicated writes are retained for a week. */
 const RETENTION_MS = 7 * 86_400_000;
 
-export interface UnreplicatedWrite {
+const objectSchema = z.custom<KubernetesObject>(isObject);
+
+const unreplicatedWriteSchema = z.object({
   /** The zone that took over as the home zone. */
-  readonly home: string;
-  readonly foundAtMs: number;
+  home: z.string(),
+  foundAtMs: z.number(),
   /** The object as the new home zone knew it; absent if it was created later, or that revision is compacted. */
-  readonly before?: KubernetesObject | undefined;
+  before: objectSchema.optional(),
   /** The object as it was in this zone; absent if it was deleted. */
-  readonly after?: KubernetesObject | undefined;
+  after: objectSchema.optional(),
   /** The revisions at which the store's history has `before` and `after`, with a Secret's data. Absent in 0.2.0. */
-  readonly revisions?: { readonly before: number; readonly after: number };
+  revisions: z.object({ before: z.number(), after: z.number() }).exactOptional(),
   /** Set if the object was created after the last revision that the new home zone had mirrored. */
-  readonly isNew?: true;
+  isNew: z.literal(true).exactOptional(),
   /** Why the write was not replayed at the new home zone; absent until a replay has been attempted. */
-  readonly why?: string;
-}
+  why: z.string().exactOptional(),
+});
+export type UnreplicatedWrite = Readonly<z.infer<typeof unreplicatedWriteSchema>>;
+const unreplicatedRecords = defineRecords(unreplicatedPrefix, unreplicatedWriteSchema);
 
 /** The fields that users write. */
 export function userFieldsOf(object: KubernetesObject): object {
@@ -116,10 +122,7 @@ export function findUnreplicatedWrites(
 export const storedUnreplicatedWrites = (
   records: StoreView,
 ): readonly (readonly [storeKey: string, edit: UnreplicatedWrite])[] =>
-  rangeOf(records, `${unreplicatedPrefix}/`).map(({ key, value }) => [
-    key.slice(unreplicatedPrefix.length),
-    JSON.parse(value) as UnreplicatedWrite,
-  ]);
+  [...unreplicatedRecords.list(records, '/')].map(([path, edit]) => [`/${path}`, edit]);
 
 /** Deletes the unreplicated writes whose retention has expired. */
 export const expiredUnreplicatedWrites = (records: StoreView, nowMs: number): readonly Change[] =>

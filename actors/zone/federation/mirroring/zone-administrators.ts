@@ -4,9 +4,8 @@
 // RoleBinding (`--no-admins`), nothing is granted.
 
 import type { Store, StoreView } from '../../../../consensus/index.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { charterKey, charterOf, spreadOf } from '../../../objects/federation/charter.ts';
+import { charterOf, charterRecord, spreadOf } from '../../../objects/federation/charter.ts';
 import {
   ADMINISTRATORS_BINDING,
   administratorsOf,
@@ -54,7 +53,7 @@ export const zoneAdministratorsController = (store: Pick<Store, 'view' | 'watch'
       key.name === ADMINISTRATORS_BINDING ? [workKey(key.namespace, key.name)] : [],
     watchRecords: (_view, concerned) => {
       const all = (): void => concerned(allKeys());
-      return watchAlways(store, charterKey, `${charterKey}\0`, { events: all, skipped: all });
+      return charterRecord.watch(store, all);
     },
     allKeys,
     reconcile: (view, key) => bindZones(view, store.view, parseWorkKey(key).namespace),

@@ -1,6 +1,6 @@
 // One step of the writers duty for one namespace: observes the volumes, then writes objects, the report and the charter.
 
-import type { Store } from '../../../../consensus/index.ts';
+import { unchangedKey, type Store } from '../../../../consensus/index.ts';
 import type { FederationLinks, Mesh } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ActorSystem, Clock, Logger, Random } from '../../../../runtime/index.ts';
@@ -26,7 +26,6 @@ import type { Note } from '../../duties/controller.ts';
 import { lockCompare, type DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { NOT_FENCED } from '../charter/takeover-rule.ts';
-import { unchanged } from '../charter/vote.ts';
 import { desiredPrimary, supportsReplication } from './primary-plan.ts';
 import { needsEvidence, nextPrimary, standbyReport } from './takeover-plan.ts';
 import type { FenceEvidence, StandbyObservation } from './takeover-plan.ts';
@@ -171,7 +170,7 @@ export function createNamespaceStep(
   let failure = '';
 
   const write = async (writes: readonly ObjectWrite[], report: ReturnType<typeof updateRecord>) => {
-    const compare = [lockCompare(deps.lock), unchanged(records, charterKey)];
+    const compare = [lockCompare(deps.lock), unchangedKey(records, charterKey)];
     const written = await objects.write(
       writes,
       { compare, success: report },

@@ -1,12 +1,16 @@
 // The duty that plays this zone's part in the replication of geo-replicated volumes, with a loop for each namespace.
 
 import type { Store } from '../../../../consensus/index.ts';
-import { createReconcileLoop, type Actor, type ReconcileLoop } from '../../../../runtime/index.ts';
+import {
+  loopGroup,
+  spawnLoop,
+  type Context,
+  type ReconcileLoop,
+} from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { charterKey, charterOf } from '../../../objects/federation/charter.ts';
+import { charterOf, charterRecord } from '../../../objects/federation/charter.ts';
 import { isGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import type { Objects } from '../../../objects/objects.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import {
   WORK_SUPERVISION,
   workName,
@@ -30,7 +34,7 @@ function namespacesOf({ store, objects }: Sources): ReadonlySet<string> {
 
 function watchNamespaces({ store, objects }: Sources, changed: () => void): () => void {
   const stops = [
-    watchAlways(store, charterKey, `${charterKey}\0`, { events: changed, skipped: changed }),
+    charterRecord.watch(store, changed),
     objects.view.watch(['PersistentVolume'], ({ object, previous }) => {
       if (
         [object, previous].some(
@@ -43,35 +47,34 @@ function watchNamespaces({ store, objects }: Sources, changed: () => void): () =
   return () => stops.forEach((stop) => stop());
 }
 
-const writersActor: Actor<never, () => void, WritersDependencies & { readonly lock: DutyLock }> = {
-  start: (args, { clock, random, log }) => {
-    const loops = new Map<string, ReconcileLoop>();
-    const track = (): void => {
-      const namespaces = namespacesOf(args);
-      for (const namespace of namespaces) {
-        if (loops.has(namespace)) continue;
-        const step = createNamespaceStep({ ...args, clock, random, log }, namespace);
-        const loop = createReconcileLoop({ clock, log }, async () => {
-          const delayMs = await step();
-          if (delayMs === 0 || namespacesOf(args).has(namespace)) return delayMs;
-          loops.delete(namespace);
-          loop.stop();
-          return undefined;
-        });
-        loops.set(namespace, loop);
-      }
-      loops.forEach((loop) => loop.wake());
-    };
-    const stopWatching = watchNamespaces(args, track);
-    track();
-    return () => {
-      stopWatching();
-      loops.forEach((loop) => loop.stop());
-    };
-  },
-  receive: (stop) => stop,
-  stopped: (stop) => stop(),
-};
+function startLoops(
+  args: WritersDependencies & { readonly lock: DutyLock },
+  { spawn, clock, random, log }: Context<never>,
+): readonly (() => void)[] {
+  const loops = new Map<string, ReconcileLoop>();
+  /** Part of each loop's name, because the previous loop of a namespace may still be stopping. */
+  let spawned = 0;
+  const startLoop = (namespace: string): ReconcileLoop => {
+    const step = createNamespaceStep({ ...args, clock, random, log }, namespace);
+    return spawnLoop(spawn, `${namespace}-${++spawned}`, {
+      step: async ({ stop }) => {
+        const delayMs = await step();
+        if (delayMs === 0 || namespacesOf(args).has(namespace)) return delayMs;
+        loops.delete(namespace);
+        stop();
+        return undefined;
+      },
+    });
+  };
+  const track = (): void => {
+    loops.forEach((loop) => loop.wake());
+    for (const namespace of namespacesOf(args)) {
+      if (!loops.has(namespace)) loops.set(namespace, startLoop(namespace));
+    }
+  };
+  track();
+  return [watchNamespaces(args, track)];
+}
 
 export const writersDuty = (deps: WritersDependencies): DutyDefinition => ({
   name: WRITERS_DUTY,
@@ -86,5 +89,10 @@ export const writersDuty = (deps: WritersDependencies): DutyDefinition => ({
     watch: (changed) => watchNamespaces(deps, changed),
   },
   spawn: (spawn, lock) =>
-    spawn(workName(WRITERS_DUTY, lock), writersActor, { ...deps, lock }, WORK_SUPERVISION),
+    spawn(
+      workName(WRITERS_DUTY, lock),
+      loopGroup,
+      (ctx) => startLoops({ ...deps, lock }, ctx),
+      WORK_SUPERVISION,
+    ),
 });

@@ -4,9 +4,8 @@
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
-import type { AlertSeverity } from '../../../kinds/skein/alert-receiver-fields.ts';
 import type { ZoneOutage } from '../../../objects/federation/failover-records.ts';
-import type { Evidence, Impact, Remedy, Subject } from '../../../objects/health/finding.ts';
+import type { Finding, Subject } from '../../../objects/health/finding.ts';
 import type { ZoneRoutes } from '../../../objects/ingress/route-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 
@@ -27,26 +26,14 @@ export type LogSource =
     }
   | { readonly namespace: string; readonly job: string };
 
-/** A symptom without its subject. */
-export interface Problem {
-  /** Alerts with the same rule and namespace are sent together. Silences name rules. */
-  readonly rule: string;
-  readonly impact: Impact;
-  /** Default: warning. */
-  readonly severity?: AlertSeverity;
-  /** Names the subject and its problem, in one line. */
-  readonly title: string;
-  readonly why?: string | undefined;
-  readonly evidence?: readonly Evidence[];
-  readonly remedies: readonly Remedy[];
-  readonly machines?: readonly string[] | undefined;
+/** A finding with what the diagnoser needs to follow it to its cause, and to time its alert. */
+export interface Symptom extends Finding {
   readonly log?: LogSource | undefined;
   /** An unschedulable pod, for which the scheduler's verdicts are evidence. */
   readonly pendingPod?: Stored<'Pod'>;
   /** If one of these objects has a symptom, this symptom is its consequence. */
   readonly causes?: readonly Subject[];
-  /** When the symptom began; undefined if unknown. */
-  readonly sinceMs?: number | undefined;
+
   /** Before this time the symptom is normal, as while a pod starts. Default: it is never normal. */
   readonly normalUntilMs?: number;
   /** The symptom becomes an alert when it has lasted this long. */
@@ -55,7 +42,8 @@ export interface Problem {
   readonly untilMs?: number | undefined;
 }
 
-export type Symptom = Problem & Subject;
+/** A symptom without its subject. */
+export type Problem = Omit<Symptom, keyof Subject>;
 
 /** Everything that symptoms are read from. */
 export interface Observations {

@@ -4,15 +4,15 @@
 //     ^--exponential backoff-- failed, with an Event on the Ingress --'
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
-import { ok, randomUuid, requestedWaitMs, wait } from '../../../../runtime/index.ts';
-import type {
-  Actor,
-  Clock,
-  Context,
-  Random,
-  Result,
-  SkeinError,
+import {
+  asSkeinError,
+  failed,
+  ok,
+  randomUuid,
+  requestedWaitMs,
+  wait,
 } from '../../../../runtime/index.ts';
+import type { LoopDefinition, Result, SkeinError, StepContext } from '../../../../runtime/index.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { dnsResponse } from '../../../objects/global-dns/dns-challenges.ts';
 import { authorityOf } from '../../../objects/ingress/acme-authority.ts';
@@ -23,10 +23,10 @@ import {
 } from '../../../objects/ingress/acme-challenges.ts';
 import type { RouteWatch } from '../../../objects/ingress/route-watch.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
-import { lockCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import { lockCompare, loopWork } from '../../duties/duty.ts';
 import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
-import type { AcmeCertificate, AcmeChallenge, AcmeClient, RenewalWindow } from './acme-client.ts';
+import type { AcmeCertificate, AcmeChallenge, AcmeClient } from './acme-client.ts';
 import { accessTo, ACME_RETRY, acmeRequests, type AcmeRequest } from './certificate-requests.ts';
 import type { CertificateZones } from './certificate-zones.ts';
 import { afterCheck, afterOrder, nextStep, recordFor } from './issuance-schedule.ts';
@@ -49,67 +49,38 @@ interface AcmeArguments {
   readonly lock: DutyLock;
 }
 
-type AcmeMessage =
-  | { readonly type: 'changed' }
-  | { readonly type: 'reconcile' }
-  | { readonly type: 'noted' }
-  | {
-      readonly type: 'checked';
-      readonly request: AcmeRequest;
-      readonly outcome: Result<RenewalWindow | undefined>;
-    }
-  | { readonly type: 'done'; readonly request: AcmeRequest; readonly outcome: Result<void> };
-
 interface AcmeState extends AcmeArguments {
   /** By NAMESPACE/NAME of the Secret and its hosts, so that a changed request is tried at once. */
   readonly records: Map<string, IssuanceRecord>;
   /** The omissions that have been reported in an Event. */
   reported: ReadonlySet<string>;
-  readonly stop: () => void;
+
   /** Namespaces take turns, in the order of their names. */
   lastNamespace: string;
-  isBusy: boolean;
 }
-
-type Ctx = Context<AcmeMessage>;
 
 const keyOf = ({ namespace, secret, hosts, server }: AcmeRequest): string =>
   `${namespace}/${secret} ${hosts.join()} ${server}`;
 
-const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
-  start: (args, ctx) => {
-    const kinds = ['Ingress', 'IngressClass', 'Secret'] as const;
-    const changed = (): void => ctx.self.tell({ type: 'changed' });
-    const stops = [
-      args.objects.view.watch(kinds, changed),
-      args.zones.watch(changed),
-      args.routes.watch({ outdated: () => undefined, problemsChanged: changed }),
-    ];
-    const stop = (): void => stops.forEach((one) => one());
-    ctx.self.tell({ type: 'reconcile' });
-    return {
-      ...args,
-      records: new Map(),
-      reported: new Set(),
-      stop,
-      lastNamespace: '',
-      isBusy: false,
-    };
-  },
-  receive: (state, message, ctx) => {
-    if (message.type === 'changed') ctx.after('reconcile', SETTLE_MS, { type: 'reconcile' });
-    else if (message.type === 'reconcile') checkCertificates(state, ctx);
-    else if (message.type === 'checked') checked(state, message, ctx);
-    else if (message.type === 'done') done(state, message, ctx);
-    return state;
-  },
-  stopped: ({ stop }) => stop(),
-};
+function acmeLoop(args: AcmeArguments): LoopDefinition {
+  const state: AcmeState = { ...args, records: new Map(), reported: new Set(), lastNamespace: '' };
+  return {
+    watch: ({ debounce }) => {
+      const changed = (): void => debounce(SETTLE_MS);
+      return [
+        args.objects.view.watch(['Ingress', 'IngressClass', 'Secret'], changed),
+        args.zones.watch(changed),
+        args.routes.watch({ outdated: () => undefined, problemsChanged: changed }),
+      ];
+    },
+    step: (ctx) => checkCertificates(state, ctx),
+  };
+}
 
-function checkCertificates(state: AcmeState, ctx: Ctx): void {
-  if (state.isBusy) return;
-  const { clock, random } = ctx;
-  const { objects, records, client } = state;
+/** Orders or checks one certificate. Resolves with the delay until the next one is due. */
+async function checkCertificates(state: AcmeState, ctx: StepContext): Promise<number> {
+  const { clock } = ctx;
+  const { objects, records } = state;
   const nowMs = clock.monotonicMs();
   const all = acmeRequests(
     objects.view,
@@ -117,7 +88,7 @@ function checkCertificates(state: AcmeState, ctx: Ctx): void {
     state.routes.table(),
     state.zones.canValidateByDns,
   );
-  reportOmissions(state, all, ctx);
+  await reportOmissions(state, all, ctx);
   const requests = all.filter((request) => state.zones.orderedBy(request) === undefined);
   const keys = new Set(requests.map(keyOf));
   for (const [key, { heldUntilMs }] of records) {
@@ -132,34 +103,21 @@ function checkCertificates(state: AcmeState, ctx: Ctx): void {
     orders.find(({ request }) => `${request.namespace}/` > `${state.lastNamespace}/`) ??
     orders[0] ??
     due[0];
-  if (next === undefined) {
-    const soonestMs = steps.reduce((ms, { atMs }) => Math.min(ms, atMs - nowMs), CHECK_INTERVAL_MS);
-    ctx.after('reconcile', soonestMs, { type: 'reconcile' });
-    return;
-  }
-  const { request, action } = next;
-  state.isBusy = true;
-  if (action === 'check') {
-    const access = accessTo(request, objects.view);
-    ctx.run(
-      async (signal) =>
-        access.ok ? client.renewalWindow(access.value, request.certificate!, signal) : access,
-      (outcome) => ({ type: 'checked', request, outcome }),
-    );
-    return;
-  }
-  state.lastNamespace = request.namespace;
-  ctx.run(
-    (signal) => obtain(state, request, { clock, random, signal }),
-    (outcome) => ({ type: 'done', request, outcome }),
-  );
+  if (next === undefined)
+    return steps.reduce((ms, { atMs }) => Math.min(ms, atMs - nowMs), CHECK_INTERVAL_MS);
+  await (next.action === 'check' ? checkRenewal : orderCertificate)(state, next.request, ctx);
+  return 0;
 }
 
 const recordOf = ({ records }: AcmeState, request: AcmeRequest): IssuanceRecord =>
   recordFor(request, records.get(keyOf(request)));
 
 /** Writes an Event about each Ingress with hosts for which this zone orders nothing. */
-function reportOmissions(state: AcmeState, requests: readonly AcmeRequest[], ctx: Ctx): void {
+async function reportOmissions(
+  state: AcmeState,
+  requests: readonly AcmeRequest[],
+  ctx: StepContext,
+): Promise<void> {
   // An Ingress has one Event for each reason, so all its hosts share a message.
   const byIngress = new Map<string | undefined, readonly AcmeRequest[]>();
   for (const request of requests) {
@@ -186,23 +144,23 @@ function reportOmissions(state: AcmeState, requests: readonly AcmeRequest[], ctx
   });
   const fresh = notes.filter(({ id }) => !state.reported.has(id));
   state.reported = new Set(notes.map(({ id }) => id));
-  if (fresh.length === 0) return;
-  ctx.run(
-    async () => {
-      for (const { request, reason, message } of fresh)
-        await note(state, request, reason, message, ctx);
-      return ok(undefined);
-    },
-    () => ({ type: 'noted' }),
-  );
+  for (const { request, reason, message } of fresh)
+    await note(state, request, reason, message, ctx);
 }
 
-function checked(
+const asFailure = (error: unknown): Result<never> => failed(asSkeinError(error));
+
+async function checkRenewal(
   state: AcmeState,
-  { request, outcome }: Extract<AcmeMessage, { type: 'checked' }>,
-  ctx: Ctx,
-): void {
-  state.isBusy = false;
+  request: AcmeRequest,
+  ctx: StepContext,
+): Promise<void> {
+  const access = accessTo(request, state.objects.view);
+  const outcome = access.ok
+    ? await state.client
+        .renewalWindow(access.value, request.certificate!, ctx.signal)
+        .catch(asFailure)
+    : access;
   if (!outcome.ok) {
     const fields = { hosts: request.hosts.join(', '), why: outcome.error.message };
     ctx.log.warn('cannot read the renewal information of a certificate', fields);
@@ -211,15 +169,15 @@ function checked(
   const window = outcome.ok ? outcome.value : undefined;
   const record = afterCheck(recordOf(state, request), request, window, now, ctx.random.float());
   state.records.set(keyOf(request), record);
-  ctx.self.tell({ type: 'reconcile' });
 }
 
-function done(
+async function orderCertificate(
   state: AcmeState,
-  { request, outcome }: Extract<AcmeMessage, { type: 'done' }>,
-  ctx: Ctx,
-): void {
-  state.isBusy = false;
+  request: AcmeRequest,
+  ctx: StepContext,
+): Promise<void> {
+  state.lastNamespace = request.namespace;
+  const outcome = await obtain(state, request, ctx).catch(asFailure);
   const error = outcome.ok ? undefined : outcome.error;
   const record = afterOrder(recordOf(state, request), request, error, ctx.clock.monotonicMs());
   state.records.set(keyOf(request), record);
@@ -231,22 +189,15 @@ function done(
     const why = error.message;
     ctx.log.warn('no certificate has come from the ACME server; retrying', { hosts, why });
   }
-  ctx.self.tell({ type: 'reconcile' });
-}
-
-interface IssuanceDependencies {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly signal: AbortSignal;
 }
 
 async function obtain(
   args: AcmeArguments,
   request: AcmeRequest,
-  means: IssuanceDependencies,
+  ctx: StepContext,
 ): Promise<Result<void>> {
   const { client } = args;
-  const key = await accountKey(args, request, means);
+  const key = await accountKey(args, request, ctx);
   if (!key.ok) return key;
   const access = accessTo(request, args.objects.view);
   const publishChallenges = async (challenges: readonly AcmeChallenge[]): Promise<Result<void>> => {
@@ -256,35 +207,28 @@ async function obtain(
         wildcard === undefined ? [token, answer] : dnsResponse(wildcard, token, answer),
       ),
     );
-    const put = await putSecret(args, ACME_NAMESPACE, CHALLENGES_SECRET, 'Opaque', data, means);
+    const put = await putSecret(args, ACME_NAMESPACE, CHALLENGES_SECRET, 'Opaque', data, ctx);
     if (!put.ok) return put;
     const { namespace } = request;
     if (args.zones.isMirrored(namespace)) {
-      const copy = await putSecret(args, namespace, CHALLENGES_SECRET, 'Opaque', data, means);
+      const copy = await putSecret(args, namespace, CHALLENGES_SECRET, 'Opaque', data, ctx);
       if (!copy.ok) return copy;
       const { resourceVersion } =
         args.objects.view.get('Secret', namespace, CHALLENGES_SECRET)?.metadata ?? {};
-      await args.zones.mirrored(namespace, Number(resourceVersion ?? 0), means.clock);
+      await args.zones.mirrored(namespace, Number(resourceVersion ?? 0), ctx.clock);
     }
-    await wait(means.clock, SPREAD_MS);
+    await wait(ctx.clock, SPREAD_MS);
     return put;
   };
   const { hosts, certificate } = request;
   const ordered = access.ok
-    ? await client.order(
-        access.value,
-        key.value,
-        hosts,
-        publishChallenges,
-        means.signal,
-        certificate,
-      )
+    ? await client.order(access.value, key.value, hosts, publishChallenges, ctx.signal, certificate)
     : access;
-  const stored = ordered.ok ? await storeCertificate(args, request, ordered.value, means) : ordered;
+  const stored = ordered.ok ? await storeCertificate(args, request, ordered.value, ctx) : ordered;
   const message = stored.ok
     ? `Secret ${request.secret} has a certificate for ${request.hosts.join(', ')}`
     : `${stored.error.message} (${retryHint(stored.error)})`;
-  await note(args, request, stored.ok ? 'CertificateIssued' : 'CertificateFailed', message, means);
+  await note(args, request, stored.ok ? 'CertificateIssued' : 'CertificateFailed', message, ctx);
   return stored;
 }
 
@@ -299,7 +243,7 @@ const storeCertificate = (
   args: AcmeArguments,
   { namespace, secret }: AcmeRequest,
   { chain, key }: AcmeCertificate,
-  means: IssuanceDependencies,
+  ctx: StepContext,
 ): Promise<Result<void>> =>
   putSecret(
     args,
@@ -307,20 +251,20 @@ const storeCertificate = (
     secret,
     'kubernetes.io/tls',
     { 'tls.crt': chain, 'tls.key': key },
-    means,
+    ctx,
   );
 
 /** There is one account for each authority, whichever peer holds this duty. */
 async function accountKey(
   args: AcmeArguments,
   { server }: AcmeRequest,
-  means: IssuanceDependencies,
+  ctx: StepContext,
 ): Promise<Result<string>> {
   const name = `${ACCOUNT_SECRET}-${new URL(server).hostname.replace(/[^a-z0-9.-]/g, '-')}`;
   const known = args.objects.view.get('Secret', ACME_NAMESPACE, name)?.data?.['key'];
   if (known !== undefined) return ok(Buffer.from(known, 'base64').toString());
   const key = args.client.createKey();
-  const put = await putSecret(args, ACME_NAMESPACE, name, 'Opaque', { key }, means);
+  const put = await putSecret(args, ACME_NAMESPACE, name, 'Opaque', { key }, ctx);
   return put.ok ? ok(key) : put;
 }
 
@@ -330,7 +274,7 @@ async function putSecret(
   name: string,
   type: string,
   texts: Readonly<Record<string, string>>,
-  { clock, random }: IssuanceDependencies,
+  { clock, random }: StepContext,
 ): Promise<Result<void>> {
   const entries = Object.entries(texts);
   const data = Object.fromEntries(
@@ -351,7 +295,7 @@ async function note(
   { ingress }: AcmeRequest,
   reason: 'CertificateIssued' | 'CertificateAwaited' | 'CertificateFailed' | 'CertificateNotAsked',
   message: string,
-  { clock, random }: Omit<IssuanceDependencies, 'signal'>,
+  { clock, random }: StepContext,
 ): Promise<void> {
   const type =
     reason === 'CertificateIssued' || reason === 'CertificateAwaited' ? 'Normal' : 'Warning';
@@ -382,11 +326,5 @@ export const acmeDuty = (
     exists: () => objects.view.list('IngressClass').some((one) => authorityOf(one) !== undefined),
     watch: (changed) => objects.view.watch(['IngressClass'], changed),
   },
-  spawn: (spawn, lock) =>
-    spawn(
-      workName(NAME, lock),
-      acmeActor,
-      { objects, client, routes, zones, lock },
-      WORK_SUPERVISION,
-    ),
+  spawn: loopWork(NAME, (lock) => acmeLoop({ objects, client, routes, zones, lock })),
 });

@@ -1,14 +1,13 @@
 // ACME in a spread namespace: the home zone orders the certificates, and waits until the other zones have the challenges.
 
-import { prefixEnd, type Store } from '../../../../consensus/index.ts';
+import type { Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
-import { charterKey, spreadOf } from '../../../objects/federation/charter.ts';
+import { charterRecord, spreadOf } from '../../../objects/federation/charter.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { askWhetherMirrored } from '../../../objects/federation/mirror-progress.ts';
 import { canValidateByDns } from '../../../objects/global-dns/dns-challenges.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { AcmeRequest } from './certificate-requests.ts';
 
 /** How often a reachable zone is asked whether it has the challenges. Each request waits for a second. */
@@ -54,7 +53,6 @@ export function createCertificateZones(
       });
       await Promise.all(waits);
     },
-    watch: (changed) =>
-      watchAlways(store, charterKey, prefixEnd(charterKey), { events: changed, skipped: changed }),
+    watch: (changed) => charterRecord.watch(store, changed),
   };
 }

@@ -1,7 +1,7 @@
 // The Gateway controller: bootstraps the GatewayClass `skein`, maintains the status of Gateways, classes and routes,
 // and records claims.
 
-import { levelKey, type StoreView } from '../../../../consensus/index.ts';
+import { absentKey, levelKey, watchKey, type StoreView } from '../../../../consensus/index.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { KindId, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
@@ -26,7 +26,6 @@ import {
 } from '../../../objects/ingress/ingress-readiness.ts';
 import { changesRoutes } from '../../../objects/ingress/route-watch.ts';
 import type { ClaimStore, RouteWatch, ZoneRoutes } from '../../../objects/ingress/route-watch.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { PortWatch } from '../../../objects/routing/port-watch.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
@@ -93,7 +92,7 @@ function planBootstrap(
   if (records.get(BOOTSTRAPPED_KEY) !== undefined || view.kinds().stored(kind) === undefined)
     return NO_PLAN;
   const also = {
-    compare: [{ target: 'create', key: BOOTSTRAPPED_KEY, is: '=', to: 0 }],
+    compare: [absentKey(BOOTSTRAPPED_KEY)],
     success: [{ type: 'put', key: BOOTSTRAPPED_KEY, value: CLASS }],
   } as const;
   if (view.get(kind, '', CLASS) !== undefined) return { writes: [], also };
@@ -198,7 +197,7 @@ export function gatewayController(
       const stops = [
         ports.watch(() => concerned(allKeys(view))),
         remote.watch(() => concerned(keysOfKind(view, 'Gateway'))),
-        watchAlways(store, levelKey, `${levelKey}\0`, { events: raised, skipped: raised }),
+        watchKey(store, levelKey, raised),
       ];
       return () => stops.forEach((stop) => stop());
     },

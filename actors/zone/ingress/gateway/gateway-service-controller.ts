@@ -22,9 +22,8 @@ import {
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import { isOurs, isProtocolServed } from '../../../objects/ingress/gateway/gateway-listeners.ts';
 import { servingAddressesOf } from '../../../objects/ingress/ingress-readiness.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { familyOf } from '../../../objects/routing/range-rules.ts';
-import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
+import { networkOf, networkRecord } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { allocateAddresses, releaseAddresses } from '../../../objects/routing/service-addresses.ts';
 import { SERVICE_LABEL } from '../../../objects/routing/service-slices.ts';
@@ -296,7 +295,7 @@ export const gatewayServiceController = (store: Pick<Store, 'view' | 'watch'>): 
   },
   watchRecords: (view, concerned) => {
     const changed = (): void => concerned(allKeys(view));
-    return watchAlways(store, networkKey, `${networkKey}\0`, { events: changed, skipped: changed });
+    return networkRecord.watch(store, changed);
   },
   allKeys,
   reconcile: (view, key, moment) => reconcile(view, store.view, key, moment),

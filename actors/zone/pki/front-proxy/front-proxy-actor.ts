@@ -1,17 +1,11 @@
 // The duty that creates the front-proxy Secret, and renews it before its certificate expires.
 
-import {
-  createReconcileLoop,
-  failed,
-  ok,
-  randomUuid,
-  SkeinError,
-} from '../../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts';
+import type { LoopDefinition, Result, StepContext } from '../../../../runtime/index.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { FRONT_PROXY, frontProxySecret } from '../../../objects/routing/services/front-proxy.ts';
-import { lockCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import { lockCompare, loopWork } from '../../duties/duty.ts';
 import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 
@@ -36,7 +30,7 @@ interface FrontProxyArguments {
 
 async function ensureSecret(
   { objects, make, lock }: FrontProxyArguments,
-  ctx: Pick<Context<never>, 'clock' | 'random'>,
+  ctx: StepContext,
 ): Promise<Result<unknown>> {
   const { namespace, name } = FRONT_PROXY;
   const found = objects.view.get('Secret', namespace, name);
@@ -58,29 +52,22 @@ async function ensureSecret(
   return objects.write([write], also, { type: 'duty', duty: NAME });
 }
 
-const frontProxyActor: Actor<never, () => void, FrontProxyArguments> = {
-  start: (args, ctx) => {
-    const loop = createReconcileLoop(ctx, async () => {
-      const outcome = await ensureSecret(args, ctx);
-      if (outcome.ok) return DAY_MS;
-      ctx.log.debug('failed to write the front-proxy Secret; retrying', {
-        why: outcome.error.message,
-      });
-      return RETRY_MS;
+const frontProxyLoop = (args: FrontProxyArguments): LoopDefinition => ({
+  startAfterMs: START_DELAY_MS,
+  watch: ({ wake }) => [
+    args.objects.view.watch(['Secret'], ({ key }) => {
+      if (key.name === FRONT_PROXY.name && key.namespace === FRONT_PROXY.namespace) wake();
+    }),
+  ],
+  step: async (ctx) => {
+    const outcome = await ensureSecret(args, ctx);
+    if (outcome.ok) return DAY_MS;
+    ctx.log.debug('failed to write the front-proxy Secret; retrying', {
+      why: outcome.error.message,
     });
-    const stopWatching = args.objects.view.watch(['Secret'], ({ key }) => {
-      if (key.name === FRONT_PROXY.name && key.namespace === FRONT_PROXY.namespace) loop.wake();
-    });
-    const first = ctx.clock.setTimer(START_DELAY_MS, loop.wake);
-    return () => {
-      first.cancel();
-      stopWatching();
-      loop.stop();
-    };
+    return RETRY_MS;
   },
-  receive: (stop) => stop,
-  stopped: (stop) => stop(),
-};
+});
 
 export const frontProxyDuty = (objects: Objects, make: MakeFrontProxyKeys): DutyDefinition => ({
   name: NAME,
@@ -89,6 +76,5 @@ export const frontProxyDuty = (objects: Objects, make: MakeFrontProxyKeys): Duty
     kind !== 'Secret' || (namespace === FRONT_PROXY.namespace && name === FRONT_PROXY.name)
       ? undefined
       : `the duty ${NAME} may not write any other Secret`,
-  spawn: (spawn, lock) =>
-    spawn(workName(NAME, lock), frontProxyActor, { objects, make, lock }, WORK_SUPERVISION),
+  spawn: loopWork(NAME, (lock) => frontProxyLoop({ objects, make, lock })),
 });

@@ -1,28 +1,33 @@
 // Rotates the cluster's certificate authority step by step, on the leader. Each step is one transaction, so the next
 // leader can continue from there.
 
-import type { KeyValue, Operation, Store } from '../../../../consensus/index.ts';
+import {
+  atRevision,
+  watchPrefix,
+  type KeyValue,
+  type Operation,
+  type Store,
+} from '../../../../consensus/index.ts';
 import { seal, type PeerId } from '../../../../mesh/index.ts';
-import type { Clock, Logger, Timer } from '../../../../runtime/index.ts';
+import type { Clock, Logger, LoopDefinition } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { authorityPurpose, encodeAuthority, type Authority } from '../certificate-authority.ts';
 import { base64 } from '../base64.ts';
 import { isAgeing, type createAuthority, type prolongAuthority } from '../new-authority.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import {
   authorityEnd,
   authorityPrefix,
   clusterKey,
-  parseCluster,
-  parsePeer,
+  clusterRecord,
+  decodePeer,
   peerKey,
-  peersEnd,
-  peersPrefix,
   rotationKey,
+  rotationRecord,
   stepsEnd,
   stepsPrefix,
+  storedPeers,
 } from '../records.ts';
-import type { ClusterRecord, RotationRequest } from '../records.ts';
+import type { ClusterRecord, RotationAction } from '../records.ts';
 import { generationOf } from '../x509-authority.ts';
 import { nextMove, publishedApis, stepTaken, type RotationMove } from './rotation.ts';
 
@@ -45,50 +50,28 @@ export interface RotationLeaderOptions {
   readonly isAlive: (peer: PeerId) => boolean;
 }
 
-/** Watches until the returned function is called. */
-export function leadRotation(options: RotationLeaderOptions): () => void {
-  const { store, clock, log } = options;
-  let isMoving = false;
-  let isStopped = false;
-  let again: Timer | undefined;
-
-  const check = (): void => {
-    again?.cancel();
-    if (isStopped || isMoving || store.status().role !== 'leader') return;
-    const at = rotationStateOf(store);
-    if (at === undefined) return;
-    const { cluster, request } = at;
-    const isOld = isAgeing(cluster.apiAuthority, clock.wallMs());
-    const move = nextMove(cluster, request?.wish, isTaken(options, cluster), isOld);
-    const isQuiet = request === undefined && cluster.next === undefined && !isOld;
-    again = clock.setTimer(isQuiet ? IDLE_INTERVAL_MS : RETRY_MS, check);
-    if (move === undefined) return;
-    isMoving = true;
-    const made = applyMove(options, at, move).catch((error: unknown) => {
-      log.error('failed to rotate the certificate authority', { why: String(error) });
-      return false;
-    });
-    void made.then((isDone) => {
-      isMoving = false;
-      if (!isDone) return;
+export function rotationLeader(options: RotationLeaderOptions): LoopDefinition {
+  const { store, clock } = options;
+  return {
+    watch: ({ wake }) => [
+      store.onStatus(wake),
+      rotationRecord.watch(store, wake),
+      clusterRecord.watch(store, wake),
+      watchPrefix(store, stepsPrefix, wake),
+    ],
+    step: async ({ log }) => {
+      const at = store.status().role === 'leader' ? rotationStateOf(store) : undefined;
+      if (at === undefined) return undefined;
+      const { cluster, request } = at;
+      const isOld = isAgeing(cluster.apiAuthority, clock.wallMs());
+      const move = nextMove(cluster, request, isTaken(options, cluster), isOld);
+      const isQuiet = request === undefined && cluster.next === undefined && !isOld;
+      if (move === undefined) return isQuiet ? IDLE_INTERVAL_MS : RETRY_MS;
+      if (!(await applyMove(options, at, move))) return RETRY_MS;
       if (move.type === 'prolong') log.info('renewed the certificate of the certificate authority');
       else log.info("rotating the cluster's certificate authority", { ...move });
-      check();
-    });
-  };
-
-  const watcher = { events: check, skipped: check };
-  const stops = [
-    store.onStatus(check),
-    watchAlways(store, rotationKey, `${rotationKey}\0`, watcher),
-    watchAlways(store, clusterKey, `${clusterKey}\0`, watcher),
-    watchAlways(store, stepsPrefix, stepsEnd, watcher),
-  ];
-  check();
-  return () => {
-    isStopped = true;
-    again?.cancel();
-    stops.forEach((stop) => stop());
+      return 0;
+    },
   };
 }
 
@@ -96,24 +79,22 @@ interface RotationState {
   readonly kv: KeyValue;
   readonly cluster: ClusterRecord;
   readonly requestKv: KeyValue | undefined;
-  readonly request: RotationRequest | undefined;
+  readonly request: RotationAction | undefined;
 }
 
 function rotationStateOf({ view }: Pick<Store, 'view'>): RotationState | undefined {
   const kv = view.get(clusterKey);
   if (kv === undefined) return undefined;
   const requestKv = view.get(rotationKey);
-  const request = requestKv && (JSON.parse(requestKv.value) as RotationRequest);
-  return { kv, cluster: parseCluster(kv.value), requestKv, request };
+  const request = requestKv && rotationRecord.decode(requestKv).wish;
+  return { kv, cluster: clusterRecord.decode(kv), requestKv, request };
 }
 
 /** A peer that is dead now applies all steps at once when it returns. */
 function isTaken({ store, isAlive }: RotationLeaderOptions, { next }: ClusterRecord): boolean {
   if (next === undefined) return false;
   const taken = stepTaken(next);
-  return store.view
-    .range(peersPrefix, peersEnd)
-    .kvs.map(({ value }) => parsePeer(value))
+  return storedPeers(store.view)
     .filter(({ peer, endedAtMs }) => endedAtMs === undefined && isAlive(peer))
     .every(({ peer }) => store.view.get(`${stepsPrefix}${peer}`)?.value === taken);
 }
@@ -136,7 +117,7 @@ async function applyMove(
   const written = await objects.write(
     changed.cluster === undefined ? [] : publication(options, changed.cluster),
     {
-      compare: pinned.map(({ key, modRevision: to }) => ({ target: 'mod', key, is: '=', to })),
+      compare: pinned.map(({ key, modRevision: to }) => atRevision(key, to)),
       success: [
         ...changed.operations,
         ...(changed.cluster === undefined ? [] : [put(clusterKey, changed.cluster)]),
@@ -216,7 +197,7 @@ function resealed({ store }: RotationLeaderOptions, authority: Authority): Omit<
   const operations = boxes.map(({ key }): Operation => {
     const record = store.view.get(peerKey(key.slice(authorityPrefix.length)));
     if (record === undefined) return { type: 'delete', key };
-    const to = Buffer.from(parsePeer(record.value).sealingKey, 'base64');
+    const to = Buffer.from(decodePeer(record).sealingKey, 'base64');
     const value = base64(seal(to, authorityPurpose, encodeAuthority(authority)));
     return { type: 'put', key, value };
   });

@@ -1,20 +1,18 @@
 // Records an administrator's request to rotate the certificate authority, and reports the rotation's progress.
 
-import { hasLevelFeature, type KeyValue, type Store } from '../../../../consensus/index.ts';
+import { hasLevelFeature, unchangedKey, type Store } from '../../../../consensus/index.ts';
 import type { Mesh, PeerId } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Behalf } from '../../../objects/store/write-origin.ts';
 import { inNameOf } from '../../../objects/store/object-store.ts';
 import {
-  clusterKey,
-  parseCluster,
-  parsePeer,
-  peersEnd,
-  peersPrefix,
+  clusterRecord,
+  storedPeers,
   rotationKey,
+  rotationRecord,
   stepsPrefix,
 } from '../records.ts';
-import type { ClusterRecord, PublicAuthority, RotationStep, RotationRequest } from '../records.ts';
+import type { ClusterRecord, PublicAuthority, RotationAction, RotationStep } from '../records.ts';
 import { stepTaken } from './rotation.ts';
 
 export type TrustedCluster = PublicAuthority & Pick<ClusterRecord, 'next'>;
@@ -35,22 +33,6 @@ interface RotationDependencies {
   readonly mesh: Pick<Mesh, 'self' | 'member'>;
 }
 
-/** Parses the cluster's record once for each of its revisions. */
-export function lastRead(
-  read: () => KeyValue | undefined,
-  otherwise: () => TrustedCluster,
-): () => TrustedCluster {
-  let known: { readonly revision: number; readonly cluster: TrustedCluster } | undefined;
-  return () => {
-    const kv = read();
-    if (kv === undefined) return otherwise();
-    if (known?.revision !== kv.modRevision) {
-      known = { revision: kv.modRevision, cluster: parseCluster(kv.value) };
-    }
-    return known.cluster;
-  };
-}
-
 export function rotationStatus(
   deps: RotationDependencies | undefined,
   { next }: TrustedCluster,
@@ -60,9 +42,7 @@ export function rotationStatus(
   const isAlive = (peer: PeerId): boolean =>
     peer === mesh.self || mesh.member(peer)?.status === 'alive';
   const taken = stepTaken(next);
-  const late = store.view
-    .range(peersPrefix, peersEnd)
-    .kvs.map(({ value }) => parsePeer(value))
+  const late = storedPeers(store.view)
     .filter(({ endedAtMs }) => endedAtMs === undefined)
     .filter(({ peer }) => store.view.get(`${stepsPrefix}${peer}`)?.value !== taken);
   const namesOf = (peers: typeof late): readonly string[] => peers.map(({ name }) => name);
@@ -79,13 +59,12 @@ export function rotationStatus(
  * progress changes nothing.
  */
 export async function requestRotation(
-  requested: RotationRequest['wish'],
+  requested: RotationAction,
   deps: RotationDependencies,
   behalf: Behalf,
 ): Promise<Result<void>> {
   const { view, transact } = deps.store;
-  const kv = view.get(clusterKey);
-  const cluster = kv && parseCluster(kv.value);
+  const cluster = clusterRecord.read(view);
   if (requested === 'begin' && cluster?.next !== undefined) return ok(undefined);
   if (!hasLevelFeature(view, 'new-authority')) {
     const sentence =
@@ -96,11 +75,11 @@ export async function requestRotation(
     const refusal = whyNotFinished(cluster, deps);
     if (refusal !== undefined) return failed(new SkeinError('forbidden', refusal));
   }
-  const known = view.get(rotationKey);
+
   const written = await transact(
     {
-      compare: [{ target: 'mod', key: rotationKey, is: '=', to: known?.modRevision ?? 0 }],
-      success: [{ type: 'put', key: rotationKey, value: JSON.stringify({ wish: requested }) }],
+      compare: [unchangedKey(view, rotationKey)],
+      success: [rotationRecord.put({ wish: requested })],
     },
     inNameOf(behalf),
   );

@@ -11,7 +11,7 @@
 
 import type { Authority, AuthorityKeys } from '../certificate-authority.ts';
 import { isFor, isSameAuthority } from '../x509-authority.ts';
-import type { ClusterRecord, PublicAuthority, RotationStep, RotationRequest } from '../records.ts';
+import type { ClusterRecord, PublicAuthority, RotationStep, RotationAction } from '../records.ts';
 
 export type RotationMove =
   | { readonly type: 'begin' }
@@ -28,7 +28,7 @@ export type RotationMove =
  */
 export function nextMove(
   { next }: Pick<ClusterRecord, 'next'>,
-  requested: RotationRequest['wish'] | undefined,
+  requested: RotationAction | undefined,
   isTaken: boolean,
   isOld = false,
 ): RotationMove | undefined {

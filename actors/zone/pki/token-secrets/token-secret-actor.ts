@@ -3,8 +3,8 @@
 //   a Secret, its account or the cluster's authority changes --> queued --> signed and written, one Secret at a time
 
 import type { Store } from '../../../../consensus/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, spawnQueue } from '../../../../runtime/index.ts';
+import type { QueueDefinition, Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import type { ObjectChange, Objects, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
@@ -13,10 +13,10 @@ import { ACCOUNT_NAME_KEY, isTokenSecret } from '../../../objects/pki/token-secr
 import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 import { deletionOf, isEnding } from '../../../objects/finalizers.ts';
 import { parseWorkKey, workKey, type Moment } from '../../duties/controller.ts';
-import { lockCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
+import { lockCompare, workName } from '../../duties/duty.ts';
 import type { DutyDefinition, DutyNeed, DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
-import { clusterKey } from '../records.ts';
+import { clusterRecord } from '../records.ts';
 import { filledSecret, stepFor } from './token-secret-step.ts';
 
 const NAME = 'token-secrets';
@@ -32,19 +32,6 @@ export interface TokenSecretDependencies {
 
 interface TokenSecretOptions extends TokenSecretDependencies {
   readonly lock: DutyLock;
-}
-
-type TokenSecretMessage =
-  | { readonly type: 'queued' }
-  | { readonly type: 'retry' }
-  | { readonly type: 'done'; readonly key: string; readonly outcome: Result<unknown> };
-
-interface TokenSecretState extends TokenSecretOptions {
-  /** Secrets as NAMESPACE/NAME. */
-  readonly queued: Set<string>;
-  readonly failed: Set<string>;
-  readonly stops: readonly (() => void)[];
-  isBusy: boolean;
 }
 
 const keyOf = ({ metadata }: Stored<'Secret'>): string =>
@@ -105,58 +92,38 @@ async function reconcile(
   return objects.write(writes.value, also, { type: 'duty', duty: NAME });
 }
 
-function startNext(state: TokenSecretState, ctx: Context<TokenSecretMessage>): void {
-  const [key] = state.queued;
-  if (state.isBusy || key === undefined) return;
-  state.queued.delete(key);
-  state.isBusy = true;
-  ctx.run(
-    () => reconcile(state, key, { nowMs: ctx.clock.wallMs(), random: ctx.random }),
-    (outcome) => ({ type: 'done', key, outcome }),
-  );
-}
-
-const tokenSecretActor: Actor<TokenSecretMessage, TokenSecretState, TokenSecretOptions> = {
-  start: (options, ctx) => {
-    const { store, objects } = options;
-    const queued = new Set<string>();
-    const enqueue = (secrets: readonly Stored<'Secret'>[]): void => {
-      const wasEmpty = queued.size === 0;
-      for (const secret of secrets.filter(mayBeTokenSecret)) queued.add(keyOf(secret));
-      if (wasEmpty && queued.size > 0) ctx.self.tell({ type: 'queued' });
-    };
-    const all = (): void => enqueue(objects.view.list('Secret'));
-    const stops = [
-      objects.view.watch(['Secret', 'ServiceAccount'], (change) =>
-        enqueue(changedSecrets(change, objects.view)),
-      ),
-      store.watch(clusterKey, `${clusterKey}\0`, store.view.revision(), {
-        events: all,
-        ended: all,
-      }),
-    ];
-    all();
-    return { ...options, queued, failed: new Set(), stops, isBusy: false };
-  },
-  receive: (state, message, ctx) => {
-    if (message.type === 'retry') {
-      for (const key of state.failed) state.queued.add(key);
-      state.failed.clear();
-    } else if (message.type === 'done') {
-      const { key, outcome } = message;
-      state.isBusy = false;
-      if (!outcome.ok && state.failed.size === 0) {
-        const why = outcome.error.message;
-        ctx.log.warn('failed to fill a token Secret; retrying', { secret: key, why });
-        ctx.after('retry', RETRY_MS, { type: 'retry' });
+function tokenSecretQueue(options: TokenSecretOptions): QueueDefinition {
+  let quietUntilMs = -Infinity;
+  return {
+    watch: (enqueue) => {
+      const { view } = options.objects;
+      const enqueueAll = (secrets: readonly Stored<'Secret'>[]): void => {
+        for (const secret of secrets.filter(mayBeTokenSecret)) enqueue(keyOf(secret));
+      };
+      enqueueAll(view.list('Secret'));
+      return [
+        view.watch(['Secret', 'ServiceAccount'], (change) =>
+          enqueueAll(changedSecrets(change, view)),
+        ),
+        clusterRecord.watch(options.store, () => enqueueAll(view.list('Secret'))),
+      ];
+    },
+    step: async (key, { clock, random, log }) => {
+      const done = await reconcile(options, key, { nowMs: clock.wallMs(), random });
+      if (done.ok) return [];
+      // Without the encryption keys every Secret fails, so one warning stands for each round of retries.
+      if (clock.monotonicMs() >= quietUntilMs) {
+        log.warn('failed to fill a token Secret; retrying', {
+          secret: key,
+          why: done.error.message,
+        });
+        quietUntilMs = clock.monotonicMs() + RETRY_MS;
       }
-      if (!outcome.ok) state.failed.add(key);
-    }
-    startNext(state, ctx);
-    return state;
-  },
-  stopped: ({ stops }) => stops.forEach((stop) => stop()),
-};
+      return [key];
+    },
+    retryMs: RETRY_MS,
+  };
+}
 
 function needOf(view: ObjectView): DutyNeed {
   let isNeeded: boolean | undefined;
@@ -182,5 +149,5 @@ export const tokenSecretDuty = (deps: TokenSecretDependencies): DutyDefinition =
   levelFeature: 'token-secrets',
   need: needOf(deps.objects.view),
   spawn: (spawn, lock) =>
-    spawn(workName(NAME, lock), tokenSecretActor, { ...deps, lock }, WORK_SUPERVISION),
+    spawnQueue(spawn, workName(NAME, lock), tokenSecretQueue({ ...deps, lock })).ref,
 });

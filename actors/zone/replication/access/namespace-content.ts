@@ -1,5 +1,6 @@
 // Plans an object that every namespace must have: it is created where missing, unless the namespace is being deleted.
 
+import { atRevision } from '../../../../consensus/index.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import { NO_PLAN, type Moment, type Plan } from '../../duties/controller.ts';
 import type { ObjectTypes } from '../../../kinds/kinds.ts';
@@ -27,6 +28,6 @@ export function contentPlan<K extends 'ConfigMap' | 'ServiceAccount' | 'Service'
   const to = Number(namespace.metadata.resourceVersion);
   return {
     writes: [{ type: 'create', kind, object: prepared.object }],
-    also: { compare: [{ target: 'mod', key, is: '=', to }], success: [] },
+    also: { compare: [atRevision(key, to)], success: [] },
   };
 }

@@ -1,7 +1,6 @@
 // A Deployment that several zones share: how many pods this zone runs, and the counts of the other zones.
 
-import { prefixEnd, type Store, type StoreView } from '../../../../consensus/index.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import { prefixEnd, watchAlways, type Store, type StoreView } from '../../../../consensus/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { absencesOf, isZoneLost } from '../../../objects/federation/failover-records.ts';

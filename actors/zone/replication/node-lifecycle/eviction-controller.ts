@@ -2,15 +2,22 @@
 // lost one.
 
 import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { Compare, Store, StoreView } from '../../../../consensus/index.ts';
+import {
+  unchangedKey,
+  type Compare,
+  type Store,
+  type StoreView,
+} from '../../../../consensus/index.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import { PLAN_LIMIT, takeBurst } from '../../duties/plan-size.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { allocationKey, hasAllocation } from '../../../objects/scheduling/allocation.ts';
-import { evictionPolicy, evictionPolicyKey } from '../../../objects/replication/eviction-policy.ts';
+import {
+  evictionPolicy,
+  evictionPolicyRecord,
+} from '../../../objects/replication/eviction-policy.ts';
 import { isHeldByFinalizer } from '../../../objects/finalizers.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { findCondition, withCondition, withoutCondition } from '../../../kinds/meta/conditions.ts';
 import { disrupted, lostWithNode } from '../../../kinds/pod/disruption.ts';
@@ -206,7 +213,7 @@ function planUnattended(
  */
 function unchangedNode(name: string, records: StoreView): Compare {
   const key = storeKey({ kind: 'Node', namespace: '', name });
-  return { target: 'mod', key, is: '=', to: records.get(key)?.modRevision ?? 0 };
+  return unchangedKey(records, key);
 }
 
 const changed = (pod: Stored<'Pod'>, next: ObjectWrite['object']): readonly ObjectWrite[] =>
@@ -247,8 +254,7 @@ export const evictionController = (store: Pick<Store, 'view' | 'watch'>): Contro
   keysOf,
   watchRecords: (view, concerned) => {
     const all = (): void => concerned(view.nodesWithPods());
-    const watcher = { events: all, skipped: all };
-    return watchAlways(store, evictionPolicyKey, `${evictionPolicyKey}\0`, watcher);
+    return evictionPolicyRecord.watch(store, all);
   },
   allKeys: (view) => view.nodesWithPods(),
   reconcile: (view, key, moment) => reconcileEviction(view, store.view, key, moment),

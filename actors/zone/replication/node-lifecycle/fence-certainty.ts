@@ -2,7 +2,7 @@
 // unknown.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { Compare, StoreView } from '../../../../consensus/index.ts';
+import { absentKey, type Compare, type StoreView } from '../../../../consensus/index.ts';
 import { withCondition, withoutCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
@@ -34,8 +34,7 @@ export function fenceCertainty(
 }
 
 /** True while no peer may run single writers under a lease on this node. */
-export const noLease = (node: string): readonly Compare[] =>
-  leaseKeys(node).map((key) => ({ target: 'create', key, is: '=', to: 0 }));
+export const noLease = (node: string): readonly Compare[] => leaseKeys(node).map(absentKey);
 
 /** The pod, with the reason why it is not replaced yet. */
 export function awaitingFence(

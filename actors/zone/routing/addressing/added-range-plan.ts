@@ -3,7 +3,12 @@
 //   created --> its ranges are in the record, which all machines watch
 //   deleted --> closed, until the last Service with an address in it is gone --> removed from the record, and deleted
 
-import { prefixEnd, hasLevelFeature, type StoreView } from '../../../../consensus/index.ts';
+import {
+  atRevision,
+  hasLevelFeature,
+  prefixEnd,
+  type StoreView,
+} from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
@@ -135,7 +140,7 @@ function recordWrite(
   const value = JSON.stringify(wanted);
   if ((stored?.value ?? '{}') === value) return { compare: [], success: [] };
   return {
-    compare: [{ target: 'mod', key: addedRangesKey, is: '=', to: stored?.modRevision ?? 0 }],
+    compare: [atRevision(addedRangesKey, stored?.modRevision)],
     success: [{ type: 'put', key: addedRangesKey, value }],
   };
 }

@@ -7,7 +7,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import { allServiceRanges } from '../../../objects/routing/added-ranges.ts';
 import { growsPodRanges, nextPodRange } from '../../../objects/routing/pod-range-growth.ts';
 import { takenByMachines } from '../../../objects/routing/reserved-addresses.ts';
-import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
+import { networkOf, networkRecord } from '../../../objects/routing/zone-network.ts';
 import type { Plan } from '../../duties/controller.ts';
 
 const refuse = (why: string): Result<never> => failed(new SkeinError('conflict', why));
@@ -41,10 +41,7 @@ export function growPodRanges(
     ...ofZones,
   ]);
   if (range === undefined) return refuse('every range that the zone could add is in use');
-  const value = JSON.stringify({ ...network, pods: [...network.pods, range], growsPods: true });
-  const to = records.get(networkKey)?.modRevision ?? 0;
-  return ok({
-    compare: [{ target: 'mod', key: networkKey, is: '=', to }],
-    success: [{ type: 'put', key: networkKey, value }],
-  });
+  return ok(
+    networkRecord.swap(records, { ...network, pods: [...network.pods, range], growsPods: true }),
+  );
 }

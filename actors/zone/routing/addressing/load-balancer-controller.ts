@@ -8,7 +8,14 @@
 // It also records the order in which ports of machines are claimed, and notifies claimants that have to wait.
 
 import type { LoadBalancerIngress, Node, Service } from 'kubernetes-types/core/v1.d.ts';
-import { hasLevelFeature, levelKey, prefixEnd } from '../../../../consensus/index.ts';
+import {
+  hasLevelFeature,
+  levelKey,
+  prefixEnd,
+  unchangedKey,
+  watchAlways,
+  watchKey,
+} from '../../../../consensus/index.ts';
 import type {
   Compare,
   Operation,
@@ -19,8 +26,7 @@ import type {
 import type { Stored } from '../../../kinds/kinds.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import { charterKey, spreadOf } from '../../../objects/federation/charter.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
+import { charterRecord, spreadOf } from '../../../objects/federation/charter.ts';
 import {
   firstFreePoolAddress,
   poolHolders,
@@ -44,7 +50,7 @@ import {
 } from '../../../objects/routing/load-balancing.ts';
 import { familyOf, type IpFamily } from '../../../objects/routing/range-rules.ts';
 import { takenByMachines } from '../../../objects/routing/reserved-addresses.ts';
-import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
+import { networkOf, networkRecord } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service-slices.ts';
 import type { Controller, Note, Plan } from '../../duties/controller.ts';
@@ -173,10 +179,7 @@ function shareOf(
   return {
     addresses,
     notes,
-    compare: changes.map(({ key: one }) => {
-      const to = records.get(one)?.modRevision ?? 0;
-      return { target: 'mod', key: one, is: '=', to } as const;
-    }),
+    compare: changes.map((change) => unchangedKey(records, change.key)),
     success: changes.map((one) =>
       one.value === '' ? { type: 'delete', key: one.key } : { type: 'put', ...one },
     ),
@@ -311,9 +314,9 @@ export const loadBalancerController = (
     const stops = [
       ports.watch(() => concerned([ORDER, CONFLICTS, ...balanced(view).map(keyOf)])),
       remote.watch(changed),
-      watchAlways(store, levelKey, `${levelKey}\0`, { events: reorder, skipped: reorder }),
-      watchAlways(store, networkKey, `${networkKey}\0`, { events: changed, skipped: changed }),
-      watchAlways(store, charterKey, `${charterKey}\0`, { events: changed, skipped: changed }),
+      watchKey(store, levelKey, reorder),
+      networkRecord.watch(store, changed),
+      charterRecord.watch(store, changed),
       watchAlways(store, poolPrefix, prefixEnd(poolPrefix), { events: freed, skipped: changed }),
     ];
     return () => stops.forEach((stop) => stop());

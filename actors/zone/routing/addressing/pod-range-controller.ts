@@ -5,10 +5,15 @@
 //   Node and membership gone --> released
 //   few parts are left --> the zone gets another range, if it may grow and a range is free
 
-import type { Compare, Operation, Store, StoreView } from '../../../../consensus/index.ts';
-import { prefixEnd } from '../../../../consensus/index.ts';
+import {
+  absentKey,
+  watchPrefix,
+  type Compare,
+  type Operation,
+  type Store,
+  type StoreView,
+} from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import {
   freeNodeRanges,
   heldRanges,
@@ -17,7 +22,7 @@ import {
   unallocatedRanges,
 } from '../../../objects/routing/node-ranges.ts';
 import { familyOf } from '../../../objects/routing/range-rules.ts';
-import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
+import { networkOf, networkRecord } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { growPodRanges } from './growth-plan.ts';
 import type { Controller, Note, Plan } from '../../duties/controller.ts';
@@ -86,7 +91,7 @@ function reconcile(view: ObjectView, records: StoreView, membership: Membership)
       if (range === undefined) return undefined;
       held.set(range, name);
       const key = nodeRangeKey(range);
-      compare.push({ target: 'create', key, is: '=', to: 0 });
+      compare.push(absentKey(key));
       success.push({ type: 'put', key, value: name });
       return range;
     });
@@ -131,10 +136,9 @@ export const podRangeController = (
   },
   watchRecords: (_view, concerned) => {
     const changed = (): void => concerned([KEY]);
-    const watcher = { events: changed, skipped: changed };
     const stops = [
-      watchAlways(store, networkKey, `${networkKey}\0`, watcher),
-      watchAlways(store, membership.prefix, prefixEnd(membership.prefix), watcher),
+      networkRecord.watch(store, changed),
+      watchPrefix(store, membership.prefix, changed),
     ];
     return () => stops.forEach((stop) => stop());
   },

@@ -1,10 +1,9 @@
 // Leader election for each allocated pool address: one machine holds the address, and another takes over when it fails.
 
-import { prefixEnd, type Store } from '../../../../consensus/index.ts';
+import { watchPrefix, type Store } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
 import type { Actor, ActorRef, Context } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { AddressAnnouncer } from '../../../objects/routing/address-announcer.ts';
 import { poolAllocations, poolPrefix } from '../../../objects/routing/address-pool.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -151,8 +150,7 @@ function reconcileAddresses(state: PoolState, ctx: Context<PoolMessage>): void {
 export const poolActor: Actor<PoolMessage, PoolState, PoolOptions> = {
   start: (options, ctx) => {
     const changed = (): void => ctx.self.tell({ type: 'reconcile' });
-    const watcher = { events: changed, skipped: changed };
-    const unsubscribe = watchAlways(options.store, poolPrefix, prefixEnd(poolPrefix), watcher);
+    const unsubscribe = watchPrefix(options.store, poolPrefix, changed);
     changed();
     return {
       ...options,

@@ -2,7 +2,7 @@
 // status. Pure.
 
 import type { LoadBalancerIngress } from 'kubernetes-types/core/v1.d.ts';
-import { hasLevelFeature, type StoreView } from '../../../../consensus/index.ts';
+import { atRevision, hasLevelFeature, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { LOAD_BALANCER_DUTY } from '../../../objects/routing/address-pool.ts';
@@ -12,7 +12,7 @@ import {
   nextPortOrder,
   portKey,
   portOrderKey,
-  readPortOrder,
+  portOrderRecord,
   WORKLOAD_GRACE_MS,
 } from '../../../objects/routing/port-order.ts';
 import type { PortTable } from '../../../objects/routing/port-table.ts';
@@ -27,7 +27,7 @@ const NOTES_INTERVAL_MS = 1_000;
 
 export function planPortOrder(table: PortTable, records: StoreView, nowMs: number): Plan {
   if (!hasLevelFeature(records, 'port-order')) return NO_PLAN;
-  const stored = readPortOrder(records);
+  const stored = portOrderRecord.read(records);
   const next = nextPortOrder(table.tickets, stored, nowMs);
   const hasReleased = Object.values(next).some(({ releasedAtMs }) => releasedAtMs !== undefined);
   const plan = { writes: [], requeueAfterMs: hasReleased ? WORKLOAD_GRACE_MS : undefined };
@@ -35,7 +35,7 @@ export function planPortOrder(table: PortTable, records: StoreView, nowMs: numbe
   const key = portOrderKey;
   const to = records.get(portOrderKey)?.modRevision ?? 0;
   const also = {
-    compare: [{ target: 'mod', key, is: '=', to }],
+    compare: [atRevision(key, to)],
     success: [{ type: 'put', key, value: JSON.stringify(next) }],
   } as const;
   return { ...plan, also };

@@ -3,7 +3,7 @@
 //   allocated claim    only nodes that its devices can be used on
 //   other claim        devices that are free; the first pod decides, and all of its claims are fulfilled or none
 
-import { prefixEnd, type Compare } from '../../../../consensus/index.ts';
+import { noWritesAfter, type Compare } from '../../../../consensus/index.ts';
 import { assert } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { claimNameFor, podClaims, type PodClaim } from '../../../kinds/pod/device-claims.ts';
@@ -152,7 +152,7 @@ export function deviceCompares(choices: readonly DeviceChoice[]): readonly Compa
   );
   if (shared === undefined) return [];
   const key = storePrefix('ResourceClaim');
-  return [{ target: 'mod', key, end: prefixEnd(key), is: '<', to: shared.decidedAt + 1 }];
+  return [noWritesAfter(key, shared.decidedAt)];
 }
 
 /** The updates of the chosen claims: one write per claim, listing all pods that now use it. */

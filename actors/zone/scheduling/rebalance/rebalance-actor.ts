@@ -4,10 +4,10 @@
 //   check --a pod would gain--> evict it --written--> wait for its owner --stable--> check
 //     '--no pod would--> idle until something changes
 
-import type { Store } from '../../../../consensus/index.ts';
+import { atRevision, watchKey, type Store } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
 import { failed, shuffled, SkeinError } from '../../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import type { LoopDefinition, Result, StepContext } from '../../../../runtime/index.ts';
 import { disrupted } from '../../../kinds/pod/disruption.ts';
 import type { ZoneQueryDependencies } from '../../../objects/federation/zone-queries.ts';
 import { checkBudget, type BudgetVerdict } from '../../../objects/replication/disruption-budget.ts';
@@ -16,7 +16,7 @@ import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import type { Note } from '../../duties/controller.ts';
 import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
-import { WORK_SUPERVISION, lockCompare, workName } from '../../duties/duty.ts';
+import { lockCompare, loopWork } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { movablePods } from './candidates.ts';
 import { isCalm, ownerOf, SETTLED_SECONDS, type Owner } from './movable.ts';
@@ -25,8 +25,8 @@ import { planMoves } from './plan.ts';
 import {
   isRebalanced,
   pastMoves,
+  pastMovesRecord,
   REBALANCE_DUTY,
-  reportKey,
   settingKey,
   withMove,
   type PastMove,
@@ -52,23 +52,13 @@ interface RebalanceArguments extends RebalanceDependencies {
   readonly lock: DutyLock;
 }
 
-type RebalanceMessage =
-  | { readonly type: 'reconcile' }
-  | { readonly type: 'written'; readonly move: Move; readonly outcome: Result<unknown> };
-
-interface RebalanceState extends RebalanceArguments {
-  readonly isBusy: boolean;
+interface Evaluation {
   /** The last revision that was evaluated, and when it was first seen. */
   readonly revision: number;
   readonly sinceMs: number;
   /** Whether no pod would gain from a move at that revision, however much time passes. */
   readonly isAtRest: boolean;
-  readonly stop: () => void;
 }
-
-type RebalanceContext = Context<RebalanceMessage>;
-
-const CHECK: RebalanceMessage = { type: 'reconcile' };
 
 /** Whether the successor of the last pod is still awaited. */
 function isMoving({ store, objects }: RebalanceArguments, nowMs: number): boolean {
@@ -79,23 +69,25 @@ function isMoving({ store, objects }: RebalanceArguments, nowMs: number): boolea
   return object !== undefined && !isCalm(objects.view, { kind, object });
 }
 
-function checkForMove(state: RebalanceState, ctx: RebalanceContext): RebalanceState {
-  const { objects, store } = state;
-  if (state.isBusy) return state;
-  ctx.after('reconcile', CHECK_INTERVAL_MS, CHECK);
+async function checkForMove(
+  args: RebalanceArguments,
+  last: Evaluation,
+  ctx: StepContext,
+): Promise<Evaluation> {
+  const { objects, store } = args;
   const revision = store.view.revision();
   const monotonicMs = ctx.clock.monotonicMs();
-  const isNew = revision !== state.revision;
-  if (!isNew && state.isAtRest) return state;
-  const next = isNew ? { ...state, revision, sinceMs: monotonicMs, isAtRest: false } : state;
+  const isNew = revision !== last.revision;
+  if (!isNew && last.isAtRest) return last;
+  const next = isNew ? { revision, sinceMs: monotonicMs, isAtRest: false } : last;
   const nowMs = ctx.clock.wallMs();
-  if (isMoving(state, nowMs)) return next;
+  if (isMoving(args, nowMs)) return next;
   const all = objects.view.texts('Pod');
   const first = all.length > PODS_LIMIT ? ctx.random.integer(all.length - PODS_LIMIT + 1) : 0;
   const among = all
     .slice(first, first + PODS_LIMIT)
     .map((text) => objects.view.parsed<'Pod'>(text));
-  const { view, pods } = movablePods(state, nowMs, among);
+  const { view, pods } = movablePods(args, nowMs, among);
   const limits = { moves: 1, judgements: EVALUATIONS_LIMIT };
   const { moves, isWhole } = planMoves(view, shuffled(ctx.random, pods), limits);
   const [move] = moves;
@@ -107,31 +99,28 @@ function checkForMove(state: RebalanceState, ctx: RebalanceContext): RebalanceSt
   const budget = checkBudget(objects.view, move.pod);
   const owner = ownerOf(objects.view, move.pod);
   if (budget.type !== 'allowed' || owner === undefined) return next;
-  ctx.run(
-    () => evictWithinBudget(state, move, owner, budget, ctx),
-    (outcome) => ({ type: 'written', move, outcome }),
-  );
-  return { ...next, isBusy: true };
+  logOutcome(move, await evictWithinBudget(args, move, owner, budget, ctx), ctx);
+  return next;
 }
 
 /** In a spread namespace, the other zones must confirm the budget first. A reservation that is not used expires. */
 async function evictWithinBudget(
-  state: RebalanceArguments,
+  args: RebalanceArguments,
   move: Move,
   owner: Owner,
   { writes, counted }: Extract<BudgetVerdict, { type: 'allowed' }>,
-  ctx: RebalanceContext,
+  ctx: StepContext,
 ): Promise<Result<unknown>> {
-  const { objects, store, federation, lock } = state;
+  const { objects, store, federation, lock } = args;
   const { namespace, name } = move.pod.metadata;
   if (counted === undefined || !needsReservation(store.view, namespace))
-    return evict(state, move, owner, writes, ctx);
+    return evict(args, move, owner, writes, ctx);
   const fenced = { compare: [lockCompare(lock)], success: [] };
   const write = async (one: ObjectWrite): Promise<boolean> =>
     (await objects.write([one], fenced, { type: 'duty', duty: REBALANCE_DUTY })).ok;
   const ports = { federation, clock: ctx.clock, view: objects.view, records: store.view, write };
   return (await reserveEviction(ports, counted, name)).type === 'granted'
-    ? evict(state, move, owner, [], ctx)
+    ? evict(args, move, owner, [], ctx)
     : failed(new SkeinError('conflict', 'the disruption budget allows no eviction now'));
 }
 
@@ -143,7 +132,7 @@ function evict(
   { pod, from, to, why }: Move,
   owner: Owner,
   budget: readonly ObjectWrite[],
-  { clock, random }: RebalanceContext,
+  { clock, random }: StepContext,
 ): Promise<Result<unknown>> {
   const nowMs = clock.wallMs();
   const { name, namespace } = pod.metadata;
@@ -169,57 +158,47 @@ function evict(
     kind: owner.kind,
     name: owner.object.metadata?.name ?? '',
   };
-  const report = JSON.stringify(withMove(pastMoves(store.view), move));
+
   const wanted = store.view.get(settingKey)?.modRevision ?? -1;
   const also = {
-    compare: [lockCompare(lock), { target: 'mod', key: settingKey, is: '=', to: wanted } as const],
-    success: [{ type: 'put', key: reportKey, value: report } as const],
+    compare: [lockCompare(lock), atRevision(settingKey, wanted)],
+    success: [pastMovesRecord.put(withMove(pastMoves(store.view), move))],
   };
   return objects.write(writes, also, { type: 'duty', duty: REBALANCE_DUTY });
 }
 
-function written(
-  state: RebalanceState,
-  { move, outcome }: Extract<RebalanceMessage, { type: 'written' }>,
-  ctx: RebalanceContext,
-): RebalanceState {
-  const { pod, from, to, why } = move;
+function logOutcome(
+  { pod, from, to, why }: Move,
+  outcome: Result<unknown>,
+  ctx: StepContext,
+): void {
   const fields = { pod: pod.metadata.name, from, to };
   if (outcome.ok) ctx.log.info('evicted a pod to move it to a better node', { ...fields, why });
   // A conflict is not reported: the next pass decides again.
   else if (outcome.error.code !== 'conflict') {
     ctx.log.warn('failed to move a pod', { ...fields, why: outcome.error.message });
   }
-  ctx.after('reconcile', CHECK_INTERVAL_MS, CHECK);
-  return { ...state, isBusy: false };
 }
 
-const watchSetting = ({ watch, view }: Store, changed: () => void): (() => void) =>
-  watch(settingKey, `${settingKey}\0`, view.revision(), { events: changed, ended: changed });
-
-const rebalanceActor: Actor<RebalanceMessage, RebalanceState, RebalanceArguments> = {
-  start: (args, ctx) => {
-    const stop = watchSetting(args.store, () => ctx.self.tell(CHECK));
-    ctx.self.tell(CHECK);
-    return { ...args, isBusy: false, revision: -1, sinceMs: 0, isAtRest: false, stop };
-  },
-  receive: (state, message, ctx) => {
-    if (message.type === 'written') return written(state, message, ctx);
-    if (isRebalanced(state.store.view)) return checkForMove(state, ctx);
-    // Stop the duty once it is idle. No peer takes it until rebalancing is enabled again.
-    if (!state.isBusy) ctx.stop(ctx.self);
-    return state;
-  },
-  stopped: ({ stop }) => stop(),
-};
+function rebalanceLoop(args: RebalanceArguments): LoopDefinition {
+  let last: Evaluation = { revision: -1, sinceMs: 0, isAtRest: false };
+  return {
+    watch: ({ wake }) => [watchKey(args.store, settingKey, wake)],
+    step: async (ctx) => {
+      if (isRebalanced(args.store.view)) last = await checkForMove(args, last, ctx);
+      // No peer takes the duty until rebalancing is enabled again.
+      else ctx.stop();
+      return CHECK_INTERVAL_MS;
+    },
+  };
+}
 
 export const rebalanceDuty = (deps: RebalanceDependencies): DutyDefinition => ({
   name: REBALANCE_DUTY,
   writes: { Pod: ['update-status', 'delete'], PodDisruptionBudget: ['update-status'] },
   need: {
     exists: () => isRebalanced(deps.store.view),
-    watch: (changed) => watchSetting(deps.store, changed),
+    watch: (changed) => watchKey(deps.store, settingKey, changed),
   },
-  spawn: (spawn, lock) =>
-    spawn(workName(REBALANCE_DUTY, lock), rebalanceActor, { ...deps, lock }, WORK_SUPERVISION),
+  spawn: loopWork(REBALANCE_DUTY, (lock) => rebalanceLoop({ ...deps, lock })),
 });

@@ -3,7 +3,8 @@
 //   setting   exists while an administrator has rebalancing enabled
 //   report    the last moves, written together with each eviction
 
-import type { StoreView } from '../../../../consensus/index.ts';
+import { z } from 'zod';
+import { defineRecord, type RecordValue, type StoreView } from '../../../../consensus/index.ts';
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
 
 export const REBALANCE_DUTY = 'rebalance';
@@ -16,27 +17,30 @@ export const reportKey = `${PREFIX}report`;
 const REPORTED_LIMIT = 20;
 
 /** An eviction for a better node. */
-export interface PastMove {
-  readonly atMs: number;
-  readonly namespace: string;
-  readonly pod: string;
-  readonly from: string;
-  readonly to: string;
-  readonly why: string;
+const pastMoveSchema = z.object({
+  atMs: z.number(),
+  namespace: z.string(),
+  pod: z.string(),
+  from: z.string(),
+  to: z.string(),
+  why: z.string(),
   /** The owner, as KIND and name. */
-  readonly kind: string;
-  readonly name: string;
-}
+  kind: z.string(),
+  name: z.string(),
+});
+export type PastMove = RecordValue<typeof pastMoveSchema>;
 
 type Records = Pick<StoreView, 'get'>;
 
 export const isRebalanced = (view: Records): boolean => view.get(settingKey) !== undefined;
 
+export const pastMovesRecord = defineRecord<readonly PastMove[]>(
+  reportKey,
+  z.array(pastMoveSchema),
+);
+
 /** The recent rebalancing moves, newest last. */
-export function pastMoves(view: Records): readonly PastMove[] {
-  const kv = view.get(reportKey);
-  return kv === undefined ? [] : (JSON.parse(kv.value) as readonly PastMove[]);
-}
+export const pastMoves = (view: Records): readonly PastMove[] => pastMovesRecord.read(view) ?? [];
 
 export const withMove = (before: readonly PastMove[], move: PastMove): readonly PastMove[] =>
   [...before, move].slice(-REPORTED_LIMIT);

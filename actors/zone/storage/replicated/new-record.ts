@@ -1,6 +1,6 @@
 // Builds the initial store record of a replicated volume. Pure.
 
-import { prefixEnd, type StoreView } from '../../../../consensus/index.ts';
+import { absentKey, prefixEnd, type StoreView } from '../../../../consensus/index.ts';
 import { randomHex, type Random } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
@@ -52,7 +52,7 @@ export function newRecord(
   const key = volumeReplicasKey(name);
   return {
     compare: [
-      { target: 'create', key, is: '=', to: 0 },
+      absentKey(key),
       // This comparison guards against a concurrently created volume taking the same number.
       {
         target: 'create',

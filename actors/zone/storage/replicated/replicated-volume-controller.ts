@@ -1,9 +1,8 @@
 // The controller that provisions volumes for claims of the class `replicated`, and keeps each volume on two machines.
 
-import { prefixEnd, type Store } from '../../../../consensus/index.ts';
+import { prefixEnd, watchAlways, type Store } from '../../../../consensus/index.ts';
 import { isNodeSchedulable } from '../../../kinds/core/node-status.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { VOLUME_REPLICAS_DUTY } from '../../../objects/storage/replica-decisions.ts';
 import {

@@ -1,8 +1,9 @@
 // The page about one object that is not a workload: its findings, the objects related to it, and its Events.
 
 import type { VNode } from 'preact';
+import type { Subject } from '../../../../actors/objects/health/finding.ts';
 import { findingsAbout, targetText } from '../../findings.ts';
-import { idOf, lastTimeOf, type AnyObject, type Subject } from '../../objects.ts';
+import { idOf, lastTimeOf, type AnyObject } from '../../objects.ts';
 import { apiPath, listOf } from '../../route.ts';
 import type { Cluster } from '../cluster.ts';
 import { EditButton, FindingList } from '../finding.tsx';

@@ -1,8 +1,9 @@
 // The tables of CronJobs, which can be run now or suspended, and of Jobs.
 
 import type { VNode } from 'preact';
+import type { Subject } from '../../../../actors/objects/health/finding.ts';
 import { runNowRequest, runsOf, suspendRequest, type CronJob, type Run } from '../../jobs.ts';
-import { idOf, subjectOf, type Subject } from '../../objects.ts';
+import { idOf, subjectOf } from '../../objects.ts';
 import { aboutLink } from '../../route.ts';
 import { useFollowed } from '../live.ts';
 import { Ago } from '../parts.tsx';

@@ -1,11 +1,11 @@
 // The table of machines, and the details of one machine: its facts, its maintenance and its pods.
 
 import type { ComponentChildren, VNode } from 'preact';
+import type { Subject } from '../../../../actors/objects/health/finding.ts';
 import { numberText, percentText, priceText, sizeText } from '../../amounts.ts';
 import type { DiskOf, InstantAnswer } from '../../disks.ts';
 import { DISK_INTERVAL_MS, MACHINE_DISKS_PATH, machineDisks } from '../../disks.ts';
 import { capacityText, type Machine } from '../../machines.ts';
-import type { Subject } from '../../objects.ts';
 import { hasEnded, restartsOf } from '../../pod-state.ts';
 import { aboutLink, logsLink, objectLink } from '../../route.ts';
 import { isInZone } from '../../zones.ts';

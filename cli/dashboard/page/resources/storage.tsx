@@ -1,9 +1,10 @@
 // The tables of claims with their usage and replication, of volumes, and of storage classes.
 
 import type { VNode } from 'preact';
+import type { Subject } from '../../../../actors/objects/health/finding.ts';
 import { amountOf, sizeText } from '../../amounts.ts';
 import { CLAIM_USAGE_PATH, claimUsage, DISK_INTERVAL_MS, type InstantAnswer } from '../../disks.ts';
-import { subjectOf, type Subject } from '../../objects.ts';
+import { subjectOf } from '../../objects.ts';
 import type { Claim, Move, StorageClass, Volume } from '../../storage.ts';
 import { claimOf, claimRows, machinesWith } from '../../storage.ts';
 import { SKEIN_API } from '../cluster.ts';

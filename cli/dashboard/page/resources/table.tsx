@@ -2,9 +2,10 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import type { Subject } from '../../../../actors/objects/health/finding.ts';
 import { byHealth, type Health } from '../../health.ts';
 import { byName } from '../../machines.ts';
-import { idOf, type Subject } from '../../objects.ts';
+import { idOf } from '../../objects.ts';
 import { aboutLink } from '../../route.ts';
 import type { Cluster } from '../cluster.ts';
 import type { LiveState } from '../live.ts';

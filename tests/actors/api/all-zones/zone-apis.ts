@@ -156,7 +156,7 @@ export async function startZoneApis(
   );
   const entry = { cluster: '', membershipKey: '', apiAuthority: '', addresses: [] };
   let charter: Charter = {
-    epoch: 0,
+    epoch: 1,
     version: 0,
     voters: ZONES,
     zones: Object.fromEntries(ZONES.map((zone) => [zone, entry])),

@@ -1,9 +1,9 @@
 // The doctor reports a log export that fails, and an engine that cannot use the zone's images.
 
+import type { Check } from '../../../../actors/node/health/examination.ts';
 import assert from 'node:assert/strict';
 import { imageSharingCheck } from '../../../../actors/node/health/checks/image-sharing-check.ts';
 import { logCheck } from '../../../../actors/node/health/checks/log-check.ts';
-import type { Check } from '../../../../actors/node/health/finding.ts';
 
 const findings = (check: Check, machine: object): readonly string[] => {
   const peers = [{ name: 'one', machine }, { name: 'two', machine: {} }, { name: 'three' }];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createBlobFetcher } from '../../../../actors/node/images/blob-fetcher.ts';
-import { loadedImagesActor } from '../../../../actors/node/images/loaded-images-actor.ts';
+import { loadedImagesLoop } from '../../../../actors/node/images/loaded-images-actor.ts';
 import type { LoadedBlobs } from '../../../../actors/node/images/loaded-blobs.ts';
 import type { LoadedImage } from '../../../../actors/objects/images/loaded-images.ts';
 import {
@@ -10,6 +10,7 @@ import {
   failed,
   ok,
   SkeinError,
+  spawnLoop,
 } from '../../../../runtime/index.ts';
 
 const BYTES = Buffer.from('layer');
@@ -55,7 +56,7 @@ describe('the loaded images actor', () => {
     const bytes = async function* () {
       yield BYTES;
     };
-    system.spawn('kept-images', loadedImagesActor, {
+    const loop = loadedImagesLoop({
       self: 'a',
       loadedBlobs: memoryBlobs(whole),
       loaded: () => [imageOf('lost:1', LOST), imageOf('there:1', THERE)],
@@ -68,6 +69,7 @@ describe('the loaded images actor', () => {
       ]),
       watch: () => () => undefined,
     });
+    spawnLoop(system.spawn, 'kept-images', loop);
     await simulation.run({ untilMs: 1_000 });
     assert.deepEqual([...whole], [THERE]);
   });

@@ -5,6 +5,7 @@ import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/ch
 import type { DelegatedDomain } from '../../../../actors/objects/global-dns/delegated-domain.ts';
 import type { ZoneEndpoint } from '../../../../actors/objects/global-dns/domains.ts';
 import { createMemoryStore, type MemoryStore } from '../memory-store.ts';
+import { testCharter } from '../stored-values.ts';
 
 export const ENDPOINTS: readonly ZoneEndpoint[] = [
   { zone: 'london', node: 'm1', addresses: ['198.51.100.1'] },
@@ -27,17 +28,17 @@ export function federatedStore(
   drained = '',
 ): MemoryStore {
   const home = { home: 'paris', term: 1 };
-  const charter = {
+  const charter = testCharter({
     zones: Object.fromEntries(
       ENDPOINTS.map(({ zone }) => [zone, zone === drained ? { isDrained: true } : {}]),
     ),
     namespaces: {
-      shop: { ...home, writers: { zone: 'paris', fence: {} } },
+      shop: { ...home, writers: { zone: 'paris', fence: { maxDataLossMs: 0, version: 1 } } },
       duo: { ...home, zones: ['london', 'paris'], writers: { zone: 'paris' } },
       north: { ...home, zones: ['oslo', 'paris'] },
     },
     domains: [DOMAIN],
-  };
+  });
   const records = {
     [charterKey]: JSON.stringify(charter),
     [ownZoneKey]: 'paris',

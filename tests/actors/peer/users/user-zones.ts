@@ -13,7 +13,7 @@ import {
 import { userAuthentication, usersFeature } from '../../../../actors/peer/users/feature.ts';
 import { issueBearerToken, readBearerToken } from '../../../../actors/zone/pki/bearer-token.ts';
 import { raiseLevel } from '../../../../consensus/index.ts';
-import { ok } from '../../../../runtime/index.ts';
+import { createActorSystem, createImmediateDispatcher, ok } from '../../../../runtime/index.ts';
 import { createTiedZones, type TiedZones } from '../../../mesh/federation/memory-federation.ts';
 import {
   ADMIN_TOKEN,
@@ -23,6 +23,7 @@ import {
   testTokens,
 } from '../../api/api-fixture.ts';
 import type { Fixture, TestClock } from '../../api/api-fixture.ts';
+import { testCharter } from '../../objects/stored-values.ts';
 
 export const SKEIN = '/apis/skein.dev/v1';
 
@@ -62,8 +63,7 @@ async function startZone(
   { links, clock, level }: { links: TiedZones; clock: TestClock; level: number },
 ): Promise<UserZone> {
   const { store, options, json } = await createFixture({ roles: true });
-  const entry = { cluster: '', membershipKey: '', apiAuthority: '', addresses: [] };
-  const charter = JSON.stringify({ zones: { office: entry, paris: entry }, namespaces: {} });
+  const charter = JSON.stringify(testCharter({ zones: { office: {}, paris: {} } }));
   const records = Object.entries({ [ownZoneKey]: name, [charterKey]: charter });
   store.apply({
     compare: [],
@@ -73,10 +73,18 @@ async function startZone(
   for (const namespace of ['shop', 'blog'])
     await json('POST', '/api/v1/namespaces', { metadata: { name: namespace } });
   const parts = { store, objects: options.objects, federation: links.of(name) };
+  const system = createActorSystem({
+    peer: name,
+    clock,
+    random: options.random,
+    log: options.log,
+    dispatcher: createImmediateDispatcher(),
+    onFailure: (_path, error) => assert.fail(error),
+  });
   const peer = {
     options: { name, api: `https://${name}:6443` },
     ports: { ...options, clock, api: {} },
-    parts: { ...parts, mesh: { members: () => [] } },
+    parts: { ...parts, mesh: { members: () => [] }, system },
     authorization: options.authorization,
   } as unknown as RunningPeer;
   const tokens = bearerTokens(signingPorts(clock) as TokenDependencies, { ...parts, clock });

@@ -36,9 +36,13 @@ describe('the schedule of backups', () => {
 
   it('reports a problem when the last backup failed or is too old', () => {
     const setAtMs = at('05T00:00');
+    const lock = {
+      publicKey: Buffer.alloc(32).toString('base64'),
+      salt: Buffer.alloc(16).toString('base64'),
+    };
     const told = (report: object | undefined, nowMs: number) => {
       const values: Record<string, unknown> = { [reportKey]: report };
-      values[scheduleKey] = { ...nightly, setAtMs };
+      values[scheduleKey] = { ...nightly, to: '/b', keep: 1, lock, setAtMs };
       const get = (key: string) => {
         const value = values[key];
         return value === undefined ? undefined : ({ value: JSON.stringify(value) } as never);

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { silenceRecords } from '../../../../actors/zone/health/silences.ts';
 import type { Store, Transaction } from '../../../../consensus/index.ts';
 import {
   alertsEnd,
@@ -14,7 +15,6 @@ import {
 import { alertDuties } from '../../../../actors/zone/health/alert-duties.ts';
 import type { Findings } from '../../../../actors/zone/health/finding-alerts.ts';
 import type { AlertNotification } from '../../../../actors/zone/health/notification.ts';
-import { silenceKey } from '../../../../actors/zone/health/silences.ts';
 import { NOTIFIER_DUTY } from '../../../../actors/zone/health/delivery.ts';
 import { dutyKey, parseHolder } from '../../../../actors/zone/duties/duty.ts';
 import { timestamp } from '../../../../actors/kinds/meta/meta.ts';
@@ -271,7 +271,7 @@ describe('alerts', () => {
     const over = { why: 'known', by: 'anna', setAtMs: 0, untilMs: 1 };
     cluster.memory.apply({
       compare: [],
-      success: [{ type: 'put', key: silenceKey('over'), value: JSON.stringify(over) }],
+      success: [{ type: 'put', key: silenceRecords.at('over').key, value: JSON.stringify(over) }],
     });
     await cluster.run(5 * MINUTE);
     assert.ok(refusals > 0 && refusals < 20, `asked ${refusals} times`);

@@ -5,6 +5,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { mergeFindings, type FindingStatus } from '../../../../actors/objects/health/finding.ts';
 import { diagnoseObjects, type DiagnosisQuery } from '../../../../actors/zone/health/diagnoser.ts';
 import { withChecks } from '../../../../actors/zone/health/doctor-findings.ts';
+import { findingStatusOf } from '../../../../actors/zone/health/finding-formats.ts';
 import { deletionProblems } from '../../../../actors/zone/health/symptoms/deletion-symptoms.ts';
 import type { Observations } from '../../../../actors/zone/health/symptoms/symptom.ts';
 import { viewOf } from '../../objects/view-of.ts';
@@ -35,9 +36,13 @@ async function openZone(seed: number) {
     return cluster.create('Deployment', deployment);
   };
   const outline = async (query?: Partial<DiagnosisQuery>): Promise<readonly string[]> =>
-    (await diagnose(query)).map(({ impact, rule, subject, affects }) =>
-      [impact, rule, subject.name, ...affects.map(({ kind, name }) => `${kind}/${name}`)].join(' '),
-    );
+    (await diagnose(query))
+      .map(findingStatusOf)
+      .map(({ impact, rule, subject, affects }) =>
+        [impact, rule, subject.name, ...affects.map(({ kind, name }) => `${kind}/${name}`)].join(
+          ' ',
+        ),
+      );
   return { cluster, diagnose, deploy, outline };
 }
 
@@ -115,7 +120,7 @@ describe('the diagnoser', () => {
       { ...check, check: 'margin', sentence: 'no margin' },
       { ...check, check: 'clocks', peers: ['one'], sentence: 'one is late' },
       { ...check, check: 'quorum', sentence: 'no quorum' },
-    ]).map(({ status }) => status);
+    ]).map(findingStatusOf);
     assert.deepEqual(
       listed.map(({ rule }) => rule),
       ['quorum', 'no-room', 'machine-lost', 'no-room', 'clocks'],
@@ -147,7 +152,7 @@ describe('the diagnoser', () => {
         containerStatuses: [{ ...main, state: { terminated: { exitCode: 3 } } }],
       },
     });
-    assert.equal((await diagnose())[0]!.evidence[0]!.lines[0], 'first');
+    assert.equal((await diagnose())[0]!.evidence![0]!.lines[0], 'first');
     assert.deepEqual((await diagnose({ mayReadLogs: () => false }))[0]!.evidence, []);
   });
 

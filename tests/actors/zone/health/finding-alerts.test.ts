@@ -1,18 +1,18 @@
 // What the doctor finds becomes an alert when it lasts, and ends when it was missed twice.
 
 import assert from 'node:assert/strict';
+import type { CheckResult } from '../../../../actors/objects/health/finding.ts';
 import { firingPrefix, type Alert } from '../../../../actors/zone/health/alert.ts';
 import {
   findingWrites,
   nextExaminationMs,
   seenAfter,
   seenBefore,
-  type Finding,
 } from '../../../../actors/zone/health/finding-alerts.ts';
 
 const MINUTE = 60_000;
 
-const engine = (name: string): Finding => ({
+const engine = (name: string): CheckResult => ({
   check: 'engine',
   severity: 'fault',
   peers: [name],
@@ -25,7 +25,7 @@ function log() {
   let seen = seenBefore(firing);
   return {
     newHolder: () => void (seen = seenBefore(firing)),
-    look: (nowMs: number, findings: readonly Finding[], absent: readonly string[] = []) => {
+    look: (nowMs: number, findings: readonly CheckResult[], absent: readonly string[] = []) => {
       seen = seenAfter(seen, { findings, absent }, firing, nowMs);
       for (const one of findingWrites(seen, firing, nowMs)) {
         const id = one.type === 'range' ? '' : one.key.slice(firingPrefix.length);

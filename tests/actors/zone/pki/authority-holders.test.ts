@@ -16,6 +16,7 @@ import {
   ok,
   SkeinError,
 } from '../../../../runtime/index.ts';
+import { peerText } from '../../objects/stored-values.ts';
 
 const authority: Authority = {
   membershipSeed: new Uint8Array(32),
@@ -72,7 +73,7 @@ describe('the certificate authority', () => {
   it('is eventually encrypted for a new voter, even if the first attempts fail', async () => {
     const { simulation, identity, values, base } = world(3);
     const sealingKey = Buffer.from(identity.sealing.publicKey).toString('base64');
-    values.set(peerKey('b'), JSON.stringify({ peer: 'b', sealingKey }));
+    values.set(peerKey('b'), peerText({ peer: 'b', sealingKey }));
     const keeping = holdAuthority({ ...base, founded: authority });
     const until = () => values.has(sealedAuthorityKey('b'));
     assert.ok(await simulation.run({ until, limitMs: 30_000 }));
@@ -82,7 +83,7 @@ describe('the certificate authority', () => {
   it('is withheld from a voter with an invalid key, without harm to the Raft log', () => {
     const { values, base } = world(0);
     for (const sealingKey of ['', Buffer.alloc(32).toString('base64')]) {
-      values.set(peerKey('b'), JSON.stringify({ peer: 'b', sealingKey }));
+      values.set(peerKey('b'), peerText({ peer: 'b', sealingKey }));
       holdAuthority({ ...base, founded: authority }).stop();
       assert.equal(values.has(sealedAuthorityKey('b')), false);
     }
@@ -108,7 +109,7 @@ describe('the certificate authority', () => {
     const { simulation, identity, values, status, base } = world(0);
     const sealingKey = Buffer.from(identity.sealing.publicKey).toString('base64');
     for (const peer of ['a', 'b', 'c', 'd']) {
-      values.set(peerKey(peer), JSON.stringify({ peer, sealingKey }));
+      values.set(peerKey(peer), peerText({ peer, sealingKey }));
     }
     status.voters = ['a', 'b', 'c'];
     values.set(sealedAuthorityKey('d'), 'a box of a voter that was replaced');
@@ -140,7 +141,7 @@ describe('the certificate authority', () => {
   it('is not encrypted for a peer whose membership was ended', () => {
     const { identity, values, base } = world(0);
     const sealingKey = Buffer.from(identity.sealing.publicKey).toString('base64');
-    values.set(peerKey('b'), JSON.stringify({ peer: 'b', sealingKey, endedAtMs: 5 }));
+    values.set(peerKey('b'), peerText({ peer: 'b', sealingKey, endedAtMs: 5 }));
     holdAuthority({ ...base, founded: authority }).stop();
     assert.equal(values.has(sealedAuthorityKey('b')), false);
   });

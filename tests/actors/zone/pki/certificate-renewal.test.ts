@@ -8,7 +8,7 @@ import {
 } from '../../../../actors/zone/pki/join-tokens.ts';
 import { keepRenewed } from '../../../../actors/zone/pki/certificate-renewal.ts';
 import { tokensEnd, tokensPrefix } from '../../../../actors/zone/pki/records.ts';
-import { collectTokens } from '../../../../actors/zone/pki/token-collection.ts';
+import { tokenCollection } from '../../../../actors/zone/pki/token-collection.ts';
 import type { Behalf } from '../../../../actors/objects/store/write-origin.ts';
 import { parseToken } from '../../../../mesh/index.ts';
 import {
@@ -17,7 +17,9 @@ import {
   failed,
   ok,
   SkeinError,
+  spawnLoop,
 } from '../../../../runtime/index.ts';
+import { spawnOn } from '../../../runtime/simulated-system.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
 const dayMs = 86_400_000;
@@ -151,7 +153,11 @@ describe('join tokens in the log', () => {
     const { simulation, clock, store, make } = world();
     await make(dayMs);
     await make(3 * dayMs);
-    const stop = collectTokens(store, clock);
+    const { stop } = spawnLoop(
+      spawnOn(simulation.peer('leader')),
+      'tokens',
+      tokenCollection(store),
+    );
     const count = (): number => listJoinTokens(store.view, clock.wallMs()).length;
     await simulation.run({ untilMs: 7.9 * dayMs });
     assert.equal(count(), 2);

@@ -1,6 +1,7 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { decideFederation } from '../../../../actors/zone/pki/federation-token-redemption.ts';
 import type { TokenRecord } from '../../../../actors/zone/pki/records.ts';
+import { tokenText } from '../../objects/stored-values.ts';
 
 const entry = { cluster: 'office-1', membershipKey: 'AAAA', apiAuthority: 'PEM', addresses: [] };
 const request = {
@@ -12,8 +13,7 @@ const request = {
 };
 
 const decide = (token: Partial<TokenRecord>, isProven = true, asked = request) => {
-  const usual = { publicKey: 'AAAA', expiresAtMs: 1_000, uses: 1, usesLeft: 1, zone: 'office' };
-  const value = JSON.stringify({ ...usual, ...token });
+  const value = tokenText({ zone: 'office', ...token });
   const kv = { key: '', value, createRevision: 1, modRevision: 7, version: 1, lease: 0 };
   return decideFederation(asked, kv, () => isProven, 500);
 };

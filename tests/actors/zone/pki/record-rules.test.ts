@@ -6,6 +6,7 @@ import type {
 } from '../../../../actors/objects/store/proposed-writes.ts';
 import { pkiRules } from '../../../../actors/zone/pki/record-rules.ts';
 import { peerKey, tokenKey } from '../../../../actors/zone/pki/records.ts';
+import { peerText, tokenText } from '../../objects/stored-values.ts';
 
 const rules = pkiRules(
   () => undefined,
@@ -16,7 +17,7 @@ const created = (key: string, value: object): ProposedRecord => ({
   key,
   before: undefined,
   isPinned: true,
-  value: JSON.stringify(value),
+  value: key.startsWith(peerKey('')) ? peerText(value) : tokenText(value),
 });
 
 const refusalOf = (behalf: Behalf, ...records: ProposedRecord[]): string | undefined => {

@@ -8,12 +8,14 @@ import { createSealingStore } from '../../../../actors/objects/store/sealing/sea
 import { peerKey } from '../../../../actors/zone/pki/records.ts';
 import { createSecretKeyring } from '../../../../actors/zone/pki/secret-key-distribution.ts';
 import type { SecretKeyring } from '../../../../actors/zone/pki/secret-key-distribution.ts';
-import { newestKeyIn } from '../../../../actors/zone/pki/secret-keys.ts';
+import { newestKeyRecord } from '../../../../actors/zone/pki/secret-keys.ts';
 import type { Store } from '../../../../consensus/index.ts';
 import { levelKey } from '../../../../consensus/store/format-levels.ts';
 import { generateSealingKey } from '../../../../mesh/index.ts';
 import { createRingLogger, createSimulation, ok } from '../../../../runtime/index.ts';
+import { spawnOn } from '../../../runtime/simulated-system.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import { peerText } from '../../objects/stored-values.ts';
 
 const data = { code: Buffer.from('open sesame').toString('base64') };
 
@@ -29,14 +31,15 @@ function world() {
   const record = (peer: string, over = {}): void => {
     const sealingKey = Buffer.from(own.get(peer)!.publicKey).toString('base64');
     const rights = peer === 'node' ? 'node' : 'administrator';
-    put(peerKey(peer), JSON.stringify({ peer, name: peer, sealingKey, rights, ...over }));
+    put(peerKey(peer), peerText({ peer, name: peer, sealingKey, rights, ...over }));
   };
   for (const peer of own.keys()) record(peer);
   const keepings = new Map<string, SecretKeyring>();
   /** Starts a peer, with nothing but its own key and the log. */
   const start = (self: string, isReachable = true, from = 'a') => {
     const heard = { from };
-    const { clock, random } = simulation.peer(`${self} ${keepings.size}`);
+    const simulated = simulation.peer(`${self} ${keepings.size}`);
+    const { clock, random } = simulated;
     const roleNow = () => (memory.status().leader === self ? 'leader' : 'follower');
     const store: Store = {
       ...memory,
@@ -53,7 +56,10 @@ function world() {
     });
     const objects = createObjects(createSealingStore(store, keeping));
     if (isReachable)
-      keeping.begin(() => Promise.resolve(ok(keepings.get(heard.from)?.all() ?? [])));
+      keeping.begin(
+        () => Promise.resolve(ok(keepings.get(heard.from)?.all() ?? [])),
+        spawnOn(simulated),
+      );
     keepings.set(self, keeping);
     return { keeping, heard, objects, read: () => objects.view.get('Secret', 'web', 'door')?.data };
   };
@@ -93,7 +99,7 @@ describe('the encryption keys for Secrets', () => {
     const { memory, put, start, until, write } = world();
     put(levelKey, '2');
     const { objects } = start('a');
-    await until(() => newestKeyIn(memory.view) !== undefined);
+    await until(() => newestKeyRecord.read(memory.view) !== undefined);
     await write(objects);
     for (const peer of ['b', 'c', 'admin']) assert.deepEqual(start(peer, false).read(), data, peer);
     assert.equal(start('node', false).read(), undefined, 'its disk opens nothing');
@@ -123,8 +129,8 @@ describe('the encryption keys for Secrets', () => {
     put(levelKey, '2');
     const { objects } = start('a');
     const node = start('node');
-    await until(() => node.keeping.isReady() && newestKeyIn(memory.view) !== undefined);
-    const first = newestKeyIn(memory.view)!;
+    await until(() => node.keeping.isReady() && newestKeyRecord.read(memory.view) !== undefined);
+    const first = newestKeyRecord.read(memory.view)!;
     await write(objects);
     record('c', { endedAtMs: first.madeAtMs + 1 });
     const stored = () => sealedWith(memory.view.get('/registry/secrets/web/door')!.value);

@@ -10,6 +10,7 @@ import { createSigner } from '../../../../actors/zone/pki/signer.ts';
 import { createRequest } from '../../../../actors/zone/pki/x509-authority.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import { peerText } from '../../objects/stored-values.ts';
 
 /** Signs by writing down for whom. */
 const issuer = {
@@ -24,7 +25,7 @@ const masters = { user: 'eve', groups: ['system:masters'] };
 function world(requests: CertificateSigningRequest[] = []) {
   const store = createMemoryStore();
   const admit = (peer: string, rights?: MemberRights, endedAtMs?: number): void => {
-    const value = JSON.stringify({ peer, name: `n-${peer}`, rights, endedAtMs });
+    const value = peerText({ peer, name: `n-${peer}`, rights, endedAtMs });
     store.apply({ compare: [], success: [{ type: 'put', key: peerKey(peer), value }] });
   };
   admit('old');

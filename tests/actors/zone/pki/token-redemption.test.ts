@@ -4,6 +4,7 @@ import { decideRedemption } from '../../../../actors/zone/pki/token-redemption.t
 import type { RedemptionRecords } from '../../../../actors/zone/pki/token-redemption.ts';
 import type { PeerRecord, TokenRecord } from '../../../../actors/zone/pki/records.ts';
 import type { JoinRequest } from '../../../../mesh/index.ts';
+import { peerText, tokenText } from '../../objects/stored-values.ts';
 
 const request: JoinRequest = {
   peer: 'peer-1',
@@ -26,7 +27,7 @@ const kv = (value: string, modRevision = 7): KeyValue => ({
 });
 const token = (over: Partial<TokenRecord> = {}): KeyValue =>
   kv(
-    JSON.stringify({
+    tokenText({
       publicKey: 'AAAA',
       expiresAtMs: 1000,
       uses: 2,
@@ -36,7 +37,7 @@ const token = (over: Partial<TokenRecord> = {}): KeyValue =>
     }),
   );
 const peer = (over: Partial<PeerRecord>): KeyValue =>
-  kv(JSON.stringify({ peer: 'peer-1', name: 'ada', zone: 'here', addresses: [], ...over }));
+  kv(peerText({ peer: 'peer-1', name: 'ada', zone: 'here', addresses: [], ...over }));
 const nothing: RedemptionRecords = {
   token: undefined,
   peer: undefined,

@@ -13,7 +13,7 @@ import type { VolumeDisk } from '../../../../actors/node/containers/volumes/volu
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { LOCAL_STORAGE_KEY } from '../../../../actors/objects/storage/volume-claims.ts';
 import { storageDuties } from '../../../../actors/zone/storage/storage-duties.ts';
-import { createRingLogger, ok } from '../../../../runtime/index.ts';
+import { createRingLogger, ok, spawnQueue } from '../../../../runtime/index.ts';
 import { createSimulatedVolumeHost } from '../../../simulation/simulated-volume-disk.ts';
 import type { SimulatedVolumeHost } from '../../../simulation/simulated-volume-disk.ts';
 import type { ZonePeer } from '../duties/zone.ts';
@@ -72,7 +72,7 @@ export async function createStorageCluster(
     });
     volumes.set(nodeName, own);
     const args = { nodeName, objects, store, backend: directoryBackend(disk), volumes: own };
-    peer.system.spawn(`provisioner-${nodeName}`, localProvisioner, args);
+    spawnQueue(peer.system.spawn, `provisioner-${nodeName}`, localProvisioner(args));
   };
   for (const peer of cluster.peers) {
     peer.sit(storageDuties(peer.store, peer.objects));

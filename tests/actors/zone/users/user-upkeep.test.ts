@@ -16,6 +16,7 @@ import { keepUsers, obsoleteKeys } from '../../../../actors/zone/users/user-upke
 import { levelKey } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import { createRingLogger } from '../../../../runtime/index.ts';
+import { spawnOn } from '../../../runtime/simulated-system.ts';
 import { recordsOf, viewOf } from '../../objects/view-of.ts';
 import { createZone } from '../duties/zone.ts';
 
@@ -38,10 +39,11 @@ describe('the upkeep of users', () => {
   });
 
   it('removes only the users whose namespace is gone, by uid', () => {
+    const user = { role: 'view', isFederated: false, invitedBy: '', createdAtMs: 0, logins: [] };
     const records = recordsOf({
-      [userKey('anna')]: { namespace: '', namespaceUid: '' },
-      [userKey('ben')]: { namespace: 'shop', namespaceUid: 'new' },
-      [userKey('carl')]: { namespace: 'shop', namespaceUid: 'old' },
+      [userKey('anna')]: { ...user, namespace: '', namespaceUid: '' },
+      [userKey('ben')]: { ...user, namespace: 'shop', namespaceUid: 'new' },
+      [userKey('carl')]: { ...user, namespace: 'shop', namespaceUid: 'old' },
     });
     const shop = { metadata: { name: 'shop', uid: 'new' } };
     deepEqual(obsoleteKeys(records, viewOf([{ kind: 'Namespace', object: shop }]), 0), [
@@ -63,13 +65,16 @@ describe('the upkeep of users', () => {
     const certificate = (await frontProxyKeys(undefined, clock.wallMs()))!['tls.crt']!;
     const spec = { request: '', signerName: 'kubernetes.io/kube-apiserver-client' };
     const object = { metadata: { name: 'ada' }, spec, status: { certificate } };
-    const stop = keepUsers({
-      store,
-      objects: viewOf([{ kind: 'CertificateSigningRequest', object }]),
-      federation: { zones: () => [], onZones: () => () => {} } as unknown as FederationLinks,
-      clock,
-      log: createRingLogger(clock, 10),
-    });
+    const stop = keepUsers(
+      {
+        store,
+        objects: viewOf([{ kind: 'CertificateSigningRequest', object }]),
+        federation: { zones: () => [], onZones: () => () => {} } as unknown as FederationLinks,
+        clock,
+        log: createRingLogger(clock, 10),
+      },
+      spawnOn(simulated),
+    );
     await zone.run(10_000);
     stop();
     const { hash } = describeCertificate(new X509Certificate(Buffer.from(certificate, 'base64')));

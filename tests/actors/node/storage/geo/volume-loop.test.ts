@@ -9,8 +9,10 @@ import type { ReplicatedClaim } from '../../../../../actors/objects/federation/c
 import { snapshotName } from '../../../../../actors/objects/storage/geo-protocol.ts';
 import type { PullRequest } from '../../../../../actors/objects/storage/geo-protocol.ts';
 import { createRingLogger, createSimulation, ok, unwrap } from '../../../../../runtime/index.ts';
+import { spawnOn } from '../../../../runtime/simulated-system.ts';
 import { createSimulatedSnapshotHost } from '../../../../simulation/simulated-snapshot-store.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
+import { testCharter } from '../../../objects/stored-values.ts';
 import { viewOf } from '../../../objects/view-of.ts';
 
 const VOLUME = { id: 'v', namespace: 'shop', claim: 'data' };
@@ -19,11 +21,13 @@ const VOLUME = { id: 'v', namespace: 'shop', claim: 'data' };
 async function openPair(promoted?: ReplicatedClaim['promoted']) {
   const simulation = createSimulation(1);
   const pass = (ms: number) => simulation.run({ untilMs: simulation.nowMs() + ms });
-  const claims = { data: { id: 'v', storage: '1Mi', promoted } };
-  const charter = {
+  const claims = {
+    data: { id: 'v', storage: '1Mi', className: '', accessModes: [], reclaimPolicy: '', promoted },
+  };
+  const charter = testCharter({
     zones: { a: {}, b: {} },
     namespaces: { shop: { writers: { zone: 'a', standby: 'b', claims } } },
-  };
+  });
   const open = (_zone: string, _service: string, request: unknown) => {
     const [there, back] = [new PassThrough(), new PassThrough()];
     void primary.loop.serve(
@@ -36,7 +40,8 @@ async function openPair(promoted?: ReplicatedClaim['promoted']) {
     );
   };
   const nodeIn = (zone: string) => {
-    const { clock } = simulation.peer(zone);
+    const peer = simulation.peer(zone);
+    const { clock } = peer;
     const [host, store] = [createSimulatedSnapshotHost(zone), createMemoryStore()];
     const records = Object.entries({ [ownZoneKey]: zone, [charterKey]: JSON.stringify(charter) });
     store.apply({
@@ -55,8 +60,9 @@ async function openPair(promoted?: ReplicatedClaim['promoted']) {
       sinceBootMs: clock.monotonicMs,
       clock,
       log: createRingLogger(clock, 10),
+      spawn: spawnOn(peer),
     };
-    const loop = createVolumeLoop(deps, VOLUME);
+    const loop = createVolumeLoop(deps, VOLUME, 'v');
     void volumes
       .create('v', 2 ** 20)
       .then(() => volumes.createLive('v', 0))

@@ -3,9 +3,9 @@
 import { charterOf } from '../../../../../actors/objects/federation/charter.ts';
 import type { Charter, CharterClient } from '../../../../../actors/objects/federation/charter.ts';
 import {
-  syncedNamespacesPrefix,
   cursorsPrefix,
-} from '../../../../../actors/objects/federation/home-zone.ts';
+  syncedNamespacesPrefix,
+} from '../../../../../actors/objects/federation/mirror-cursors.ts';
 import { createCharterClient } from '../../../../../actors/zone/federation/charter/charter-client.ts';
 import { charterDuty } from '../../../../../actors/zone/federation/charter/charter-duty.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';

@@ -6,13 +6,17 @@ import { createObjects } from '../../../../../actors/objects/store/object-store.
 import { federationFindings } from '../../../../../actors/resources/federation/federation-findings.ts';
 import type { ZoneObservation } from '../../../../../mesh/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
+import { testCharter } from '../../../objects/stored-values.ts';
 
 async function said(
   members: readonly string[],
   zones: readonly Partial<ZoneObservation>[],
 ): Promise<string> {
   const store = createMemoryStore();
-  const charter = { zones: Object.fromEntries(members.map((name) => [name, {}])), namespaces: {} };
+  const charter = testCharter({
+    zones: Object.fromEntries(members.map((name) => [name, {}])),
+    namespaces: {},
+  });
   await store.transact({
     compare: [],
     success: [

@@ -6,6 +6,7 @@ import { charterKey } from '../../../../../actors/objects/federation/charter.ts'
 import { countsKey } from '../../../../../actors/objects/federation/zone-records.ts';
 import type { ReplicaDistribution } from '../../../../../actors/objects/federation/zone-records.ts';
 import { mayMove } from '../../../../../actors/zone/federation/distribution/zone-rebalancing.ts';
+import { testCharter } from '../../../objects/stored-values.ts';
 import { recordsOf, viewOf } from '../../../objects/view-of.ts';
 import { asStored } from '../../../../stored-objects.ts';
 
@@ -21,8 +22,9 @@ function isMovable({ disruptionsAllowed = 1, available = 2 }): boolean {
   const status = { disruptionsAllowed, currentHealthy: 2, desiredHealthy: 1, expectedPods: 2 };
   const object = { metadata, spec: { selector }, status };
   const records = recordsOf({
-    [charterKey]: { zones: { a: {} }, namespaces: {} },
+    [charterKey]: testCharter({ zones: { a: {} }, namespaces: {} }),
     [countsKey('a', { resource: 'deployments', ...metadata })]: {
+      generation: 1,
       replicas: 2,
       updated: 2,
       ready: available,

@@ -7,6 +7,7 @@ import {
   originKey,
 } from '../../../../../actors/objects/federation/mirror-origins.ts';
 import { planRemoval } from '../../../../../actors/zone/federation/mirroring/mirror-removal.ts';
+import { testCharter } from '../../../objects/stored-values.ts';
 import { recordsOf, viewOf } from '../../../objects/view-of.ts';
 
 const KEYS = ['/registry/namespaces/shop', '/registry/persistentvolumeclaims/shop/data'];
@@ -19,7 +20,7 @@ function deleted(volumeName: string): readonly string[] {
   ]);
   const records = recordsOf({
     [ownZoneKey]: 'b',
-    [charterKey]: { zones: { a: {}, b: {} }, namespaces: {} },
+    [charterKey]: testCharter({ zones: { a: {}, b: {} }, namespaces: {} }),
     ...Object.fromEntries(
       KEYS.map((key) => [originKey(key), formatOrigin({ revision: 1, home: 'a' })]),
     ),

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { PLACEMENT_NAME } from '../../../../../actors/kinds/skein/placement.ts';
 import { spreadOf } from '../../../../../actors/objects/federation/charter.ts';
-import { cursorsPrefix } from '../../../../../actors/objects/federation/home-zone.ts';
+import { cursorsPrefix } from '../../../../../actors/objects/federation/mirror-cursors.ts';
 import {
   acceptedKey,
   conflictOf,

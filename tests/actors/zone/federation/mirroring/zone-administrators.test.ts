@@ -5,6 +5,7 @@ import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import { bindZones } from '../../../../../actors/zone/federation/mirroring/zone-administrators.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
+import { testCharter } from '../../../objects/stored-values.ts';
 import { viewOf } from '../../../objects/view-of.ts';
 
 const group = (zone: string): string => `zone:${zone}:system:masters`;
@@ -16,10 +17,10 @@ function bound(
   shop: object = { home: 'a' },
 ): readonly string[] | undefined {
   const store = createMemoryStore();
-  const charter = {
+  const charter = testCharter({
     zones: { a: {}, b: {}, c: {}, referee: { isWitness: true } },
     namespaces: { shop },
-  };
+  });
   store.apply({
     compare: [],
     success: [

@@ -7,6 +7,7 @@ import { nameKey } from '../../../../../actors/objects/node-member.ts';
 import { geoVolume } from '../../../../../actors/objects/storage/geo-volumes.ts';
 import { nextObjectWrites } from '../../../../../actors/zone/federation/writers/volume-plan.ts';
 import { createSeededRandom } from '../../../../../runtime/index.ts';
+import { testCharter } from '../../../objects/stored-values.ts';
 import { recordsOf, viewOf } from '../../../objects/view-of.ts';
 import type { TestObject } from '../../../../stored-objects.ts';
 
@@ -36,7 +37,11 @@ function deleted(situation: Situation): readonly string[] {
   const shop = { home: 'a', term: 1, writers: { ...WRITERS, ...situation.writers } };
   const records = recordsOf({
     [ownZoneKey]: 'b',
-    [charterKey]: { voters: ['a'], zones: { a: {}, b: {}, c: {} }, namespaces: { shop } },
+    [charterKey]: testCharter({
+      voters: ['a'],
+      zones: { a: {}, b: {}, c: {} },
+      namespaces: { shop },
+    }),
     ...(isMember && { [nameKey('one')]: 'peer' }),
   });
   const view = viewOf([{ kind: 'PersistentVolume', object: { ...volume, metadata } }, ...objects]);

@@ -1,6 +1,8 @@
 // A watch that survives compaction: when events were missed, it starts again and reports that some were skipped.
 
-import type { Store, WatchEvent } from '../../../consensus/index.ts';
+import { prefixEnd, type Store, type WatchEvent } from './store.ts';
+
+export type WatchedStore = Pick<Store, 'watch' | 'view'>;
 
 export interface LastingWatcher {
   readonly events: (events: readonly WatchEvent[]) => void;
@@ -10,7 +12,7 @@ export interface LastingWatcher {
 
 /** Watches from now on until the store closes. Returns a function that stops it. */
 export function watchAlways(
-  store: Pick<Store, 'watch' | 'view'>,
+  store: WatchedStore,
   from: string,
   end: string,
   watcher: LastingWatcher,
@@ -33,3 +35,18 @@ export function watchAlways(
     stop();
   };
 }
+
+/** Calls `changed` whenever the key may have changed. Returns a function that stops the watch. */
+export const watchKey = (store: WatchedStore, key: string, changed: () => void): (() => void) =>
+  watchAlways(store, key, `${key}\0`, { events: () => changed(), skipped: () => changed() });
+
+/** As `watchKey`, for all keys with the prefix. */
+export const watchPrefix = (
+  store: WatchedStore,
+  prefix: string,
+  changed: () => void,
+): (() => void) =>
+  watchAlways(store, prefix, prefixEnd(prefix), {
+    events: () => changed(),
+    skipped: () => changed(),
+  });
