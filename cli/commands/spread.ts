@@ -1,6 +1,7 @@
 // `skein spread`: spreads a namespace over several zones, and shows the result.
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { PLACEMENT_FIELDS, type PlacementSpec } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import type { Command } from '../shell/command.ts';
 import { EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
@@ -15,12 +16,7 @@ const TRANSIENT_REASONS = ['Pending', 'UpgradeNeeded'];
 
 interface Placement {
   readonly metadata: { readonly generation?: number };
-  readonly spec: {
-    readonly prefer?: string;
-    readonly atLeast?: number;
-    readonly zones?: string[];
-    readonly jobs?: string;
-  };
+  readonly spec: Readonly<PlacementSpec>;
   readonly status?: {
     readonly observedGeneration?: number;
     readonly conditions?: readonly {
@@ -31,6 +27,11 @@ interface Placement {
     }[];
   };
 }
+
+/** The fields of Placement that have a flag of their own. */
+const SETTINGS = PLACEMENT_FIELDS.flatMap(([field, { flag }]) =>
+  flag === undefined ? [] : { field, flag, name: field.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) },
+);
 
 const PREFERENCE_TEXTS: Readonly<Record<string, string>> = {
   cheapest: 'cheapest first',
@@ -138,18 +139,7 @@ export const spreadCommand: Command = {
       value: 'WHAT',
       help: 'where the next replica goes: cheapest, even, or order as in --over',
     },
-    'single-writers': {
-      value: 'WHAT',
-      help: 'move: geo-replicated volumes fail over automatically; stay: only on request',
-    },
-    'max-data-loss': {
-      value: 'DURATION',
-      help: 'the most writes that an automatic failover may lose (default 60s)',
-    },
-    jobs: {
-      value: 'WHERE',
-      help: 'where Jobs run: home, or anywhere, which also lets CronJobs outlast their zone',
-    },
+    ...Object.fromEntries(SETTINGS.map(({ name, flag }) => [name, flag])),
     adopt: { help: "replace the other zones' own objects of the same names" },
     'no-admins': { help: 'give administrators of the other zones no rights in it' },
   },
@@ -175,11 +165,7 @@ export const spreadCommand: Command = {
         `There is no zone ${JSON.stringify(stranger)}. Known zones: ${known.join(', ')}.`,
       );
     }
-    const settings = {
-      singleWriters: args.text('single-writers'),
-      maxDataLoss: args.text('max-data-loss'),
-      jobs: args.text('jobs'),
-    };
+    const settings = Object.fromEntries(SETTINGS.map(({ field, name }) => [field, args.text(name)]));
     // Changing one of these settings must not spread the namespace to further zones.
     const keepsZones = Object.values(settings).some((value) => value !== undefined);
     const zones = named ?? (keepsZones ? await currentZones(client, namespace) : undefined);
@@ -191,7 +177,7 @@ export const spreadCommand: Command = {
     const annotations = {
       ...(args.isSet('adopt') === true && { 'skein.dev/adopt': others.join(',') }),
       // The flag also confirms a value that release 0.2.0 has stored.
-      ...(settings.singleWriters === 'move' && { 'skein.dev/confirm-singleWriters': 'move' }),
+      ...(settings['singleWriters'] === 'move' && { 'skein.dev/confirm-singleWriters': 'move' }),
     };
     const path = placementsIn(namespace);
     const placed = await put<Placement>(client, path, 'placement', {

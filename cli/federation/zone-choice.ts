@@ -1,5 +1,6 @@
 // `--zone`: calls the API of another zone, or of all zones, through whichever peer responds.
 
+import { hasReason } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
 import type { ApiObject } from '../client/watch.ts';
 import { CommandFailure, isForbidden, isNotFound, unreachablePeer } from '../shell/failure.ts';
@@ -66,8 +67,8 @@ export function silence({ metadata, status }: KnownZone): CommandFailure | undef
 /** Adds the remedy if another zone has refused a user of this one. */
 export function withZoneRemedy(failure: CommandFailure): CommandFailure {
   const [, origin, verb] = /User "zone:([^:"]+):[^"]*" cannot (\w+)/.exec(failure.message) ?? [];
-  // A peer of release 0.3.0 gives the remedy in its message only.
-  const hasRemedy = failure.status?.hasZoneRemedy ?? failure.message.includes('zones allow');
+  
+  const hasRemedy = failure.status?.hasZoneRemedy ?? hasReason(failure, 'zone-refused');
   if (!isForbidden(failure) || origin === undefined || hasRemedy) return failure;
   const isRead = ['get', 'list', 'watch'].includes(verb!) && !failure.message.includes('"secrets"');
   const command = `skein zones allow ${origin}${isRead ? '' : ' --admin'}`;

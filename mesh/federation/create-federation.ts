@@ -6,7 +6,7 @@
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
-import { failed, SkeinError } from '../../runtime/index.ts';
+import { failed, hasReason, SkeinError } from '../../runtime/index.ts';
 import type { Clock, Logger, Random, Result, Timer } from '../../runtime/index.ts';
 import { formatHostPort } from '../links/host-port.ts';
 import type { Member, Mesh } from '../mesh.ts';
@@ -20,7 +20,6 @@ import {
   UNREACHABLE_AFTER_MS,
 } from './reachability.ts';
 import { ownZoneReport, type OwnState } from './own-status.ts';
-import { saysNotAMember } from './remote-verification.ts';
 import { openMessageStream } from './message-stream.ts';
 import { ANY_ZONE, createLinkDialling } from './link-dialling.ts';
 import { createFederationLink, type FederationLink } from './federation-link.ts';
@@ -117,7 +116,7 @@ export function createFederationLinks(
     guests,
     clock,
     random,
-    dialled: (zone, why) => noteRefusal(zone, saysNotAMember(why ?? '')),
+    dialled: (zone, error) => noteRefusal(zone, error !== undefined && hasReason(error, 'not-a-member')),
     unreachable: (zone, why) => log.warn('cannot connect to another zone; retrying', { zone, why }),
     isWanted: (zone) => isVoter() && (zone === ANY_ZONE ? needsSeed() : linksTo(zone).length === 0),
     addresses: (zone) => (zone === ANY_ZONE ? [seed!] : addressesOf(zone)),

@@ -1,6 +1,6 @@
 // Dials federation links: a voter dials each zone to which it has no link, at addresses in random order, with back-off.
 
-import { shuffled, type Clock, type Random, type Timer } from '../../runtime/index.ts';
+import { shuffled, SkeinError, type Clock, type Random, type Timer } from '../../runtime/index.ts';
 import type { RemoteLink, RemoteTransport } from './remote-transport.ts';
 
 const FIRST_PAUSE_MS = 300;
@@ -21,8 +21,8 @@ export interface LinkDiallingOptions {
   readonly addresses: (zone: string) => readonly string[];
   /** Direct links to third zones, through which the given zone may be reached. */
   readonly relays: (zone: string) => readonly RemoteLink[];
-  /** Called after each attempt, with the reason if it failed. */
-  readonly dialled?: (zone: string, why: string | undefined) => void;
+  /** Called after each attempt, with the error if it failed. */
+  readonly dialled?: (zone: string, error: SkeinError | undefined) => void;
   /** Called once when dialling a zone has kept failing. */
   readonly unreachable: (zone: string, why: string) => void;
 }
@@ -40,8 +40,8 @@ export function createLinkDialling(options: LinkDiallingOptions): LinkDialling {
   const busy = new Map<string, Timer | undefined>();
   let isStopped = false;
 
-  /** Dials a zone. Returns the reason for a failure, or undefined on success. */
-  const reach = async (zone: string): Promise<string | undefined> => {
+  /** Dials a zone. Returns the error, or undefined on success. */
+  const reach = async (zone: string): Promise<SkeinError | undefined> => {
     const candidates = shuffled(random, addresses(zone));
     const wanted = zone === ANY_ZONE ? undefined : zone;
     const dialled = candidates.length > 0 ? await guests.dial(wanted, candidates) : undefined;
@@ -50,17 +50,17 @@ export function createLinkDialling(options: LinkDiallingOptions): LinkDialling {
       if (!isWanted(zone)) return undefined;
       if ((await guests.dialThrough(relay, zone)).ok) return undefined;
     }
-    return dialled?.error.message ?? 'it has published no address, so it has to dial this zone';
+    return dialled?.error ?? new SkeinError('unavailable', 'it has published no address, so it has to dial this zone');
   };
 
   const dial = async (zone: string): Promise<void> => {
-    const why = await reach(zone);
-    if (why === undefined) pauses.delete(zone);
+    const error = await reach(zone);
+ if (error === undefined) pauses.delete(zone);
     if (isStopped) return;
-    options.dialled?.(zone, why);
-    const pauseMs = pauses.get(zone) ?? FIRST_PAUSE_MS;
-    if (why !== undefined && pauseMs === REPORTED_PAUSE_MS && zone !== ANY_ZONE)
-      options.unreachable(zone, why);
+    options.dialled?.(zone, error);
+ const pauseMs = pauses.get(zone) ?? FIRST_PAUSE_MS;
+    if (error !== undefined && pauseMs === REPORTED_PAUSE_MS && zone !== ANY_ZONE)
+      options.unreachable(zone, error.message);
     pauses.set(zone, Math.min(LONGEST_PAUSE_MS, pauseMs * 2));
     const again = clock.setTimer(pauseMs * (0.5 + random.float()), () => {
       busy.delete(zone);

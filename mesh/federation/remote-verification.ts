@@ -1,6 +1,6 @@
 // Authenticates a peer of another zone: its certificate must be signed by the key that the charter names. Pure.
 
-import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
+import { failed, FROZEN_WORDING, ok, SkeinError, type Result } from '../../runtime/index.ts';
 import { checkCertificate, readUnproven, type Verify } from '../identity/membership-certificate.ts';
 import type { PeerId } from '../transport.ts';
 import type { KnownZone } from './remote-transport.ts';
@@ -8,11 +8,7 @@ import type { KnownZone } from './remote-transport.ts';
 /** How long a pass, a peer's certificate for other zones, is valid. The clocks of two zones may differ by as much. */
 export const PASS_LIFETIME_MS = 86_400_000;
 
-const NOT_A_MEMBER = 'which is not a zone of this federation';
 
-/** Whether a refusal says that the refused zone is not in the charter, in the words of this release or of 0.2.0. */
-export const saysNotAMember = (refusal: string): boolean =>
-  [NOT_A_MEMBER, 'which is no zone of this charter'].some((words) => refusal.includes(words));
 
 export interface RemotePeerTerms {
   /** The peer id that the connection has authenticated. */
@@ -34,8 +30,8 @@ export function verifyRemotePeer(
   const { cluster } = shown.value.claims;
   const zone = zones.find((one) => one.cluster === cluster);
   if (zone === undefined) {
-    const sentence = `peer ${peer} belongs to ${cluster}, ${NOT_A_MEMBER}`;
-    return failed(new SkeinError('unauthorized', sentence));
+    const sentence = `peer ${peer} belongs to ${cluster}, ${FROZEN_WORDING['not-a-member']}`;
+ return failed(new SkeinError('unauthorized', sentence, { reason: 'not-a-member' }));
   }
   const { notBefore, notAfter } = shown.value.claims;
   if (notAfter - notBefore > PASS_LIFETIME_MS) {

@@ -6,7 +6,7 @@
 import './promise-with-resolvers.ts';
 import type { Connection, IncomingStreamData, Stream } from '@libp2p/interface';
 import { z } from 'zod';
-import { abortWithin, asSkeinError, failed, ok, SkeinError } from '../../runtime/index.ts';
+import { abortWithin, asSkeinError, failed, hasReason, ok, reasonField, SkeinError } from '../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../runtime/index.ts';
 import { verifyEd25519 } from '../identity/ed25519-signer.ts';
 import { verifyRemotePeer } from '../federation/remote-verification.ts';
@@ -38,7 +38,7 @@ const RELAY_PROTOCOLS: RelayProtocols = ['/skein/tie-relay/1', '/skein/tie-relay
 const hello = z.union([
   // `zone` is the zone that the dialler is trying to reach. Release 0.2.0 neither sends nor reads this field.
   z.object({ pass: z.instanceof(Uint8Array), zone: z.string().max(63).optional() }),
-  z.object({ refused: z.string().max(1024) }),
+  z.object({ refused: z.string().max(1024), reason: z.string().max(64).optional() }),
 ]);
 const request = z.object({ service: z.string().max(64), header: z.unknown() });
 
@@ -140,7 +140,7 @@ export function createRemoteZoneLinks({
       framed.write({ pass: ownPass(), ...(zone !== undefined && { zone }) });
       const greeting = await framed.read(hello);
       framed.end();
-      if ('refused' in greeting) throw new SkeinError('unauthorized', greeting.refused);
+      if ('refused' in greeting) throw new SkeinError('unauthorized', greeting.refused, reasonField(greeting.reason));
       const found = authenticate(greeting.pass, connection);
       if (found === (zone ?? found)) return begin(connection, found, stream, remote);
       throw new SkeinError('unauthorized', `the peer belongs to ${found}, not to ${zone}`);
@@ -166,13 +166,13 @@ export function createRemoteZoneLinks({
       framed.end();
       begin(connection, zone, stream, sourceOf(connection));
     } catch (error) {
-      const { message } = asSkeinError(error);
+      const { message, details } = asSkeinError(error);
       log.debug('refused a peer of another zone', {
         peer: connection.remotePeer.toString(),
         why: message,
       });
       // The gate closes the connection when the refusal has had time to arrive.
-      framed.write({ refused: message.slice(0, 1024) });
+      framed.write({ refused: message.slice(0, 1024), ...reasonField(details['reason']) });
       framed.end();
       house?.gate.dismiss(connection);
     }
@@ -231,7 +231,7 @@ export function createRemoteZoneLinks({
     dial: async (zone, addresses): Promise<Result<RemoteLink>> => {
       const node = house?.node;
       if (node === undefined) return failed(new SkeinError('unavailable', 'this peer is starting'));
-      const why: string[] = [];
+      const errors: (readonly [address: string, SkeinError])[] = [];
       const won = await firstOpen<string, RemoteLink>({
         ways: addresses,
         clock,
@@ -244,12 +244,14 @@ export function createRemoteZoneLinks({
           );
           return await greet(connection, zone, remote);
         },
-        failed: (address, error) => why.push(`${address}: ${asSkeinError(error).message}`),
+        failed: (address, error) => errors.push([address, asSkeinError(error)]),
         late: (link) => link.close(),
       });
       if (won !== undefined) return ok(won.opened);
-      const sentence = `no peer of ${zone === undefined ? 'another zone' : `zone ${zone}`} is reachable: ${why.join('; ')}`;
-      return failed(new SkeinError('unavailable', sentence, zone === undefined ? {} : { zone }));
+      const why = errors.map(([address, { message }]) => `${address}: ${message}`);
+ const isStranger = errors.some(([, error]) => hasReason(error, 'not-a-member'));
+ const sentence = `no peer of ${zone === undefined ? 'another zone' : `zone ${zone}`} is reachable: ${why.join('; ')}`;
+      return failed(new SkeinError('unavailable', sentence, { ...(zone !== undefined && { zone }), ...(isStranger && { reason: 'not-a-member' }) }));
     },
     dialThrough: async ({ peer, zone: via }, zone) => {
       const direct = [...links.values()].find(({ link }) => link.peer === peer)?.connection;

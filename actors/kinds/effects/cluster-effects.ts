@@ -1,5 +1,6 @@
 // Which component acts on each field of the kinds that are not about pods, volumes or Services.
 
+import { PLACEMENT_FIELDS } from '../skein/placement-fields.ts';
 import type { EffectTable } from './effects.ts';
 
 export const CLUSTER_EFFECTS: EffectTable = {
@@ -113,6 +114,6 @@ export const CLUSTER_EFFECTS: EffectTable = {
   'skein.dev/v1.Placement': { 'zone/federation': 'spec' },
   'skein.dev/v1.PlacementSpec': {
     'zone/federation':
-      'atLeast budgetPerHour jobs maxDataLoss prefer rebalance singleWriters zones',
+      PLACEMENT_FIELDS.map(([name]) => name).join(' '),
   },
 };

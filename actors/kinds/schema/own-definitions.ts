@@ -1,5 +1,7 @@
 // The shapes of the kinds that Kubernetes does not have, in the notation of schema.generated.ts.
 
+import { PLACEMENT_FIELDS } from '../skein/placement-fields.ts';
+
 /** The field types, by definition name and then by property name. */
 export const OWN_DEFINITIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'skein.dev/v1.AlertReceiver': {
@@ -27,16 +29,7 @@ export const OWN_DEFINITIONS: Readonly<Record<string, Readonly<Record<string, st
     spec: 'skein.dev/v1.PlacementSpec',
     status: 'skein.dev/v1.PlacementStatus',
   },
-  'skein.dev/v1.PlacementSpec': {
-    atLeast: 'int32',
-    budgetPerHour: 'float',
-    jobs: 'string',
-    maxDataLoss: 'string',
-    prefer: 'string',
-    rebalance: 'string',
-    singleWriters: 'string',
-    zones: 'string[]',
-  },
+  'skein.dev/v1.PlacementSpec': Object.fromEntries(PLACEMENT_FIELDS.toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([name, { type }]) => [name, type])),
   'skein.dev/v1.PlacementStatus': {
     conditions: 'meta.v1.Condition[] list=map:type patch=merge key=type',
     home: 'string',

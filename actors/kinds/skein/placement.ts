@@ -4,19 +4,13 @@ import type { Condition } from 'kubernetes-types/meta/v1.d.ts';
 import { ageColumn, column, nameColumn, wideColumn } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import type { KubernetesObject } from '../kinds.ts';
-import { duplicate, forbidden, required, tooMany, type FieldError } from '../rules/field-errors.ts';
-import { invalidBecause, notNegative, oneOf, within } from '../rules/field-rules.ts';
-import { nanosOf } from '../../cel/times.ts';
-import { labelProblems } from '../../values/name-rules.ts';
+import { forbidden } from '../rules/field-errors.ts';
 import { confirmWritten } from './placement-confirmation.ts';
-import type { PlacementSpec, PlacementStatus } from './placement-fields.ts';
-import { firstIndex } from '../values/first-index.ts';
+import { setSpecDefaults, validateSpec, type PlacementStatus } from './placement-fields.ts';
 
 /** The API group of Skein's own kinds. */
 export const SKEIN_GROUP = 'skein.dev';
 
-/** The maximum number of zones in a charter. */
-export const ZONES_LIMIT = 16;
 
 /** A namespace has one Placement, so it always has the same name. */
 export const PLACEMENT_NAME = 'placement';
@@ -29,9 +23,6 @@ export const ADOPT = 'skein.dev/adopt';
 export const adoptsAt = (placement: KubernetesObject | undefined, zone: string): boolean =>
   (placement?.metadata?.annotations?.[ADOPT] ?? '').split(',').includes(zone);
 
-/** Zero if the value is invalid. */
-export const maxDataLossMs = (maxDataLoss = '60s'): number =>
-  Number((nanosOf(maxDataLoss) ?? 0n) / 1_000_000n);
 
 /** Why a namespace cannot be spread; undefined when it can. */
 export const whyNotSpread = (namespace: string): string | undefined =>
@@ -87,11 +78,7 @@ export const placementKind: KindDefinition<'Placement'> = {
         ? []
         : [`a namespace has one Placement, which must be named '${PLACEMENT_NAME}'`],
     setDefaults: (placement) => {
-      const spec = (placement.spec ??= {});
-      spec.prefer ??= 'cheapest';
-      spec.atLeast ??= 2;
-      spec.singleWriters ??= 'stay';
-      spec.rebalance ??= 'never';
+      setSpecDefaults((placement.spec ??= {}));
     },
     validate: ({ spec }) => validateSpec(spec ?? {}),
     validateCreate: ({ metadata }) => {
@@ -109,41 +96,4 @@ export const placementKind: KindDefinition<'Placement'> = {
 const readiness = (status: PlacementStatus | undefined): Condition | undefined =>
   status?.conditions?.find(({ type }) => type === 'Ready');
 
-function validateSpec({
-  zones,
-  prefer,
-  atLeast,
-  singleWriters,
-  maxDataLoss,
-  rebalance,
-  budgetPerHour,
-  jobs,
-}: Readonly<PlacementSpec>): readonly FieldError[] {
-  return [
-    ...(zones === undefined ? [] : validateZones(zones)),
-    ...oneOf('spec.prefer', prefer, ['cheapest', 'even', 'order']),
-    ...(prefer === 'order' && zones === undefined
-      ? [required('spec.zones', "the order of zones is needed when `prefer` is 'order'")]
-      : []),
-    ...within('spec.atLeast', atLeast, 1, ZONES_LIMIT),
-    ...oneOf('spec.singleWriters', singleWriters, ['stay', 'move']),
-    ...invalidBecause(
-      'spec.maxDataLoss',
-      maxDataLoss,
-      maxDataLossMs(maxDataLoss) > 0 ? [] : ['must be a positive duration, such as 60s or 5m'],
-    ),
-    ...oneOf('spec.rebalance', rebalance, ['never', 'slowly']),
-    ...notNegative('spec.budgetPerHour', budgetPerHour),
-    ...(jobs === undefined ? [] : oneOf('spec.jobs', jobs, ['home', 'anywhere'])),
-  ];
-}
 
-function validateZones(zones: readonly string[]): readonly FieldError[] {
-  if (zones.length > ZONES_LIMIT) return [tooMany('spec.zones', zones.length, ZONES_LIMIT)];
-  return zones.flatMap((zone, i) => {
-    const path = `spec.zones[${i}]`;
-    return firstIndex(zones, zone) < i
-      ? [duplicate(path, zone)]
-      : invalidBecause(path, zone, labelProblems(zone));
-  });
-}

@@ -3,17 +3,12 @@
 // If a scheduler bound the pod, its resources are reserved. If the manifest names the node itself, nobody has checked
 // them yet.
 
-import { insufficientResources } from '../../objects/scheduling/allocation.ts';
+import { insufficientResources, PORT_SHORTAGE, type FitFailure } from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { hostPortsOf, isAnyTaken, PORTS_TAKEN } from '../../kinds/pod/host-ports.ts';
+import { hostPortsOf, isAnyTaken } from '../../kinds/pod/host-ports.ts';
 import { podRequests } from '../../kinds/pod/pod-requests.ts';
 import type { Ending } from './pod/pod-state.ts';
 
-/** Kubernetes' failure reasons, by the message; `Insufficient cpu` is `OutOfcpu`. */
-const REASONS: Readonly<Record<string, string>> = {
-  'Too many pods': 'OutOfpods',
-  [PORTS_TAKEN]: 'NodePorts',
-};
 
 const WRONG_OS: Ending['failure'] = {
   reason: 'PodOSNotSupported',
@@ -50,12 +45,10 @@ export function refusalOf({
       wanted,
       others().flatMap(({ spec }) => hostPortsOf(spec)),
     );
-  const lacks = (): readonly string[] => {
+  const lacks = (): readonly FitFailure[] => {
     if (isPromised || hasStarted || node === undefined) return [];
     const held = others().map((other) => [other.metadata.uid, podRequests(other)] as const);
     return insufficientResources(node, Object.fromEntries(held), [podRequests(pod)]);
   };
-  const message = wanted.length > 0 && isTaken() ? PORTS_TAKEN : lacks()[0];
-  if (message === undefined) return undefined;
-  return { reason: REASONS[message] ?? message.replace('Insufficient ', 'OutOf'), message };
+  return wanted.length > 0 && isTaken() ? PORT_SHORTAGE : lacks()[0];
 }

@@ -42,3 +42,7 @@ export function runningZone(
   const isKnown = named !== self && Object.hasOwn(charterOf(records)!.zones, named);
   return isKnown ? named : readOrigin(records, storeKey(key))!.home;
 }
+
+/** The zone that such a condition names. A condition has no field for it, so its message is a stored format. */
+export const unreachableZoneOf = ({ message = '' }: { readonly message?: string }): string =>
+  /in zone (\S+),/.exec(message)?.[1] ?? '';

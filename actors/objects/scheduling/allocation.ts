@@ -73,32 +73,41 @@ function totalOfOthers(held: readonly PodAllocation[]): Readonly<Record<string, 
   return sums;
 }
 
+/** Why a pod does not fit: the kubelet's reason code, and its message. */
+export interface FitFailure {
+  readonly reason: string;
+  readonly message: string;
+}
+
+export const PORT_SHORTAGE: FitFailure = { reason: 'NodePorts', message: PORTS_TAKEN };
+const shortageOf = (resource: string): FitFailure => ({ reason: `OutOf${resource}`, message: `Insufficient ${resource}` });
+
 /** The reasons why these pods do not fit on the node beside the pods in its allocation record; empty if they fit. */
 export function insufficientResources(
   node: Stored<'Node'>,
   allocation: NodeAllocation,
   wanted: readonly PodAllocation[],
-): readonly string[] {
+): readonly FitFailure[] {
   const allocatable = nodeAllocatable(node);
   const all = total([...Object.values(allocation), ...wanted]);
-  const reasons: string[] = [];
-  if (all.pods > allocatable.pods) reasons.push('Too many pods');
+  const reasons: FitFailure[] = [];
+  if (all.pods > allocatable.pods) reasons.push({ reason: 'OutOfpods', message: 'Too many pods' });
   if (all.cpuMillis > allocatable.cpuMillis && wanted.some(({ cpuMillis }) => cpuMillis > 0)) {
-    reasons.push('Insufficient cpu');
+    reasons.push(shortageOf('cpu'));
   }
   if (
     all.memoryBytes > allocatable.memoryBytes &&
     wanted.some(({ memoryBytes }) => memoryBytes > 0)
   ) {
-    reasons.push('Insufficient memory');
+    reasons.push(shortageOf('memory'));
   }
   if (all.storageBytes > allocatable.storageBytes && wanted.some((pod) => pod.storageBytes)) {
-    reasons.push('Insufficient ephemeral-storage');
+    reasons.push(shortageOf('ephemeral-storage'));
   }
   for (const name of new Set(wanted.flatMap(({ others = {} }) => Object.keys(others)))) {
-    if (all.others[name]! > (allocatable.others[name] ?? 0)) reasons.push(`Insufficient ${name}`);
+    if (all.others[name]! > (allocatable.others[name] ?? 0)) reasons.push(shortageOf(name));
   }
-  if (lacksPorts(Object.values(allocation), wanted)) reasons.push(PORTS_TAKEN);
+  if (lacksPorts(Object.values(allocation), wanted)) reasons.push(PORT_SHORTAGE);
   return reasons;
 }
 
@@ -148,7 +157,7 @@ export function bindTransaction({ pods, node, record, now }: Bind): Result<Objec
     wanted.map(([, held]) => held),
   );
   if (reasons.length > 0) {
-    const message = `node ${name} lacks the capacity: ${reasons.join(', ')}`;
+    const message = `node ${name} lacks the capacity: ${reasons.map(({ message: text }) => text).join(', ')}`;
     return failed(new SkeinError('overloaded', message, { node: name }));
   }
   const nodeExists: Compare = {

@@ -1,6 +1,6 @@
 // Finds out whether pods accept TCP connections at the ports of their Services, and caches the results.
 
-import type { Clock } from '../../../runtime/index.ts';
+import { hasReason, type Clock } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { PodStreams } from '../../objects/containers/pod-streams.ts';
 
@@ -39,7 +39,7 @@ export function createPortChecks(
     const connected = await connect(target, port).catch(() => undefined);
     if (connected?.ok === true) connected.value.destroy();
     const isClosed =
-      connected?.ok === false && /ECONNREFUSED|declares no port/.test(connected.error.message);
+      connected?.ok === false && hasReason(connected.error, 'port-closed');
     const isRefused = connected?.ok === true ? false : isClosed || undefined;
     const hasChanged = results.get(key)?.isRefused !== isRefused;
     results.set(key, {

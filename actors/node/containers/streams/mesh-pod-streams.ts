@@ -3,7 +3,7 @@
 
 import { PassThrough, type Duplex } from 'node:stream';
 import type { Member, Mesh } from '../../../../mesh/index.ts';
-import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, reasonField, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type {
   ExecSession,
   PodStreams,
@@ -142,7 +142,7 @@ async function answered(stream: Duplex): Promise<Result<Duplex>> {
     const response = JSON.parse(payload.toString('utf8')) as StreamResponse;
     if (response.ok) return ok(stream);
     stream.destroy();
-    return failed(new SkeinError(response.code, response.message));
+    return failed(new SkeinError(response.code, response.message, reasonField(response.reason)));
   } catch (error) {
     stream.destroy();
     return failed(asSkeinError(error));

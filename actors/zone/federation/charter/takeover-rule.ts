@@ -6,6 +6,7 @@ import {
   type Compare,
   type StoreView,
 } from '../../../../consensus/index.ts';
+import { FROZEN_WORDING, hasReason } from '../../../../runtime/index.ts';
 import { ownZone, zonesPrefix, type Charter } from '../../../objects/federation/charter.ts';
 import { primaryIn } from '../../../objects/federation/primary-record.ts';
 import { areWritersStopped } from '../../../objects/federation/move-phases.ts';
@@ -14,13 +15,11 @@ export const WRITER_RECORDS_PREFIX = `${zonesPrefix}writers/`;
 
 /** The reason of a voter's refusal, and of the proposer's error, after which the proposer needs new evidence. */
 export const NOT_FENCED = 'not-fenced';
-/** Zones of release 0.3.0 send no reason, and recognise the refusal by these words. Do not change them. */
-const NOT_FENCED_TEXT = 'may still be running';
 
 export const isNotFenced = (refusal: {
   readonly why: string;
   readonly reason?: string | undefined;
-}): boolean => refusal.reason === NOT_FENCED || refusal.why.endsWith(NOT_FENCED_TEXT);
+}): boolean => hasReason({ message: refusal.why, reason: refusal.reason }, NOT_FENCED);
 
 /** Each key below this prefix expires with one writer lease. */
 export const writerLeasesPrefix = (namespace: string): string =>
@@ -56,7 +55,7 @@ export function takeoverConditions(
     const grantedAt = view.get(key)?.modRevision ?? 0;
     // A lease granted since then may still let a writer run. The comparison closes the race with a grant in progress.
     if (freeAt === undefined || grantedAt > freeAt) {
-      return `the writers of namespace ${namespace} in zone ${before.zone} ${NOT_FENCED_TEXT}`;
+      return `the writers of namespace ${namespace} in zone ${before.zone} ${FROZEN_WORDING[NOT_FENCED]}`;
     }
     compares.push(atRevision(key, grantedAt));
   }

@@ -3,7 +3,8 @@
 import { levelWith, type StoreView } from '../../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { maxDataLossMs, PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
+import { maxDataLossMs } from '../../../kinds/skein/placement-fields.ts';
+import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { isActive } from '../../../kinds/skein/placement-confirmation.ts';
 import {
   spreadOf,

@@ -4,7 +4,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { isPodActive, isPodReady } from '../../../kinds/pod/pod-status.ts';
-import { ZONE_UNREACHABLE } from '../../../objects/federation/run-once-zones.ts';
+import { unreachableZoneOf, ZONE_UNREACHABLE } from '../../../objects/federation/run-once-zones.ts';
 import type { Impact, Remedy, Subject } from '../../../objects/health/finding.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { PROGRESS_MS } from './container-symptoms.ts';
@@ -192,7 +192,7 @@ function shortageProblem(owner: Subject, object: Workload, count: Count): Proble
   const title = countText(owner, count);
   const base = { rule: 'too-few-pods', impact: 'outage', title } as const;
   if (zone?.status === 'True') {
-    const name = /in zone (\S+),/.exec(zone.message ?? '')?.[1] ?? '';
+    const name = unreachableZoneOf(zone);
     const causes = [{ kind: 'Zone', namespace: '', name }];
     // The alert about the lost zone names this workload.
     return {
