@@ -128,13 +128,18 @@ function startSending(
   let sentStatus: StoreStatus | undefined;
   /** Whether an update has begun and not ended. */
   let isPartial = false;
-  /** Whether the stream has yet to take the last message, and whether a step became due meanwhile. */
+  /** Whether the stream has yet to take the last message. */
   let isWriting = false;
-  let isDue = false;
+  /** Whether a step became due during that write. */
+  let runsAgain = false;
 
   const send = async (): Promise<void> => {
-    isDue = isWriting;
-    if (isWriting || stream.destroyed) return;
+    if (stream.destroyed) return;
+    if (isWriting) {
+      runsAgain = true; // The write in progress queues the next step.
+      return;
+    }
+    runsAgain = false;
     // After a snapshot was installed, the view takes some turns to catch up with the store.
     const isLevel = view.revision() === store.view.revision();
     const { rows, isDone } = isLevel ? feed.step() : { rows: [], isDone: false };
@@ -151,7 +156,7 @@ function startSending(
       isWriting = false;
     }
     if (!isLevel) queue.batch(step);
-    else if (isDue || !isDone) queue.soon(step);
+    else if (runsAgain || !isDone) queue.soon(step);
   };
   const step = (): void => void send().catch(() => stream.destroy());
   const lastPart = (rows: FromFullPeer['rows'], now: StoreStatus): FromFullPeer => {
