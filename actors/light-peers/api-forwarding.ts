@@ -45,6 +45,7 @@ export const serveForwardedRequests = (
   http: ZoneHttp,
 ): (() => void) =>
   mesh.handleStream(API_PROTOCOL, (_from, header, stream) => {
+    // An error on a stream without a listener would crash the process.
     stream.on('error', () => stream.destroy());
     const caller = callerSchema.safeParse(header);
     if (caller.success) http.serve(stream, { ...caller.data, isFromLightPeer: true });
@@ -96,6 +97,7 @@ export async function podAtFullPeer(
     body: new Uint8Array(),
     certificateUser: API_SERVER,
   });
+  // An empty name makes the path that of the list, which also answers 200.
   return status === 200 && name !== '' ? (body as Stored<'Pod'>) : undefined;
 }
 
@@ -119,6 +121,7 @@ export const reviewAtFullPeer =
     const { status } = body as {
       status?: { user?: { username?: string } & Omit<ReviewedUser, 'name'>; audiences?: string[] };
     };
+    // A failed request has no `status.user` either, so a token is refused while no full peer answers.
     const { username: name, ...user } = status?.user ?? { groups: [] };
     return name === undefined ? undefined : { ...user, name, audiences: status?.audiences ?? [] };
   };
@@ -138,6 +141,7 @@ export function withFullPeer(
 ): ApiHandler {
   const isOwn = (request: ApiRequest): boolean => {
     const route = validRoute(request);
+    // The kubelet's endpoints describe this machine, and an invalid path needs no state to be refused.
     if (request.kubeletOf !== undefined || route === undefined) return true;
     if (route.type === 'path') {
       // Clients discover pods before they read one. Other groups may have kinds that the partial replica lacks.
@@ -153,7 +157,8 @@ export function withFullPeer(
       )
     )
       return true;
-    // A machine that is cut off can still show its own pods. A list from its partial replica would look like deletions.
+    // A machine that is cut off can still show its own pods. A list from its partial replica would look like deletions,
+    // and a pod of another node is at best an outline.
     const isPodRead =
       group === '' && plural === 'pods' && (verb === 'get' || subresource === 'exec');
     return (
@@ -164,6 +169,7 @@ export function withFullPeer(
   };
   const targetOf = (request: ApiRequest): ProxyTarget => ({
     dial: async () => {
+      // The barrier serves only to wait for a connection, so that a move to another full peer fails no request.
       if (fullPeer.peer() === undefined) await store.barrier(CONNECT_TIMEOUT_MS);
       const peer = fullPeer.peer();
       return peer === undefined
@@ -179,6 +185,7 @@ export function withFullPeer(
     counters: own.counters,
     handle: (request) => {
       if (isOwn(request)) return own.handle(request);
+      // A request from inside this process has no connection that could be proxied.
       if (request.readBody === undefined) return askInProcess(fullPeer, request);
       return Promise.resolve({
         type: 'proxy',

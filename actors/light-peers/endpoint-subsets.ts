@@ -29,18 +29,23 @@ export function divisorOf(view: ObjectView, path: string, backends: ReadonlySet<
   // Pods with other ports, or another IP family, are in other slices. Each such group must keep enough.
   const groups = new Map<string, number>();
   for (const slice of slicesOfService(view, namespace, name)) {
+    // The hash needs the uid of a pod, which hand-written endpoints may lack. With topology hints, a subset might have
+    // no endpoint in the node's topology zone.
     if (isHandWritten(slice) || slice.endpoints.some(({ hints }) => hints !== undefined)) return 1;
     const group = JSON.stringify([slice.addressType, slice.ports]);
     const ready = slice.endpoints.filter(({ conditions }) => conditions?.ready !== false).length;
     groups.set(group, (groups.get(group) ?? 0) + ready);
   }
+  // Only ready endpoints count, or a Service with few ready pods among many could leave a node with none.
   const fewest = groups.size === 0 ? 0 : Math.min(...groups.values());
   return 2 ** Math.max(0, Math.floor(Math.log2(fewest / KEPT_ENDPOINTS)));
 }
 
 /** The slice as a node keeps it. It keeps an empty one too, by which a resumed stream knows that it is a subset. */
 export function subsetOf(slice: EndpointSlice, divisor: number, node: string): object {
+  // Seeded by the node, or all light peers would choose the same pods and the others would get no traffic from them.
   const seed = hash32(node);
+  // The node's own pods always stay, because the traffic policy `Local` can use no others.
   const endpoints = slice.endpoints.filter(
     ({ nodeName, targetRef }) =>
       nodeName === node || mixed(hash32(targetRef?.uid ?? '', seed)) % divisor === 0,

@@ -1,4 +1,8 @@
 // A light peer's connection to a full peer: chooses one, follows its updates, and moves on when it is lost.
+//
+// Invariants:
+// - At most one attempt is live, and an attempt that has ended delivers nothing. Two streams never mix their updates.
+// - Only whole updates are delivered. The parts of an unfinished update are dropped with their stream.
 
 import type { Duplex } from 'node:stream';
 import type { PartialReplica, UpdatePart } from '../../consensus/index.ts';
@@ -70,12 +74,15 @@ function fullPeersFor(
     const isFar = facts.labels?.[TOPOLOGY_ZONE] !== labels?.[TOPOLOGY_ZONE];
     return `${Number(peer === leader)}${Number(isFar)}${hash64(`${peer}${self.peer}`)}`;
   };
-  return members
-    .filter(({ status, facts }) => status === 'alive' && facts.zone === zone)
-    .filter(({ facts }) => facts.isLight === false && facts.isWitness !== true)
-    .map((member) => [rankOf(member), member.peer] as const)
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, peer]) => peer);
+  return (
+    members
+      .filter(({ status, facts }) => status === 'alive' && facts.zone === zone)
+      // Compared with `false`, because a peer whose release has no light peers lacks the fact, and cannot serve one.
+      .filter(({ facts }) => facts.isLight === false && facts.isWitness !== true)
+      .map((member) => [rankOf(member), member.peer] as const)
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([, peer]) => peer)
+  );
 }
 
 /** Returns a function that stops following. */
@@ -91,18 +98,23 @@ export function followFullPeers(options: FullPeerLinkOptions): () => void {
       fullPeersFor(mesh.member(mesh.self)!, mesh.members(), leader);
     for (let pauseMs = RETRY_MS; !stopping.signal.aborted; await wait(clock, pauseMs)) {
       const peers = fullPeers();
+      // Back off only after a whole round, so that the loss of one full peer costs no more than the shortest pause.
       if (peers.every((peer) => tried.has(peer))) {
         tried.clear();
         pauseMs = Math.min(2 * pauseMs, peers.length > 0 ? RETRY_LIMIT_MS : WAITING_INTERVAL_MS);
       }
       const peer = peers.find((one) => !tried.has(one));
       if (peer === undefined) continue;
-      // A peer that has just started may learn of the other full peers only later.
+      // A peer that was already known to be the leader is the last resort. Leaving it again would make the light peer
+      // cycle forever. The full peers are counted at each call, because a peer that has just started may learn of the
+      // others only later.
       const avoidsLeader = (): boolean => peer !== leader && fullPeers().length > 1;
       const ending = new AbortController();
       attempt = { peer, avoidsLeader, openTimeoutMs, ending, leader: undefined };
       await followOne(options, attempt);
       openTimeoutMs = Math.min(2 * openTimeoutMs, OPEN_TIMEOUT_LIMIT_MS);
+      // Only a full peer that named a leader counts as a success. Otherwise light peers would reconnect without a
+      // back-off for as long as the zone has no quorum.
       if (attempt.leader !== undefined) {
         leader = attempt.leader;
         pauseMs = RETRY_MS;
@@ -143,6 +155,8 @@ async function followOne(options: FullPeerLinkOptions, attempt: Attempt): Promis
     if (!opened.ok) return ending.abort(opened.error.message);
     stream = opened.value;
     const messages = openMessageStream(stream);
+    // The attempt ended while the stream was opening. The cleanup below has already run, so nothing else would close
+    // it.
     if (ending.signal.aborted) return void stream.destroy();
     allow(SILENCE_TIMEOUT_MS);
     ending.abort(
@@ -166,6 +180,7 @@ async function receive(
   const { peer, avoidsLeader, ending } = attempt;
   // A failed send also ends the receiving side.
   const send = (message: FromLightPeer): void => void messages.send(message).catch(() => undefined);
+  // A full peer keeps nothing between streams. It needs these keys to tell this peer which of them to drop.
   const keys = [...slice.entries()].filter(({ isCommon }) => !isCommon).map(({ kv }) => kv.key);
   send({
     type: 'hello',
@@ -176,13 +191,20 @@ async function receive(
   let parts: UpdatePart[] = [];
   let isFirst = true;
   for await (const message of messages.receive(fromFullPeer)) {
+    // Messages may still be buffered. Applying one after the next attempt has sent its position would invalidate that
+    // position.
     if (ending.signal.aborted) break;
     const { status, end } = message;
+    // A full peer that knows no leader may be cut off from its zone, and still sends heartbeats. They must not count as
+    // progress, or this peer would stay with stale data while other full peers are current. Parts of a long update have
+    // no status, and do count.
     if (status === undefined || status.leader !== undefined) onProgress();
     attempt.leader = status?.leader ?? attempt.leader;
     parts.push(message);
     if (end === undefined) continue;
     const movesOn = attempt.leader === peer && avoidsLeader();
+    // Do not offer a connection that is about to be closed: a write that was sent on it would end with an unknown
+    // outcome. The update itself is valid, and is applied in either case.
     if (isFirst && !movesOn) connected({ peer, send });
     updated(parts, message);
     if (movesOn) return 'it is the leader';

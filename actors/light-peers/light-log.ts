@@ -56,6 +56,7 @@ export async function openLightLog(options: LightLogOptions): Promise<LightLog> 
   let leaderTimer: Timer | undefined;
 
   const post = (update: FromFullPeer['status']): void => {
+    // An update without a leader must clear the previous one. The roster, in contrast, is sent only when it changes.
     const { leader: _, ...before } = status.current();
     const { leader, roster, ...rest } = update ?? {};
     const own = {
@@ -69,13 +70,17 @@ export async function openLightLog(options: LightLogOptions): Promise<LightLog> 
     parts: readonly UpdatePart[],
     { end, status: update, replies = [] }: FromFullPeer,
   ): void => {
+    // After a recovery, the same revision numbers stand for other writes. Applying the update would take the view back
+    // in time, under actors that have acted on the lost writes.
     if ((partial.position()?.epoch ?? end!.position.epoch) !== end!.position.epoch)
       return options.onNewEpoch();
     const rows = parts.flatMap((part) => part.rows);
     partial.apply(rows, end!);
+    // A heartbeat is not worth an fsync. The stored position then lags, which only makes a resumed stream replay more.
     if (rows.length > 0) file.append(parts);
     lastSeenMs = clock.monotonicMs();
     post(update);
+    // Last, so that a caller that learns the result of its write finds the write in the view.
     replies.forEach(requests.replied);
   };
   post(undefined);
@@ -84,6 +89,8 @@ export async function openLightLog(options: LightLogOptions): Promise<LightLog> 
     slice: partial,
     updated,
     connected: (connection) => {
+      // A quick move to another full peer must not look like a lost quorum. The timer starts only when a connection is
+      // lost, because each failed attempt would otherwise start another.
       if (connection !== undefined) leaderTimer?.cancel();
       else if (peer !== undefined)
         leaderTimer = clock.setTimer(LEADER_TIMEOUT_MS, () => post(undefined));
@@ -96,6 +103,8 @@ export async function openLightLog(options: LightLogOptions): Promise<LightLog> 
     // Each update brings the partial replica as far as the full peer has come.
     ...storeOver(partial, requests, options, () => lastSeenMs - status.current().staleMs),
     status: () => {
+      // The full peer's `staleMs` was true when it was sent. Without the time since then, a light peer that is cut off
+      // would report fresh data forever.
       const silentMs = Math.max(0, clock.monotonicMs() - lastSeenMs - HEARTBEAT_INTERVAL_MS);
       return { ...status.current(), staleMs: status.current().staleMs + silentMs };
     },
@@ -154,6 +163,8 @@ function storeOver(
         type: 'barrier',
         deadlineMs,
       }));
+      // A barrier proves that the view was current when the barrier began, not when its reply arrived. Barriers may
+      // complete out of order, hence the maximum.
       if (reached.ok) freshAtMs = Math.max(freshAtMs, beganMs);
       return reached;
     },
@@ -176,6 +187,7 @@ function storeOver(
       ]);
       const success = held.map(({ key }) => ({ type: 'delete', key }) as const);
       const deleted = held.length === 0 ? undefined : await transact({ compare, success });
+      // If the deletion failed, the lease may still have keys, which the unsigned request must not be left to delete.
       return deleted?.ok === false
         ? deleted
         : ask(WRITE_TIMEOUT_MS, () => ({ type: 'revoke-lease', lease }));

@@ -1,4 +1,7 @@
 // A light peer's requests to its full peer: each waits for a connection, and has exactly one outcome.
+//
+// Invariant: a request that may change the store is sent at most once. `unavailable` from this file therefore means
+// that nothing was written, and `timeout` that the outcome is unknown. Callers decide by that whether they may retry.
 
 import { failed, ok, SkeinError, type Clock, type Result } from '../../runtime/index.ts';
 import type { FullPeerConnection } from './full-peer-link.ts';
@@ -34,8 +37,12 @@ export function createLightRequests(clock: Clock): LightRequests {
 
   const send = (id: number, one: Pending): void => {
     const leftMs = one.deadlineAtMs - clock.monotonicMs();
+    // An expired request is not sent: a negative deadline violates the protocol, and would end the stream for all
+    // requests. Its timer settles it.
     if (connection === undefined || leftMs <= 0) return;
     const request = one.request(leftMs);
+    // Only barriers and lease renewals are idempotent. Any other request could be applied by both full peers if it were
+    // sent again after a reconnection.
     one.isUncertain = request.type !== 'barrier' && request.type !== 'keep-lease';
     connection.send({ type: 'request', id, request });
   };
@@ -45,6 +52,7 @@ export function createLightRequests(clock: Clock): LightRequests {
   return {
     ask: <T>(timeoutMs: number, request: Pending['request']) =>
       new Promise<Result<T>>((resolve) => {
+        // Requests wait while there is no full peer, so an outage would otherwise fill the memory.
         if (pending.size >= PENDING_LIMIT) {
           const sentence = `${PENDING_LIMIT} requests are already pending on this peer; retry later`;
           return resolve(failed(new SkeinError('overloaded', sentence)));
@@ -65,6 +73,7 @@ export function createLightRequests(clock: Clock): LightRequests {
         pending.set(id, one);
         send(id, one);
       }),
+    // A reply may arrive after its request has timed out. Ids are never reused, so it cannot settle another request.
     replied: ({ id, value, error }) =>
       pending
         .get(id)
@@ -74,6 +83,7 @@ export function createLightRequests(clock: Clock): LightRequests {
     connected: (next) => {
       connection = next;
       for (const [id, one] of pending) {
+        // The reply could only have come on the old stream, so waiting for the deadline would gain nothing.
         if (one.isUncertain) giveUp(one);
         else send(id, one);
       }

@@ -52,6 +52,7 @@ export function nodeNeeds({ view }: PartialReplicaSource, node: string): NodeNee
     if (!summaries.has(kv)) summaries.set(kv, summaryOf(view.parsed<'Pod'>(kv)));
     return summaries.get(kv)!;
   });
+  // Keys are listed whether or not their objects exist, so that a Secret that is created after its pod is sent too.
   const keys = new Set([allocationKey(node)]);
   const accounts = new Set<string>();
   const claims = new Set<string>();
@@ -68,6 +69,8 @@ export function nodeNeeds({ view }: PartialReplicaSource, node: string): NodeNee
     for (const name of pod.claims) {
       const { accessModes, volumeName } =
         view.get('PersistentVolumeClaim', namespace, name)?.spec ?? {};
+      // Only such a claim can be in use on other nodes at the same time. Any entry in `claims` makes the feed examine
+      // every write of every pod, so other claims are left out.
       if (accessModes?.some((mode) => mode.endsWith('Many'))) claims.add(`${namespace}/${name}`);
       if (volumeName === undefined) continue;
       const volume = view.get('PersistentVolume', '', volumeName);
@@ -92,7 +95,10 @@ export function nodeNeeds({ view }: PartialReplicaSource, node: string): NodeNee
 export const hasIscsi = ({ spec }: Stored<'Pod'>): boolean =>
   spec?.volumes?.some(({ iscsi }) => iscsi !== undefined) === true;
 
-/** Whether `nodeNeeds` reads objects of this kind, besides pods, policies and namespaces. */
+/**
+ * Whether `nodeNeeds` reads objects of this kind, besides pods, policies and namespaces. A kind that it reads and that
+ * is missing here would leave the needs outdated until a pod of the node changes.
+ */
 export const namesOtherKeys = (kind: KindId | undefined): boolean =>
   kind === 'ServiceAccount' || kind === 'PersistentVolumeClaim' || kind === 'PersistentVolume';
 

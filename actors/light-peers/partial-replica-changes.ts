@@ -55,6 +55,8 @@ export function createPartialReplicaChanges(
   let stops: readonly (() => void)[] = [];
 
   const keyChanged = (key: string, value = ''): void => {
+    // Only mark the zone's needs here. They take the whole route table to compute, so `rules` does that once for a
+    // burst of writes.
     isZoneStale ||= key === imageSettingsKey || key === networkKey || zone?.keys.has(key) === true;
     const object = parseStoreKey(key);
     const change = { key, value, object, holding: holdingOf(key, object) };
@@ -68,6 +70,7 @@ export function createPartialReplicaChanges(
         kind === 'Service' ? [] : ([object, previous] as (Stored<'EndpointSlice'> | undefined)[]);
       isZoneStale ||= slices.some((slice) => slice !== undefined && isHandWritten(slice));
     } else if (kind === 'Pod') {
+      // `previous` names the node of a deleted pod, which must drop the objects that only this pod needed.
       const nodes = [object, previous].map(
         (pod) => (pod as Stored<'Pod'> | undefined)?.spec?.nodeName,
       );
@@ -102,12 +105,14 @@ export function createPartialReplicaChanges(
   const refreshZone = (): ZoneNeeds => {
     const before = zone;
     const next = zoneNeeds(source);
+    // The ingress proxy needs all endpoints of its backends. A Service that becomes or ceases to be one may get another
+    // divisor, although the Service itself was not written.
     for (const service of [...(before?.backends ?? []), ...next.backends]) {
       if (before?.backends.has(service) !== next.backends.has(service))
         changedServices.add(service);
     }
     isZoneStale = false;
-    // Listeners compare by identity.
+    // Listeners compare by identity. An equal but new object would make every feed scan all its keys again.
     return (zone = before !== undefined && textOf(before) === textOf(next) ? before : next);
   };
   const divisor = (service: string): number => {
@@ -134,6 +139,8 @@ export function createPartialReplicaChanges(
         divisor(`${next.value.namespace}/${next.value.name}`);
         yield storeKey(next.value);
       }
+      // Other listeners may have taken parts of the shared walk, so the large Services are read from `divisors`, which
+      // has the results of all of them.
       const large = [...divisors.keys()].filter((service) => divisor(service) > 1);
       for (const service of large) yield* sliceKeysOf(view, service);
     },
@@ -141,6 +148,8 @@ export function createPartialReplicaChanges(
       if (listeners.size === 0) stops = follow();
       listeners.add(listener);
       return () => {
+        // Once the store is no longer followed, nothing invalidates these caches. The next listener must start without
+        // them.
         if (!listeners.delete(listener) || listeners.size > 0) return;
         for (const stop of stops) stop();
         divisors.clear();

@@ -33,9 +33,12 @@ export function partialReplicaEntry(
   const kv = records.get(key);
   if (kv === undefined) return undefined;
   const object = parseStoreKey(key);
+  // Before the test for `common`: every light peer holds every EndpointSlice, but perhaps only a subset of its
+  // endpoints.
   if (object?.kind === 'EndpointSlice') return endpointsEntry(rules, kv);
   const holding = holdingOf(key, object);
   if (holding === 'common') return { kv, isCommon: true };
+  // Before the outline: a node's own pod may also be selected by a policy, and cannot run from an outline.
   if (isNeeded(rules, { key, object, holding, value: kv.value })) return { kv, isCommon: false };
   const pod = object?.kind === 'Pod' ? view.get('Pod', object.namespace, object.name) : undefined;
   return pod !== undefined && isOfInterest(rules, pod)
@@ -58,6 +61,7 @@ const isNeeded = (
   own.keys.has(key) ||
   zone.keys.has(key) ||
   zone.prefixes.some((prefix) => key.startsWith(prefix)) ||
+  // A search of the text avoids parsing each write for each light peer. A false match only sends one object too many.
   (holding === 'naming' && value.includes(`"${own.node}"`));
 
 /**
@@ -66,6 +70,8 @@ const isNeeded = (
  */
 export function mayHold(rules: PartialReplicaRules, change: KeyChange): boolean {
   const { zone, own } = rules;
+  // This must cover every case of `partialReplicaEntry` and `isOfInterest`. The feed drops a write for which it returns
+  // false, so a missing case would leave the light peer without the object.
   if (change.holding === 'common' || isNeeded(rules, change)) return true;
   if (change.object?.kind !== 'Pod') return false;
   const interests = own.selections.length + own.claims.size + zone.endpoints.size;
@@ -84,6 +90,7 @@ function endpointsEntry(
   const divisor = service === undefined ? 1 : divisorOf(service);
   if (divisor === 1) return { kv, isCommon: true };
   const subset = subsetOf(view.parsed<'EndpointSlice'>(kv), divisor, own.node);
+  // Not common: the value depends on the node and on the divisor, which can change without a write to this key.
   return { kv: { ...kv, value: JSON.stringify(subset) }, isCommon: false };
 }
 
@@ -93,6 +100,7 @@ function isOfInterest(
   pod: Stored<'Pod'>,
 ): boolean {
   const { namespace, uid, labels } = pod.metadata;
+  // An unscheduled pod has no address and mounts nothing. `outlined` also relies on this test for `spec`.
   if ((pod.spec?.nodeName ?? '') === '') return false;
   const isSelected = [...own.selections, ...(zone.selections.get(namespace) ?? [])].some(
     (one) =>
@@ -161,6 +169,8 @@ function* keysUnder(
     for (let from: string | undefined = prefix; from !== undefined;) {
       const { kvs, more } = records.range(from, prefixEnd(prefix), { limit: PAGE_KEYS });
       for (const { key } of kvs) yield key;
+      // Continue after the last key, not at an offset, which writes between two pages would shift. A key that is
+      // written behind the cursor reaches the feed as a change.
       from = more ? `${kvs.at(-1)!.key}\0` : undefined;
     }
   }

@@ -53,26 +53,35 @@ export function createPartialReplicaFeed(options: PartialReplicaFeedOptions): Pa
   const scans: Iterator<string>[] = [];
   /** The light peer's keys that are not common, with their values if this feed has sent them. */
   const sent = new Map<string, KeyValue | undefined>();
+  // Replaying and `changes.listen` below happen in the same turn, so no write falls between them.
   const isComplete = held === undefined || !replay(store, held.revision, changed);
+  // The held keys must be in `sent`, or the light peer would never be told to drop those that it no longer needs. Their
+  // values are unknown, so those that it still needs are sent again.
   for (const key of isComplete ? [] : held.keys) sent.set(key, undefined);
   /** Common keys that were last written up to this revision need not be sent by the first update. */
   let knownRevision = isComplete ? 0 : held.revision;
+  /** The rules of the previous step; undefined before the first step. */
   let last: PartialReplicaRules | undefined;
+  /** What the next step must compute again: the node's needs, or also which pods its unchanged selectors match. */
   let stale: 'own' | 'selected' | undefined = 'selected';
 
   const close = changes.listen({
     node,
     keyChanged: (change) => {
       const { key, object } = change;
-      // If the rules change, the keys that they add are scanned.
+      // A key in `sent` is always queued, because the write may take it out of the partial replica. Skipping any other
+      // key by outdated rules is safe: if the rules change, the keys that they add are scanned.
       if (last !== undefined && !sent.has(key) && !mayHold(last, change)) return;
       changed.add(key);
       const isOwn = last?.own.keys.has(key) === true;
+      // A claim that is bound, for example, makes the node need Secrets although none of its pods has changed.
       if (isOwn && namesOtherKeys(object?.kind)) stale ??= 'own';
       // A workload's status changes with each of its pods, and no machine waits for it.
       due(isOwn && object?.kind !== 'ReplicaSet' && object?.kind !== 'Job');
     },
     needsChanged: (cause) => {
+      // New labels of a namespace change which pods a selector matches, without a write to any pod. 'selected' includes
+      // 'own', so it must never be lowered to 'own'.
       const maySelectOthers = cause === 'namespace' && last?.own.selections.length !== 0;
       stale = maySelectOthers ? 'selected' : (stale ?? 'own');
       due(cause === 'pod');
@@ -84,13 +93,18 @@ export function createPartialReplicaFeed(options: PartialReplicaFeedOptions): Pa
     void scans.push(...lists.map((keys) => keys[Symbol.iterator]()));
 
   const currentRules = (): PartialReplicaRules => {
+    // First, because it may call `keyChanged`, which this step must take into account.
     const common = changes.rules();
     const own = stale === undefined ? last!.own : nodeNeeds(common, node);
     const isZoneNew = common.zone !== last?.zone;
     const isSelectionNew =
       stale === 'selected' || (own !== last!.own && interestsOf(own) !== interestsOf(last!.own));
+    // A resumed stream gets the written keys from the replay. But a Service may have grown meanwhile, which turns even
+    // its unwritten EndpointSlices into subsets.
     if (last === undefined)
       scan(isComplete ? commonCandidates(common) : changes.subsetCandidates());
+    // New rules move keys without a write. This scan finds the keys that leave, and the following ones those that
+    // enter.
     if (isZoneNew || isSelectionNew) scan([...sent.keys()]);
     if (isZoneNew) scan(zoneCandidates(common, common.zone));
     if (isSelectionNew) scan(podCandidates(common, own));
@@ -109,8 +123,10 @@ export function createPartialReplicaFeed(options: PartialReplicaFeedOptions): Pa
     const before = sent.get(key);
     if (entry?.isCommon === false) sent.set(key, entry.kv);
     else sent.delete(key);
+    // Common keys are not tracked for each light peer, so their deletion is always sent.
     if (entry === undefined) return wasSent || holdingOf(key) === 'common' ? [key] : undefined;
     const { kv, isCommon } = entry;
+    // `wasSent`: the light peer holds a subset, and needs the whole value although the key may not have been written.
     if (isCommon)
       return wasSent || isChanged || kv.modRevision > knownRevision
         ? updateRowOf(entry)
@@ -130,10 +146,13 @@ export function createPartialReplicaFeed(options: PartialReplicaFeedOptions): Pa
       const rows: UpdateRow[] = [];
       const readLimit = rules.view.objectsRead() + STEP_OBJECTS;
       for (let keys = 0, characters = 0; keys < STEP_KEYS && characters < PART_CHARACTERS; keys++) {
+        // Parsing dominates the cost of a step, and a step cannot be interrupted. A long one would stall the full peer.
         if (rules.view.objectsRead() > readLimit) break;
         const scanned = nextOf(scans);
         const key = scanned ?? changed.values().next().value;
         if (key === undefined) {
+          // The light peer now has every common key, and later writes arrive through `changed`. Without this, each scan
+          // would send the common keys that it meets again.
           knownRevision = Infinity;
           return { rows, isDone: true };
         }
@@ -153,6 +172,7 @@ function replay(
   after: Revision,
   changed: Set<string>,
 ): boolean {
+  // A watch reports the history, or its compaction, before it returns. It can therefore be stopped at once.
   let isKnown = true;
   store.watch('', endOfKeys, after, {
     events: (_revision, events) => events.forEach(({ kv }) => changed.add(kv.key)),

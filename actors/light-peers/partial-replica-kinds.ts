@@ -95,10 +95,14 @@ export function holdingOf(
   key: string,
   object: ObjectKey | undefined = parseStoreKey(key),
 ): Holding {
+  // Keys that are not objects are the zone's own records, which any feature may read. Allocations are the exception:
+  // each changes with the pods of one node, and would otherwise be sent to all nodes.
   if (object === undefined) return key.startsWith(allocationKey('')) ? 'needed' : 'common';
   const { kind, name } = object;
   if (isCustom(kind)) return isReadOnMachines(kind) ? 'common' : 'needed';
+  // Objects of a custom kind cannot be read without their definition.
   if (kind === 'CustomResourceDefinition' && isReadOnMachines(name)) return 'common';
+  // A certificate authority may send its HTTP-01 request to any machine.
   return kind === 'Secret' && name === CHALLENGES_SECRET ? 'common' : HOLDINGS[kind];
 }
 

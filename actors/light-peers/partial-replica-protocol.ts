@@ -9,6 +9,7 @@ import { updatePart, partialReplicaPosition, type Transaction } from '../../cons
 import { isObject, type ErrorCode } from '../../runtime/index.ts';
 import type { User } from '../api/request/api-request.ts';
 
+/** Released peers open the stream by this name, so the string must not change. */
 export const PARTIAL_REPLICA_PROTOCOL = 'slice';
 
 /** How often an idle stream reports its position. */

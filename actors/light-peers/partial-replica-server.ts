@@ -1,4 +1,9 @@
 // Serves light peers: sends each the updates of its partial replica, and carries out its requests.
+//
+// Invariants of each stream:
+// - At most one message is being written. A slow light peer therefore costs a set of changed keys, not a queue of rows.
+// - An update ends only when its rows add up to the partial replica at the position that it names.
+// - Replies travel only at the end of an update, so a light peer has applied its write when it learns the result.
 
 import type { Duplex } from 'node:stream';
 import { epochOf } from '../../consensus/index.ts';
@@ -55,6 +60,7 @@ export function serveLightPeers(options: PartialReplicaServerOptions): () => voi
   const stops = [
     mesh.handleStream(PARTIAL_REPLICA_PROTOCOL, (from, _header, stream) => {
       const messages = openMessageStream(stream);
+      // Every write is checked for every stream. A refused light peer tries the next full peer, which spreads the load.
       if (streams.size >= LIGHT_PEERS_LIMIT) return void stream.destroy();
       streams.set(stream, from);
       serve(server, stream, messages)
@@ -67,6 +73,8 @@ export function serveLightPeers(options: PartialReplicaServerOptions): () => voi
         });
     }),
     mesh.onMember(({ member: { peer, status } }) => {
+      // A machine that dies does not close its stream, which would go on counting against the limit. A suspect peer
+      // keeps its stream, because it may be merely busy.
       if (status !== 'dead' && status !== 'left') return;
       for (const [stream, from] of streams) if (from === peer) stream.destroy();
     }),
@@ -84,12 +92,15 @@ const positionOf = ({ store: { view }, version }: Server): PartialReplicaPositio
 });
 
 async function serve(server: Server, stream: Duplex, messages: MessageStream): Promise<void> {
+  // A stream that never sends anything would otherwise count against the limit forever.
   const timer = server.clock.setTimer(HELLO_TIMEOUT_MS, () => stream.destroy());
   let sender: Sender | undefined;
   try {
     for await (const message of messages.receive(fromLightPeer)) {
       timer.cancel();
       if (message.type === 'request') {
+        // Not awaited: a write that waits for a quorum must not hold up the lease renewals behind it. A light peer
+        // sends requests only after its first update, so the sender exists.
         void perform(server, message.request).then((result) => sender?.reply(message.id, result));
       } else {
         // Resuming reads the store's history, so it waits for its turn too.
@@ -116,11 +127,17 @@ function startSending(
 ): Sender {
   const { store, view, changes, queue, clock } = server;
   const { epoch, revision, version } = positionOf(server);
+  // Revisions are comparable only within an epoch, because a recovery takes them back. A light peer of an older epoch
+  // is served, since the first update is how it learns of the recovery.
   const isBehind =
     known !== undefined &&
     (epoch === known.epoch ? revision < known.revision : epoch < known.epoch);
+  // A peer that knows no voters has not received the Raft log yet. It would send its empty store as a complete partial
+  // replica.
   if (isBehind || store.status().voters.length === 0)
     throw new SkeinError('unavailable', 'this peer is behind');
+  // Resuming sends only differences. That is wrong if the light peer's keys are unknown, if its revision belongs to
+  // another history, or if another release has chosen its keys by other rules.
   const canResume = keys !== undefined && known?.epoch === epoch && known.version === version;
   const replies: Reply[] = [];
   let heartbeat: Timer | undefined;
@@ -134,17 +151,21 @@ function startSending(
   let runsAgain = false;
 
   const send = async (): Promise<void> => {
+    // A step may still be queued after `stop`. It must not use the closed feed, which no longer follows the store.
     if (stream.destroyed) return;
     if (isWriting) {
       runsAgain = true; // The write in progress queues the next step.
       return;
     }
     runsAgain = false;
-    // After a snapshot was installed, the view takes some turns to catch up with the store.
+    // After a snapshot was installed, the view takes some turns to catch up with the store. Until then the feed would
+    // choose keys by old objects, and the update would claim the store's revision without all of its keys.
     const isLevel = view.revision() === store.view.revision();
     const { rows, isDone } = isLevel ? feed.step() : { rows: [], isDone: false };
     const status = store.status();
+    // An update that has begun must be ended even without further rows, or the light peer would not apply it yet.
     const hasUpdate = isPartial || replies.length > 0 || isStatusNew(sentStatus, status);
+    // The light peer abandons a full peer that sends nothing, so an empty message serves as a heartbeat.
     const isQuiet = clock.monotonicMs() - sentAtMs >= HEARTBEAT_INTERVAL_MS - BATCH_INTERVAL_MS;
     if (rows.length > 0 || isQuiet || (isDone && hasUpdate)) {
       isWriting = true;
@@ -155,15 +176,19 @@ function startSending(
       await messages.send(isDone ? lastPart(rows, status) : { rows });
       isWriting = false;
     }
+    // While the view lags, poll once a batch: `soon` would spin, and take turns from the view.
     if (!isLevel) queue.batch(step);
     else if (runsAgain || !isDone) queue.soon(step);
   };
+  // The feed counts the rows of a failed message as sent, so the stream cannot continue. The light peer reconnects and
+  // resumes from what it has applied.
   const step = (): void => void send().catch(() => stream.destroy());
   const lastPart = (rows: FromFullPeer['rows'], now: StoreStatus): FromFullPeer => {
     const before = sentStatus;
     sentStatus = now;
     const end = {
       position: positionOf(server),
+      // Only the first update can be complete. On a later one, the flag would delete every key that had not changed.
       isComplete: before === undefined && feed.isComplete,
     };
     return { rows, end, status: statusUpdate(before, now), replies: replies.splice(0) };
@@ -174,9 +199,11 @@ function startSending(
     node,
     held: canResume ? { revision: known.revision, keys } : undefined,
     due: (isUrgent) => (isUrgent ? queue.soon(step) : queue.batch(step)),
+    // The feed has missed changes, so no later update would be correct.
     ended: () => stream.destroy(),
   });
 
+  // A new leader or roster changes no key, so the feed would not report it.
   const stopStatus = store.onStatus(() => queue.soon(step));
   queue.soon(step);
   return {
@@ -215,6 +242,8 @@ async function perform({ store, api }: Server, request: LightRequest): Promise<R
   try {
     switch (request.type) {
       case 'transact':
+        // `request` carries the light peer's signature in `onBehalfOf`. Without it, the write guard would take this
+        // peer for the author.
         return await store.transact(request.transaction, request);
       case 'barrier':
         return await store.barrier(request.deadlineMs);

@@ -34,16 +34,20 @@ export function createSendQueue(clock: Clock): SendQueue {
   const runTurn = (): void => {
     const endMs = clock.monotonicMs() + TURN_MS;
     for (const step of [...ready].slice(0, TURN_STEPS)) {
+      // Remove the step before it runs, so that it can queue itself again, behind the other streams.
       ready.delete(step);
+      // This run also covers the changes for which the step was batched.
       batched.delete(step);
       step();
       if (clock.monotonicMs() >= endMs) break;
     }
     isRunning = ready.size > 0;
+    // A timer, and not a loop, so that Raft's messages and the mesh's probes are handled between turns.
     if (isRunning) clock.setTimer(0, runTurn);
   };
   const soon = (step: Step): void => {
     ready.add(step);
+    // Each further timer would add a turn, and so multiply the share of the event loop that sending takes.
     if (!isRunning) clock.setTimer(0, runTurn);
     isRunning = true;
   };
@@ -52,6 +56,8 @@ export function createSendQueue(clock: Clock): SendQueue {
     if (!isBatching) return;
     const beganMs = clock.monotonicMs();
     batched.forEach(soon);
+    // This runs after the steps of the batch, so it measures how long they took. `isBatching` stays set during the
+    // rest, so that new changes cannot start the next batch early.
     soon(() => {
       const restMs = Math.max(BATCH_INTERVAL_MS, REST_FACTOR * (clock.monotonicMs() - beganMs));
       clock.setTimer(Math.min(restMs, BATCH_INTERVAL_LIMIT_MS), startBatch);
@@ -59,6 +65,8 @@ export function createSendQueue(clock: Clock): SendQueue {
   };
   return {
     soon,
+    // The inner promise catches what `work` throws. An exception in `runTurn` would leave `isRunning` set without a
+    // timer, and stop all streams.
     run: (work) =>
       new Promise((resolve) => soon(() => resolve(new Promise((done) => done(work()))))),
     batch: (step) => {

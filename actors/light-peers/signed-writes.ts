@@ -30,7 +30,11 @@ function signedBytes(
     is,
     to,
   ]);
+  // The signature covers every field that decides what the write does, and on whose behalf. A full peer could change
+  // any field that is left out here. Arrays keep the bytes independent of the order of keys. There is no nonce, so a
+  // full peer can replay a write whose comparisons still hold.
   const fields = [behalf ?? null, conditions, success.map(fieldsOf), failure.map(fieldsOf)];
+  // The first line keeps a signature that the peer's key made for another purpose from passing as a write.
   return Buffer.from(`skein light write\n${JSON.stringify(fields)}`);
 }
 
@@ -48,8 +52,11 @@ export function signWrite(
 /** The proposal as its author made it. Throws for a malformed signature. */
 export function asAuthored(signer: PeerSigner, proposal: Proposal): Proposal | SkeinError {
   const { onBehalfOf, transaction } = proposal;
+  // An unsigned write keeps its proposer as its author, so a full peer that strips a signature gains no rights by it.
   if (onBehalfOf?.startsWith(PREFIX) !== true) return proposal;
   const { peer, behalf, signature } = envelope.parse(JSON.parse(onBehalfOf.slice(PREFIX.length)));
+  // `isOwn` is false even if the leader forwarded the write. Otherwise a light peer that follows the leader could write
+  // with the leader's rights.
   return signer.verify(peer, signedBytes(transaction, behalf), Buffer.from(signature, 'base64'))
     ? { peer, isOwn: false, onBehalfOf: behalf, transaction }
     : new SkeinError('forbidden', `the write does not have the signature of peer ${peer}`, {

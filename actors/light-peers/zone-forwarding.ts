@@ -24,8 +24,11 @@ export function forwardingLinks<L extends FederationLinks>(
   if (fullPeer === undefined) return acceptingForwarded(links, mesh);
   for (const service of FEDERATION_SERVICES) {
     links.handle(service, (zone, header, stream) => {
+      // The stream may fail before it is joined, and an error without a listener would crash the process.
       stream.on('error', () => stream.destroy());
       const peer = fullPeer.peer();
+      // Never serve the stream here instead: to another zone, objects that the partial replica lacks would look
+      // deleted.
       if (peer === undefined) return void stream.destroy();
       void mesh.openStream(peer, PROTOCOL, { zone, service, header }).then((opened) => {
         if (opened.ok) joinStreams(stream, opened.value);
@@ -33,6 +36,7 @@ export function forwardingLinks<L extends FederationLinks>(
       });
     });
   }
+  // Features start on light peers too. Their handlers must not replace the forwarding ones.
   return { ...links, handle: () => () => undefined };
 }
 

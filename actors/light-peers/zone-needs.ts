@@ -43,7 +43,8 @@ export function zoneNeeds({ records, view }: PartialReplicaSource): ZoneNeeds {
   const keys = new Set([keyOf('Secret', FRONT_PROXY.namespace, FRONT_PROXY.name)]);
   const { credentials, mirrorSecret } = imageSettings(records);
   for (const path of [credentials, mirrorSecret]) if (path) keys.add(storePrefix('Secret') + path);
-  // The route table needs exactly what it reads.
+  // The route table needs exactly what it reads. A key is recorded even if the object does not exist, so that its
+  // creation, such as that of a certificate, reaches the light peers.
   const get: ObjectView['get'] = (kind, namespace, name) => {
     keys.add(keyOf(kind, namespace, name));
     return view.get(kind, namespace, name);
@@ -57,6 +58,7 @@ export function zoneNeeds({ records, view }: PartialReplicaSource): ZoneNeeds {
       backends.add(`${namespace}/${service}`);
   });
   const parameters = parameterKinds(view);
+  // Objects of a custom kind cannot be read without their definition.
   for (const kind of parameters.filter(isCustom))
     keys.add(keyOf('CustomResourceDefinition', '', kind));
   const prefixes = parameters.map((kind) => storePrefix(kind));
@@ -88,6 +90,7 @@ function podsBehindServices(
   });
   for (const service of [...services, ...view.servicesMarked('selectorless')]) {
     const { namespace, name } = service.metadata;
+    // An empty selector would match every pod of the namespace.
     if (hasSelector(service)) {
       const selection = {
         namespace,
@@ -99,6 +102,8 @@ function podsBehindServices(
     for (const slice of slicesOfService(view, namespace, name).filter(isHandWritten)) {
       for (const { addresses, targetRef } of slice.endpoints) {
         if (targetRef?.uid !== undefined) endpoints.add(targetRef.uid);
+        // An address outside the pod range belongs to no pod. Recording it would make `mayHold` pass every write of
+        // every pod.
         else for (const one of addresses) if (isWithin(pods, one)) endpoints.add(one);
       }
     }

@@ -18,6 +18,8 @@ export const markLight = (disk: Disk, directory: string): Promise<void> =>
 /** The next start joins the zone with an empty Raft log. */
 export async function unmarkLight(disk: Disk, directory: string): Promise<void> {
   const names = await disk.list(directory);
+  // The marker goes last. A partial replica that outlived its marker would be loaded, long outdated, when this peer
+  // next becomes a light peer.
   for (const name of [SLICE_FILE, LIGHT_MARKER]) {
     if (names.includes(name)) await disk.remove(`${directory}/${name}`);
   }

@@ -42,7 +42,9 @@ export async function openPartialReplicaFile(
   partial: PartialReplica,
   log: Logger,
 ): Promise<PartialReplicaFile> {
+  // Lock before deleting anything: the Raft log in this directory could belong to a peer that is running.
   const release = await disk.lock(directory);
+  // This runs at every start, so a deletion that a crash interrupted is completed.
   await discardLog(disk, directory, 'this peer became a light peer', [LIGHT_MARKER, SLICE_FILE]);
   const path = `${directory}/${SLICE_FILE}`;
   if ((await disk.list(directory)).includes(SLICE_FILE)) await load(disk, path, partial);
@@ -51,7 +53,9 @@ export async function openPartialReplicaFile(
   /** The parts to append; undefined if the whole file must be written, as after a start, when it may end in a torn frame. */
   let queue: UpdatePart[] | undefined;
   let queuedBytes = 0;
+  /** Whether an update has arrived that no write has picked up yet. */
   let isDue = false;
+  /** Whether the last write failed. A full disk is then logged once, and not for every update. */
   let hasFailed = false;
   let writing: Promise<void> | undefined;
 
@@ -69,15 +73,19 @@ export async function openPartialReplicaFile(
     const aside = `${path}.tmp`;
     file = undefined;
     await old?.close();
+    // A failed rewrite may have left a longer file, whose old frames would follow the new ones with valid checksums.
     if ((await disk.list(directory)).includes(`${SLICE_FILE}.tmp`)) await disk.remove(aside);
     file = await disk.open(aside, 'write');
     stats.bytes = 0;
     await write(parts);
+    // `write` has synced the file, so a crash leaves either the old file or the complete new one.
     await disk.rename(aside, path);
     await disk.syncDirectory(directory);
   };
   const drain = async (): Promise<void> => {
     while (isDue) {
+      // No `await` may come between emptying the queue and `partsOf`. The rewritten file then has exactly the updates
+      // so far, and the queue exactly the later ones.
       const parts = queue;
       queue = [];
       queuedBytes = 0;
@@ -88,6 +96,8 @@ export async function openPartialReplicaFile(
       } catch (error) {
         if (!hasFailed)
           log.warn("cannot store this peer's slice", { why: asSkeinError(error).message });
+        // The file now lacks an update. Appending later ones would store a position whose changes are not all there,
+        // and a resumed stream would never send the missing ones.
         queue = undefined;
         hasFailed = true;
         // An outdated partial replica could bring back pods that this peer has already reported as gone.
@@ -101,9 +111,12 @@ export async function openPartialReplicaFile(
     append: (parts) => {
       for (const { rows } of parts) for (const row of rows) queuedBytes += charactersOf(row);
       const isLong = stats.bytes + queuedBytes > 2 * partial.bytes() + SLACK_BYTES;
+      // A complete update makes all earlier frames useless. Counting the queued bytes also bounds the queue in memory
+      // while the disk is slow.
       if (isLong || parts.at(-1)?.end?.isComplete === true) queue = undefined;
       queue?.push(...parts);
       isDue = true;
+      // Only one `drain` runs at a time, since two would write at the same offset.
       writing ??= drain();
     },
     stats: () => stats,
@@ -150,13 +163,17 @@ async function load(disk: Disk, path: string, partial: PartialReplica): Promise<
     for (let at = 0; ;) {
       const header = Buffer.from(await file.read(at, HEADER_BYTES));
       const length = header.length < HEADER_BYTES ? 0 : header.readUInt32LE(0);
+      // The checksum does not cover the length. Zeros at the end of a torn file would pass as an empty frame, and a
+      // damaged length could allocate gigabytes.
       if (length === 0 || length > FRAME_LIMIT_BYTES) return;
       const data = await file.read(at + HEADER_BYTES, length);
+      // Stop instead of skipping the frame: later updates are valid only on top of this one.
       if (crc32c(data, 0, data.length) !== header.readUInt32LE(4)) return;
       const { data: part } = updatePart.safeParse(unpack(data));
       if (part === undefined) return;
       at += HEADER_BYTES + length;
       rows.push(...part.rows);
+      // The rows of an unfinished update belong to no revision, so they are dropped if the file ends here.
       if (part.end === undefined) continue;
       partial.apply(rows, part.end);
       rows = [];

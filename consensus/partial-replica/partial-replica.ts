@@ -1,4 +1,11 @@
 // A light peer's partial replica in memory: keys without history, which are read and watched like those of a replica.
+//
+// Invariants:
+// - Readers see the state at the end of an update, never a part of one: `apply` is synchronous and takes all its rows.
+// - A watcher either gets every change after its revision, at strictly growing revisions, or ends with `compacted` and
+//   must list again.
+//
+// The caller ensures that positions belong to one epoch and never go back. Nothing here checks that.
 
 import sorted from 'sorted-btree';
 import { compactedError, firstRevision } from '../store/keyspace.ts';
@@ -41,12 +48,15 @@ export function createPartialReplica(): PartialReplica {
   const revision = (): Revision => position?.revision ?? firstRevision;
 
   const endWatches = (reason: 'compacted' | 'stopped'): void => {
+    // Clear the set first: a watcher may list and watch again from its callback, and that new watch must survive.
     const ended = [...watches];
     watches.clear();
     for (const { watcher } of ended) watcher.ended(reason);
   };
 
   const publish = (events: readonly WatchEvent[]): void => {
+    // Callbacks may start and stop watches. A watch that starts now has already read this revision, so it must not get
+    // these events. A watch that was stopped must get no further call.
     for (const watch of Array.from(watches)) {
       if (!watches.has(watch)) continue;
       const seen = events.filter(({ kv }) => kv.key >= watch.from && kv.key < watch.end);
@@ -59,6 +69,7 @@ export function createPartialReplica(): PartialReplica {
     view: viewOf(tree, revision),
     watch: (from, end, after, watcher) => {
       const watch = { from, end, watcher };
+      // There is no history to replay. Accepting the watch would silently skip the changes since `after`.
       if (after < revision()) watcher.ended('compacted');
       else watches.add(watch);
       return () => void watches.delete(watch);
@@ -67,6 +78,8 @@ export function createPartialReplica(): PartialReplica {
     apply: (rows, end) => {
       // A key that changed while a long update was sent has several rows, of which the last one counts.
       const newest = new Map(rows.map((row) => [row[0], row]));
+      // A complete update has no rows for deleted keys, because the full peer does not know what this peer holds. In
+      // any other update, a missing key is merely unchanged.
       for (const key of end.isComplete ? tree.keys() : [])
         if (!newest.has(key)) newest.set(key, [key]);
       const hasAdvanced = end.position.revision > revision();
@@ -75,10 +88,13 @@ export function createPartialReplica(): PartialReplica {
       for (const { type, kv, previous } of events) {
         bytes += (type === 'put' ? weightOf(kv) : 0) - (previous ? weightOf(previous) : 0);
       }
-      // Watchers read a whole new partial replica at their own pace, as they do after a snapshot.
+      // Watchers read a whole new partial replica at their own pace, as they do after a snapshot. Changes without a new
+      // revision cannot be published either, since a watcher has already been told that this revision is complete.
       if (events.length > 0 && (end.isComplete || !hasAdvanced)) endWatches('compacted');
       else if (hasAdvanced) publish(events);
     },
+    // The file is written from these entries over many turns. Without the clone, which is copy-on-write, the file would
+    // mix several revisions under one position.
     entries: () => tree.clone().values(),
     bytes: () => bytes,
     close: () => endWatches('stopped'),
@@ -91,11 +107,17 @@ function write(tree: Tree, row: UpdateRow, revision: Revision): readonly WatchEv
   const gone = { key, value: '', createRevision: 0, modRevision: revision, version: 0, lease: 0 };
   if (row.length === 1) {
     tree.delete(key);
+    // The full peer does not track which common keys this peer holds, so it may delete a key that never arrived.
     return previous === undefined ? [] : [{ type: 'delete', kv: gone, previous }];
   }
   const [, isCommon, value, createRevision, stored, version, lease] = row;
+  // An update spans many revisions, so the key may have been deleted and created again. Watchers must then see both
+  // events, or they would take a new object for a change of the old one.
   const isSameKey = previous?.createRevision === createRevision;
+  // `<=`, because `previous.modRevision` is higher than the stored one after an excerpt has changed (see below).
   const isUnwritten = isSameKey && stored <= previous.modRevision;
+  // A resumed stream sends keys again that have not changed. They cause no event, but `isCommon` must be current,
+  // because it decides which keys the next hello lists.
   if (isUnwritten && value === previous.value) {
     tree.set(key, { kv: previous, isCommon });
     return [];
@@ -111,6 +133,7 @@ function write(tree: Tree, row: UpdateRow, revision: Revision): readonly WatchEv
 
 function viewOf(tree: Tree, revision: () => Revision): StoreView {
   const range: StoreView['range'] = (from, end, { revision: at, limit = 0, reverse } = {}) => {
+    // Only the present revision exists. Serving it for another would give a paged list pages of different revisions.
     if (at !== undefined && at !== revision()) throw compactedError(at, revision());
     const kvs: KeyValue[] = [];
     const entries = reverse ? tree.entriesReversed(end, undefined, true) : tree.entries(from);
