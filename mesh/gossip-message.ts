@@ -1,7 +1,7 @@
 // The gossip messages between the meshes of two peers: one kind byte, then msgpackr, checked on arrival.
 
 import { z } from 'zod';
-import { failed, ok, pack, SkeinError, unpack, type Result } from '../runtime/index.ts';
+import { failed, isObject, ok, pack, SkeinError, unpack, type Result } from '../runtime/index.ts';
 import { BUCKET_COUNT, type ItemHash } from './bucket-hash.ts';
 import { factsHint, factsMessages, packedFacts } from './facts/facts-message.ts';
 import type { FactsHint, FactsMessage } from './facts/facts-message.ts';
@@ -22,12 +22,12 @@ const TEXT_LIMIT = 256;
 
 export type GossipMessage =
   /** A probe, which expects an ack. Every probe piggybacks membership updates. */
-  | { readonly type: 'ping'; readonly seq: number; readonly news: readonly MemberUpdate[] }
-  | { readonly type: 'ack'; readonly seq: number; readonly news: readonly MemberUpdate[] }
+  | { readonly type: 'ping'; readonly seq: number; readonly updates: readonly MemberUpdate[] }
+  | { readonly type: 'ack'; readonly seq: number; readonly updates: readonly MemberUpdate[] }
   /** Asks the receiver to probe `target` in place of the sender. */
   | { readonly type: 'ping-request'; readonly seq: number; readonly target: PeerId }
   | { readonly type: 'nack'; readonly seq: number }
-  | { readonly type: 'news'; readonly news: readonly MemberUpdate[] }
+  | { readonly type: 'updates'; readonly updates: readonly MemberUpdate[] }
   /** Starts a comparison of member lists; equal hashes end the comparison at once. */
   | { readonly type: 'members-hash'; readonly hash: number }
   | { readonly type: 'members-buckets'; readonly hashes: readonly number[] }
@@ -46,14 +46,14 @@ export type GossipMessage =
   | FactsMessage;
 
 /** A message that is published to all peers at once, a few times a second in the whole cluster. */
-export type Hint = { readonly type: 'news'; readonly update: MemberUpdate } | FactsHint;
+export type Hint = { readonly type: 'updates'; readonly update: MemberUpdate } | FactsHint;
 
 /**
  * The origin to whose budget a hint is charged. Each peer has separate budgets for its facts and for membership updates
  * about it.
  */
 export const originOf = (hint: Hint): string =>
-  hint.type === 'news' ? `news ${hint.update.peer}` : `facts ${hint.newest.peer}`;
+  hint.type === 'updates' ? `updates ${hint.update.peer}` : `facts ${hint.newest.peer}`;
 
 const text = z.string().max(TEXT_LIMIT);
 const count = z.number().int().nonnegative();
@@ -78,15 +78,15 @@ const update = z
     signature,
     ...(by === null ? {} : { by }),
   }));
-const news = z.array(update).max(CLAIMS_PER_MESSAGE);
+const updates = z.array(update).max(CLAIMS_PER_MESSAGE);
 const item = z.tuple([text, count]).transform(([peer, hash]): ItemHash => ({ peer, hash }));
 
 const gossipMessage = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('ping'), seq: count, news }),
-  z.object({ type: z.literal('ack'), seq: count, news }),
+  z.object({ type: z.literal('ping'), seq: count, updates }),
+  z.object({ type: z.literal('ack'), seq: count, updates }),
   z.object({ type: z.literal('ping-request'), seq: count, target: text }),
   z.object({ type: z.literal('nack'), seq: count }),
-  z.object({ type: z.literal('news'), news }),
+  z.object({ type: z.literal('updates'), updates }),
   z.object({ type: z.literal('members-hash'), hash: count }),
   z.object({ type: z.literal('members-buckets'), hashes: z.array(count).max(BUCKET_COUNT) }),
   z.object({
@@ -96,19 +96,39 @@ const gossipMessage = z.discriminatedUnion('type', [
   }),
   z.object({
     type: z.literal('members-claims'),
-    claims: news,
+    claims: updates,
     wanted: z.array(text).max(ITEMS_PER_MESSAGE),
   }),
   ...factsMessages,
 ]);
 
 const hint = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('news'), update }),
+  z.object({ type: z.literal('updates'), update }),
   factsHint,
 ]);
 
+/** The names that released peers use for these fields, and for the type `updates`. */
+const WIRE_NAMES: ReadonlyMap<unknown, string> = new Map([
+  ['updates', 'news'],
+  ['isChanged', 'isNews'],
+]);
+const OWN_NAMES: ReadonlyMap<unknown, string> = new Map(
+  [...WIRE_NAMES].map(([own, wire]) => [wire, String(own)]),
+);
+
+function withNames(message: unknown, names: typeof WIRE_NAMES): unknown {
+  if (!isObject(message)) return message;
+  const fields = Object.entries(message).map(([field, value]) => [
+    names.get(field) ?? field,
+    field === 'type' ? (names.get(value) ?? value) : value,
+  ]);
+  return Object.fromEntries(fields);
+}
+
 export function encodeGossip(message: GossipMessage | Hint): Uint8Array {
-  const body = pack(isOfFacts(message) ? packedFacts(message) : toWire(message));
+  const body = pack(
+    withNames(isOfFacts(message) ? packedFacts(message) : toWire(message), WIRE_NAMES),
+  );
   const frame = new Uint8Array(body.length + 1);
   frame[0] = GOSSIP_V2;
   frame.set(body, 1);
@@ -122,11 +142,11 @@ function toWire(message: Exclude<GossipMessage | Hint, FactsMessage | FactsHint>
   switch (message.type) {
     case 'ping':
     case 'ack':
-      return { ...message, news: message.news.map(claimToWire) };
-    case 'news':
+      return { ...message, updates: message.updates.map(claimToWire) };
+    case 'updates':
       return 'update' in message
         ? { ...message, update: claimToWire(message.update) }
-        : { ...message, news: message.news.map(claimToWire) };
+        : { ...message, updates: message.updates.map(claimToWire) };
     case 'members-items':
       return { ...message, items: message.items.map(({ peer, hash }) => [peer, hash]) };
     case 'members-claims':
@@ -156,7 +176,7 @@ function decode<T>(frame: Uint8Array, schema: z.ZodType<T>): Result<T> {
     return failed(new SkeinError('unsupported', `unsupported gossip format ${frame[0]}`));
   }
   try {
-    const parsed = schema.safeParse(unpack(frame.subarray(1)));
+    const parsed = schema.safeParse(withNames(unpack(frame.subarray(1)), OWN_NAMES));
     if (parsed.success) return ok(parsed.data);
     return failed(new SkeinError('corrupt', `malformed gossip: ${z.prettifyError(parsed.error)}`));
   } catch (error) {

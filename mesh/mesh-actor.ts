@@ -122,7 +122,7 @@ function receive(state: MeshState, message: MeshMessage, ctx: MeshContext): Mesh
       onGossip(state, message, ctx);
       return state;
     case 'hint':
-      if (message.hint.type === 'news') applyClaims(state, 'apply', [message.hint.update], ctx);
+      if (message.hint.type === 'updates') applyClaims(state, 'apply', [message.hint.update], ctx);
       else onFactsHint(state, message.from, message.hint, ctx);
       return state;
     case 'link':
@@ -168,15 +168,19 @@ function onGossip(
   const nowMs = ctx.clock.monotonicMs();
   switch (message.type) {
     case 'ping': {
-      applyUpdates(state, from, message.news, ctx);
-      const ack: GossipMessage = { type: 'ack', seq: message.seq, news: updatesFor(state, from) };
+      applyUpdates(state, from, message.updates, ctx);
+      const ack: GossipMessage = {
+        type: 'ack',
+        seq: message.seq,
+        updates: updatesFor(state, from),
+      };
       // The ack uses the same transport as the ping, datagram or frame, since that transport works.
       if (isDatagram) sendQuick(state, from, ack);
       else sendGossip(state, from, ack);
       return;
     }
     case 'ack':
-      applyUpdates(state, from, message.news, ctx);
+      applyUpdates(state, from, message.updates, ctx);
       perform(state, state.detector.ack(message.seq, from), ctx);
       return;
     case 'ping-request':
@@ -185,8 +189,8 @@ function onGossip(
     case 'nack':
       perform(state, state.detector.nack(message.seq, from), ctx);
       return;
-    case 'news':
-      applyUpdates(state, from, message.news, ctx);
+    case 'updates':
+      applyUpdates(state, from, message.updates, ctx);
       return;
     case 'members-hash':
     case 'members-buckets':
@@ -237,7 +241,7 @@ function onDue(
       publishDeaths(state, outcome, ctx);
       return;
     }
-    case 'news':
+    case 'updates':
       sendUpdates(state, ctx);
       return;
     case 'facts':
@@ -289,7 +293,7 @@ function leave(state: MeshState, left: () => void, ctx: MeshContext): void {
   const outcome = state.membership.announce({ status: 'left' });
   applyOutcome(state, outcome, ctx);
   for (const peer of reachable(state)) {
-    sendGossip(state, peer, { type: 'news', news: outcome.broadcast });
+    sendGossip(state, peer, { type: 'updates', updates: outcome.broadcast });
   }
   ctx.after('flush', LEAVE_FLUSH_MS, { type: 'flushed', left });
 }

@@ -91,7 +91,7 @@ export type MeshMessage =
         | 'round'
         | 'probes'
         | 'suspicions'
-        | 'news'
+        | 'updates'
         | 'facts'
         | 'sync'
         | 'links'

@@ -40,10 +40,46 @@ describe('the source', () => {
   });
 
   it('keeps a busy flag only in actors that handle other messages meanwhile: see ARCHITECTURE.md', () => {
-    onlyIn(/\bis(Busy|Reconciling|Writing|Changing)(: boolean| = false)/, []);
+    onlyIn(/\bis(Busy|Reconciling|Writing|Changing)(: boolean| = false)/, [
+      // These coordinate several effects, or have deadlines that a step must not delay.
+      'actors/node/containers/containers-',
+      'actors/node/routing/nftables/ruleset-writer.ts',
+      'actors/node/routing/pod-network/',
+      'actors/node/storage/drbd/',
+      'actors/zone/federation/charter/charter-duty.ts',
+      'actors/zone/replication/node-lifecycle/silence-actor.ts',
+      // Flow control of a stream, or state of another kind.
+      'actors/light-peers/partial-replica-server.ts',
+      'mesh/',
+      'runtime/simulated-peer.ts',
+    ]);
   });
 
   it('reads the wording of a message only where there can be no code', () => {
-    onlyIn(READS_WORDING, []);
+    onlyIn(READS_WORDING, [
+      'runtime/refusal-reasons.ts',
+      // The errors of other programs and libraries.
+      'actors/kinds/custom/object-rules.ts',
+      'actors/node/containers/cri/',
+      'actors/node/containers/pod/http-probe.ts',
+      'actors/node/images/shared-images.ts',
+      'actors/node/ingress/haproxy/haproxy-program.ts',
+      'actors/node/storage/drbd/drbd-devices.ts',
+      'cli/compose/read/files.ts',
+      'cli/dashboard/application/save-yaml.ts',
+      'runtime/http-errors.ts',
+      // Kubernetes prescribes these messages of statuses, Events and API errors, and gives their details no field.
+      'actors/zone/health/symptoms/',
+      'cli/client/client.ts',
+      'cli/dashboard/events.ts',
+      'cli/federation/zone-choice.ts',
+      'cli/users/access-resources.ts',
+      // A stored condition has no field for the detail, so the file that writes its message also reads it.
+      'actors/objects/federation/run-once-zones.ts',
+      'actors/zone/duties/sync-failure.ts',
+      // Validation and capitalisation of text.
+      'actors/kinds/admissionregistration/policy-validation.ts',
+      'actors/zone/health/doctor-findings.ts',
+    ]);
   });
 });

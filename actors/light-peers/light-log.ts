@@ -66,6 +66,10 @@ export async function openLightLog(options: LightLogOptions): Promise<LightLog> 
     } as const;
     status.post({ ...before, ...rest, ...roster, ...own, ...(leader !== undefined && { leader }) });
   };
+  const forgetLeaderSoon = (): void => {
+    leaderTimer?.cancel();
+    leaderTimer = clock.setTimer(LEADER_TIMEOUT_MS, () => post(undefined));
+  };
   const updated = (
     parts: readonly UpdatePart[],
     { end, status: update, replies = [] }: FromFullPeer,
@@ -80,6 +84,8 @@ export async function openLightLog(options: LightLogOptions): Promise<LightLog> 
     if (rows.length > 0) file.append(parts);
     lastSeenMs = clock.monotonicMs();
     post(update);
+    // An update from a full peer that this peer leaves at once has no connection whose loss would start the timer.
+    if (peer === undefined) forgetLeaderSoon();
     // Last, so that a caller that learns the result of its write finds the write in the view.
     replies.forEach(requests.replied);
   };
@@ -92,8 +98,7 @@ export async function openLightLog(options: LightLogOptions): Promise<LightLog> 
       // A quick move to another full peer must not look like a lost quorum. The timer starts only when a connection is
       // lost, because each failed attempt would otherwise start another.
       if (connection !== undefined) leaderTimer?.cancel();
-      else if (peer !== undefined)
-        leaderTimer = clock.setTimer(LEADER_TIMEOUT_MS, () => post(undefined));
+      else if (peer !== undefined) forgetLeaderSoon();
       peer = connection?.peer;
       requests.connected(connection);
     },

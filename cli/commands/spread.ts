@@ -30,7 +30,9 @@ interface Placement {
 
 /** The fields of Placement that have a flag of their own. */
 const SETTINGS = PLACEMENT_FIELDS.flatMap(([field, { flag }]) =>
-  flag === undefined ? [] : { field, flag, name: field.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) },
+  flag === undefined
+    ? []
+    : { field, flag, name: field.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) },
 );
 
 const PREFERENCE_TEXTS: Readonly<Record<string, string>> = {
@@ -165,7 +167,9 @@ export const spreadCommand: Command = {
         `There is no zone ${JSON.stringify(stranger)}. Known zones: ${known.join(', ')}.`,
       );
     }
-    const settings = Object.fromEntries(SETTINGS.map(({ field, name }) => [field, args.text(name)]));
+    const settings = Object.fromEntries(
+      SETTINGS.map(({ field, name }) => [field, args.text(name)]),
+    );
     // Changing one of these settings must not spread the namespace to further zones.
     const keepsZones = Object.values(settings).some((value) => value !== undefined);
     const zones = named ?? (keepsZones ? await currentZones(client, namespace) : undefined);

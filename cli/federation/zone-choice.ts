@@ -67,7 +67,7 @@ export function silence({ metadata, status }: KnownZone): CommandFailure | undef
 /** Adds the remedy if another zone has refused a user of this one. */
 export function withZoneRemedy(failure: CommandFailure): CommandFailure {
   const [, origin, verb] = /User "zone:([^:"]+):[^"]*" cannot (\w+)/.exec(failure.message) ?? [];
-  
+
   const hasRemedy = failure.status?.hasZoneRemedy ?? hasReason(failure, 'zone-refused');
   if (!isForbidden(failure) || origin === undefined || hasRemedy) return failure;
   const isRead = ['get', 'list', 'watch'].includes(verb!) && !failure.message.includes('"secrets"');

@@ -47,7 +47,12 @@ export async function openPartialReplicaFile(
   // This runs at every start, so a deletion that a crash interrupted is completed.
   await discardLog(disk, directory, 'this peer became a light peer', [LIGHT_MARKER, SLICE_FILE]);
   const path = `${directory}/${SLICE_FILE}`;
-  if ((await disk.list(directory)).includes(SLICE_FILE)) await load(disk, path, partial);
+  if ((await disk.list(directory)).includes(SLICE_FILE)) {
+    // The file is only a cache: a full peer sends again whatever cannot be read.
+    await load(disk, path, partial).catch((error: unknown) =>
+      log.warn("cannot read this peer's partial replica", { why: asSkeinError(error).message }),
+    );
+  }
   const stats = { bytes: 0, syncs: 0 };
   let file: DiskFile | undefined;
   /** The parts to append; undefined if the whole file must be written, as after a start, when it may end in a torn frame. */
@@ -95,7 +100,9 @@ export async function openPartialReplicaFile(
         hasFailed = false;
       } catch (error) {
         if (!hasFailed)
-          log.warn("cannot store this peer's slice", { why: asSkeinError(error).message });
+          log.warn("cannot store this peer's partial replica", {
+            why: asSkeinError(error).message,
+          });
         // The file now lacks an update. Appending later ones would store a position whose changes are not all there,
         // and a resumed stream would never send the missing ones.
         queue = undefined;

@@ -46,7 +46,7 @@ export function openExchange(state: MeshState, peer: PeerId): void {
   const { known, exchange } = state;
   const named = new Set([peer, ...exchange.rumors.take()]);
   const updates = [...named].flatMap((one) => known.version(one) ?? []);
-  sendGossip(state, peer, { type: 'facts-hash', hash: known.hash(), news: updates });
+  sendGossip(state, peer, { type: 'facts-hash', hash: known.hash(), updates });
 }
 
 /**
@@ -70,11 +70,12 @@ export function onFactsMessage(
   const nowMs = ctx.clock.monotonicMs();
   switch (message.type) {
     case 'facts-hash': {
-      const behind = known.behind(message.news);
+      const behind = known.behind(message.updates);
       if (behind.length > 0) return pull(state, from, exchange.toPull(behind, from, nowMs));
       if (message.hash === known.hash()) return;
       const { self } = state.transport;
-      const isBusy = message.news.some(({ peer }) => peer !== self) || !exchange.rumors.isEmpty();
+      const isBusy =
+        message.updates.some(({ peer }) => peer !== self) || !exchange.rumors.isEmpty();
       if (!exchange.mayCompare(isBusy, nowMs)) return;
       sendGossip(state, from, { type: 'facts-buckets', hashes: known.bucketHashes() });
       return;
@@ -92,7 +93,8 @@ export function onFactsMessage(
     case 'facts-pull':
       return sendDeltas(state, from, known.deltaOf(message.have), true);
     case 'facts-delta':
-      if (exchange.trusts(from, nowMs)) onDeltas(state, from, message.deltas, message.isNews, ctx);
+      if (exchange.trusts(from, nowMs))
+        onDeltas(state, from, message.deltas, message.isChanged, ctx);
   }
 }
 
@@ -107,10 +109,10 @@ function sendDeltas(
   { deltas, rest }: DeltaBatch,
   isChanged: boolean,
 ): void {
-  if (deltas.length > 0) sendGossip(state, to, { type: 'facts-delta', deltas, isNews: isChanged });
+  if (deltas.length > 0) sendGossip(state, to, { type: 'facts-delta', deltas, isChanged });
   if (rest.length === 0) return;
   const updates = rest.slice(0, REST_LIMIT);
-  sendGossip(state, to, { type: 'facts-hash', hash: state.known.hash(), news: updates });
+  sendGossip(state, to, { type: 'facts-hash', hash: state.known.hash(), updates });
 }
 
 function onDeltas(

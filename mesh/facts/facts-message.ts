@@ -19,7 +19,7 @@ export type FactsMessage =
   | {
       readonly type: 'facts-hash';
       readonly hash: number;
-      readonly news: readonly FactsVersion[];
+      readonly updates: readonly FactsVersion[];
     }
   /** Sent when the root hashes differ although no listed change explains the difference. */
   | { readonly type: 'facts-buckets'; readonly hashes: readonly number[] }
@@ -35,7 +35,7 @@ export type FactsMessage =
       readonly type: 'facts-delta';
       readonly deltas: readonly FactsDelta[];
       /** True when the change is recent and worth spreading; false when only this receiver had missed the change. */
-      readonly isNews: boolean;
+      readonly isChanged: boolean;
     };
 
 /** Broadcast after an urgent change of facts. Contains the change unless the change is large. */
@@ -73,7 +73,7 @@ const delta = z
 
 /** The schemas of encoded `FactsMessage`s. */
 export const factsMessages = [
-  z.object({ type: z.literal('facts-hash'), hash: count, news: versions }),
+  z.object({ type: z.literal('facts-hash'), hash: count, updates: versions }),
   z.object({ type: z.literal('facts-buckets'), hashes: z.array(count).max(BUCKET_COUNT) }),
   z.object({
     type: z.literal('facts-digest'),
@@ -84,7 +84,7 @@ export const factsMessages = [
   z.object({
     type: z.literal('facts-delta'),
     deltas: z.array(delta).max(PEERS_LIMIT),
-    isNews: z.boolean(),
+    isChanged: z.boolean(),
   }),
 ] as const;
 
@@ -114,7 +114,7 @@ const packedDelta = (delta: FactsDelta): unknown => [
 export function packedFacts(message: FactsMessage | FactsHint): unknown {
   switch (message.type) {
     case 'facts-hash':
-      return { ...message, news: message.news.map(packedVersion) };
+      return { ...message, updates: message.updates.map(packedVersion) };
     case 'facts-digest':
       return { ...message, digest: message.digest.map(packedVersion) };
     case 'facts-pull':

@@ -116,7 +116,8 @@ export function createFederationLinks(
     guests,
     clock,
     random,
-    dialled: (zone, error) => noteRefusal(zone, error !== undefined && hasReason(error, 'not-a-member')),
+    dialled: (zone, error) =>
+      noteRefusal(zone, error !== undefined && hasReason(error, 'not-a-member')),
     unreachable: (zone, why) => log.warn('cannot connect to another zone; retrying', { zone, why }),
     isWanted: (zone) => isVoter() && (zone === ANY_ZONE ? needsSeed() : linksTo(zone).length === 0),
     addresses: (zone) => (zone === ANY_ZONE ? [seed!] : addressesOf(zone)),

@@ -50,15 +50,18 @@ export function createLinkDialling(options: LinkDiallingOptions): LinkDialling {
       if (!isWanted(zone)) return undefined;
       if ((await guests.dialThrough(relay, zone)).ok) return undefined;
     }
-    return dialled?.error ?? new SkeinError('unavailable', 'it has published no address, so it has to dial this zone');
+    return (
+      dialled?.error ??
+      new SkeinError('unavailable', 'it has published no address, so it has to dial this zone')
+    );
   };
 
   const dial = async (zone: string): Promise<void> => {
     const error = await reach(zone);
- if (error === undefined) pauses.delete(zone);
+    if (error === undefined) pauses.delete(zone);
     if (isStopped) return;
     options.dialled?.(zone, error);
- const pauseMs = pauses.get(zone) ?? FIRST_PAUSE_MS;
+    const pauseMs = pauses.get(zone) ?? FIRST_PAUSE_MS;
     if (error !== undefined && pauseMs === REPORTED_PAUSE_MS && zone !== ANY_ZONE)
       options.unreachable(zone, error.message);
     pauses.set(zone, Math.min(LONGEST_PAUSE_MS, pauseMs * 2));

@@ -8,8 +8,6 @@ import type { KnownZone } from './remote-transport.ts';
 /** How long a pass, a peer's certificate for other zones, is valid. The clocks of two zones may differ by as much. */
 export const PASS_LIFETIME_MS = 86_400_000;
 
-
-
 export interface RemotePeerTerms {
   /** The peer id that the connection has authenticated. */
   readonly peer: PeerId;
@@ -31,7 +29,7 @@ export function verifyRemotePeer(
   const zone = zones.find((one) => one.cluster === cluster);
   if (zone === undefined) {
     const sentence = `peer ${peer} belongs to ${cluster}, ${FROZEN_WORDING['not-a-member']}`;
- return failed(new SkeinError('unauthorized', sentence, { reason: 'not-a-member' }));
+    return failed(new SkeinError('unauthorized', sentence, { reason: 'not-a-member' }));
   }
   const { notBefore, notAfter } = shown.value.claims;
   if (notAfter - notBefore > PASS_LIFETIME_MS) {

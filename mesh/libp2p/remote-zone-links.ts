@@ -6,7 +6,15 @@
 import './promise-with-resolvers.ts';
 import type { Connection, IncomingStreamData, Stream } from '@libp2p/interface';
 import { z } from 'zod';
-import { abortWithin, asSkeinError, failed, hasReason, ok, reasonField, SkeinError } from '../../runtime/index.ts';
+import {
+  abortWithin,
+  asSkeinError,
+  failed,
+  hasReason,
+  ok,
+  reasonField,
+  SkeinError,
+} from '../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../runtime/index.ts';
 import { verifyEd25519 } from '../identity/ed25519-signer.ts';
 import { verifyRemotePeer } from '../federation/remote-verification.ts';
@@ -140,7 +148,8 @@ export function createRemoteZoneLinks({
       framed.write({ pass: ownPass(), ...(zone !== undefined && { zone }) });
       const greeting = await framed.read(hello);
       framed.end();
-      if ('refused' in greeting) throw new SkeinError('unauthorized', greeting.refused, reasonField(greeting.reason));
+      if ('refused' in greeting)
+        throw new SkeinError('unauthorized', greeting.refused, reasonField(greeting.reason));
       const found = authenticate(greeting.pass, connection);
       if (found === (zone ?? found)) return begin(connection, found, stream, remote);
       throw new SkeinError('unauthorized', `the peer belongs to ${found}, not to ${zone}`);
@@ -249,9 +258,14 @@ export function createRemoteZoneLinks({
       });
       if (won !== undefined) return ok(won.opened);
       const why = errors.map(([address, { message }]) => `${address}: ${message}`);
- const isStranger = errors.some(([, error]) => hasReason(error, 'not-a-member'));
- const sentence = `no peer of ${zone === undefined ? 'another zone' : `zone ${zone}`} is reachable: ${why.join('; ')}`;
-      return failed(new SkeinError('unavailable', sentence, { ...(zone !== undefined && { zone }), ...(isStranger && { reason: 'not-a-member' }) }));
+      const isStranger = errors.some(([, error]) => hasReason(error, 'not-a-member'));
+      const sentence = `no peer of ${zone === undefined ? 'another zone' : `zone ${zone}`} is reachable: ${why.join('; ')}`;
+      return failed(
+        new SkeinError('unavailable', sentence, {
+          ...(zone !== undefined && { zone }),
+          ...(isStranger && { reason: 'not-a-member' }),
+        }),
+      );
     },
     dialThrough: async ({ peer, zone: via }, zone) => {
       const direct = [...links.values()].find(({ link }) => link.peer === peer)?.connection;

@@ -114,7 +114,7 @@ function greet(
   if (belief !== undefined && belief.status !== 'alive') updates.push(belief);
   // Without a link, neither side could confirm the other's suspicions.
   updates.push(...membership.doubts().slice(0, GREETING_DOUBTS));
-  sendGossip(state, peer, { type: 'news', news: updates });
+  sendGossip(state, peer, { type: 'updates', updates });
   if (transport.self < peer) openSync(state, peer);
   openExchange(state, peer);
 }

@@ -55,7 +55,7 @@ export function applyOutcome(state: MeshState, outcome: MembershipOutcome, ctx: 
     if (by !== undefined) state.detector.doubted(by, ctx.clock.monotonicMs());
     // The refutation must reach the peers that suspect this peer before they declare it dead.
     for (const peer of gossipPartners(state, REFUTATION_FANOUT, ctx)) {
-      sendGossip(state, peer, { type: 'news', news: outcome.broadcast });
+      sendGossip(state, peer, { type: 'updates', updates: outcome.broadcast });
     }
   }
   for (const peer of outcome.doubted) verifySuspicion(state, peer, ctx);
@@ -94,7 +94,7 @@ export function applyUpdates(
   applyClaims(state, 'apply', updates, ctx);
   const isDoubted = updates.some(({ peer, status }) => peer === self && status !== 'alive');
   if (!isDoubted) return;
-  sendQuick(state, from, { type: 'news', news: [state.membership.claim(self)!] });
+  sendQuick(state, from, { type: 'updates', updates: [state.membership.claim(self)!] });
 }
 
 /** Carries out the failure detector's decisions. A ping that cannot be sent counts as failed. */
@@ -126,7 +126,7 @@ function performOne(
       return isSent ? [] : state.detector.nack(seq, effect.to);
     }
     case 'ack':
-      sendGossip(state, effect.to, { type: 'ack', seq: effect.seq, news: [] });
+      sendGossip(state, effect.to, { type: 'ack', seq: effect.seq, updates: [] });
       return [];
     case 'nack':
       sendGossip(state, effect.to, { type: 'nack', seq: effect.seq });
@@ -144,7 +144,7 @@ function ping(
   { to, seq, way }: Extract<DetectorEffect, { type: 'ping' }>,
   ctx: MeshContext,
 ): readonly DetectorEffect[] {
-  const message = { type: 'ping', seq, news: updatesFor(state, to) } as const;
+  const message = { type: 'ping', seq, updates: updatesFor(state, to) } as const;
   state.questions.delete(to);
   switch (way) {
     case 'datagram': {
@@ -175,7 +175,7 @@ function onFailed(state: MeshState, peer: PeerId, ctx: MeshContext): void {
   applyOutcome(state, outcome, ctx);
   // The suspect is notified first, since its reply is the best evidence.
   if (outcome.broadcast.length > 0 && state.links.up.has(peer)) {
-    sendTwice(state, peer, { type: 'news', news: outcome.broadcast });
+    sendTwice(state, peer, { type: 'updates', updates: outcome.broadcast });
   }
 }
 
@@ -200,7 +200,7 @@ function verifySuspicion(state: MeshState, peer: PeerId, ctx: MeshContext): void
     isObserver && canJudge(state, peer, nowMs) ? state.detector.probe(peer, nowMs) : [];
   if (probes.length > 0) perform(state, probes, ctx);
   else if (state.links.up.has(peer)) {
-    sendQuick(state, peer, { type: 'news', news: [state.membership.claim(peer)!] });
+    sendQuick(state, peer, { type: 'updates', updates: [state.membership.claim(peer)!] });
   }
 }
 
@@ -238,7 +238,7 @@ function onChange(state: MeshState, { record, was }: MemberChange, ctx: MeshCont
     if (status === 'dead' && state.links.up.has(peer)) {
       // The peer may only have been frozen. This is the first message that it reads when it resumes, so it can then
       // refute.
-      sendGossip(state, peer, { type: 'news', news: updatesFor(state, peer) });
+      sendGossip(state, peer, { type: 'updates', updates: updatesFor(state, peer) });
     }
   }
   if (status !== was) {
@@ -292,7 +292,7 @@ export function publishDeaths(
     if (update.status !== 'dead') continue;
     const heralds = state.overlay.observersOf(update.peer).slice(0, DEATH_PUBLISHERS);
     if (!heralds.includes(state.transport.self)) continue;
-    publishHint(state, () => ({ type: 'news', update }), ctx);
+    publishHint(state, () => ({ type: 'updates', update }), ctx);
   }
 }
 

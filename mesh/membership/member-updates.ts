@@ -11,7 +11,7 @@ const UPDATES_PER_ROUND = { count: CLAIMS_PER_MESSAGE, bytes: 16_384 };
 export function scheduleUpdates(state: MeshState, ctx: MeshContext): void {
   if (state.isGossipScheduled) return;
   state.isGossipScheduled = true;
-  schedule(ctx, 'news', 0);
+  schedule(ctx, 'updates', 0);
 }
 
 export function sendUpdates(state: MeshState, ctx: MeshContext): void {
@@ -21,9 +21,9 @@ export function sendUpdates(state: MeshState, ctx: MeshContext): void {
   const { gossipFanout, gossipIntervalMs } = state.timing;
   for (const peer of gossipPartners(state, gossipFanout, ctx)) {
     const updates: readonly MemberUpdate[] = state.dissemination.take(size, UPDATES_PER_ROUND);
-    if (updates.length > 0) sendQuick(state, peer, { type: 'news', news: updates });
+    if (updates.length > 0) sendQuick(state, peer, { type: 'updates', updates });
   }
   if (state.dissemination.isEmpty()) return;
   state.isGossipScheduled = true;
-  schedule(ctx, 'news', gossipIntervalMs * (1 + state.lag.steps()));
+  schedule(ctx, 'updates', gossipIntervalMs * (1 + state.lag.steps()));
 }

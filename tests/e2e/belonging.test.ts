@@ -94,7 +94,7 @@ describe('peers that are removed', function () {
     await voters(asked!, 3);
   });
 
-  it('dead: the leader, killed, is removed through another, and hears of it when it returns', async () => {
+  it('dead: the leader, killed, is removed through another, and learns of that when it returns', async () => {
     const leader = await zone.leader('ada');
     const [asked, other] = ['ada', 'bob', 'cyd'].filter((name) => name !== leader);
     await zone.kill(leader);

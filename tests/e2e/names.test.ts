@@ -128,7 +128,7 @@ describe('containers on three machines', function () {
     );
   });
 
-  it('hear at once that there is no such name', async () => {
+  it('learn at once that there is no such name', async () => {
     const said = await inClient('nslookup', 'nobody.default.svc.cluster.local');
     assert.match(said, /NXDOMAIN/);
   });

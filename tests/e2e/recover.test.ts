@@ -29,7 +29,7 @@ function rot(log: string): void {
   writeFileSync(join(log, name), bytes);
 }
 
-describe('a zone that lost its quorum for good', function () {
+describe('a zone that lost its quorum permanently', function () {
   let directory = '';
   let remove = (): void => undefined;
   let ports: readonly number[] = [];
@@ -141,7 +141,7 @@ describe('a zone that lost its quorum for good', function () {
     assert.equal(aside.length, 1, String(aside));
   });
 
-  it('has a peer with a rotten log join anew, and not the only voter', async () => {
+  it('has a peer with a corrupt log join again, and not the only voter', async () => {
     await peers.get('blue')!.stop();
     rot(join(dataOf('blue'), 'log'));
     await assert.rejects(

@@ -28,7 +28,7 @@ describe('an actor', () => {
     });
   });
 
-  it('ends after its children, the youngest first, and its parent hears of it', async () => {
+  it('ends after its children, the youngest first, and its parent is notified', async () => {
     const { system, pass } = createWorld();
     const diary: string[] = [];
     const top = system.spawn('top', diarist('top', diary), undefined);

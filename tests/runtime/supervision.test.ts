@@ -16,7 +16,7 @@ const restart: Supervision = {
 };
 
 describe('an actor that throws', () => {
-  it('stops by default, and its parent hears why', async () => {
+  it('stops by default, and its parent gets the error', async () => {
     const { system, pass, failures } = createWorld();
     const diary: string[] = [];
     const top = system.spawn('top', diarist('top', diary), undefined);

@@ -15,7 +15,7 @@ const hears = (zones: TiedZones, zone: string, others: readonly string[]): boole
       return heard.map(({ name }) => name).join() === others.join();
     });
 
-describe('zones that are tied', () => {
+describe('federated zones', () => {
   it('tell each other what there is, at every peer', async () => {
     const zones = await raiseZones(1, { aws: 1, office: 4, paris: 3 });
     await zones.until('all peers hear all', () => hears(zones, 'office', ['aws', 'paris']), 10_000);
@@ -61,7 +61,7 @@ describe('zones that are tied', () => {
     await zones.until('office is back', () => hears(zones, 'paris', ['office']), 30_000);
   });
 
-  it('hear each other through a third one while their own link is cut', async () => {
+  it('reach each other through a third one while their own link is cut', async () => {
     const zones = await raiseZones(4, { aws: 1, office: 1, paris: 1 });
     zones.cut('office', 'paris');
     await zones.pass(30_000);

@@ -100,7 +100,7 @@ describe('running pods of a simulated cluster', function () {
     await stage.until('all is well', () => resizeOf(stage, name) === undefined, 5_000);
   });
 
-  it('start anew when their policy says so', async () => {
+  it('restart when their policy says so', async () => {
     const resizePolicy = [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }];
     const stage = await stageWith([manifest('p', '200m', { resizePolicy })]);
     await resize(stage, 'p', '300m');

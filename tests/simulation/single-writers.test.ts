@@ -54,8 +54,8 @@ async function raise(seed: number, forgetsDeadlines = false): Promise<WriterStag
  * zone.
  */
 const strikes = [
-  'freezes, and goes on before it hears the news',
-  'freezes, and goes on when it has heard the news',
+  'freezes, and goes on before it learns that it was replaced',
+  'freezes, and goes on when it has learned that it was replaced',
   'dies and starts again',
 ] as const;
 const LATE_MS = 2_000;
@@ -73,7 +73,9 @@ function strikeAt(
     struck = member;
     if (how === 'dies and starts again') cluster.crash(member);
     else cluster.freeze(member);
-    return how === 'freezes, and goes on when it has heard the news' ? LATE_MS : undefined;
+    return how === 'freezes, and goes on when it has learned that it was replaced'
+      ? LATE_MS
+      : undefined;
   });
   return () => struck;
 }

@@ -113,7 +113,6 @@ export const CLUSTER_EFFECTS: EffectTable = {
   'skein.dev/v1.AlertReceiverSpec': { 'zone/health': 'from secret severity to type url' },
   'skein.dev/v1.Placement': { 'zone/federation': 'spec' },
   'skein.dev/v1.PlacementSpec': {
-    'zone/federation':
-      PLACEMENT_FIELDS.map(([name]) => name).join(' '),
+    'zone/federation': PLACEMENT_FIELDS.map(([name]) => name).join(' '),
   },
 };

@@ -29,7 +29,12 @@ export const OWN_DEFINITIONS: Readonly<Record<string, Readonly<Record<string, st
     spec: 'skein.dev/v1.PlacementSpec',
     status: 'skein.dev/v1.PlacementStatus',
   },
-  'skein.dev/v1.PlacementSpec': Object.fromEntries(PLACEMENT_FIELDS.toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([name, { type }]) => [name, type])),
+  'skein.dev/v1.PlacementSpec': Object.fromEntries(
+    PLACEMENT_FIELDS.toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([name, { type }]) => [
+      name,
+      type,
+    ]),
+  ),
   'skein.dev/v1.PlacementStatus': {
     conditions: 'meta.v1.Condition[] list=map:type patch=merge key=type',
     home: 'string',

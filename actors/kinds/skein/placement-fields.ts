@@ -27,7 +27,11 @@ const field = <T>(definition: SpecField<T>): SpecField<T> => definition;
 const choice = <const T extends string>(
   values: readonly T[],
   more: Pick<SpecField<NoInfer<T>>, 'default' | 'flag'>,
-): SpecField<T> => ({ type: 'string', validate: (path, value) => oneOf(path, value, values), ...more });
+): SpecField<T> => ({
+  type: 'string',
+  validate: (path, value) => oneOf(path, value, values),
+  ...more,
+});
 
 /** Zero if the value is invalid. */
 export const maxDataLossMs = (maxDataLoss = '60s'): number =>
@@ -48,18 +52,32 @@ const FIELDS = {
   /** Where the next replica goes: where it costs least, where fewest run, or to the first listed zone with capacity. */
   prefer: choice(['cheapest', 'even', 'order'], { default: 'cheapest' }),
   /** The minimum number of zones with a replica, for workloads with two or more replicas. */
-  atLeast: field<number>({ type: 'int32', default: 2, validate: (path, value) => within(path, value, 1, ZONES_LIMIT) }),
+  atLeast: field<number>({
+    type: 'int32',
+    default: 2,
+    validate: (path, value) => within(path, value, 1, ZONES_LIMIT),
+  }),
   /** Whether workloads with geo-replicated claims fail over from a lost zone automatically. */
   singleWriters: choice(['stay', 'move'], {
     default: 'stay',
-    flag: { value: 'WHAT', help: 'move: geo-replicated volumes fail over automatically; stay: only on request' },
+    flag: {
+      value: 'WHAT',
+      help: 'move: geo-replicated volumes fail over automatically; stay: only on request',
+    },
   }),
   /** The most writes that an automatic failover may lose, as a duration such as `90s`; absent: 60 s. */
   maxDataLoss: field<string>({
     type: 'string',
     validate: (path, value) =>
-      invalidBecause(path, value, maxDataLossMs(value) > 0 ? [] : ['must be a positive duration, such as 60s or 5m']),
-    flag: { value: 'DURATION', help: 'the most writes that an automatic failover may lose (default 60s)' },
+      invalidBecause(
+        path,
+        value,
+        maxDataLossMs(value) > 0 ? [] : ['must be a positive duration, such as 60s or 5m'],
+      ),
+    flag: {
+      value: 'DURATION',
+      help: 'the most writes that an automatic failover may lose (default 60s)',
+    },
   }),
   /** Whether running replicas move when that saves enough. */
   rebalance: choice(['never', 'slowly'], { default: 'never' }),
@@ -67,7 +85,10 @@ const FIELDS = {
   budgetPerHour: field<number>({ type: 'float', validate: notNegative }),
   /** Whether Jobs run in the cheapest zone, and CronJobs follow the home zone; absent: `home`. */
   jobs: choice(['home', 'anywhere'], {
-    flag: { value: 'WHERE', help: 'where Jobs run: home, or anywhere, which also lets CronJobs outlast their zone' },
+    flag: {
+      value: 'WHERE',
+      help: 'where Jobs run: home, or anywhere, which also lets CronJobs outlast their zone',
+    },
   }),
 };
 
@@ -77,7 +98,10 @@ export type PlacementSpec = {
   [K in FieldName]?: (typeof FIELDS)[K] extends SpecField<infer T> ? T : never;
 };
 
-export const PLACEMENT_FIELDS = Object.entries(FIELDS) as unknown as readonly (readonly [FieldName, SpecField<unknown>])[];
+export const PLACEMENT_FIELDS = Object.entries(FIELDS) as unknown as readonly (readonly [
+  FieldName,
+  SpecField<unknown>,
+])[];
 
 export function setSpecDefaults(spec: Partial<Record<FieldName, unknown>>): void {
   for (const [name, definition] of PLACEMENT_FIELDS) {

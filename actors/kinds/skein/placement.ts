@@ -11,7 +11,6 @@ import { setSpecDefaults, validateSpec, type PlacementStatus } from './placement
 /** The API group of Skein's own kinds. */
 export const SKEIN_GROUP = 'skein.dev';
 
-
 /** A namespace has one Placement, so it always has the same name. */
 export const PLACEMENT_NAME = 'placement';
 
@@ -22,7 +21,6 @@ export const PLACEMENT_NAME = 'placement';
 export const ADOPT = 'skein.dev/adopt';
 export const adoptsAt = (placement: KubernetesObject | undefined, zone: string): boolean =>
   (placement?.metadata?.annotations?.[ADOPT] ?? '').split(',').includes(zone);
-
 
 /** Why a namespace cannot be spread; undefined when it can. */
 export const whyNotSpread = (namespace: string): string | undefined =>
@@ -95,5 +93,3 @@ export const placementKind: KindDefinition<'Placement'> = {
 
 const readiness = (status: PlacementStatus | undefined): Condition | undefined =>
   status?.conditions?.find(({ type }) => type === 'Ready');
-
-

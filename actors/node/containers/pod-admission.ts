@@ -3,12 +3,15 @@
 // If a scheduler bound the pod, its resources are reserved. If the manifest names the node itself, nobody has checked
 // them yet.
 
-import { insufficientResources, PORT_SHORTAGE, type FitFailure } from '../../objects/scheduling/allocation.ts';
+import {
+  insufficientResources,
+  PORT_SHORTAGE,
+  type FitFailure,
+} from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { hostPortsOf, isAnyTaken } from '../../kinds/pod/host-ports.ts';
 import { podRequests } from '../../kinds/pod/pod-requests.ts';
 import type { Ending } from './pod/pod-state.ts';
-
 
 const WRONG_OS: Ending['failure'] = {
   reason: 'PodOSNotSupported',

@@ -3,7 +3,7 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import { confirmedKey } from '../../objects/federation/home-zone.ts';
-import { primaryOf } from '../../objects/federation/primary-record.ts';
+import { failsOverAutomatically, primaryOf } from '../../objects/federation/primary-record.ts';
 import { isWithin, type DelegatedDomain } from '../../objects/global-dns/delegated-domain.ts';
 import { zonesOfNamespace, type ZoneEndpoint } from '../../objects/global-dns/domains.ts';
 import { selectTargets, targetKey } from './endpoint-selection.ts';
@@ -29,7 +29,7 @@ function lacksWriters(records: PlanInputs['records'], namespace: string): boolea
   const primary =
     records.get(confirmedKey) === undefined ? primaryOf(records, namespace) : undefined;
   return (
-    primary !== undefined && (primary.fence !== undefined || primary.zone !== ownZone(records))
+    primary !== undefined && (failsOverAutomatically(primary) || primary.zone !== ownZone(records))
   );
 }
 

@@ -51,7 +51,10 @@ export function createHttpsRegistries(log?: Logger): Registries {
     const isReachable = errors.some((error) => error.details['status'] !== undefined);
     const isRefusal = code === 'unauthorized' || code === 'not-found';
     return failed(
-      new SkeinError(isRefusal ? code : 'unavailable', why, { ...details, isHeard: isReachable }),
+      new SkeinError(isRefusal ? code : 'unavailable', why, {
+        ...details,
+        isAnswered: isReachable,
+      }),
     );
   };
 

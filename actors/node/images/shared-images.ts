@@ -80,7 +80,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     if (
       !asked.ok &&
       asked.error.code === 'unavailable' &&
-      asked.error.details['isHeard'] !== true
+      asked.error.details['isAnswered'] !== true
     ) {
       away.set(location.registry, {
         untilMs: clock.monotonicMs() + REGISTRY_RETRY_MS,

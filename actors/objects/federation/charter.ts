@@ -49,7 +49,8 @@ export interface PrimaryRecord {
   readonly statefulSets: readonly string[];
   /**
    * Present while failover is automatic, which makes the writers depend on writer leases. `version` is the charter
-   * version since which that has been so with these voters and this primary zone; it is set automatically.
+   * version since which that has been so with these voters and this primary zone; it is set automatically. The
+   * field's name is stored: read it with `automaticFailoverOf`.
    */
   readonly fence?: { readonly maxDataLossMs: number; readonly version: number } | undefined;
   readonly move?: PrimaryMove | undefined;

@@ -89,3 +89,12 @@ export const UNREPLICATED_FROM = 'skein.dev/unreplicated-from';
 
 export const unreplicatedClaimName = (claim: string, term: number): string =>
   `${claim.slice(0, 220).replace(/[-.]+$/, '')}-unreplicated-${term}`;
+
+/** The terms of automatic failover; undefined while a failover needs an administrator. */
+export const automaticFailoverOf = (primary: PrimaryRecord | undefined): PrimaryRecord['fence'] =>
+  primary?.fence;
+
+export const failsOverAutomatically = (
+  primary: PrimaryRecord | undefined,
+): primary is PrimaryRecord & { readonly fence: object } =>
+  automaticFailoverOf(primary) !== undefined;

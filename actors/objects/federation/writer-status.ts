@@ -13,7 +13,7 @@ import { namespaceReport, reportedName, type NamespaceReport } from './namespace
 import { failoverObstacle, geoWorkloads, moveObstacle } from './writer-workloads.ts';
 import type { GeoWorkload } from './writer-workloads.ts';
 import { WRITER_LEASE_MS } from './zone-writer-leases.ts';
-import { primaryOf } from './primary-record.ts';
+import { automaticFailoverOf, primaryOf } from './primary-record.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -33,8 +33,10 @@ export const replicationReport: NamespaceReport<ReplicationReport> = namespaceRe
   zoneReport,
 );
 
-export const protectionKey = ({ takeover, fence, claims }: PrimaryRecord): string =>
-  hash64([takeover?.version, fence?.version, ...Object.values(claims).map(({ id }) => id)].join());
+export const protectionKey = ({ takeover, fence: automatic, claims }: PrimaryRecord): string =>
+  hash64(
+    [takeover?.version, automatic?.version, ...Object.values(claims).map(({ id }) => id)].join(),
+  );
 
 /** The part of the bound on the data loss that passes until a standby knows that the writers are fenced. */
 export const DETECTION_MS = WRITER_LEASE_MS + 3_000;
@@ -118,21 +120,22 @@ export function protectionOf(
   }
   const problem = standbyProblem(records, namespace, primary);
   if (problem !== undefined) return problem;
-  const { zone, standby = '', fence } = primary;
+  const { zone, standby = '' } = primary;
+  const automatic = automaticFailoverOf(primary);
   const roles = `primary in ${zone}, standby in ${standby}`;
   const stuck = moveObstacle(workloads);
   if (stuck !== undefined) return lacking('CannotMove', `${roles}, but ${stuck}`);
   if (!isWanted)
     return { status: 'True', reason: 'Replicated', message: `${roles}; failover is manual` };
-  if (fence === undefined || fence.maxDataLossMs < USEFUL_LIMIT_MS) {
+  if (automatic === undefined || automatic.maxDataLossMs < USEFUL_LIMIT_MS) {
     const why =
-      fence === undefined
+      automatic === undefined
         ? (failoverObstacle(workloads, charterOf(records)!.voters) ??
           'the zones have not agreed on it yet')
         : `the bound on the data loss is up to ${USEFUL_LIMIT_MS / 1_000} s, which exceeds maxDataLoss`;
     return lacking('ManualFailover', `${roles}, but failover is not automatic: ${why}`);
   }
-  const message = `${roles}; failover is automatic if at most ${fence.maxDataLossMs / 1_000} s of writes are lost`;
+  const message = `${roles}; failover is automatic if at most ${automatic.maxDataLossMs / 1_000} s of writes are lost`;
   return { status: 'True', reason: 'AutomaticFailover', message };
 }
 

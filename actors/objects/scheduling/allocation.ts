@@ -80,7 +80,10 @@ export interface FitFailure {
 }
 
 export const PORT_SHORTAGE: FitFailure = { reason: 'NodePorts', message: PORTS_TAKEN };
-const shortageOf = (resource: string): FitFailure => ({ reason: `OutOf${resource}`, message: `Insufficient ${resource}` });
+const shortageOf = (resource: string): FitFailure => ({
+  reason: `OutOf${resource}`,
+  message: `Insufficient ${resource}`,
+});
 
 /** The reasons why these pods do not fit on the node beside the pods in its allocation record; empty if they fit. */
 export function insufficientResources(

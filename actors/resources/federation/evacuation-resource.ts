@@ -4,6 +4,7 @@ import type { Store } from '../../../consensus/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
+import { failsOverAutomatically } from '../../objects/federation/primary-record.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { Charter, CharterClient, ZoneEntry } from '../../objects/federation/charter.ts';
@@ -51,7 +52,7 @@ export function evacuations({
               namespace,
               name,
               to: writers?.standby,
-              isAutomatic: writers?.fence !== undefined,
+              isAutomatic: failsOverAutomatically(writers),
             })),
         ),
         stops: stoppingWith(view, store.view, zone),

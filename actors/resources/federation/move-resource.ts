@@ -13,10 +13,11 @@ import {
 } from '../../objects/federation/writer-status.ts';
 import { geoWorkloads, moveObstacle } from '../../objects/federation/writer-workloads.ts';
 import {
-  standbysOf,
-  withPrimary,
+  automaticFailoverOf,
   primaryIn,
   primaryOf,
+  standbysOf,
+  withPrimary,
 } from '../../objects/federation/primary-record.ts';
 import { queryZones } from '../../objects/federation/zone-queries.ts';
 import { observeVolumes, inWallTime } from '../../zone/federation/writers/namespace-step.ts';
@@ -118,7 +119,8 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
     return responses.get(zone) ?? { problem: 'it does not respond' };
   };
   const object = async (namespace: string, primary: PrimaryRecord) => {
-    const { zone, claims, move, fence, takeover } = primary;
+    const { zone, claims, move, takeover } = primary;
+    const automatic = automaticFailoverOf(primary);
     const standbys = standbysOf(primary).map(async (standby) => {
       const { lagMs, ...details } = await lagIn(standby, namespace);
       return {
@@ -137,7 +139,7 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
         phase: API_PHASES[phaseOf(primary)],
         claims: Object.keys(claims),
         standbys: await Promise.all(standbys),
-        maxDataLossSeconds: fence && fence.maxDataLossMs / 1_000,
+        maxDataLossSeconds: automatic && automatic.maxDataLossMs / 1_000,
         protection: protectionOf(objects.view, store.view, namespace),
         takeover: takeover && {
           type: takeover.type,

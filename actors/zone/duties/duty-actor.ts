@@ -10,7 +10,7 @@
 //
 // When the lag of the zone changes, a holder moves its lock to a lease with another term, and renews both meanwhile.
 
-import { absentKey, hasLevelFeature } from '../../../consensus/index.ts';
+import { absentKey, hasLevelFeature, watchKey } from '../../../consensus/index.ts';
 import type { Compare, Lease, Store, Transaction } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, ActorRef, Context, Result } from '../../../runtime/index.ts';
@@ -313,10 +313,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
     const wake = (): void => ctx.self.tell(CHECK);
     const key = dutyKey(args.definition.name);
     const view = args.store.view;
-    const stopWatch = args.store.watch(key, `${key}\0`, view.revision(), {
-      events: wake,
-      ended: wake,
-    });
+    const stopWatch = watchKey(args.store, key, wake);
     const stopMembers = args.mesh.onMember((event) => {
       // A lock that is held moves only when its holder hands it over (`balancer-actor.ts`).
       if (event.type === 'status' && view.get(key) === undefined) wake();

@@ -38,8 +38,7 @@ export function createPortChecks(
     const target = { node: pod.spec?.nodeName ?? '', uid: pod.metadata.uid, isDirect: true };
     const connected = await connect(target, port).catch(() => undefined);
     if (connected?.ok === true) connected.value.destroy();
-    const isClosed =
-      connected?.ok === false && hasReason(connected.error, 'port-closed');
+    const isClosed = connected?.ok === false && hasReason(connected.error, 'port-closed');
     const isRefused = connected?.ok === true ? false : isClosed || undefined;
     const hasChanged = results.get(key)?.isRefused !== isRefused;
     results.set(key, {

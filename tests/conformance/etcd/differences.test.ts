@@ -125,7 +125,7 @@ describe('where the store differs from etcd', () => {
     assert.deepEqual(driver.machine.lease(1), { id: 1, ttlMs: 100 });
   });
 
-  it('a watch of no keys hears nothing; etcd refuses it', async () => {
+  it('a watch of no keys gets no events; etcd refuses it', async () => {
     const { machine, transact } = createDriver();
     const hears = (): never => assert.fail();
     const stop = machine.watch('b', 'a', 1, { events: hears, ended: hears });

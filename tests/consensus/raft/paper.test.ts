@@ -54,7 +54,7 @@ describe('section 5.1, terms', () => {
 });
 
 describe('section 5.2, elections', () => {
-  it('a follower that hears no leader campaigns after an election timeout', () => {
+  it('a follower without contact to a leader campaigns after an election timeout', () => {
     const raft = createReplica(foundingState([1, 2, 3]));
     tickTimes(raft, defaultRaftConfig.electionTicks - 1);
     assert.equal(raft.status().role, 'follower');

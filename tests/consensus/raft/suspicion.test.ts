@@ -92,7 +92,7 @@ describe('a suspected leader', () => {
     assert.equal(one.raft!.status().term, term);
   });
 
-  it('is left alone by a voter that cannot hear it, as long as the others do', () => {
+  it('is left alone by a voter that cannot reach it, as long as the others do', () => {
     const cluster = ledBy1(1);
     const one = cluster.replicas.get(1)!;
     const { term } = one.raft!.status();

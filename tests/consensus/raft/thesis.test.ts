@@ -108,7 +108,7 @@ describe('thesis chapter 4, membership', () => {
   });
 });
 
-describe('thesis 6.2, a leader that hears no quorum', () => {
+describe('thesis 6.2, a leader without contact to a quorum', () => {
   it('steps down after an election timeout', () => {
     const raft = createLeader();
     tickTimes(raft, defaultRaftConfig.electionTicks - 1);

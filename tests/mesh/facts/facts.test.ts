@@ -242,7 +242,7 @@ describe('facts of four peers and a liar', () => {
     return delta;
   };
 
-  it('become those of their origins, whoever talks to whom, with losses, in pieces, and never a lie', () => {
+  it('become those of their origins, whoever gossips with whom, with losses, in pieces, and never a lie', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const peers = ['p0', 'p1', 'p2', 'p3'].map((peer) => factsOf(peer));

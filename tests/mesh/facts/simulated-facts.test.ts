@@ -104,7 +104,7 @@ describe('a member that lies about the facts of another', () => {
       entries: [{ key: 'isCordoned', version: 1, text: 'true' }],
       signature: new Uint8Array(64),
     };
-    const frame = encodeGossip({ type: 'facts-delta', deltas: [lie], isNews: true });
+    const frame = encodeGossip({ type: 'facts-delta', deltas: [lie], isChanged: true });
     for (let i = 0; i < 10; i++) liar.transport.send(reader.id, 'control', frame);
     await world.pass(2_000);
     equal(reader.mesh.counters().factsRefused, 1);

@@ -173,7 +173,7 @@ describe('on disk', () => {
     await rejects(loadIdentity(path), /damaged/);
   });
 
-  it('an address book is empty at first, keeps what was saved, and begins anew when it is damaged', async () => {
+  it('an address book is empty at first, keeps what was saved, and starts empty when it is damaged', async () => {
     const log = createRingLogger(createSystemClock());
     const path = join(folder, 'book.json');
     const book = createFileAddressBook(path, log);

@@ -166,9 +166,9 @@ describe('a malformed frame', () => {
           encodeControlMessage({ type: 'ended', value: 0 }).slice(0, 3),
         );
         for (const gossip of [
-          { type: 'ack', seq: 1_000_000 + id, news: [] },
+          { type: 'ack', seq: 1_000_000 + id, updates: [] },
           { type: 'nack', seq: 1_000_000 + id },
-          { type: 'facts-delta', deltas: [], isNews: true },
+          { type: 'facts-delta', deltas: [], isChanged: true },
           { type: 'members-claims', claims: [], wanted: [] },
         ] as const) {
           friend.transport.send(other, 'control', encodeGossip(gossip));

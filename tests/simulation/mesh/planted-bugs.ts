@@ -33,10 +33,10 @@ const seen = (member: Member, changes: Partial<Member>): Member => ({ ...member,
 /** Whether the frame announces that its sender is alive, with a later incarnation than its first. */
 function isRefutation(self: string, first: number, frame: Uint8Array): boolean {
   const message = decodeGossip(frame);
-  if (!message.ok || !('news' in message.value) || message.value.type === 'facts-hash')
+  if (!message.ok || !('updates' in message.value) || message.value.type === 'facts-hash')
     return false;
-  const { news } = message.value;
-  return news.some(({ peer, incarnation }) => peer === self && incarnation > first);
+  const { updates } = message.value;
+  return updates.some(({ peer, incarnation }) => peer === self && incarnation > first);
 }
 
 const mute: Flaw = {
@@ -45,9 +45,9 @@ const mute: Flaw = {
     let first: number | undefined;
     const isSwallowed = (frame: Uint8Array): boolean => {
       const message = decodeGossip(frame);
-      if (!message.ok || !('news' in message.value) || message.value.type === 'facts-hash')
+      if (!message.ok || !('updates' in message.value) || message.value.type === 'facts-hash')
         return false;
-      const own = message.value.news.find(({ peer }) => peer === transport.self);
+      const own = message.value.updates.find(({ peer }) => peer === transport.self);
       if (own === undefined) return false;
       first ??= own.incarnation;
       return isRefutation(transport.self, first, frame);
@@ -71,7 +71,7 @@ const credulous: Flaw = {
     const answers = (to: string, bytes: Uint8Array): boolean => {
       const message = decodeGossip(bytes);
       if (!message.ok || message.value.type !== 'ping') return false;
-      hear?.(to, encodeGossip({ type: 'ack', seq: message.value.seq, news: [] }));
+      hear?.(to, encodeGossip({ type: 'ack', seq: message.value.seq, updates: [] }));
       return true;
     };
     return {

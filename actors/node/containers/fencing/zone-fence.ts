@@ -19,8 +19,10 @@ import {
   type AskWriterLease,
 } from '../../../objects/federation/zone-writer-leases.ts';
 import {
-  writeRefusal,
+  automaticFailoverOf,
+  failsOverAutomatically,
   primaryOf,
+  writeRefusal,
   writtenClaims,
 } from '../../../objects/federation/primary-record.ts';
 import { isGeoVolume, nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
@@ -124,7 +126,7 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     const isWriter = primary !== undefined && writtenClaims(pod, primary).length > 0;
     // Another zone has taken over, so every further write would be lost.
     if (isWriter && primary.zone !== ownZone(records)) return setDeadline(deps, NOW, pod);
-    if (!isWriter || primary.fence === undefined)
+    if (!isWriter || !failsOverAutomatically(primary))
       return deps.driver.setDeadline(uidOf(pod), undefined);
     if (isHeld(namespace, primary)) {
       const deadline = {
@@ -144,18 +146,19 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     const pods = podsIn(namespace);
     // The node's own lease governs the deadlines of the other marked pods.
     const results = await Promise.all(pods.filter(isExemptFromLease).map(arm));
-    if (primary?.fence === undefined || !isHeld(namespace, primary)) return;
+    if (!failsOverAutomatically(primary) || !isHeld(namespace, primary)) return;
     const isMissed = (pod: Pod): boolean =>
       !isExemptFromLease(pod) && writtenClaims(pod, primary).length > 0;
     // The standby may rely on the leases only once every writer here has a deadline that follows them.
     if (results.every(({ ok: isArmed }) => isArmed) && !pods.some(isMissed))
-      leasesOf(namespace, primary).armed = primary.fence.version;
+      leasesOf(namespace, primary).armed = automaticFailoverOf(primary)!.version;
   }
 
   /** Asks all zones, since any of them may become a voter. Resolves once a majority has granted, or all have responded. */
   function request(namespace: string, action: 'renew' | 'extend'): Promise<void> {
     const primary = primaryOf(records, namespace);
-    if (primary?.fence === undefined || primary.zone !== ownZone(records)) return Promise.resolve();
+    if (!failsOverAutomatically(primary) || primary.zone !== ownZone(records))
+      return Promise.resolve();
     // A forced move waits for these leases to expire.
     if (phaseOf(primary) === 'forced') return Promise.resolve();
     // A zone that stays without a quorum for longer than a restart takes is lost, and its writers give way.
@@ -166,7 +169,7 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     // Counted from before the request, because each zone starts its lease later than that.
     const untilMs = killTimeOf(ttlMs, sinceBootMs());
     // An extension of an earlier run may end only once no pod has a deadline that relies on it.
-    const mayRelease = action === 'renew' && known.armed === primary.fence.version;
+    const mayRelease = action === 'renew' && known.armed === automaticFailoverOf(primary)!.version;
     return new Promise((resolve) => {
       const asked = Object.keys(charterOf(records)!.zones).map(async (zone) => {
         const release = mayRelease ? known.extensions.get(zone) : undefined;
@@ -203,7 +206,7 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     );
     const fenced = namespaces.filter((one) => {
       const primary = primaryOf(records, one);
-      return primary?.fence !== undefined && primary.zone === ownZone(records);
+      return failsOverAutomatically(primary) && primary.zone === ownZone(records);
     });
     if (fenced.length === 0) return undefined;
     return fenced.every((one) => proof(one).isLeaseHeld) ? RENEW_INTERVAL_MS : RETRY_MS;
@@ -248,7 +251,7 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     leftMs: (pod) => {
       const namespace = pod.metadata.namespace;
       const primary = primaryOf(records, namespace);
-      return primary?.fence === undefined || writtenClaims(pod, primary).length === 0
+      return !failsOverAutomatically(primary) || writtenClaims(pod, primary).length === 0
         ? Infinity
         : Math.max(0, quorumKillAtMs(namespace, primary) - sinceBootMs());
     },

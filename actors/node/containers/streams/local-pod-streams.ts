@@ -85,7 +85,7 @@ export function createLocalPodStreams(driver: ContainerDriver): PodStreams {
       const mapped = sandbox.ports.find(({ containerPort }) => containerPort === port);
       if (mapped === undefined && driver.capabilities.addresses === 'mapped') {
         const why = `pod ${uid} declares no port ${port}, and on this machine only declared ports are mapped`;
- return failed(new SkeinError('not-found', why, { reason: 'port-closed' }));
+        return failed(new SkeinError('not-found', why, { reason: 'port-closed' }));
       }
       const servedPort = mapped?.servedPort ?? port;
       if (protocol === 'UDP') return dialDatagrams(sandbox.address, servedPort);
@@ -160,7 +160,9 @@ export function dial(host: string, port: number): Promise<Result<Duplex>> {
       resolve(failed(new SkeinError('unavailable', `${host}:${port}: ${why}`, { reason })));
     };
     socket.once('timeout', () => fail(`no connection within ${CONNECT_TIMEOUT_MS} ms`));
-    socket.once('error', ({ code, message }: NodeJS.ErrnoException) => fail(message, code === 'ECONNREFUSED' ? 'port-closed' : undefined));
+    socket.once('error', ({ code, message }: NodeJS.ErrnoException) =>
+      fail(message, code === 'ECONNREFUSED' ? 'port-closed' : undefined),
+    );
     socket.once('connect', () => {
       socket.setTimeout(0);
       socket.removeAllListeners('timeout');

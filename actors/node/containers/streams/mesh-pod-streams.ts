@@ -3,7 +3,14 @@
 
 import { PassThrough, type Duplex } from 'node:stream';
 import type { Member, Mesh } from '../../../../mesh/index.ts';
-import { asSkeinError, failed, ok, reasonField, SkeinError, type Result } from '../../../../runtime/index.ts';
+import {
+  asSkeinError,
+  failed,
+  ok,
+  reasonField,
+  SkeinError,
+  type Result,
+} from '../../../../runtime/index.ts';
 import type {
   ExecSession,
   PodStreams,

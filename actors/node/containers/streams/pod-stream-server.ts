@@ -1,7 +1,13 @@
 // Serves other peers' requests for logs, exec, attach and port-forward of the pods here.
 
 import type { Duplex, Readable, Writable } from 'node:stream';
-import { asSkeinError, failed, reasonField, SkeinError, type Result } from '../../../../runtime/index.ts';
+import {
+  asSkeinError,
+  failed,
+  reasonField,
+  SkeinError,
+  type Result,
+} from '../../../../runtime/index.ts';
 import type {
   AttachOptions,
   ExecOptions,
@@ -119,7 +125,12 @@ function sendAnswer(stream: Duplex, result: Result<unknown>): boolean {
   if (stream.destroyed) return result.ok;
   const response: StreamResponse = result.ok
     ? { ok: true }
-    : { ok: false, code: result.error.code, message: result.error.message, ...reasonField(result.error.details['reason']) };
+    : {
+        ok: false,
+        code: result.error.code,
+        message: result.error.message,
+        ...reasonField(result.error.details['reason']),
+      };
   stream.write(encodeFrame(frameTypes.answer, Buffer.from(JSON.stringify(response))));
   if (!result.ok) stream.end();
   return result.ok;

@@ -29,7 +29,12 @@ export interface Frame {
 /** The first frame of every stream. */
 export type StreamResponse =
   | { readonly ok: true }
-  | { readonly ok: false; readonly code: ErrorCode; readonly message: string; readonly reason?: string };
+  | {
+      readonly ok: false;
+      readonly code: ErrorCode;
+      readonly message: string;
+      readonly reason?: string;
+    };
 
 /** The last frame of an exec. */
 export type ExitResponse =

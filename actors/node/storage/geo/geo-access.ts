@@ -6,10 +6,11 @@ import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.t
 import { isMarkedSingleWriter, SINGLE_WRITER } from '../../../kinds/pod/single-writer.ts';
 import { charterOf, type ReplicatedClaim } from '../../../objects/federation/charter.ts';
 import {
+  failsOverAutomatically,
+  primaryOf,
   REPLACES_VOLUME,
   replicatedClaim,
   writeRefusal,
-  primaryOf,
 } from '../../../objects/federation/primary-record.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { writesToMovableVolume } from '../../../objects/pod-admission/volume-writer.ts';
@@ -37,7 +38,7 @@ export function mountRefusal(
     const keep = `\`skein annotate pvc ${name} -n ${namespace} ${REPLACES_VOLUME}=${id}\``;
     return `${about} is not bound to its replicated volume ${id}. To use that volume, delete the claim in this zone, after \`skein move ${namespace} --to ZONE --failover\` if only the standby has it. To delete that volume instead: ${keep}`;
   }
-  if (primary.fence === undefined || isReadOnly) return undefined;
+  if (!failsOverAutomatically(primary) || isReadOnly) return undefined;
   return isMarkedSingleWriter(pod) && !writesToMovableVolume(view, pod)
     ? undefined
     : `${about} fails over automatically, which needs a pod that can be fenced: one without ${SINGLE_WRITER}=false, and without other writable claims`;

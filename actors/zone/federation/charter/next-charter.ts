@@ -9,6 +9,7 @@ import type {
   SpreadNamespace,
   PrimaryRecord,
 } from '../../../objects/federation/charter.ts';
+import { automaticFailoverOf } from '../../../objects/federation/primary-record.ts';
 import { validateCharter } from './charter-validation.ts';
 import { votingZones } from './voting-zones.ts';
 
@@ -45,10 +46,13 @@ function withFenceVersion(
   before: PrimaryRecord | undefined,
   version: number,
 ): PrimaryRecord {
-  const since = before?.zone === primary.zone ? before.fence?.version : undefined;
-  const fence = primary.fence && { ...primary.fence, version: since ?? version };
+  const since = before?.zone === primary.zone ? automaticFailoverOf(before)?.version : undefined;
+  const automatic = automaticFailoverOf(primary) && {
+    ...automaticFailoverOf(primary),
+    version: since ?? version,
+  };
   // Zones compare charters, so a field that JSON omits must not be present.
-  return JSON.parse(JSON.stringify({ ...primary, fence })) as PrimaryRecord;
+  return JSON.parse(JSON.stringify({ ...primary, fence: automatic })) as PrimaryRecord;
 }
 
 /** The requested charter, with the version, terms and old voters that it must have. */

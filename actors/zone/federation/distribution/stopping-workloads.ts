@@ -6,7 +6,7 @@ import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { failoverCommand, movableWorkloads } from '../../../objects/federation/writer-status.ts';
-import { primaryOf } from '../../../objects/federation/primary-record.ts';
+import { automaticFailoverOf, primaryOf } from '../../../objects/federation/primary-record.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { distributionOf } from '../../../objects/federation/zone-records.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -78,12 +78,13 @@ function withStandbys(
   stopping: readonly StoppingWorkload[],
 ): readonly StoppingWorkload[] {
   const movable = movableWorkloads(view, records, zone, namespace);
-  const { standby = '', fence } = primaryOf(records, namespace) ?? {};
+  const { standby = '' } = primaryOf(records, namespace) ?? {};
+  const automatic = automaticFailoverOf(primaryOf(records, namespace));
   const isLost = isZoneLost(records, zone);
   return stopping.flatMap((workload) => {
     if (!movable.some(({ kind, name }) => kind === workload.kind && name === workload.name))
       return workload;
-    if (fence !== undefined && !isLost && !isZoneLost(records, standby)) return [];
+    if (automatic !== undefined && !isLost && !isZoneLost(records, standby)) return [];
     const remedy = isLost
       ? failoverCommand(namespace, standby)
       : `skein spread ${namespace} --single-writers move`;

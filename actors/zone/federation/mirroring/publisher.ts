@@ -185,7 +185,7 @@ export async function publishToZone(
   watch();
   receiveRequests().then(
     () => {
-      ended = 'heard';
+      ended = 'closed';
       wake();
     },
     (error: unknown) => {

@@ -18,7 +18,11 @@ import {
   geoWorkloads,
   moveObstacle,
 } from '../../../objects/federation/writer-workloads.ts';
-import { REPLACES_VOLUME, primaryIn } from '../../../objects/federation/primary-record.ts';
+import {
+  automaticFailoverOf,
+  primaryIn,
+  REPLACES_VOLUME,
+} from '../../../objects/federation/primary-record.ts';
 import { finalizersOf } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { geoVolumesOf, isReleased, isStandby, REPLICATION_FINALIZER } from './volume-plan.ts';
@@ -158,13 +162,13 @@ export function desiredPrimary(facts: PrimaryFacts, charter: Charter): PrimaryRe
     isActive(placement, 'singleWriters') &&
     standby !== undefined &&
     failoverObstacle(workloads, charter.voters) === undefined;
-  const fence = isAutomatic
+  const automatic = isAutomatic
     ? {
         maxDataLossMs: maxDataLossMs(placement?.spec?.maxDataLoss),
-        version: known?.fence?.version ?? 0,
+        version: automaticFailoverOf(known)?.version ?? 0,
       }
     : undefined;
-  const next = { ...known, zone: self, standby, claims, statefulSets, fence };
+  const next = { ...known, zone: self, standby, claims, statefulSets, fence: automatic };
   const event = moveEventOf(facts, charter, next, moveObstacle(workloads));
   return event === undefined ? next : transition(next, event, charter.version + 1);
 }

@@ -7,6 +7,7 @@ import type {
   PrimaryRecord,
 } from '../../../objects/federation/charter.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
+import { automaticFailoverOf } from '../../../objects/federation/primary-record.ts';
 import {
   DETECTION_MS,
   protectionKey,
@@ -81,11 +82,12 @@ export function needsEvidence(
       primary.move!.to === self && statuses.every((one) => isFinal(one, primary) || isSilent(one))
     );
   }
-  const { fence, standby } = primary;
-  if (standby !== self || fence === undefined) return false;
+  const { standby } = primary;
+  const automatic = automaticFailoverOf(primary);
+  if (standby !== self || automatic === undefined) return false;
   // An expired lease proves only that writers with a deadline have stopped. Each node has confirmed its deadlines with
   // a pull in this run of the peer, which also dates the snapshot.
-  const areDeadlinesConfirmed = statuses.every((one) => one?.synced?.fence === fence.version);
+  const areDeadlinesConfirmed = statuses.every((one) => one?.synced?.fence === automatic.version);
   const isPrimarySuspect = statuses.some(
     (one) => isSilent(one) || one?.synced?.isLeaseHeld === false,
   );
@@ -124,8 +126,8 @@ function failOverIfFenced(facts: StandbyFacts): MoveEvent | undefined {
   // Nothing was written after the writers were fenced, so a later snapshot loses nothing.
   const loss = { ...evidence, lostSinceMs: Math.min(lostSinceMs, evidence.fencedMs) };
   if (phaseOf(primary) === 'forced') return promote(facts, { ...loss, type: 'forced' });
-  const { fence } = primary;
-  const isWithinLimit = loss.fencedMs - loss.lostSinceMs <= fence!.maxDataLossMs;
+  const automatic = automaticFailoverOf(primary);
+  const isWithinLimit = loss.fencedMs - loss.lostSinceMs <= automatic!.maxDataLossMs;
   return isWithinLimit ? promote(facts, { ...loss, type: 'automatic' }) : undefined;
 }
 
@@ -161,9 +163,9 @@ export function standbyReport(
   primary: PrimaryRecord,
   { volumes }: Pick<StandbyObservation, 'volumes'>,
 ): Pick<ReplicationReport, 'protects' | 'problem'> {
-  const { fence } = primary;
-  const limitMs = fence
-    ? Math.max(2 * SILENT_MS, fence.maxDataLossMs - DETECTION_MS)
+  const automatic = automaticFailoverOf(primary);
+  const limitMs = automatic
+    ? Math.max(2 * SILENT_MS, automatic.maxDataLossMs - DETECTION_MS)
     : LAG_LIMIT_MS;
   for (const [name, { id }] of Object.entries(primary.claims)) {
     const status = volumes.get(id);
@@ -178,7 +180,7 @@ export function standbyReport(
     }
     if (synced.ageMs > limitMs)
       return { problem: `its snapshot of ${name} is more than ${limitMs / 1_000} s old${cause}` };
-    if (fence !== undefined && synced.fence !== fence.version)
+    if (automatic !== undefined && synced.fence !== automatic.version)
       return { problem: `the writers of ${name} have not confirmed that they can be fenced` };
   }
   return { protects: protectionKey(primary) };

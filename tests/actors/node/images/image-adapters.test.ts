@@ -104,7 +104,7 @@ describe('a registry', () => {
       const refusing = await serve((_request, response) => response.writeHead(status).end());
       const asked = await registries.resolve(placeOf(refusing), '1');
       assert.equal(asked.ok ? '' : asked.error.code, code);
-      assert.equal(!asked.ok && asked.error.details['isHeard'], true);
+      assert.equal(!asked.ok && asked.error.details['isAnswered'], true);
     }
     const gone = createServer().listen(0, '127.0.0.1');
     await once(gone, 'listening');
@@ -112,14 +112,14 @@ describe('a registry', () => {
     gone.close();
     const asked = await registries.resolve(placeOf(`127.0.0.1:${port}`), '1');
     assert.match(asked.ok ? '' : asked.error.message, /ECONNREFUSED/);
-    assert.equal(!asked.ok && asked.error.details['isHeard'], false);
+    assert.equal(!asked.ok && asked.error.details['isAnswered'], false);
     // A mirror that is gone does not hide what the registry says.
     const refusing = await serve((_request, response) => response.writeHead(403).end());
     const refused = await registries.resolve(placeOf(refusing, `127.0.0.1:${port}`), '1');
     assert.equal(refused.ok ? '' : refused.error.code, 'unauthorized');
     const alone = await registries.resolve(placeOf(`127.0.0.1:${port}`, refusing), '1');
     assert.equal(alone.ok ? '' : alone.error.code, 'unavailable');
-    assert.equal(!alone.ok && alone.error.details['isHeard'], true);
+    assert.equal(!alone.ok && alone.error.details['isAnswered'], true);
   });
 });
 

@@ -212,7 +212,7 @@ describe('an image from other peers', () => {
   });
 
   it('is for pods that a mirror serves, although it lacked another image and the registry is unreachable', async () => {
-    const lacked = new SkeinError('unavailable', 'no answer', { isHeard: true });
+    const lacked = new SkeinError('unavailable', 'no answer', { isAnswered: true });
     const answers: Result<string>[] = [failed(lacked), ok(DIGEST)];
     const world = worldOf({ registry: () => answers.shift() ?? away() });
     assert.ok(!(await world.images.pull('registry.test/lacked:1', undefined)).ok);

@@ -22,7 +22,7 @@ function liesAbout(stage: Stage, liar: number): readonly Uint8Array[] {
   const addresses = [addressOf(index)];
   const base: MemberUpdate = { peer, status: 'alive', incarnation, addresses, signature };
   const invented = `12D3KooW${[...chance.bytes(22)].map((b) => b.toString(16).padStart(2, '0')).join('')}`;
-  const news: readonly MemberUpdate[] = [
+  const updates: readonly MemberUpdate[] = [
     { ...base, peer: invented },
     { ...base, incarnation: incarnation + 1_000_000, addresses: ['192.0.2.1:7460'] },
     { ...base, status: 'left' },
@@ -42,9 +42,9 @@ function liesAbout(stage: Stage, liar: number): readonly Uint8Array[] {
     signature,
   };
   return [
-    encodeGossip({ type: 'news', news }),
-    encodeGossip({ type: 'members-claims', claims: news, wanted: [] }),
-    encodeGossip({ type: 'facts-delta', deltas: [delta], isNews: true }),
+    encodeGossip({ type: 'updates', updates }),
+    encodeGossip({ type: 'members-claims', claims: updates, wanted: [] }),
+    encodeGossip({ type: 'facts-delta', deltas: [delta], isChanged: true }),
   ];
 }
 
