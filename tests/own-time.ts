@@ -20,7 +20,7 @@ export function createOwnTime(): Clock {
     computed = process.cpuUsage();
     return (user + kernel) / 1_000;
   };
-  const look = (): number => {
+  const inspect = (): number => {
     looking ??= setInterval(lookAgain, LOOK_MS).unref();
     const nowMs = system.monotonicMs();
     const passedMs = nowMs - seenMs;
@@ -30,17 +30,17 @@ export function createOwnTime(): Clock {
     return ownMs;
   };
   const lookAgain = (): void => {
-    look();
+    inspect();
     computedMs();
   };
 
   return {
-    monotonicMs: look,
+    monotonicMs: inspect,
     wallMs: system.wallMs,
     setTimer: (delayMs, fire) => {
-      const dueMs = look() + delayMs;
+      const dueMs = inspect() + delayMs;
       const onTimer = (): void => {
-        const leftMs = dueMs - look();
+        const leftMs = dueMs - inspect();
         if (leftMs > 0) timer = system.setTimer(leftMs, onTimer);
         else fire();
       };

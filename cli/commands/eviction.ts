@@ -84,7 +84,7 @@ function policyText({ spec, status }: EvictionPolicy): string {
 
 export const evictionCommand: Command = {
   name: NAME,
-  summary: 'Show or change when the pods of a silent node are replaced and deleted',
+  summary: 'Show or change when the pods of an unreachable node are replaced and deleted',
   usage: '',
   flags: {
     preset: { value: 'NAME', help: 'start from the values of `default` or `0.2.0`' },

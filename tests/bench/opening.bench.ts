@@ -50,7 +50,7 @@ async function longestPause(work: () => Promise<unknown>): Promise<Pause> {
   let cpuMs = 0;
   let before = performance.now();
   let cpuBefore = process.cpuUsage();
-  const look = (): void => {
+  const inspect = (): void => {
     const now = performance.now();
     const { user, system } = process.cpuUsage(cpuBefore);
     wallMs = Math.max(wallMs, now - before);
@@ -58,9 +58,9 @@ async function longestPause(work: () => Promise<unknown>): Promise<Pause> {
     before = now;
     cpuBefore = process.cpuUsage();
   };
-  const timer = setInterval(look, 1);
+  const timer = setInterval(inspect, 1);
   await work();
-  look();
+  inspect();
   clearInterval(timer);
   return { wallMs: Math.round(wallMs), cpuMs: Math.round(cpuMs) };
 }

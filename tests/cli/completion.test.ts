@@ -99,18 +99,18 @@ describe('completion', () => {
     });
     shells.add(child);
     let out = '';
-    let look = (): void => undefined;
+    let inspect = (): void => undefined;
     child.stdout.on('data', (chunk: Buffer) => {
       out += chunk.toString();
-      look();
+      inspect();
     });
     const says = (expected: RegExp): Promise<void> =>
       new Promise((resolve, reject) => {
         child.once('close', () => reject(new Error(`ended after ${JSON.stringify(out)}`)));
-        look = () => {
+        inspect = () => {
           if (expected.test(out)) resolve();
         };
-        look();
+        inspect();
       });
     child.stdin.write(`${begin}; echo rea''dy\n`);
     await says(/ready/);

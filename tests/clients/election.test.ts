@@ -15,20 +15,20 @@ describe('a leader elected on a Lease', function () {
   it('is followed by another when its peer dies, and there are never two', async () => {
     const { cluster } = shared();
     const terms: Term[] = [];
-    const news = new EventEmitter();
+    const updates = new EventEmitter();
     const over = new AbortController();
     const candidates = PEER_NAMES.map((identity) => {
       const place = { namespace: 'default', name: 'election', identity };
       const onTerm = (term: Term): void => {
         terms.push(term);
-        news.emit('term');
+        updates.emit('term');
       };
       return takePart(configAt(cluster, identity), place, TIMING, onTerm, over.signal);
     });
-    while (terms.length === 0) await once(news, 'term');
+    while (terms.length === 0) await once(updates, 'term');
     const lost = terms.at(-1)!.identity;
     await cluster.kill([lost as PeerName]);
-    while (terms.at(-1)!.identity === lost) await once(news, 'term');
+    while (terms.at(-1)!.identity === lost) await once(updates, 'term');
     over.abort();
     await Promise.all(candidates);
     await cluster.flock.restartDead();

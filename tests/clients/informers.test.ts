@@ -55,19 +55,19 @@ class Writer {
 /** Reports each event as it arrives, before the informer drops those that it already knows. */
 class ToldWatch extends Watch {
   readonly seen: string[] = [];
-  readonly news = new EventEmitter();
+  readonly updates = new EventEmitter();
 
   override watch(...[path, query, callback, done]: Parameters<Watch['watch']>) {
     const tell: typeof callback = (phase, object: V1ConfigMap, event) => {
       this.seen.push(told(phase, object));
       callback(phase, object, event);
-      this.news.emit('event');
+      this.updates.emit('event');
     };
     return super.watch(path, query, tell, done);
   }
 
   async until(holds: () => boolean): Promise<void> {
-    while (!holds()) await once(this.news, 'event');
+    while (!holds()) await once(this.updates, 'event');
   }
 }
 

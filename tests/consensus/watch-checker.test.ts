@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import type { KeyValue, WatchEvent } from '../../consensus/index.ts';
 import { anyTransaction, copyOf, createDriver, put, remove } from './store/commands.ts';
 import { checkWatch, createTrueHistory, createWatchRecorder } from './watch-checker.ts';
-import type { Heard, TrueChange } from './watch-checker.ts';
+import type { Received, TrueChange } from './watch-checker.ts';
 
 /** Revisions 2 to 7; `x` is outside of what is watched, and revision 4 touches nothing else. */
 function changesOf(): TrueChange[] {
@@ -27,24 +27,24 @@ function changesOf(): TrueChange[] {
 const changes = changesOf();
 const history = createTrueHistory(changes);
 const range = { from: 'a', end: 'c' };
-const began: Heard = { type: 'began', after: 1, how: 'listed' };
+const began: Received = { type: 'began', after: 1, how: 'listed' };
 
-const events = (revision: number): Extract<Heard, { type: 'events' }> => {
+const events = (revision: number): Extract<Received, { type: 'events' }> => {
   const all = changes.find((change) => change.revision === revision)!.events;
   return { type: 'events', revision, events: all.filter(({ kv }) => kv.key < 'c') };
 };
 /** The same revision with one event changed. */
-const changed = (revision: number, change: (event: WatchEvent) => WatchEvent): Heard => {
+const changed = (revision: number, change: (event: WatchEvent) => WatchEvent): Received => {
   const [first, ...rest] = events(revision).events;
   return { type: 'events', revision, events: [change(first!), ...rest] };
 };
-const progress = (revision: number): Heard => ({ type: 'progress', revision });
-const kindsIn = (...heard: readonly Heard[]): readonly string[] =>
-  checkWatch(history, { range, heard }).map(({ kind }) => kind);
+const progress = (revision: number): Received => ({ type: 'progress', revision });
+const kindsIn = (...received: readonly Received[]): readonly string[] =>
+  checkWatch(history, { range, received }).map(({ kind }) => kind);
 
 describe('the watch checker', () => {
   it('accepts a watch that gets everything, ends, and resumes elsewhere', () => {
-    const heard: Heard[] = [
+    const received: Received[] = [
       began,
       events(2),
       events(3),
@@ -59,7 +59,7 @@ describe('the watch checker', () => {
       { type: 'began', after: 7, how: 'listed' },
       progress(7),
     ];
-    assert.deepEqual(checkWatch(history, { range, heard, completeUpTo: 7 }), []);
+    assert.deepEqual(checkWatch(history, { range, received, completeUpTo: 7 }), []);
   });
 
   it('finds nothing wrong with any watch of a store, wherever it resumes', () => {
@@ -88,7 +88,7 @@ describe('the watch checker', () => {
             stop = driver.machine.watch(from, end, after, recorder.begin(after, 'resumed'));
           }
           const truth = createTrueHistory(all);
-          const record = { range: { from, end }, heard: recorder.heard };
+          const record = { range: { from, end }, received: recorder.received };
           assert.deepEqual(checkWatch(truth, { ...record, completeUpTo: truth.newest() }), []);
         },
       ),
@@ -98,13 +98,13 @@ describe('the watch checker', () => {
   it('finds revisions that are out of order', () => {
     assert.deepEqual(kindsIn(began, events(3), events(2)), ['gap', 'out of order']);
     const { events: two } = events(2);
-    const swapped: Heard = { type: 'events', revision: 2, events: two.toReversed() };
+    const swapped: Received = { type: 'events', revision: 2, events: two.toReversed() };
     assert.deepEqual(kindsIn(began, swapped), ['out of order']);
   });
 
   it('finds a revision that was left out, in the middle and at the end', () => {
     assert.deepEqual(kindsIn(began, events(2), events(5)), ['gap']);
-    const short = { range, heard: [began, events(2)], completeUpTo: 7 };
+    const short = { range, received: [began, events(2)], completeUpTo: 7 };
     assert.deepEqual(
       checkWatch(history, short).map(({ sentence }) => sentence),
       ['gap: it was never told of 3, 5, 6, 7'],
@@ -115,12 +115,12 @@ describe('the watch checker', () => {
   it('finds a revision delivered twice, and a key twice in one', () => {
     assert.deepEqual(kindsIn(began, events(2), events(2)), ['repeat']);
     const { events: two } = events(2);
-    const twice: Heard = { type: 'events', revision: 2, events: [...two, two[0]!] };
+    const twice: Received = { type: 'events', revision: 2, events: [...two, two[0]!] };
     assert.deepEqual(kindsIn(began, twice), ['repeat']);
   });
 
   it('finds a partly delivered revision', () => {
-    const part: Heard = { type: 'events', revision: 2, events: events(2).events.slice(0, 1) };
+    const part: Received = { type: 'events', revision: 2, events: events(2).events.slice(0, 1) };
     assert.deepEqual(kindsIn(began, part), ['torn revision']);
     assert.deepEqual(kindsIn(began, { type: 'events', revision: 2, events: [] }), [
       'torn revision',
@@ -137,9 +137,9 @@ describe('the watch checker', () => {
   });
 
   it('finds a watch that resumed at the wrong revision, or got old events', () => {
-    const skips: Heard = { type: 'began', after: 5, how: 'resumed' };
+    const skips: Received = { type: 'began', after: 5, how: 'resumed' };
     assert.deepEqual(kindsIn(began, events(2), skips, events(6)), ['resumed wrongly']);
-    const resumes: Heard = { type: 'began', after: 3, how: 'resumed' };
+    const resumes: Received = { type: 'began', after: 3, how: 'resumed' };
     assert.deepEqual(kindsIn(began, events(2), events(3), resumes, events(3)), ['resumed wrongly']);
   });
 
@@ -162,7 +162,7 @@ describe('the watch checker', () => {
       ),
       ['wrong event'],
     );
-    const nothing: Heard = { type: 'events', revision: 4, events: events(2).events };
+    const nothing: Received = { type: 'events', revision: 4, events: events(2).events };
     assert.ok(kindsIn(began, events(2), events(3), nothing).includes('wrong event'));
   });
 
@@ -177,7 +177,7 @@ describe('the watch checker', () => {
     }));
     const faults = checkWatch(createTrueHistory(alike), {
       range,
-      heard: [began, events(2), forget],
+      received: [began, events(2), forget],
     });
     assert.deepEqual(
       faults.map(({ kind }) => kind),
@@ -186,17 +186,17 @@ describe('the watch checker', () => {
   });
 
   it('finds an event outside of the range', () => {
-    const all: Heard = { type: 'events', revision: 3, events: changes[1]!.events };
+    const all: Received = { type: 'events', revision: 3, events: changes[1]!.events };
     assert.deepEqual(kindsIn(began, events(2), all), ['outside of the range']);
   });
 
   it('finds a watch that was ended as compacted while the replica kept enough', () => {
-    const ended: Heard = { type: 'ended', reason: 'compacted', compacted: 2 };
+    const ended: Received = { type: 'ended', reason: 'compacted', compacted: 2 };
     assert.deepEqual(kindsIn(began, events(2), ended), ['falsely compacted']);
   });
 
   it('finds events after the end', () => {
-    const ended: Heard = { type: 'ended', reason: 'stopped' };
+    const ended: Received = { type: 'ended', reason: 'stopped' };
     assert.deepEqual(kindsIn(began, ended, events(2)), ['told after its end']);
     assert.deepEqual(kindsIn(began, ended, progress(1)), ['told after its end']);
   });

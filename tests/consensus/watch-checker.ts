@@ -23,7 +23,7 @@ export interface KeyRange {
 }
 
 /** One action or event of a watcher. `committed` is the newest committed revision at that time, if known. */
-export type Heard =
+export type Received =
   /** `listed`: the watcher listed everything at `after`. Otherwise it resumes from the events that it has received. */
   | { readonly type: 'began'; readonly after: Revision; readonly how: 'listed' | 'resumed' }
   | {
@@ -115,7 +115,7 @@ interface Position {
 
 export interface WatchRecord {
   readonly range: KeyRange;
-  readonly heard: readonly Heard[];
+  readonly received: readonly Received[];
   /** The watch was still open and had enough time to receive everything up to here. */
   readonly completeUpTo?: Revision;
 }
@@ -126,7 +126,7 @@ export function checkWatch(history: TrueHistory, record: WatchRecord): readonly 
   const say = (kind: WatchFaultKind, sentence: string): void =>
     void faults.push({ kind, sentence: `${kind}: ${sentence}` });
   const at: Position = { isOpen: false, after: 0, told: 0, progress: 0, seen: new Set() };
-  for (const each of record.heard) {
+  for (const each of record.received) {
     switch (each.type) {
       case 'began':
         judgeBegin(at, each, say);
@@ -161,7 +161,7 @@ export function checkWatch(history: TrueHistory, record: WatchRecord): readonly 
 
 type Say = (kind: WatchFaultKind, sentence: string) => void;
 
-function judgeBegin(at: Position, { after, how }: Extract<Heard, { type: 'began' }>, say: Say) {
+function judgeBegin(at: Position, { after, how }: Extract<Received, { type: 'began' }>, say: Say) {
   if (how === 'resumed' && after > at.told) {
     say('resumed wrongly', `after ${after}, though it had been told all up to ${at.told} only`);
   }
@@ -173,7 +173,7 @@ function judgeEvents(
   history: TrueHistory,
   range: KeyRange,
   at: Position,
-  { revision, events, committed = history.newest() }: Extract<Heard, { type: 'events' }>,
+  { revision, events, committed = history.newest() }: Extract<Received, { type: 'events' }>,
   say: Say,
 ): void {
   if (!at.isOpen) say('told after its end', `events of ${revision}`);
@@ -200,7 +200,7 @@ function judgeProgress(
   history: TrueHistory,
   range: KeyRange,
   at: Position,
-  { revision, committed = history.newest() }: Extract<Heard, { type: 'progress' }>,
+  { revision, committed = history.newest() }: Extract<Received, { type: 'progress' }>,
   say: Say,
 ): void {
   if (!at.isOpen) say('told after its end', `progress ${revision}`);
@@ -271,7 +271,7 @@ function isSame(a: unknown, b: unknown): boolean {
 }
 
 export interface WatchRecorder {
-  readonly heard: Heard[];
+  readonly received: Received[];
   /** The revision from which to resume: everything up to it has been delivered. */
   readonly told: () => Revision;
   /** A watcher for one watch, to be given to a store right after. What comes once a later one began is not recorded. */
@@ -286,7 +286,7 @@ export function createWatchRecorder(
     readonly ended?: (reason: 'compacted' | 'stopped') => void;
   } = {},
 ): WatchRecorder {
-  const heard: Heard[] = [];
+  const received: Received[] = [];
   let told: Revision = 0;
   let watch = 0;
   const committed = (): { committed?: Revision } => {
@@ -294,15 +294,15 @@ export function createWatchRecorder(
     return newest === undefined ? {} : { committed: newest };
   };
   return {
-    heard,
+    received,
     told: () => told,
     begin: (after, how) => {
       watch += 1;
       const mine = watch;
-      heard.push({ type: 'began', after, how });
+      received.push({ type: 'began', after, how });
       told = after;
-      const note = (each: Heard): void => {
-        if (mine === watch) heard.push(each);
+      const note = (each: Received): void => {
+        if (mine === watch) received.push(each);
       };
       return {
         events: (revision, events) => {

@@ -51,10 +51,10 @@ describe('who may what', function () {
       const got = await zone.at('two').json<{ metadata?: { uid?: string } }>({ path });
       return got.metadata?.uid;
     };
-    const look = (): Promise<unknown> => uidNow().catch(() => undefined);
-    const first = await eventually(look, (uid) => uid !== undefined);
+    const inspect = (): Promise<unknown> => uidNow().catch(() => undefined);
+    const first = await eventually(inspect, (uid) => uid !== undefined);
     await zone.at('one').json({ method: 'DELETE', path });
-    await eventually(look, (uid) => uid !== undefined && uid !== first);
+    await eventually(inspect, (uid) => uid !== undefined && uid !== first);
   });
 
   it('is the same at every peer, for an account by its token', async () => {

@@ -91,8 +91,8 @@ describe('the documents', function () {
     };
     await ask('peer-3', ['apply', '-f', '-'], JSON.stringify(pod));
     const path = `${PODS_PATH}/chosen`;
-    const look = () =>
+    const inspect = () =>
       cluster.at('peer-3').json<{ readonly status?: { readonly phase?: string } }>({ path });
-    await eventually(look, ({ status }) => status?.phase === 'Running');
+    await eventually(inspect, ({ status }) => status?.phase === 'Running');
   });
 });

@@ -84,18 +84,18 @@ describe('names in a pod whose peer is killed', function () {
       () => zone.skein('peer-1', words, input),
       ({ code }) => code === 0,
     );
-  const heard = (): readonly string[] => {
+  const received = (): readonly string[] => {
     const file = join(files.path, 'names');
     return existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : [];
   };
   /** Waits for enough new results, and returns all results after the first `before`. */
   const since = async (before: number): Promise<readonly string[]> => {
-    const now = heard().length;
+    const now = received().length;
     await eventually(
-      () => Promise.resolve(heard().length),
+      () => Promise.resolve(received().length),
       (count) => count >= now + ENOUGH,
     );
-    return heard().slice(before);
+    return received().slice(before);
   };
   /** The machines to which this machine's kernel forwards DNS queries when nothing listens locally. */
   const others = async (name: string): Promise<string> => {
@@ -111,14 +111,14 @@ describe('names in a pod whose peer is killed', function () {
   };
 
   it('are found while it is down', async () => {
-    await since(heard().length);
-    const before = heard().length;
+    await since(received().length);
+    const before = received().length;
     await zone.kill('peer-1');
     assertFound(await since(before));
   });
 
   it('are found while it comes back', async () => {
-    const before = heard().length;
+    const before = received().length;
     await zone.start('peer-1');
     assertFound(await since(before));
   });

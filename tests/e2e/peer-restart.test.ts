@@ -62,7 +62,7 @@ describe('nodes that use every feature', function () {
     return new Map(all.map((one) => [one.metadata!.name!, one as unknown as Pod]));
   };
   /** A pod's results so far without the counts, and the last count. */
-  const heard = async (name: string): Promise<{ lines: readonly string[]; rounds: number }> => {
+  const received = async (name: string): Promise<{ lines: readonly string[]; rounds: number }> => {
     const all = (await skein(['logs', name])).trim().split('\n');
     const rounds = all.filter((line) => line.startsWith('round ')).at(-1) ?? '';
     return {
@@ -77,11 +77,11 @@ describe('nodes that use every feature', function () {
     await Promise.all(
       counts.map(async ([name, more]) => {
         const { rounds } = await eventually(
-          () => heard(name),
+          () => received(name),
           (each) => each.rounds > 0,
         );
         const now = await eventually(
-          () => heard(name),
+          () => received(name),
           (each) => each.rounds > rounds + more,
         );
         assert.deepEqual(now.lines, wanted[name], name);

@@ -41,7 +41,7 @@ describe('a peer that nobody can read', () => {
       (await skein(['get', 'nodes', '--kubeconfig', kubeconfig])).code === 0;
     while (!(await answers())) {
       assert.equal(peer.exitCode, null, 'the peer has ended');
-      await new Promise((look) => setTimeout(look, 50));
+      await new Promise((inspect) => setTimeout(inspect, 50));
     }
     peer.kill('SIGTERM');
     assert.deepEqual(await once(peer, 'exit'), [0, null]);

@@ -245,11 +245,11 @@ describe('delivery of messages from other peers', () => {
 
   it('lets no peer impersonate another', async () => {
     const { system, pass } = createWorld();
-    const heard: string[] = [];
+    const received: string[] = [];
     const signed: Actor<{ readonly from: string }, undefined> = {
       start: () => undefined,
       receive: (state, { from }) => {
-        heard.push(from);
+        received.push(from);
         return state;
       },
       schema: (value) => (typeof value === 'object' ? undefined : 'no object'),
@@ -264,7 +264,7 @@ describe('delivery of messages from other peers', () => {
     // Names nobody: the schema lets it in, and it claims nothing.
     assert.equal(system.deliver('there', address, {}), undefined);
     await pass(0);
-    assert.deepEqual(heard, ['there', undefined]);
+    assert.deepEqual(received, ['there', undefined]);
     assert.equal(system.counters().refusedMessages, 1);
   });
 

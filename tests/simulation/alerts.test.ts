@@ -11,12 +11,12 @@ const MINUTE = 60_000;
 
 describe('alerts of a simulated zone', () => {
   it('tell of a dead machine once, with what that means, and of a lost quorum by who is left', async () => {
-    const heard: { readonly by: string; readonly notice: AlertNotification }[] = [];
+    const received: { readonly by: string; readonly notice: AlertNotification }[] = [];
     const cluster = createCluster({
       seed: 22,
       size: PEERS,
       notifyReceiver: (member) => async (_receiver, notice) => {
-        if (notice !== undefined) heard.push({ by: member.name, notice });
+        if (notice !== undefined) received.push({ by: member.name, notice });
         return ok(undefined);
       },
     });
@@ -27,7 +27,7 @@ describe('alerts of a simulated zone', () => {
         `not within ${limitMs} ms: ${what}`,
       );
     const run = (ms: number) => simulation.run({ untilMs: simulation.nowMs() + ms });
-    const titles = (): readonly string[] => heard.map(({ notice }) => notice.title);
+    const titles = (): readonly string[] => received.map(({ notice }) => notice.title);
     cluster.members().forEach(cluster.start);
     const isWhole = (): boolean =>
       cluster.up().length === PEERS &&
@@ -48,13 +48,16 @@ describe('alerts of a simulated zone', () => {
 
     const [, dead, next] = cluster.members() as [Member, Member, Member];
     cluster.crash(dead, 'power');
-    await until('its loss is told', () => heard.length > 0, 5 * MINUTE);
+    await until('its loss is told', () => received.length > 0, 5 * MINUTE);
     await run(3 * MINUTE);
     assert.deepEqual(titles(), [`[sim] Machine ${dead.name} is lost`]);
-    assert.match(heard[0]!.notice.text, /- If one more voter is lost, the zone loses its quorum/);
+    assert.match(
+      received[0]!.notice.text,
+      /- If one more voter is lost, the zone loses its quorum/,
+    );
 
     cluster.crash(next, 'power');
-    await until('the lost quorum is told', () => heard.length > 1, 3 * MINUTE);
+    await until('the lost quorum is told', () => received.length > 1, 3 * MINUTE);
     await run(3 * MINUTE);
     const [{ name: last }] = cluster.up() as [Member];
     assert.deepEqual(titles().slice(1), [`[sim] Nothing can be changed: ${last} has lost quorum`]);
@@ -64,7 +67,7 @@ describe('alerts of a simulated zone', () => {
 
     cluster.start(dead);
     await until('all are back', () => cluster.up().length === PEERS, MINUTE);
-    const before = heard.length;
+    const before = received.length;
     await run(15 * MINUTE);
     assert.deepEqual(
       titles()

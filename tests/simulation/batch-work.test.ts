@@ -17,10 +17,10 @@ const podSpec = (cpu: string, command: readonly string[]) => ({
   containers: [{ name: 'main', image: 'hello', command, resources: { requests: { cpu } } }],
 });
 
-const job = (name: string, pods: number, cpu: string, command: string, wish = '') => ({
+const job = (name: string, pods: number, cpu: string, command: string, desired = '') => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
-  metadata: { name, annotations: wish === '' ? {} : { [wish]: 'true' } },
+  metadata: { name, annotations: desired === '' ? {} : { [desired]: 'true' } },
   spec: {
     parallelism: pods,
     completions: pods,

@@ -268,10 +268,10 @@ export function createCluster(options: ClusterOptions): Cluster {
     member.life = life;
     log.info(`the world: ${member.name} starts`, { life: life.number });
     const starting = new AbortController();
-    const heard = overheard(log.child({ peer: member.name }), (level, message, fields) => {
+    const received = intercepted(log.child({ peer: member.name }), (level, message, fields) => {
       for (const told of lineListeners) told(member, level, message, fields);
     });
-    const ports = portsOf(member, life, { network, guests }, heard, {
+    const ports = portsOf(member, life, { network, guests }, received, {
       onFailure: (path, error) => fail(member, life, path, error),
       restart: () => host.schedule(0, () => restart(member, life, starting)),
       onEngine: (call, moment) =>
@@ -519,7 +519,7 @@ function portsOf(
 }
 
 /** A logger that also passes its lines to a listener. */
-function overheard(
+function intercepted(
   log: Logger,
   hear: (level: LogLevel, message: string, fields: LogFields) => void,
   own: LogFields = {},
@@ -535,6 +535,6 @@ function overheard(
     info: at('info'),
     warn: at('warn'),
     error: at('error'),
-    child: (fields) => overheard(log.child(fields), hear, { ...own, ...fields }),
+    child: (fields) => intercepted(log.child(fields), hear, { ...own, ...fields }),
   };
 }

@@ -80,8 +80,8 @@ describe('a DaemonSet of a simulated cluster', function () {
               .map(({ metadata }) => `${metadata?.uid} ${metadata?.deletionTimestamp}`)
               .join();
           const before = seen();
-          const isNews = (): boolean => seen() !== before || isUpdated(stage, version);
-          await until('it gets on', isNews, 60_000);
+          const isUpdate = (): boolean => seen() !== before || isUpdated(stage, version);
+          await until('it gets on', isUpdate, 60_000);
           const victim = holderOf(stage);
           // A death may cost a pod, whose replacement triggers another death. Without a limit this would never end.
           if (victim === undefined || deaths >= DEATHS) continue;

@@ -80,12 +80,12 @@ export async function raiseZones(
       });
   }
   await until('all have the charter', () => written === zones.size, 10_000);
-  const allHeard = (): boolean =>
+  const allReceived = (): boolean =>
     stores().every(({ federation }) => {
       const seen = federation.zones();
       return seen.length === zones.size - 1 && seen.every(({ isReachable }) => isReachable);
     });
-  await until('all zones hear each other', allHeard, 20_000);
+  await until('all zones hear each other', allReceived, 20_000);
 
   return {
     world,

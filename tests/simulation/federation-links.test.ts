@@ -11,8 +11,8 @@ const hears = (zones: TiedZones, zone: string, others: readonly string[]): boole
     .of(zone)
     .up()
     .every(({ life }) => {
-      const heard = life.peer.federation.zones().filter(({ isReachable }) => isReachable);
-      return heard.map(({ name }) => name).join() === others.join();
+      const received = life.peer.federation.zones().filter(({ isReachable }) => isReachable);
+      return received.map(({ name }) => name).join() === others.join();
     });
 
 describe('federated zones', () => {

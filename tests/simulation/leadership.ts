@@ -31,7 +31,7 @@ export function watchLeadership(cluster: Cluster, wrong: (what: string) => void)
   const leaders = new Map<number, string>();
   const tenures = new Map<string, readonly Tenure[]>();
 
-  const look = (member: Member, { role, term, leader }: StoreStatus): void => {
+  const inspect = (member: Member, { role, term, leader }: StoreStatus): void => {
     const led = role === 'leader' ? member.name : leader;
     if (led === undefined) return;
     const known = leaders.get(term);
@@ -39,8 +39,8 @@ export function watchLeadership(cluster: Cluster, wrong: (what: string) => void)
     else if (known !== led) wrong(`term ${term} has two leaders: ${known} and ${led}`);
   };
   cluster.onUp((member, { store }: Peer) => {
-    look(member, store.status());
-    store.onStatus((status) => look(member, status));
+    inspect(member, store.status());
+    store.onStatus((status) => inspect(member, status));
   });
 
   // A peer whose actors have stopped may still wait for a slow disk.

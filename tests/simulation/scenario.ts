@@ -251,13 +251,13 @@ async function settle(
   await simulation.run({ until: workload.isIdle, limitMs: idleMs });
   const healedMs = simulation.nowMs();
   const limitMs = convergeMs + pendingMs;
-  let lookAtMs = 0;
+  let checkAtMs = 0;
   let left: readonly string[] = [];
   let desiredAtMs: number | undefined;
   const isConverged = await simulation.run({
     until: () => {
-      if (simulation.nowMs() < lookAtMs) return false;
-      lookAtMs = simulation.nowMs() + 250;
+      if (simulation.nowMs() < checkAtMs) return false;
+      checkAtMs = simulation.nowMs() + 250;
       left = unmet(cluster, leadership.duties());
       if (left.length > 0) desiredAtMs = undefined;
       else desiredAtMs ??= simulation.nowMs();

@@ -21,7 +21,7 @@ const UNUSED_MS = 60_000;
 const WAITING_LIMIT = 256;
 const WAITING_MS = 5_000;
 
-interface Wish {
+interface Desired {
   addresses: readonly string[];
   /** Whether the link is kept permanently. Otherwise it is dialled on demand. */
   isKept: boolean;
@@ -37,47 +37,47 @@ export function createSimulatedTransport(
   self: PeerId,
   host: SimulatedPeer,
 ): SimulatedTransport {
-  const wishes = new Map<PeerId, Wish>();
+  const requests = new Map<PeerId, Desired>();
   const streams = new Map<PeerId, Set<Duplex>>();
   let own: readonly string[] = [`${self}.test:7460`];
   /** When the last frame of a sender's lane arrives: the next one arrives no sooner. */
   const lastArrival = new Map<string, number>();
   let handlers: TransportHandlers | undefined;
 
-  const dial = (peer: PeerId, wish: Wish, delayMs: number): void => {
-    wish.timer?.cancel();
-    wish.timer = host.schedule(delayMs, () => {
-      if (wishes.get(peer) !== wish || core.isLinked(self, peer)) return;
+  const dial = (peer: PeerId, desired: Desired, delayMs: number): void => {
+    desired.timer?.cancel();
+    desired.timer = host.schedule(delayMs, () => {
+      if (requests.get(peer) !== desired || core.isLinked(self, peer)) return;
       const target = core.find(peer);
       const isThere =
         target?.isListening() === true &&
         core.canMeet(self, peer) &&
-        wish.addresses.some((address) => target.addresses().includes(address));
+        desired.addresses.some((address) => target.addresses().includes(address));
       if (isThere) {
-        wish.backoffMs = REDIAL_FIRST_MS;
+        desired.backoffMs = REDIAL_FIRST_MS;
         core.linkUp(self, peer);
         return;
       }
       const nowMs = core.simulation.nowMs();
-      wish.waiting = wish.waiting.filter(({ untilMs }) => untilMs > nowMs);
-      if (!wish.isKept && wish.waiting.length === 0) {
-        wish.timer = undefined;
+      desired.waiting = desired.waiting.filter(({ untilMs }) => untilMs > nowMs);
+      if (!desired.isKept && desired.waiting.length === 0) {
+        desired.timer = undefined;
         return;
       }
       const jitter = 0.5 + host.random.float();
-      dial(peer, wish, wish.backoffMs * jitter);
-      wish.backoffMs = Math.min(REDIAL_LONGEST_MS, wish.backoffMs * 2);
+      dial(peer, desired, desired.backoffMs * jitter);
+      desired.backoffMs = Math.min(REDIAL_LONGEST_MS, desired.backoffMs * 2);
     });
   };
 
-  const isDialling = (wish: Wish): boolean => wish.timer !== undefined;
+  const isDialling = (desired: Desired): boolean => desired.timer !== undefined;
 
   const firstTripsMs = (peer: PeerId): number => HANDSHAKE_TRIPS * core.latency(self, peer);
 
   const want = (peer: PeerId, addresses: readonly string[], isKept: boolean): void => {
     if (peer === self) return;
-    const known = wishes.get(peer);
-    const wish = known ?? {
+    const known = requests.get(peer);
+    const desired = known ?? {
       addresses,
       isKept,
       waiting: [],
@@ -85,20 +85,20 @@ export function createSimulatedTransport(
       backoffMs: REDIAL_FIRST_MS,
       timer: undefined,
     };
-    wish.addresses = addresses;
-    wish.isKept = isKept;
-    wishes.set(peer, wish);
-    if (isKept && !isDialling(wish) && !core.isLinked(self, peer))
-      dial(peer, wish, firstTripsMs(peer));
-    if (!isKept && known?.isKept === true) endUnused(peer, wish);
+    desired.addresses = addresses;
+    desired.isKept = isKept;
+    requests.set(peer, desired);
+    if (isKept && !isDialling(desired) && !core.isLinked(self, peer))
+      dial(peer, desired, firstTripsMs(peer));
+    if (!isKept && known?.isKept === true) endUnused(peer, desired);
   };
 
   /** Either side may close a link that it did not ask to keep. The other side redials if it needs the link. */
-  const endUnused = (peer: PeerId, wish: Wish): void => {
+  const endUnused = (peer: PeerId, desired: Desired): void => {
     host.schedule(UNUSED_MS, () => {
-      if (wishes.get(peer) !== wish || wish.isKept || !core.isLinked(self, peer)) return;
-      if (core.simulation.nowMs() - wish.usedMs >= UNUSED_MS) core.linkDown(self, peer);
-      else endUnused(peer, wish);
+      if (requests.get(peer) !== desired || desired.isKept || !core.isLinked(self, peer)) return;
+      if (core.simulation.nowMs() - desired.usedMs >= UNUSED_MS) core.linkDown(self, peer);
+      else endUnused(peer, desired);
     });
   };
 
@@ -110,20 +110,20 @@ export function createSimulatedTransport(
     for (const delayMs of delays) core.find(to)?.deliver(self, lane, frame, delayMs);
   };
 
-  const queue = (to: PeerId, wish: Wish, lane: Lane, frame: Uint8Array): boolean => {
-    if (wish.waiting.length >= WAITING_LIMIT) return false;
-    wish.waiting.push({ lane, frame, untilMs: core.simulation.nowMs() + WAITING_MS });
-    if (!isDialling(wish)) dial(to, wish, firstTripsMs(to));
+  const queue = (to: PeerId, desired: Desired, lane: Lane, frame: Uint8Array): boolean => {
+    if (desired.waiting.length >= WAITING_LIMIT) return false;
+    desired.waiting.push({ lane, frame, untilMs: core.simulation.nowMs() + WAITING_MS });
+    if (!isDialling(desired)) dial(to, desired, firstTripsMs(to));
     return true;
   };
 
-  const onUp = (peer: PeerId, wish: Wish): void => {
-    wish.timer?.cancel();
-    wish.timer = undefined;
-    const { waiting } = wish;
-    wish.waiting = [];
+  const onUp = (peer: PeerId, desired: Desired): void => {
+    desired.timer?.cancel();
+    desired.timer = undefined;
+    const { waiting } = desired;
+    desired.waiting = [];
     for (const { lane, frame } of waiting) carry(peer, lane, frame);
-    if (!wish.isKept) endUnused(peer, wish);
+    if (!desired.isKept) endUnused(peer, desired);
   };
 
   const reportOf = (peer: PeerId): LinkReport => {
@@ -157,8 +157,8 @@ export function createSimulatedTransport(
     },
     stop: () => {
       handlers = undefined;
-      for (const wish of wishes.values()) wish.timer?.cancel();
-      wishes.clear();
+      for (const desired of requests.values()) desired.timer?.cancel();
+      requests.clear();
       forgetLinks();
       return Promise.resolve();
     },
@@ -166,16 +166,16 @@ export function createSimulatedTransport(
     connect: (peer, addresses) => want(peer, addresses, true),
     reach: (peer, addresses) => want(peer, addresses, false),
     disconnect: (peer) => {
-      wishes.get(peer)?.timer?.cancel();
-      wishes.delete(peer);
+      requests.get(peer)?.timer?.cancel();
+      requests.delete(peer);
       core.linkDown(self, peer);
     },
     isLinked: (peer) => core.isLinked(self, peer),
     send: (to, lane, frame) => {
-      const wish = wishes.get(to);
-      if (wish !== undefined) wish.usedMs = core.simulation.nowMs();
+      const desired = requests.get(to);
+      if (desired !== undefined) desired.usedMs = core.simulation.nowMs();
       if (!core.isLinked(self, to))
-        return wish !== undefined && !wish.isKept && queue(to, wish, lane, frame);
+        return desired !== undefined && !desired.isKept && queue(to, desired, lane, frame);
       carry(to, lane, frame);
       return true;
     },
@@ -199,7 +199,7 @@ export function createSimulatedTransport(
       }
     },
     open: (to, protocol, header) => openSimulatedStream(core, transport, to, protocol, header),
-    links: () => [...wishes.keys()].sort().map(reportOf),
+    links: () => [...requests.keys()].sort().map(reportOf),
     linkChanged: (peer, up, delayMs) => {
       if (!up) {
         for (const stream of streams.get(peer) ?? []) stream.destroy(new Error('link lost'));
@@ -207,10 +207,10 @@ export function createSimulatedTransport(
       }
       host.schedule(delayMs, () => {
         handlers?.link(peer, up ? 'up' : 'lost');
-        const wish = wishes.get(peer);
-        if (wish === undefined) return;
-        if (up) onUp(peer, wish);
-        else if (wish.isKept) dial(peer, wish, REDIAL_FIRST_MS * host.random.float());
+        const desired = requests.get(peer);
+        if (desired === undefined) return;
+        if (up) onUp(peer, desired);
+        else if (desired.isKept) dial(peer, desired, REDIAL_FIRST_MS * host.random.float());
       });
     },
     deliver: (from, lane, frame, delayMs) => {
@@ -239,8 +239,8 @@ export function createSimulatedTransport(
     isListening: () => handlers !== undefined,
     die: () => {
       handlers = undefined;
-      for (const wish of wishes.values()) wish.timer?.cancel();
-      wishes.clear();
+      for (const desired of requests.values()) desired.timer?.cancel();
+      requests.clear();
       for (const owned of streams.values()) {
         for (const stream of owned) stream.destroy(new Error('peer lost'));
       }

@@ -22,8 +22,8 @@ export const engineCalls = [
 ] as const satisfies readonly (keyof ContainerDriver)[];
 
 export function watchedEngine(driver: ContainerDriver, watch: EngineWatch): ContainerDriver {
-  const overheard = engineCalls.map((name) => [name, overhear(driver, name, watch)]);
-  return { ...driver, ...Object.fromEntries(overheard) };
+  const intercepted = engineCalls.map((name) => [name, overhear(driver, name, watch)]);
+  return { ...driver, ...Object.fromEntries(intercepted) };
 }
 
 function overhear(

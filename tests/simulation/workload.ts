@@ -116,14 +116,14 @@ async function takeTurn(
   const base = read.status === 200 ? Number(read.body.metadata.resourceVersion) : 0;
   settle(expectation, found, base);
   const isDelete = base !== 0 && random.float() < 0.12;
-  const wish = isDelete
+  const desired = isDelete
     ? deletion(expectation, read)
     : base === 0
       ? creation(expectation, mark, options, random)
       : change(expectation, read, mark, options, random);
   const target = pick(random, [...options.cluster.up(), ...options.cluster.lightPeers()]);
   if (target === undefined) return undefined;
-  const answer = await call(options.cluster, target, wish);
+  const answer = await call(options.cluster, target, desired);
   const fate = fateOf(answer);
   const next = isDelete ? undefined : mark;
   if (fate === 'acknowledged') {
@@ -133,7 +133,7 @@ async function takeTurn(
     expectation.lingering = [...expectation.lingering, { mark: next, base }];
     expectation.possible = new Set([...expectation.possible, next]);
   }
-  const said = `${wish.method} ${answer.status} ${answer.body?.message ?? ''}`.slice(0, 200);
+  const said = `${desired.method} ${answer.status} ${answer.body?.message ?? ''}`.slice(0, 200);
   return isDelete ? undefined : { mark, fate, answer: `${said} by ${target.name}` };
 }
 

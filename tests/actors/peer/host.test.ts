@@ -220,12 +220,12 @@ describe('a peer on this machine', () => {
   it('ends the certificate of a node with its membership', async () => {
     const token = await newToken(founder);
     const ned = await start('ned', { join: { address: founder.meshAddress, token } });
-    const look = () =>
+    const inspect = () =>
       call(founder, 'GET', '/api/v1/pods', undefined, true, undefined, credentialsOf(ned));
-    assert.equal((await look()).status, 200);
+    assert.equal((await inspect()).status, 200);
     const removed = await call(founder, 'DELETE', '/apis/skein.dev/v1/peers/ned');
     assert.equal(removed.status, 200, JSON.stringify(removed.body));
-    assert.equal((await look()).status, 401);
+    assert.equal((await inspect()).status, 401);
   });
 
   it('refuses a token that is used up, a name that is taken and an address where no peer listens', async () => {

@@ -85,8 +85,8 @@ describe('a peer that leaves', () => {
     const store = {
       view: { get: () => kv, range: () => ({ kvs: [] }) },
       status: () => ({ role: 'leader' }),
-      onStatus: (look: () => void) => {
-        clock.setTimer(1, look);
+      onStatus: (inspect: () => void) => {
+        clock.setTimer(1, inspect);
         return () => undefined;
       },
       transact: ({ success }: Parameters<Store['transact']>[0]) => {

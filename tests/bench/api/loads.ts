@@ -130,7 +130,7 @@ export async function openWatches(server: ApiServer): Promise<Watches> {
   await makeNamespace(server, 'watched');
   const maps = '/api/v1/namespaces/watched/configmaps';
   await server.ask('POST', maps, { metadata: { name: 'a' } });
-  let heard = 0;
+  let received = 0;
   let all: () => void = () => undefined;
   const open = async (): Promise<() => void> => {
     const response = await server.open('GET', `${maps}?watch=true&resourceVersion=0`);
@@ -138,8 +138,8 @@ export async function openWatches(server: ApiServer): Promise<Watches> {
     const first = once(response, 'data');
     await first;
     response.on('data', () => {
-      heard += 1;
-      if (heard === watchers) all();
+      received += 1;
+      if (received === watchers) all();
     });
     response.on('error', () => undefined);
     return () => void response.destroy();
@@ -151,7 +151,7 @@ export async function openWatches(server: ApiServer): Promise<Watches> {
   const fanOut = async (): Promise<number> => {
     const tookMs: number[] = [];
     for (let turn = 0; turn < events; turn++) {
-      heard = 0;
+      received = 0;
       const told = new Promise<void>((resolve) => (all = resolve));
       const fromMs = performance.now();
       await server.ask('PATCH', `${maps}/a`, { data: { turn: `${fromMs}` } }, MERGE);

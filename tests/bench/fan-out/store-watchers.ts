@@ -31,7 +31,7 @@ export async function fanOut(store: Store, load: FanOutLoad): Promise<FanOutAnsw
   let startMs = 0;
   let missing = 0;
   let arrived: () => void = () => undefined;
-  const heard = (): void => {
+  const received = (): void => {
     tookMs.push(performance.now() - startMs);
     missing -= 1;
     if (missing === 0) arrived();
@@ -40,7 +40,7 @@ export async function fanOut(store: Store, load: FanOutLoad): Promise<FanOutAnsw
   const ended = (reason: string): void => void (broken = reason);
   const from = store.view.revision();
   const stops = Array.from({ length: load.watchers }, () =>
-    store.watch(key, `${key}\0`, from, { events: heard, ended }),
+    store.watch(key, `${key}\0`, from, { events: received, ended }),
   );
   try {
     for (let at = 0; at < load.events; at++) {

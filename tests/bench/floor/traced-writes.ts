@@ -25,7 +25,7 @@ interface Write {
   readonly wokenUs: number;
   readonly beganUs: number;
   endedUs: number;
-  heardUs: number;
+  receivedUs: number;
   /** The part of the system call in which its thread could have run, but had no core. */
   withoutCoreUs: number;
   /** The file's timestamp had changed, and was written too. */
@@ -52,7 +52,12 @@ function writesIn(trace: string, peers: readonly string[]): readonly Write[] {
       if (resumed !== undefined) resumed.withoutCoreUs += us - (runnableUs.get(next) ?? us);
       runnableUs.delete(next);
     } else if (event === 'sys_enter_pwrite64' && peers.includes(pid)) {
-      const begun = { wokenUs: wokenUs.get(thread) ?? us, beganUs: us, endedUs: us, heardUs: us };
+      const begun = {
+        wokenUs: wokenUs.get(thread) ?? us,
+        beganUs: us,
+        endedUs: us,
+        receivedUs: us,
+      };
       inKernel.set(thread, { ...begun, withoutCoreUs: 0, hasMetadata: false });
     } else if (event === 'block_rq_issue' && write !== undefined) {
       write.hasMetadata ||= said.includes(' WSM ');
@@ -60,7 +65,7 @@ function writesIn(trace: string, peers: readonly string[]): readonly Write[] {
       inKernel.delete(thread);
       ended.set(pid, { ...write, endedUs: us });
     } else if (event === 'sys_exit_epoll_pwait' && ended.has(thread)) {
-      writes.push({ ...ended.get(thread)!, heardUs: us });
+      writes.push({ ...ended.get(thread)!, receivedUs: us });
       ended.delete(thread);
     }
   }
@@ -91,11 +96,11 @@ export async function traceWrites(directory: string): Promise<unknown> {
   const withMetadata = writes.filter(({ hasMetadata }) => hasMetadata);
   return {
     writes: writes.length,
-    allUs: middle(({ wokenUs, heardUs }) => heardUs - wokenUs),
+    allUs: middle(({ wokenUs, receivedUs }) => receivedUs - wokenUs),
     toThreadUs: middle(({ wokenUs, beganUs }) => beganUs - wokenUs),
     inKernelUs: middle(({ beganUs, endedUs }) => endedUs - beganUs),
     ofThatWithoutCoreUs: middle(({ withoutCoreUs }) => withoutCoreUs),
-    toLoopUs: middle(({ endedUs, heardUs }) => heardUs - endedUs),
+    toLoopUs: middle(({ endedUs, receivedUs }) => receivedUs - endedUs),
     withMetadataPercent: Math.round((100 * withMetadata.length) / writes.length),
   };
 }

@@ -55,8 +55,8 @@ export async function inLoopbackZone<T>(
 
   try {
     const founder = await start(['up']);
-    const wish = ['--admin', `--uses=${size}`, `--kubeconfig=${path}/peer-0/kubeconfig`];
-    const token = await run(command, [...first, 'token', 'create', ...wish]);
+    const desired = ['--admin', `--uses=${size}`, `--kubeconfig=${path}/peer-0/kubeconfig`];
+    const token = await run(command, [...first, 'token', 'create', ...desired]);
     if (token.code !== 0) throw new Error(token.err);
     const words = ['join', `127.0.0.1:${ports[0]}`, `--token=${token.out.trim()}`];
     return await work({

@@ -28,7 +28,7 @@ export interface RangeAnswer {
 
 /** The events that a watch has received so far. */
 export interface Watched {
-  readonly heard: (readonly [revision: Revision, events: readonly WatchEvent[]])[];
+  readonly received: (readonly [revision: Revision, events: readonly WatchEvent[]])[];
   isCompacted: boolean;
 }
 

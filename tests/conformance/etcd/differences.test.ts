@@ -80,11 +80,11 @@ describe('where the store differs from etcd', () => {
     await both(['b', '3']);
     const after = cleared + 1;
     const seen = await skein.watch('a', 'c', after);
-    assert.deepEqual(seen, { heard: [], isCompacted: true });
+    assert.deepEqual(seen, { received: [], isCompacted: true });
     const told = await etcd.watch('a', 'c', after);
-    await until('two events arrive', () => told.heard.length >= 2);
+    await until('two events arrive', () => told.received.length >= 2);
     assert.deepEqual(
-      told.heard.map(([at, events]) => [at, events.map(({ type, kv }) => `${type} ${kv.key}`)]),
+      told.received.map(([at, events]) => [at, events.map(({ type, kv }) => `${type} ${kv.key}`)]),
       [
         [cleared + 2, ['put b']],
         [cleared + 3, ['put b']],

@@ -115,7 +115,7 @@ export async function play(duel: Duel, steps: readonly Step[], score: Score): Pr
     }
   }
   await mark();
-  for (const { skein } of watches) score.events += skein.heard.length;
+  for (const { skein } of watches) score.events += skein.received.length;
   const newest = await duel.skein.revision();
   const revisions = Array.from({ length: newest - compacted + 1 }, (_, at) => compacted + at);
   await Promise.all(
@@ -133,9 +133,9 @@ async function settle({ skein, etcd }: WatchPair): Promise<void> {
   const limit = Date.now() + tellLimitMs;
   const isThere = (): boolean =>
     etcd.isCompacted === skein.isCompacted &&
-    (etcd.heard.length > skein.heard.length ||
-      (etcd.heard.length === skein.heard.length &&
-        (etcd.heard.at(-1)?.[1].length ?? 0) >= (skein.heard.at(-1)?.[1].length ?? 0)));
+    (etcd.received.length > skein.received.length ||
+      (etcd.received.length === skein.received.length &&
+        (etcd.received.at(-1)?.[1].length ?? 0) >= (skein.received.at(-1)?.[1].length ?? 0)));
   while (!isThere() && Date.now() < limit) {
     await new Promise<void>((again) => setTimeout(again, lookAgainMs));
   }

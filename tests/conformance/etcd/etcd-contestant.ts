@@ -78,7 +78,7 @@ export function createEtcdContestant(gateway: EtcdGateway): EtcdContestant {
     compact: async (revision) =>
       answered(await gateway.ask('kv/compaction', { revision }), 'compacted'),
     watch: async (from, end, after) => {
-      const watched: Watched = { heard: [], isCompacted: false };
+      const watched: Watched = { received: [], isCompacted: false };
       const create = { ...rangeOf(from, end), start_revision: after + 1, prev_kv: true };
       const stop = await gateway.watch(create, ({ events = [], canceled, compact_revision }) => {
         for (const event of events) addEvent(watched, eventFromWire(event));
@@ -173,8 +173,8 @@ function eventFromWire({ type, kv, prev_kv }: WireEvent): WatchEvent {
 /** A message of etcd holds events of several revisions. */
 function addEvent(watched: Watched, event: WatchEvent): void {
   const { modRevision } = event.kv;
-  const last = watched.heard.at(-1);
+  const last = watched.received.at(-1);
   if (last?.[0] === modRevision)
-    watched.heard[watched.heard.length - 1] = [modRevision, [...last[1], event]];
-  else watched.heard.push([modRevision, [event]]);
+    watched.received[watched.received.length - 1] = [modRevision, [...last[1], event]];
+  else watched.received.push([modRevision, [event]]);
 }

@@ -61,7 +61,7 @@ export interface EtcdGateway {
     body: object,
   ) => Promise<(Answers[P] & WireHeader) | Refusal>;
   /** Resolves with a stop function once etcd has confirmed the watch. Rejects if etcd refuses it. */
-  readonly watch: (create: object, heard: (message: WireWatch) => void) => Promise<() => void>;
+  readonly watch: (create: object, received: (message: WireWatch) => void) => Promise<() => void>;
   readonly close: () => void;
 }
 
@@ -90,14 +90,14 @@ export function createEtcdGateway(port: number): EtcdGateway {
       if (reply.statusCode !== 200) return { refused: answer.message ?? text };
       return answer as never;
     },
-    watch: async (create, heard) => {
+    watch: async (create, received) => {
       const { reply, stop } = await post('watch', { create_request: create }, false);
       await new Promise<void>((created, failed) => {
         const take = (message: WireWatch): void => {
           if (message.created === true && message.canceled === true) {
             failed(new Error('etcd refused a watch'));
           } else if (message.created === true) created();
-          else heard(message);
+          else received(message);
         };
         readLines(reply, take).then(
           () => failed(new Error('etcd ended a watch before it began')),

@@ -57,7 +57,7 @@ const reads = (view: () => StoreView): Pick<Contestant, 'range' | 'count' | 'rev
 
 function listenTo(watched: Watched): Watcher {
   return {
-    events: (revision, events) => void watched.heard.push([revision, events]),
+    events: (revision, events) => void watched.received.push([revision, events]),
     ended: (reason) => void (watched.isCompacted = reason === 'compacted'),
   };
 }
@@ -79,7 +79,7 @@ export function createMachineContestant(revision: Revision): SkeinContestant {
     revoke: async (id) => answered(asked({ type: 'end-lease', id }), () => 'revoked'),
     compact: async (to) => answered(asked({ type: 'compact', revision: to }), () => 'compacted'),
     watch: async (from, end, after) => {
-      const watched: Watched = { heard: [], isCompacted: false };
+      const watched: Watched = { received: [], isCompacted: false };
       let told = after;
       const begin = (): void => {
         const { events, ended } = listenTo(watched);
@@ -123,7 +123,7 @@ export function createStoreContestant(store: Store): Contestant {
     compact: unasked,
     revoke: async (id) => answered(await store.revokeLease(id), () => 'revoked'),
     watch: async (from, end, after) => {
-      const watched: Watched = { heard: [], isCompacted: false };
+      const watched: Watched = { received: [], isCompacted: false };
       store.watch(from, end, after, listenTo(watched));
       return watched;
     },

@@ -27,7 +27,7 @@ export function generatedScenario(chance: Chance, subject: Subject, name: string
   const good = chance.pick(subject.bodies);
   const bad = spoiled(chance, subject.schema, good);
   const path = `${subject.collection(name)}/${nameIn(name)}`;
-  const look: Question = { method: 'GET', target: path };
+  const inspect: Question = { method: 'GET', target: path };
   const whole = named(subject, bad, nameIn(name), name);
   const change = chance.pick<() => readonly Question[]>([
     () => [makes(subject, bad, name)],
@@ -46,7 +46,7 @@ export function generatedScenario(chance: Chance, subject: Subject, name: string
       { method: 'PATCH', target: `${path}?fieldManager=b&force=true`, type: APPLY, body: whole },
     ],
   ]);
-  return { name, questions: [...change(), look] };
+  return { name, questions: [...change(), inspect] };
 }
 
 /** So many scenarios, kind after kind. */

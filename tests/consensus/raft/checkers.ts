@@ -84,8 +84,8 @@ export function checkReplica(
   for (let index = witness.commit + 1; index <= status.commit; index++) {
     const term = raft.termAt(index);
     // What is known already may have been committed in an earlier configuration.
-    const isNews = index > checkers.highestCommit;
-    if (status.role === 'leader' && isNews) checkQuorumHolds(status.conf, disks, index, term!);
+    const isUpdate = index > checkers.highestCommit;
+    if (status.role === 'leader' && isUpdate) checkQuorumHolds(status.conf, disks, index, term!);
     const entry = entryOf(index);
     if (entry !== undefined) checkCommitted(checkers, entry, status.term);
   }

@@ -50,31 +50,31 @@ const runs = { numRuns: 500 };
 const stepsMax = 40;
 
 /** Plays the script and looks at every change that is made on the way. */
-function play(script: readonly Happening[], look: (step: Step) => void, maxVoters?: number) {
+function play(script: readonly Happening[], inspect: (step: Step) => void, maxVoters?: number) {
   const world = createVoterWorld();
   for (const happening of script) {
     world.happen(happening);
     const step = world.step(maxVoters);
-    if (step !== undefined) look(step);
+    if (step !== undefined) inspect(step);
   }
   return world;
 }
 
 /** Lets the zone settle while nothing happens; fails when it never does. */
-function settle(world: VoterWorld, look: (step: Step) => void = () => undefined): void {
+function settle(world: VoterWorld, inspect: (step: Step) => void = () => undefined): void {
   world.happen({ type: 'wait', ms: 60_000 });
   for (let steps = 0; steps < stepsMax; steps++) {
     const step = world.step();
     if (step === undefined) return;
-    look(step);
+    inspect(step);
   }
   assert.fail(`voters still change after ${stepsMax} steps: ${JSON.stringify(world.voters())}`);
 }
 
-const holds = (look: (step: Step) => void, maxVoters?: number): void =>
+const holds = (inspect: (step: Step) => void, maxVoters?: number): void =>
   fc.assert(
     fc.property(happenings, (script) => {
-      settle(play(script, look, maxVoters), look);
+      settle(play(script, inspect, maxVoters), inspect);
     }),
     runs,
   );

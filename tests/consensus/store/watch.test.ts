@@ -81,10 +81,10 @@ describe('a watch', () => {
 
   it('gets nothing after it was stopped, even from its own callback', () => {
     const { machine, transact } = createDriver();
-    const heard: Revision[] = [];
+    const received: Revision[] = [];
     const stop = machine.watch('a', 'b', 1, {
       events: (revision) => {
-        heard.push(revision);
+        received.push(revision);
         stop();
         second.stop();
       },
@@ -93,7 +93,7 @@ describe('a watch', () => {
     const second = watch(machine, 'a', 'b', 1);
     transact(put('a'));
     transact(put('a'));
-    assert.deepEqual(heard, [2]);
+    assert.deepEqual(received, [2]);
     assert.deepEqual(second.revisions, []);
   });
 
@@ -139,17 +139,17 @@ describe('a watch', () => {
     const { machine, transact } = createDriver();
     const ended = () => assert.fail();
     const stops: (() => void)[] = [];
-    const heard: number[] = [];
+    const received: number[] = [];
     for (const name of [0, 1]) {
       const progress = () => {
-        heard.push(name);
+        received.push(name);
         for (const stop of stops) stop();
       };
       stops.push(machine.watch('a', 'b', 1, { events: ended, progress, ended }));
     }
     transact(put('x'));
     machine.notifyProgress();
-    assert.deepEqual(heard, [0]);
+    assert.deepEqual(received, [0]);
   });
 
   it('goes on over a restored snapshot that reaches back to where it is, and ends over one that does not', () => {

@@ -95,12 +95,12 @@ describe('volumes of real servers', function () {
   const get = <T>(path: string): Promise<T> => zone.at(THIRD_PEER).json<T>({ path });
   /** The output of the pod's script. */
   const saidBy = async (name: string): Promise<string> => {
-    const look = () => zone.skein(THIRD_PEER, ['logs', name]);
+    const inspect = () => zone.skein(THIRD_PEER, ['logs', name]);
     await eventually(
       () => get<Pod>(`${PODS_PATH}/${name}`),
       ({ status }) => status?.phase === 'Running',
     );
-    const { out } = await eventually(look, (ran) => ran.out.endsWith('done\n'));
+    const { out } = await eventually(inspect, (ran) => ran.out.endsWith('done\n'));
     return out.replace(/done\n$/, '').trim();
   };
   const untilTold = (name: string, what: RegExp): Promise<unknown> =>

@@ -56,11 +56,11 @@ describe('a UDP socket', () => {
   it(`takes what is sent to any of ${hosts.join(' and ')}, on one port`, async () => {
     for (const wildcard of ['0.0.0.0', '::']) {
       for (const host of hosts) {
-        let heard!: (from: Endpoint) => void;
-        const came = new Promise<Endpoint>((resolve) => (heard = resolve));
+        let arrived!: (from: Endpoint) => void;
+        const came = new Promise<Endpoint>((resolve) => (arrived = resolve));
         const all = (await openUdpSocket(
           { host: wildcard, port: 0 },
-          (_bytes, from) => heard(from),
+          (_bytes, from) => arrived(from),
           log,
         ))!;
         const one = (await openUdpSocket({ host, port: 0 }, nothing, log))!;
@@ -73,15 +73,15 @@ describe('a UDP socket', () => {
   });
 
   it('loses what cannot be sent, and goes on', async () => {
-    const [heard, came] = [[] as string[], nothing];
-    const to = (await openUdpSocket(LOOPBACK, (bytes) => heard.push(bytes.toString()), log))!;
+    const [arrived, came] = [[] as string[], nothing];
+    const to = (await openUdpSocket(LOOPBACK, (bytes) => arrived.push(bytes.toString()), log))!;
     const from = (await openUdpSocket(LOOPBACK, came, log))!;
     from.send(Buffer.from('no family'), { host: '::1', port: to.port });
     from.send(Buffer.alloc(70_000), { host: '127.0.0.1', port: to.port });
     from.send(Buffer.from('no way'), { host: '192.0.2.1', port: 1 });
     from.send(Buffer.from('fine'), { host: '127.0.0.1', port: to.port });
-    await eventually(() => heard.length > 0, 'the last one');
-    deepEqual(heard, ['fine']);
+    await eventually(() => arrived.length > 0, 'the last one');
+    deepEqual(arrived, ['fine']);
     from.close();
     to.close();
     from.send(Buffer.from('closed'), { host: '127.0.0.1', port: to.port });

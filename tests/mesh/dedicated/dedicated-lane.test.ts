@@ -44,7 +44,7 @@ describe('a lane with a dedicated connection', () => {
       deepEqual(world.faults, []);
       for (const [from, to] of [['a', 'b'] as const, ['b', 'a'] as const]) {
         const all = Array.from({ length: sent[from] }, (_, number) => number);
-        deepEqual(world.heard[to], all);
+        deepEqual(world.arrived[to], all);
       }
       carried += world.carried();
     };
@@ -90,7 +90,7 @@ describe('a lane with a dedicated connection', () => {
     // Nothing arrives anywhere meanwhile.
     for (let round = 0; round < 7; round++) world.lanes.a.care();
     settle(world);
-    deepEqual(world.heard.b.at(-1), 40);
+    deepEqual(world.arrived.b.at(-1), 40);
     ok(world.lanes.a.wantsWire());
   });
 

@@ -25,7 +25,7 @@ const other = (end: End): End => (end === 'a' ? 'b' : 'a');
 
 export interface SimulatedExpress {
   readonly lanes: Readonly<Record<End, DedicatedLane>>;
-  readonly heard: Readonly<Record<End, number[]>>;
+  readonly arrived: Readonly<Record<End, number[]>>;
   readonly faults: readonly string[];
   /** Frames that went over a connection. */
   readonly carried: () => number;
@@ -42,7 +42,7 @@ export interface SimulatedExpress {
 export function simulateExpress(random: Random, limitBytes: number): SimulatedExpress {
   const streams: Record<End, Way> = { a: [], b: [] };
   const control: Record<End, Way> = { a: [], b: [] };
-  const heard: Record<End, number[]> = { a: [], b: [] };
+  const arrived: Record<End, number[]> = { a: [], b: [] };
   const faults: string[] = [];
   const wires: Wire[] = [];
   const opening: Way = [];
@@ -57,7 +57,7 @@ export function simulateExpress(random: Random, limitBytes: number): SimulatedEx
         close: () => undefined,
       },
       limitBytes,
-      received: (frame) => heard[end].push(Buffer.from(frame).readUInt32BE(1)),
+      received: (frame) => arrived[end].push(Buffer.from(frame).readUInt32BE(1)),
       tellOver: (count) => control[other(end)].push(() => lanes[other(end)].over(count)),
       broken: (error) => faults.push(error.message),
     });
@@ -107,7 +107,7 @@ export function simulateExpress(random: Random, limitBytes: number): SimulatedEx
 
   return {
     lanes,
-    heard,
+    arrived,
     faults,
     carried: () => carried,
     step: () => {

@@ -246,7 +246,7 @@ describe('facts of four peers and a liar', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const peers = ['p0', 'p1', 'p2', 'p3'].map((peer) => factsOf(peer));
-        const heard: FactsDelta[] = [];
+        const received: FactsDelta[] = [];
         /** Everything that each origin ever said. */
         const said = peers.map(() => new Set(['{}']));
         const check = (): void => {
@@ -262,13 +262,13 @@ describe('facts of four peers and a liar', () => {
             said[s.who]!.add(JSON.stringify(peers[s.who]!.get(`p${s.who}`)));
           } else if (s.kind === 'talk' && s.who !== s.to) {
             const deltas = lackedBy(peers[s.to]!, peers[s.who]!, s.limit);
-            heard.push(...deltas);
+            received.push(...deltas);
             for (let i = s.isLost ? 1 : 0; i < (s.isTwice ? 2 : 1); i++) {
               peers[s.to]!.apply(deltas, 0);
             }
-          } else if (s.kind === 'lie' && heard.length > 0) {
-            const delta = heard[s.which % heard.length]!;
-            const other = heard[(s.which * 7 + 3) % heard.length]!;
+          } else if (s.kind === 'lie' && received.length > 0) {
+            const delta = received[s.which % received.length]!;
+            const other = received[(s.which * 7 + 3) % received.length]!;
             peers[s.to]!.apply([lieOf(s.how, delta, other)], 0);
           }
           check();

@@ -5,7 +5,7 @@ import { createHintBudget, ORIGINS_LIMIT } from '../../../mesh/facts/hint-budget
 import type { HintBudget } from '../../../mesh/facts/hint-budget.ts';
 
 /** How many hints of `origin` are heard of so many sent at even distances from `fromMs` on. */
-function heard(
+function received(
   budget: HintBudget,
   origin: string,
   { count, fromMs, perSecond, size }: Record<'count' | 'fromMs' | 'perSecond' | 'size', number>,
@@ -82,13 +82,13 @@ describe('the budget of hints', () => {
 
   it('remembers a bounded number of origins, and none sooner than its share is full again', () => {
     const budget = createHintBudget();
-    equal(heard(budget, 'noisy', { count: 20, fromMs: 0, perSecond: 1_000, size: 1_000 }), 6);
+    equal(received(budget, 'noisy', { count: 20, fromMs: 0, perSecond: 1_000, size: 1_000 }), 6);
     for (let ms = 0, at = 0; at < 10_000; ms += 10, at++) {
       // Invented names, as many as are heard: they do not give the noisy one a fresh share.
       budget.receive(`invented ${at}`, ms, 1_000);
       if (ms === 20_000) {
         const burst = { count: 20, fromMs: ms + 100, perSecond: 1_000_000, size: 1_000 };
-        ok(heard(budget, 'noisy', burst) <= 5, 'a fresh share');
+        ok(received(budget, 'noisy', burst) <= 5, 'a fresh share');
       }
     }
     ok(budget.origins() <= ORIGINS_LIMIT, `${budget.origins()} origins`);

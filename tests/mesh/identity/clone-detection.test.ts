@@ -25,7 +25,7 @@ describe('a process that learns of another with its identity', () => {
     // Each entry: who is heard by the other, and how many words ago that was said.
     const course = fc.array(fc.tuple(fc.boolean(), fc.nat(5)), { maxLength: 30 });
     fc.assert(
-      fc.property(course, (heard) => {
+      fc.property(course, (received) => {
         const both = [processOf(1.5), processOf(2.25)] as const;
         const said: readonly IncarnationClaim[][] = both.map(({ life }) => [life.word()]);
         const hear = (by: 0 | 1, ago: number): void => {
@@ -33,7 +33,7 @@ describe('a process that learns of another with its identity', () => {
           both[by].life.checkClaim(words.at(-1 - Math.min(ago, words.length - 1))!);
           said[by]!.push(both[by].life.word());
         };
-        for (const [isFirst, ago] of heard) hear(isFirst ? 0 : 1, ago);
+        for (const [isFirst, ago] of received) hear(isFirst ? 0 : 1, ago);
         for (const by of [0, 1, 0, 1] as const) hear(by, 0);
         deepEqual([new Set(both[0].met), new Set(both[1].met)], [new Set([2.25]), new Set([1.5])]);
       }),
@@ -46,8 +46,8 @@ describe('a process that learns of another with its identity', () => {
     second.life.checkClaim(first.life.word());
     first.life.checkClaim(second.life.word());
     const stranger = processOf(9, generateIdentity());
-    const forged = { ...stranger.life.word(), heardMs: 3 };
-    const changed = { ...second.life.word(), heardMs: 3 };
+    const forged = { ...stranger.life.word(), receivedMs: 3 };
+    const changed = { ...second.life.word(), receivedMs: 3 };
     const words = [first, second, now, stranger].map(({ life }) => life.word());
     for (const word of [...words, ...words, forged, changed]) now.life.checkClaim(word);
     equal(now.met.length, 0);

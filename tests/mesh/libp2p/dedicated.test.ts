@@ -17,7 +17,7 @@ describe('the log lane', () => {
   let acceptor: Libp2pTransport;
   let port: WatchedPort;
   let sent: number;
-  let heard: number[];
+  let received: number[];
   let changes: string[];
 
   const handlers = (frame: TransportHandlers['frame']): TransportHandlers => ({
@@ -29,7 +29,7 @@ describe('the log lane', () => {
   });
 
   /** Sends, and lets the other side hear it: a link without traffic needs no connection. */
-  const talkUntil = async (holds: () => boolean): Promise<void> => {
+  const exchangeUntil = async (holds: () => boolean): Promise<void> => {
     while (!holds()) {
       if (dialler.send(acceptor.self, 'log', frameOf(sent))) sent += 1;
       await turn();
@@ -40,10 +40,10 @@ describe('the log lane', () => {
     port.lanes.at(-1)!.said.reduce((sum, { length }) => sum + length, 0);
 
   /** All that was sent is there, once and in order, over one link that was never lost. */
-  const allHeard = async (): Promise<void> => {
-    await turnUntil(() => heard.length >= sent);
+  const allReceived = async (): Promise<void> => {
+    await turnUntil(() => received.length >= sent);
     deepEqual(
-      heard,
+      received,
       Array.from({ length: sent }, (_, number) => number),
     );
     deepEqual(changes, ['up', 'up']);
@@ -55,9 +55,9 @@ describe('the log lane', () => {
     [dialler, acceptor] = [1, 2].map(() =>
       createTestTransport(authority, generateIdentity(), {}, log),
     ) as [Libp2pTransport, Libp2pTransport];
-    [sent, heard, changes] = [0, [], []];
+    [sent, received, changes] = [0, [], []];
     await acceptor.start(
-      handlers((_from, _lane, frame) => heard.push(Buffer.from(frame).readUInt32BE(1))),
+      handlers((_from, _lane, frame) => received.push(Buffer.from(frame).readUInt32BE(1))),
     );
     await dialler.start(handlers(() => undefined));
     port = await watchPort(acceptor.addresses()[0]!);
@@ -70,38 +70,38 @@ describe('the log lane', () => {
   });
 
   it('gets an encrypted dedicated connection once it is busy', async () => {
-    await talkUntil(() => openLanes() === 1 && bytesSaid() > 20_000);
-    await allHeard();
+    await exchangeUntil(() => openLanes() === 1 && bytesSaid() > 20_000);
+    await allReceived();
     const frame = Buffer.from(frameOf(sent - 1));
     equal(Buffer.concat(port.lanes[0]!.said).includes(frame), false);
   });
 
   it('goes on over the link when the connection breaks in the middle of a frame', async () => {
-    await talkUntil(() => openLanes() === 1 && bytesSaid() > 5_000);
+    await exchangeUntil(() => openLanes() === 1 && bytesSaid() > 5_000);
     port.lanes[0]!.cutAfter(1_003);
-    await talkUntil(() => openLanes() === 0);
+    await exchangeUntil(() => openLanes() === 0);
     const before = sent;
-    await talkUntil(() => sent > before + 200);
-    await allHeard();
+    await exchangeUntil(() => sent > before + 200);
+    await allReceived();
   });
 
   it('goes on over the link when a firewall lets no second connection pass', async () => {
     port.refuse();
-    await talkUntil(() => port.refused() > 0);
+    await exchangeUntil(() => port.refused() > 0);
     const before = sent;
-    await talkUntil(() => sent > before + 200);
-    await allHeard();
+    await exchangeUntil(() => sent > before + 200);
+    await allReceived();
   });
 
   it('accepts nothing that was modified in transit', async () => {
-    await talkUntil(() => openLanes() === 1 && bytesSaid() > 5_000);
+    await exchangeUntil(() => openLanes() === 1 && bytesSaid() > 5_000);
     port.lanes[0]!.corrupt();
-    await talkUntil(() => openLanes() === 0);
-    await allHeard();
+    await exchangeUntil(() => openLanes() === 0);
+    await allReceived();
   });
 
   it('accepts nothing from a replayed connection', async () => {
-    await talkUntil(() => openLanes() === 1 && bytesSaid() > 5_000);
+    await exchangeUntil(() => openLanes() === 1 && bytesSaid() > 5_000);
     const at = parseHostPort(acceptor.addresses()[0]!);
     const again = connect(at);
     again.resume();
@@ -109,11 +109,11 @@ describe('the log lane', () => {
     again.on('error', () => undefined);
     await once(again, 'close');
     ok(port.lanes[0]!.isOpen(), 'the true connection was ended');
-    await allHeard();
+    await allReceived();
   });
 
   it('ends with its link', async () => {
-    await talkUntil(() => openLanes() === 1);
+    await exchangeUntil(() => openLanes() === 1);
     acceptor.disconnect(dialler.self);
     await turnUntil(() => !port.lanes[0]!.isOpen());
   });

@@ -150,9 +150,9 @@ describe('a flood of handshakes', () => {
             // Where it heard anything at all.
             if (outcome.status === 'fulfilled') ok(outcome.value !== 'granted');
           }
-          const heard = outcomes.filter(({ status }) => status === 'fulfilled').length;
+          const received = outcomes.filter(({ status }) => status === 'fulfilled').length;
           // The others timed out before their turn came.
-          ok(heard > 0, 'nobody was told that they are refused');
+          ok(received > 0, 'nobody was told that they are refused');
           const lines = victim.log.lines().filter(({ message }) => message === 'join refused');
           ok(lines.length > 0 && lines.length <= 12, `${lines.length} lines`);
           await turnUntil(() => waiting(victim) === 0);

@@ -78,9 +78,11 @@ describe('a stranger', () => {
   });
 
   it('gets no topic, lane, stream or identity', async () => {
-    const heard: string[] = [];
+    const received: string[] = [];
     stranger.services.pubsub.subscribe(HINT_TOPIC);
-    stranger.services.pubsub.addEventListener('message', ({ detail }) => heard.push(detail.topic));
+    stranger.services.pubsub.addEventListener('message', ({ detail }) =>
+      received.push(detail.topic),
+    );
     const connection = await dial(stranger, peer);
     for (const protocol of [
       '/meshsub/1.2.0',
@@ -97,7 +99,7 @@ describe('a stranger', () => {
     peer.mesh.setFacts({ labels: { secret: 'yes' } });
     equal(stranger.services.pubsub.getSubscribers(HINT_TOPIC).length, 0);
     equal(stranger.services.pubsub.getPeers().length, 0);
-    equal(heard.length, 0);
+    equal(received.length, 0);
     equal(peer.mesh.members().length, 1);
   });
 

@@ -63,8 +63,8 @@ describe('lanes of one link', () => {
     const { authority, victim, rogue } = siege;
     await siege.withstand(async () => {
       const { connection, lanes } = await enter(authority, rogue, victim);
-      const heard: number[] = [];
-      const reader = createFrameReader(MIB, (frame) => heard.push(frame[0]!) > 0);
+      const received: number[] = [];
+      const reader = createFrameReader(MIB, (frame) => received.push(frame[0]!) > 0);
       void (async () => {
         for await (const list of lanes.control.source) for (const chunk of list) reader.push(chunk);
       })().catch(() => undefined);
@@ -82,7 +82,7 @@ describe('lanes of one link', () => {
       for (const lane of ['control', 'log'] as const) {
         equal(victim.transport.send(rogue.identity.peer, lane, Uint8Array.of(mark)), true, lane);
       }
-      await turnUntil(() => heard.includes(mark));
+      await turnUntil(() => received.includes(mark));
       ok(victim.transport.isLinked(rogue.identity.peer));
       await hangUp(connection);
       // Queued frames are dropped with the link, and senders are notified.

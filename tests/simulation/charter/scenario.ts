@@ -110,7 +110,7 @@ export function runCharter(
    * The change that a zone requests now. Random values are drawn first, because the request may be retried on a newer
    * charter.
    */
-  const wishOf = (zone: SimulatedZone, chance: SeededRandom): CharterEdit => {
+  const requestOf = (zone: SimulatedZone, chance: SeededRandom): CharterEdit => {
     const namespace = chance.float() < 0.5 ? 'blog' : 'shop';
     const [isGiver, isVoteChange] = [chance.float() < gives, chance.float() < voters];
     const target = pick(chance, NAMES)!;
@@ -156,9 +156,9 @@ export function runCharter(
       5_000 + own.integer(20_000),
       () => (3_000 + own.integer(20_000)) * pace,
       () => {
-        const wish = wishOf(zone, chance);
+        const desired = requestOf(zone, chance);
         // Occasionally the zone proposes only to complete changes that other zones left unfinished.
-        if (wish(zone.known()).ok || own.float() < 0.2) zone.change(wish);
+        if (desired(zone.known()).ok || own.float() < 0.2) zone.change(desired);
       },
     );
   }

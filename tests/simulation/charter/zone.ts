@@ -216,12 +216,12 @@ export function createSimulatedZone(parts: ZoneParts) {
       const facts = { self: name, charter, given: handoverRecord.read(log.view), isConfirmed };
       return homes.map(([one]) => one).filter((one) => homeRight(facts, one) === 'surely');
     },
-    change: (wish: CharterEdit): void => {
+    change: (desired: CharterEdit): void => {
       if (round !== undefined || isDead) return;
       const counter = (voteOf(log.view)?.promised.counter ?? 0) + 1 + random.integer(2);
       const ballot = { counter, id: `${name} ${tries++}` };
       const next = (base: Charter) => {
-        const made = nextCharter(base, wish);
+        const made = nextCharter(base, desired);
         return made.ok ? ok(flaw.next?.(made.value) ?? made.value) : made;
       };
       const [begun, step] = beginRound({ self: name, ballot, base: known(), next });

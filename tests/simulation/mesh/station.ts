@@ -33,7 +33,7 @@ const WAITING_MS = 5_000;
 /** Datagrams that a machine keeps for a process that does not read. */
 const UNREAD_LIMIT = 512;
 
-interface Wish {
+interface Desired {
   addresses: readonly string[];
   /** Whether the link is kept permanently. Otherwise it is dialled on demand. */
   isKept: boolean;
@@ -50,45 +50,45 @@ export function createStation(
   addresses: readonly string[],
   host: SimulatedPeer,
 ): Station {
-  const wishes = new Map<PeerId, Wish>();
+  const requests = new Map<PeerId, Desired>();
   const wires = new Map<PeerId, Wire>();
   let unread = 0;
 
   const nowMs = core.simulation.nowMs;
 
-  const dial = (to: PeerId, wish: Wish, delayMs: number): void => {
-    wish.timer?.cancel();
-    wish.timer = host.schedule(delayMs, () => {
-      if (wishes.get(to) !== wish || wires.has(to)) return;
+  const dial = (to: PeerId, desired: Desired, delayMs: number): void => {
+    desired.timer?.cancel();
+    desired.timer = host.schedule(delayMs, () => {
+      if (requests.get(to) !== desired || wires.has(to)) return;
       const target = core.find(to);
       const isThere =
         target?.handlers !== undefined &&
         core.canMeet(station, target) &&
-        wish.addresses.some((address) => target.transport.addresses().includes(address));
-      if (!isThere) return dialAgain(to, wish);
+        desired.addresses.some((address) => target.transport.addresses().includes(address));
+      if (!isThere) return dialAgain(to, desired);
       const untilMs = nowMs() + HANDSHAKE_LIMIT_MS;
-      wish.timer = host.schedule(HANDSHAKE_LIMIT_MS, () => {
-        if (!wires.has(to)) dialAgain(to, wish);
+      desired.timer = host.schedule(HANDSHAKE_LIMIT_MS, () => {
+        if (!wires.has(to)) dialAgain(to, desired);
       });
       // A frozen peer's machine accepts; its process answers when it runs again.
       target.host.schedule(0, () => {
-        const isWanted = wishes.get(to) === wish && !wires.has(to) && nowMs() < untilMs;
+        const isWanted = requests.get(to) === desired && !wires.has(to) && nowMs() < untilMs;
         if (!isWanted || host.status() === 'crashed' || target.handlers === undefined) return;
-        wish.backoffMs = REDIAL_FIRST_MS;
+        desired.backoffMs = REDIAL_FIRST_MS;
         core.linkUp(station, target);
       });
     });
   };
 
-  const dialAgain = (to: PeerId, wish: Wish): void => {
-    wish.waiting = wish.waiting.filter(({ untilMs }) => untilMs > nowMs());
-    if (!wish.isKept && wish.waiting.length === 0) {
-      wish.timer = undefined;
+  const dialAgain = (to: PeerId, desired: Desired): void => {
+    desired.waiting = desired.waiting.filter(({ untilMs }) => untilMs > nowMs());
+    if (!desired.isKept && desired.waiting.length === 0) {
+      desired.timer = undefined;
       return;
     }
-    const backoffMs = wish.backoffMs * (0.5 + host.random.float());
-    wish.backoffMs = Math.min(REDIAL_LONGEST_MS, wish.backoffMs * 2);
-    dial(to, wish, backoffMs);
+    const backoffMs = desired.backoffMs * (0.5 + host.random.float());
+    desired.backoffMs = Math.min(REDIAL_LONGEST_MS, desired.backoffMs * 2);
+    dial(to, desired, backoffMs);
   };
 
   const handshakeMs = (to: PeerId): number => {
@@ -100,10 +100,10 @@ export function createStation(
 
   const want = (to: PeerId, known: readonly string[], isKept: boolean): void => {
     if (to === peer) return;
-    let wish = wishes.get(to);
-    const wasKept = wish?.isKept === true;
-    if (wish === undefined) {
-      wish = {
+    let desired = requests.get(to);
+    const wasKept = desired?.isKept === true;
+    if (desired === undefined) {
+      desired = {
         addresses: known,
         isKept,
         waiting: [],
@@ -111,20 +111,20 @@ export function createStation(
         backoffMs: REDIAL_FIRST_MS,
         timer: undefined,
       };
-      wishes.set(to, wish);
+      requests.set(to, desired);
     }
-    wish.addresses = known;
-    wish.isKept = isKept;
-    if (isKept && wish.timer === undefined && !wires.has(to)) dial(to, wish, handshakeMs(to));
-    if (wasKept && !isKept) endUnused(to, wish);
+    desired.addresses = known;
+    desired.isKept = isKept;
+    if (isKept && desired.timer === undefined && !wires.has(to)) dial(to, desired, handshakeMs(to));
+    if (wasKept && !isKept) endUnused(to, desired);
   };
 
-  const endUnused = (to: PeerId, wish: Wish): void => {
+  const endUnused = (to: PeerId, desired: Desired): void => {
     host.schedule(UNUSED_MS, () => {
       const wire = wires.get(to);
-      if (wishes.get(to) !== wish || wish.isKept || wire === undefined) return;
-      if (nowMs() - wish.usedMs >= UNUSED_MS) core.linkDown(station, wire.to);
-      else endUnused(to, wish);
+      if (requests.get(to) !== desired || desired.isKept || wire === undefined) return;
+      if (nowMs() - desired.usedMs >= UNUSED_MS) core.linkDown(station, wire.to);
+      else endUnused(to, desired);
     });
   };
 
@@ -139,15 +139,15 @@ export function createStation(
     return true;
   };
 
-  const onUp = (to: PeerId, wish: Wish): void => {
-    wish.timer?.cancel();
-    wish.timer = undefined;
-    const { waiting } = wish;
-    wish.waiting = [];
-    wish.usedMs = nowMs();
+  const onUp = (to: PeerId, desired: Desired): void => {
+    desired.timer?.cancel();
+    desired.timer = undefined;
+    const { waiting } = desired;
+    desired.waiting = [];
+    desired.usedMs = nowMs();
     const wire = wires.get(to);
     if (wire !== undefined) for (const { lane, frame } of waiting) carry(wire, lane, frame);
-    if (!wish.isKept) endUnused(to, wish);
+    if (!desired.isKept) endUnused(to, desired);
   };
 
   const reportOf = (to: PeerId): LinkReport => {
@@ -163,8 +163,8 @@ export function createStation(
 
   const forget = (): void => {
     station.handlers = undefined;
-    for (const wish of wishes.values()) wish.timer?.cancel();
-    wishes.clear();
+    for (const desired of requests.values()) desired.timer?.cancel();
+    requests.clear();
   };
 
   const transport: Transport = {
@@ -182,21 +182,22 @@ export function createStation(
     connect: (to, known) => want(to, known, true),
     reach: (to, known) => want(to, known, false),
     disconnect: (to) => {
-      wishes.get(to)?.timer?.cancel();
-      wishes.delete(to);
+      requests.get(to)?.timer?.cancel();
+      requests.delete(to);
       const wire = wires.get(to);
       if (wire !== undefined) core.linkDown(station, wire.to);
     },
     isLinked: (to) => wires.has(to),
     send: (to, lane, frame) => {
       const at = lanes.indexOf(lane);
-      const wish = wishes.get(to);
-      if (wish !== undefined) wish.usedMs = nowMs();
+      const desired = requests.get(to);
+      if (desired !== undefined) desired.usedMs = nowMs();
       const wire = wires.get(to);
       if (wire !== undefined) return carry(wire, at, frame);
-      if (wish === undefined || wish.isKept || wish.waiting.length >= WAITING_LIMIT) return false;
-      wish.waiting.push({ lane: at, frame, untilMs: nowMs() + WAITING_MS });
-      if (wish.timer === undefined) dial(to, wish, handshakeMs(to));
+      if (desired === undefined || desired.isKept || desired.waiting.length >= WAITING_LIMIT)
+        return false;
+      desired.waiting.push({ lane: at, frame, untilMs: nowMs() + WAITING_MS });
+      if (desired.timer === undefined) dial(to, desired, handshakeMs(to));
       return true;
     },
     sendDatagram: (to, bytes) => {
@@ -210,7 +211,7 @@ export function createStation(
     publish: (topic, data) => core.publish(station, topic, data),
     open: () =>
       Promise.resolve(failed(new SkeinError('unsupported', 'no byte streams in a mesh network'))),
-    links: () => [...wishes.keys()].sort().map(reportOf),
+    links: () => [...requests.keys()].sort().map(reportOf),
   };
 
   const station: Station = {
@@ -225,10 +226,10 @@ export function createStation(
     linkChanged: (to, up, delayMs) => {
       host.schedule(delayMs, () => {
         station.handlers?.link(to, up ? 'up' : 'lost');
-        const wish = wishes.get(to);
-        if (wish === undefined) return;
-        if (up) onUp(to, wish);
-        else if (wish.isKept) dial(to, wish, REDIAL_FIRST_MS * host.random.float());
+        const desired = requests.get(to);
+        if (desired === undefined) return;
+        if (up) onUp(to, desired);
+        else if (desired.isKept) dial(to, desired, REDIAL_FIRST_MS * host.random.float());
       });
     },
     takeDatagram: (from, bytes, delayMs) => {

@@ -118,10 +118,10 @@ export function createWatchers(
     judgeAll: () => {
       const history = createTrueHistory(state.changes, state.beginning());
       for (const { range, recorder } of roamers) {
-        const record = { range, heard: recorder.heard, completeUpTo: state.newest() };
+        const record = { range, received: recorder.received, completeUpTo: state.newest() };
         for (const { sentence } of checkWatch(history, record)) judge.say('watches', sentence);
       }
     },
-    events: () => roamers.reduce((sum, { recorder }) => sum + recorder.heard.length, 0),
+    events: () => roamers.reduce((sum, { recorder }) => sum + recorder.received.length, 0),
   };
 }

@@ -33,7 +33,7 @@ export function watchZones(zones: TiedZones, judge: Judge<ZoneCheck>): void {
   const charters = new Map<string, string>();
   for (const [zone, cluster] of zones.zones) {
     cluster.onUp(({ name }, { store, objects }) => {
-      const look = (): void => {
+      const inspect = (): void => {
         const text = store.view.get(charterKey)?.value;
         if (text === undefined) return;
         const { epoch, version } = JSON.parse(text) as Charter;
@@ -44,7 +44,7 @@ export function watchZones(zones: TiedZones, judge: Judge<ZoneCheck>): void {
         }
       };
       store.watch(charterKey, `${charterKey}\0`, store.view.revision(), {
-        events: look,
+        events: inspect,
         ended: () => undefined,
       });
       objects.view.watch(FOLLOWED, ({ kind, key, object }) => {

@@ -114,11 +114,11 @@ export async function runZones(options: ZonesOptions): Promise<ZonesRun> {
 
   const healedAtMs = simulation.nowMs();
   let left: readonly string[] = [];
-  let lookAtMs = 0;
+  let checkAtMs = 0;
   const isHealed = await simulation.run({
     until: () => {
-      if (simulation.nowMs() < lookAtMs) return false;
-      lookAtMs = simulation.nowMs() + 1_000;
+      if (simulation.nowMs() < checkAtMs) return false;
+      checkAtMs = simulation.nowMs() + 1_000;
       left = unmetOf(zones, DEPLOYMENTS);
       return left.length === 0;
     },

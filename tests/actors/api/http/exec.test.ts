@@ -175,8 +175,8 @@ describe('a command in a pod', () => {
       mock.timers.reset();
     }
     socket.send(frame(CHANNEL.stdin, 'still here'));
-    const heard = once(command.stdin, 'data').then(String);
-    assert.equal(await Promise.race([heard, command.killed]), 'still here');
+    const received = once(command.stdin, 'data').then(String);
+    assert.equal(await Promise.race([received, command.killed]), 'still here');
     socket.terminate();
   });
 

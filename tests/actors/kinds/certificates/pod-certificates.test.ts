@@ -80,17 +80,20 @@ describe('a PodCertificateRequest', () => {
 });
 
 describe('a projected volume', () => {
-  const wish = { signerName: SIGNER, keyType: 'ED25519', keyPath: 'key' };
+  const desired = { signerName: SIGNER, keyType: 'ED25519', keyPath: 'key' };
   const cases: readonly (readonly [object, RegExp])[] = [
-    [{ podCertificate: wish }, /^$/],
+    [{ podCertificate: desired }, /^$/],
     [{ podCertificate: {} }, /signerName: Required value/],
     [{ clusterTrustBundle: { name: 'a' } }, /path: Required value/],
-    [{ podCertificate: { ...wish, maxExpirationSeconds: 3_599 } }, /must be >= 3600/],
-    [{ podCertificate: { ...wish, maxExpirationSeconds: 7_862_401 } }, /must be <= 7862400/],
-    [{ podCertificate: { ...wish, keyType: 'DSA' } }, /keyType: Unsupported value/],
-    [{ podCertificate: { ...wish, keyPath: '' } }, /at least one of/],
-    [{ podCertificate: { ...wish, certificateChainPath: 'key' } }, /conflicting duplicate paths/],
-    [{ podCertificate: { ...wish, userAnnotations: { a: 'b' } } }, /domain-prefixed/],
+    [{ podCertificate: { ...desired, maxExpirationSeconds: 3_599 } }, /must be >= 3600/],
+    [{ podCertificate: { ...desired, maxExpirationSeconds: 7_862_401 } }, /must be <= 7862400/],
+    [{ podCertificate: { ...desired, keyType: 'DSA' } }, /keyType: Unsupported value/],
+    [{ podCertificate: { ...desired, keyPath: '' } }, /at least one of/],
+    [
+      { podCertificate: { ...desired, certificateChainPath: 'key' } },
+      /conflicting duplicate paths/,
+    ],
+    [{ podCertificate: { ...desired, userAnnotations: { a: 'b' } } }, /domain-prefixed/],
     [{ clusterTrustBundle: { name: 'example.com:pods:a', path: 'ca' } }, /^$/],
     [{ clusterTrustBundle: { path: 'ca' } }, /either name or signerName/],
     [{ clusterTrustBundle: { name: 'a', signerName: SIGNER, path: 'ca' } }, /only one of/],

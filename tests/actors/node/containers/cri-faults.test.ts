@@ -104,8 +104,8 @@ describe('the cri driver with a failing engine', function () {
     assert.equal(refusal(await images.pull('No Such Name', undefined)), 'invalid');
     const pod = podConfig();
     valueOf(await driver.runPod(pod));
-    const unheard = containerConfig(pod, ['true'], { image: 'sha256:'.padEnd(71, '0') });
-    assert.equal((await driver.createContainer(unheard)).ok, false);
+    const unreceived = containerConfig(pod, ['true'], { image: 'sha256:'.padEnd(71, '0') });
+    assert.equal((await driver.createContainer(unreceived)).ok, false);
   });
 
   it('gives up a pull whose registry goes away in the middle, and succeeds when it is back', async () => {
@@ -270,13 +270,13 @@ async function startFront(
   const server = createServer((asked, reply) => {
     const { method, url, headers } = asked;
     const { authorization: _, ...others } = headers;
-    answer(asked, reply, (heard) => {
+    answer(asked, reply, (received) => {
       const passed = request(
         `http://${registry}${url}`,
         { method, headers: others },
         (answered) => {
           reply.writeHead(answered.statusCode!, answered.headers);
-          heard(answered);
+          received(answered);
         },
       );
       // A registry that goes meanwhile cuts this off too.
@@ -296,7 +296,7 @@ async function startFront(
   };
 }
 
-type Pass = (heard: (answered: IncomingMessage) => void) => void;
+type Pass = (received: (answered: IncomingMessage) => void) => void;
 
 interface TearingRegistry extends Front {
   readonly cuts: () => number;

@@ -149,7 +149,7 @@ describe('a keeper', function () {
     const env = { PATH: process.env['PATH'], [INSTANCE_VARIABLE]: `${uid}/main_0` };
     const child = spawn('sh', [script], { env, stdio: 'ignore' });
     try {
-      for (let look = 0; look < 50; look++) {
+      for (let inspect = 0; inspect < 50; inspect++) {
         assert.deepEqual(await markedProcesses(`${uid}/`), [child.pid]);
       }
     } finally {

@@ -18,7 +18,7 @@ const HOST = '127.0.0.1';
 const prober = createNodeProber({
   exec: async () => failed(new SkeinError('unsupported', 'not here')),
 });
-const look = (target: ProbeTarget): Promise<ProbeOutcome> =>
+const inspect = (target: ProbeTarget): Promise<ProbeOutcome> =>
   prober.probe(target, new AbortController().signal);
 
 describe('probes by http', () => {
@@ -39,7 +39,7 @@ describe('probes by http', () => {
         ['Accept', ''],
       ] as const;
       const target = { type: 'http', isTls: false, host: HOST, port, path, headers } as const;
-      return look({ ...target, timeoutMs: 5_000, ...more } as ProbeTarget);
+      return inspect({ ...target, timeoutMs: 5_000, ...more } as ProbeTarget);
     };
     assert.equal(await ask('/200'), undefined);
     assert.equal(await ask('/404'), 'HTTP probe failed with statuscode: 404');
@@ -68,9 +68,9 @@ describe('a hook by https', () => {
       ['X-Sent', 'yes'],
     ] as const;
     const target = { type: 'http', isTls: true, host: HOST, port, path: '/', headers } as const;
-    const probed = await look({ ...target, timeoutMs: 5_000 });
+    const probed = await inspect({ ...target, timeoutMs: 5_000 });
     assert.ok(typeof probed === 'string' && probed.includes('wrong version number'));
-    assert.deepEqual(await look({ ...target, timeoutMs: 5_000, isHook: true }), {
+    assert.deepEqual(await inspect({ ...target, timeoutMs: 5_000, isHook: true }), {
       warning: `request to HTTPS lifecycle hook ${HOST}:${port} got HTTP response, retry with HTTP succeeded`,
     });
     assert.deepEqual(
@@ -103,7 +103,7 @@ describe('redirects of a probe by http', () => {
     const headers = [['Host', 'shop.example']] as const;
     const target = { type: 'http', isTls: false, host: HOST, port, headers } as const;
     const ask = (path: string): Promise<ProbeOutcome> =>
-      look({ ...target, path, timeoutMs: 5_000 });
+      inspect({ ...target, path, timeoutMs: 5_000 });
     assert.equal(await ask(to('/well')), undefined);
     assert.deepEqual(seen, [`shop.example ${to('/well')}`, 'shop.example /well']);
     assert.equal(
@@ -117,7 +117,7 @@ describe('redirects of a probe by http', () => {
     const { port, server, seen } = await serve();
     const target = { type: 'http', isTls: false, host: HOST, port, headers: [] } as const;
     const ask = (path: string): Promise<ProbeOutcome> =>
-      look({ ...target, path, timeoutMs: 5_000 });
+      inspect({ ...target, path, timeoutMs: 5_000 });
     const warning = 'Probe terminated redirects, Response body: moved';
     assert.deepEqual(await ask(to('http://other.example/ill')), { warning });
     assert.deepEqual(await ask('/moved'), { warning });
@@ -140,7 +140,7 @@ describe('redirects of a probe by http', () => {
       path: '/',
       headers: [],
     } as const;
-    assert.equal(await look({ ...target, timeoutMs: 5_000 }), 'stopped after 10 redirects');
+    assert.equal(await inspect({ ...target, timeoutMs: 5_000 }), 'stopped after 10 redirects');
     server.close();
   });
 });
@@ -171,7 +171,7 @@ describe('probes by grpc', () => {
     });
   }
   const ask = async (port: number, service: string): Promise<string | undefined> => {
-    const outcome = await look({ type: 'grpc', host: HOST, port, service, timeoutMs: 5_000 });
+    const outcome = await inspect({ type: 'grpc', host: HOST, port, service, timeoutMs: 5_000 });
     return typeof outcome === 'object' ? Object.values(outcome).join() : outcome;
   };
 

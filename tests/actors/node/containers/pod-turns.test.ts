@@ -88,8 +88,8 @@ describe('the containers of a pod', () => {
   it('are ready after a probe that only warns, and an Event reports the warning', () => {
     const readinessProbe = { exec: { command: ['x'] }, periodSeconds: 1 };
     const pod = scriptedPod({ containers: [named('main', { readinessProbe })] }, {}, false);
-    const look = { type: 'probed', name: 'main', kind: 'readiness', id: 'main-0' } as const;
-    pod.tell({ ...look, outcome: { warning: 'it moved' } });
+    const inspect = { type: 'probed', name: 'main', kind: 'readiness', id: 'main-0' } as const;
+    pod.tell({ ...inspect, outcome: { warning: 'it moved' } });
     assert.equal(pod.pod().status?.containerStatuses?.[0]?.ready, true);
     assert.ok(pod.events().includes('ProbeWarning: Readiness probe warning: it moved'));
   });

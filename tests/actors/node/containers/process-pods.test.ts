@@ -163,13 +163,13 @@ describe('processes of pods', () => {
   it('are probed by http, tcp and exec', async () => {
     const prober = createNodeProber(harness.driver());
     const { signal } = new AbortController();
-    const look = async (target: ProbeTarget): Promise<string | undefined> => {
+    const inspect = async (target: ProbeTarget): Promise<string | undefined> => {
       const outcome = await prober.probe(target, signal);
       return typeof outcome === 'object' ? Object.values(outcome).join() : outcome;
     };
     const { id } = await start(['sleep', '1000']);
     const exec = (command: readonly string[], timeoutMs = HANG_MS): Promise<string | undefined> =>
-      look({ type: 'exec', containerId: id, command, timeoutMs });
+      inspect({ type: 'exec', containerId: id, command, timeoutMs });
     assert.equal(await exec(['true']), undefined);
     assert.equal(await exec(['sh', '-c', 'echo oh no; exit 4']), 'command exited with 4: oh no');
     assert.match((await exec(['sleep', '1000'], 50)) ?? '', /no answer within 50 ms/);
@@ -183,13 +183,13 @@ describe('processes of pods', () => {
     const { port } = server.address() as AddressInfo;
     const place = { host: '127.0.0.1', port };
     const http = (path: string, timeoutMs = HANG_MS): Promise<string | undefined> =>
-      look({ type: 'http', isTls: false, ...place, path, headers: [['X-A', 'b']], timeoutMs });
+      inspect({ type: 'http', isTls: false, ...place, path, headers: [['X-A', 'b']], timeoutMs });
     assert.equal(await http('/200'), undefined);
     assert.match((await http('/301')) ?? '', /^Probe terminated redirects/);
     assert.match((await http('/503')) ?? '', /statuscode: 503/);
     assert.match((await http('/silent', 200)) ?? '', /no answer within 200 ms/);
     const tcp = (): Promise<string | undefined> =>
-      look({ type: 'tcp', ...place, timeoutMs: HANG_MS });
+      inspect({ type: 'tcp', ...place, timeoutMs: HANG_MS });
     assert.equal(await tcp(), undefined);
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));

@@ -162,12 +162,12 @@ export function describeVolumes({ makeDriver, image }: VolumesSetting): () => Vo
     const waits = 'MountVolume.SetUp failed for volume "late" : configmap "late" not found';
     const { view } = peer.objects;
     await new Promise<void>((resolve) => {
-      const look = (): void => {
+      const inspect = (): void => {
         const said = view.list('Event').find(({ message }) => message === waits);
         if (said?.reason === 'FailedMount') resolve();
       };
-      view.watch(['Event'], look);
-      look();
+      view.watch(['Event'], inspect);
+      inspect();
     });
     await put('ConfigMap', { metadata: { name: 'late' }, data: { a: '1' } });
     const waiting = () => pod()?.status?.containerStatuses?.[0]?.state?.waiting;

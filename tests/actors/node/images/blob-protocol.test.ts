@@ -20,11 +20,11 @@ describe('a peer that is asked for a blob', () => {
   it('reports an error when its lookup fails, so that the next source is tried', async () => {
     const clock = createTestClock();
     const { giving, ask } = peers();
-    const look = async () => {
+    const inspect = async () => {
       throw new Error('no space left on device');
     };
     giving.handleStream(BLOB_PROTOCOL, (_peer, header, stream) => {
-      void serveBlob(stream, header, look, clock);
+      void serveBlob(stream, header, inspect, clock);
     });
     const given = await ask(clock);
     assert.match(given.ok ? '' : given.error.message, /no space left/);

@@ -88,8 +88,8 @@ describe('an image for ten machines', () => {
   /** Pulls as an engine does: the manifest first, then all of its blobs at once. */
   const pull = async (desk: PullServer): Promise<void> => {
     const location = { registry: 'registry.test', repository: 'app', mirrors: [url] };
-    const wish = { digest: digestOf(manifest), location, isRegistryAway: false };
-    const { name, credentials, close } = desk.open(wish);
+    const desired = { digest: digestOf(manifest), location, isRegistryAway: false };
+    const { name, credentials, close } = desk.open(desired);
     const { username, password } = credentials;
     const authorization = `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
     const get = async (kind: string, digest: string): Promise<void> => {

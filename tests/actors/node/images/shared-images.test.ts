@@ -71,8 +71,8 @@ function worldOf(world: World) {
     server: {
       address: '127.0.0.1:7478',
       complete: async () => ok(undefined),
-      open: (wish) => {
-        pulls.push(wish);
+      open: (desired) => {
+        pulls.push(desired);
         return {
           name: 'from peers',
           credentials: SECRET,

@@ -65,7 +65,7 @@ describe('HAProxy in front of Gateways', function () {
     };
   const add = (service: string, server: Server) => scene.pod(service, server as never);
   /** Who answers at a port, and with which certificate. */
-  const heardAt = (port: number, servername?: string): Promise<string> =>
+  const receivedAt = (port: number, servername?: string): Promise<string> =>
     new Promise((settle) => {
       const at = { host: '127.0.0.1', port };
       const socket =
@@ -124,8 +124,8 @@ describe('HAProxy in front of Gateways', function () {
       }),
       tlsSecret('web', await issue('web.pod.org')),
     );
-    assert.equal(await heardAt(scene.httpsPort, 'x.y.pod.org'), 'passed pod.org');
-    assert.equal(await heardAt(scene.httpsPort, 'opened.org'), 'opened opened.org');
+    assert.equal(await receivedAt(scene.httpsPort, 'x.y.pod.org'), 'passed pod.org');
+    assert.equal(await receivedAt(scene.httpsPort, 'opened.org'), 'opened opened.org');
     // A host of an Ingress goes before the wildcard.
     for (const [host, name] of Object.entries({ 'web.pod.org': 'a', 'x.org': 'b' })) {
       const told = JSON.parse((await scene.ask(`https://${host}/`)).body) as {
@@ -168,7 +168,7 @@ describe('HAProxy in front of Gateways', function () {
     assert.deepEqual(await Promise.all(['x.org', 'w.y.org', 'z.org'].map(nameAt)), ['a', 'b', 'c']);
     // A star of an Ingress stands for one label.
     for (const host of ['v.w.y.org', 'free.org']) {
-      assert.equal(await heardAt(scene.httpsPort, host), 'passed pod');
+      assert.equal(await receivedAt(scene.httpsPort, host), 'passed pod');
     }
     scene.endPod(pod);
   });
@@ -187,8 +187,8 @@ describe('HAProxy in front of Gateways', function () {
         rules: [{ backendRefs: [to('plain')] }],
       }),
     );
-    assert.equal(await heardAt(port), 'tcp');
-    assert.equal(await heardAt(other), 'closed');
+    assert.equal(await receivedAt(port), 'tcp');
+    assert.equal(await receivedAt(other), 'closed');
     scene.endPod(pod);
   });
 

@@ -10,8 +10,8 @@ import {
 import { createSeededRandom } from '../../../../runtime/index.ts';
 
 const on = (...networks: readonly string[]) => networks.map((network) => ({ network, at: 'eth0' }));
-const choose = (wish: RangeRequest, ...used: readonly string[]) =>
-  chooseRanges(wish, on(...used), createSeededRandom(1));
+const choose = (desired: RangeRequest, ...used: readonly string[]) =>
+  chooseRanges(desired, on(...used), createSeededRandom(1));
 
 describe('the ranges of a new zone', () => {
   const chosen: readonly (readonly [string, readonly string[], string, string])[] = [
@@ -63,9 +63,9 @@ describe('the ranges of a new zone', () => {
       /--service-range 10\.192\.0\.0\/12 .* from 10\.200\.0\.0\/24 \(eth0\): .* such as 10\.96\.0\.0\/12/,
     ],
   ];
-  for (const [wish, why] of refused) {
-    it(`are not ${Object.values(wish).join(' with ')}`, () => {
-      assert.throws(() => choose(wish, '10.200.0.0/24'), why);
+  for (const [desired, why] of refused) {
+    it(`are not ${Object.values(desired).join(' with ')}`, () => {
+      assert.throws(() => choose(desired, '10.200.0.0/24'), why);
     });
   }
 });

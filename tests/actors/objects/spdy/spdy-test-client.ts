@@ -49,7 +49,7 @@ export function createSpdyClient(wire: Duplex): SpdyTestClient {
   };
   wire.on('data', (chunk: Buffer) => {
     for (const frame of decoder.push(chunk)) take(frame);
-    for (const look of waiting.splice(0)) look();
+    for (const inspect of waiting.splice(0)) inspect();
   });
   const closed = new Promise<void>((resolve) => wire.once('close', resolve));
   wire.on('error', () => undefined);

@@ -43,7 +43,7 @@ describe('a peer that ignored an engine because of a warning, as an earlier rele
 
   /** Starts with what that release wrote, and again without a flag. */
   const start = async (
-    wishes: Pick<HostOptions, 'drivers'>,
+    requests: Pick<HostOptions, 'drivers'>,
     prepare: (driver: ContainerDriver) => Promise<unknown> = async () => undefined,
   ): Promise<readonly string[]> => {
     const at = (name: string): string => join(engine.directory, name);
@@ -54,7 +54,7 @@ describe('a peer that ignored an engine because of a warning, as an earlier rele
     await prepare(before);
     await before.close();
     writeFileSync(paths.drivers, '{"drivers":["process"]}\n');
-    await hostDrivers({ ...wishes, log }, place);
+    await hostDrivers({ ...requests, log }, place);
     const { names, create } = await hostDrivers({ log }, place);
     const driver = create(undefined);
     if (driver.name === 'process') await removeLeftPods(driver, log);
@@ -122,12 +122,12 @@ describe('a peer on a machine with a container engine', () => {
 
   const choose = (
     peer: string,
-    wishes: Pick<HostOptions, 'drivers' | 'criSocket'>,
+    requests: Pick<HostOptions, 'drivers' | 'criSocket'>,
   ): Promise<HostDrivers> => {
     const at = (name: string): string => join(machine.directory, peer, name);
     const paths = { pods: at('pods'), engine: at('engine'), drivers: at('drivers.json') };
     const place = { peer, paths, address: machine.address };
-    return hostDrivers({ ...wishes, log: createRingLogger(createSystemClock()) }, place);
+    return hostDrivers({ ...requests, log: createRingLogger(createSystemClock()) }, place);
   };
 
   it('runs its pods there, and keeps them although the engine is down when it restarts', async () => {

@@ -42,17 +42,17 @@ describe('two machines with one identity', () => {
   };
 
   it('learn of each other through a peer that both are linked to', async () => {
-    const heard: string[] = [];
+    const received: string[] = [];
     const third = await startPeer(authority);
     const contact = [{ peer: third.identity.peer, addresses: third.transport.addresses() }];
-    const selfElsewhere = (addresses: readonly string[]): void => void heard.push(...addresses);
+    const selfElsewhere = (addresses: readonly string[]): void => void received.push(...addresses);
     const first = await startPeer(authority, { identity, peers: contact, selfElsewhere });
     peers.push(third, first);
     await eventually(() => third.transport.isLinked(identity.peer), 'a link to the first');
     const second = await startPeer(authority, { identity, peers: contact, selfElsewhere });
     peers.push(second);
     const known = [first, second].flatMap(({ transport }) => transport.addresses());
-    await eventually(() => heard.some((address) => known.includes(address)), 'one of them told');
+    await eventually(() => received.some((address) => known.includes(address)), 'one of them told');
   });
 
   it('are reported with the remedy, and the one that started later exits', async () => {

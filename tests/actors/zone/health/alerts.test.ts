@@ -34,7 +34,7 @@ const phone: AlertReceiver = {
 
 interface Watched {
   readonly cluster: Cluster;
-  readonly heard: AlertNotification[];
+  readonly received: AlertNotification[];
   readonly world: { isAway: boolean; retryAfterMs?: number; found: Findings };
   /** How many messages say this. */
   readonly timesTold: (words: string) => number;
@@ -46,7 +46,7 @@ async function watched(
   isBroken: (pod: Pod) => boolean = () => false,
   withStore = (store: Store): Store => store,
 ): Promise<Watched> {
-  const heard: AlertNotification[] = [];
+  const received: AlertNotification[] = [];
   const world: Watched['world'] = { isAway: false, found: { findings: [], absent: [] } };
   const cluster = await createCluster(seed, names, {
     isBroken,
@@ -59,7 +59,7 @@ async function watched(
                 retryAfterMs: world.retryAfterMs ?? 0,
               }),
             );
-          if (notice !== undefined) heard.push(notice);
+          if (notice !== undefined) received.push(notice);
           return ok(undefined);
         },
         source: () => ({ cluster: 'office', dashboard: 'https://one.test/ui/' }),
@@ -69,8 +69,8 @@ async function watched(
   });
   await cluster.create('AlertReceiver', phone);
   const timesTold = (words: string): number =>
-    heard.filter(({ title, text }) => `${title}\n${text}`.includes(words)).length;
-  return { cluster, heard, world, timesTold };
+    received.filter(({ title, text }) => `${title}\n${text}`.includes(words)).length;
+  return { cluster, received, world, timesTold };
 }
 
 const holderOf = ({ memory }: Cluster): string =>
@@ -78,19 +78,25 @@ const holderOf = ({ memory }: Cluster): string =>
 
 describe('alerts', () => {
   it('report a lost machine once, even when the notifying peer is lost, and report its return', async () => {
-    const { cluster, heard, timesTold } = await watched(1, ['one', 'two', 'three', 'four', 'five']);
+    const { cluster, received, timesTold } = await watched(1, [
+      'one',
+      'two',
+      'three',
+      'four',
+      'five',
+    ]);
     await cluster.create('Deployment', testDeployment('web', 6));
     await cluster.create('Service', testService('web'));
     await cluster.until('all run', () => cluster.readyPods().length === 6);
     const lost = ['five', 'four', 'three'].find((name) => name !== holderOf(cluster))!;
     cluster.setMember(lost, 'dead');
     await cluster.run(75 * SECOND);
-    assert.equal(heard.length, 0);
+    assert.equal(received.length, 0);
     const teller = holderOf(cluster);
     if (teller !== 'one') cluster.kill(teller);
     await cluster.until('it is told', () => timesTold(`Machine ${lost} is lost`) > 0, 3 * MINUTE);
-    assert.match(heard[0]!.title, /^\[office\] Machine \w+ is lost/);
-    assert.match(heard[0]!.text, /To do: Start the machine or its peer/);
+    assert.match(received[0]!.title, /^\[office\] Machine \w+ is lost/);
+    assert.match(received[0]!.text, /To do: Start the machine or its peer/);
     await cluster.run(5 * MINUTE);
     cluster.setMember(lost, 'alive');
     await cluster.until('its return is told', () => timesTold('Over: Machine') > 0, 10 * MINUTE);
@@ -99,7 +105,7 @@ describe('alerts', () => {
   });
 
   it('are repeated to an Alertmanager each minute without a write, and for five minutes once resolved', async () => {
-    const { cluster, heard, world } = await watched(2, ['one', 'two'], () => true);
+    const { cluster, received, world } = await watched(2, ['one', 'two'], () => true);
     await cluster.change('AlertReceiver', 'phone', (old) => ({
       ...old,
       spec: { ...old.spec, type: 'alertmanager' },
@@ -107,9 +113,9 @@ describe('alerts', () => {
     await cluster.create('Deployment', testDeployment('broken', 1));
     await cluster.run(14 * MINUTE);
     const during = async (minutes: number): Promise<readonly AlertNotification[]> => {
-      heard.length = 0;
+      received.length = 0;
       await cluster.run(minutes * MINUTE);
-      return heard;
+      return received;
     };
     const records = () => cluster.memory.view.range(alertsPrefix, alertsEnd).kvs;
     const before = records();
@@ -128,30 +134,30 @@ describe('alerts', () => {
   });
 
   it('report a workload that lacks pods, once for all of its pods', async () => {
-    const { cluster, heard } = await watched(2, ['one', 'two'], (pod) =>
+    const { cluster, received } = await watched(2, ['one', 'two'], (pod) =>
       pod.metadata!.name!.startsWith('broken'),
     );
     await cluster.create('Deployment', testDeployment('broken', 3));
     await cluster.create('Service', testService('broken'));
     await cluster.run(9 * MINUTE);
-    assert.equal(heard.length, 0);
+    assert.equal(received.length, 0);
     await cluster.run(5 * MINUTE);
-    const titles = heard.map(({ title }) => title);
+    const titles = received.map(({ title }) => title);
     assert.deepEqual(titles, ['[office] Deployment default/broken has 0 of 3 pods ready']);
-    assert.match(heard[0]!.text, /Service default\/broken has no ready endpoints/);
+    assert.match(received[0]!.text, /Service default\/broken has no ready endpoints/);
     await cluster.change('Deployment', 'broken', (old) => ({
       ...old,
       spec: { ...old.spec!, replicas: 0 },
     }));
     await cluster.run(4 * MINUTE);
     assert.deepEqual(
-      heard.slice(1).map(({ title, isOver }) => [title, isOver]),
+      received.slice(1).map(({ title, isOver }) => [title, isOver]),
       [['[office] Over: Deployment default/broken has 0 of 3 pods ready', true]],
     );
   });
 
   it('do not fire during rollouts, drains and peer restarts', async () => {
-    const { cluster, heard } = await watched(3, ['one', 'two', 'three']);
+    const { cluster, received } = await watched(3, ['one', 'two', 'three']);
     await cluster.create('Deployment', testDeployment('web', 4));
     await cluster.create(
       'Deployment',
@@ -184,13 +190,13 @@ describe('alerts', () => {
       'the log grows although nothing happens',
     );
     assert.deepEqual(
-      heard.map(({ title }) => title),
+      received.map(({ title }) => title),
       [],
     );
   });
 
   it('do not fire when a Deployment that has long been healthy is scaled up', async () => {
-    const { cluster, heard } = await watched(9, ['one', 'two']);
+    const { cluster, received } = await watched(9, ['one', 'two']);
     await cluster.create('Deployment', testDeployment('web', 1));
     await cluster.run(15 * MINUTE);
     const records = () => cluster.memory.view.range(alertsPrefix, alertsEnd).kvs.length;
@@ -199,11 +205,11 @@ describe('alerts', () => {
       spec: { ...old.spec!, replicas: 2 },
     }));
     await cluster.run(MINUTE);
-    assert.deepEqual([heard, records()], [[], 0]);
+    assert.deepEqual([received, records()], [[], 0]);
   });
 
   it('quote the last log lines of a crashing container, without terminal control characters', async () => {
-    const { cluster, heard } = await watched(5, ['one', 'two'], () => true);
+    const { cluster, received } = await watched(5, ['one', 'two'], () => true);
     const nowMs = cluster.eye().simulated.clock.wallMs();
     const [startedAt, finishedAt] = [timestamp(nowMs - 5 * SECOND), timestamp(nowMs)];
     const ended = { exitCode: 3, startedAt, finishedAt };
@@ -220,10 +226,10 @@ describe('alerts', () => {
         containerStatuses: [{ ...main, lastState: { terminated: ended } }],
       },
     }));
-    await cluster.until('it is told', () => heard.length > 0, 2 * MINUTE);
-    assert.equal(heard[0]!.title, '[office] Pod default/shop keeps crashing on one');
+    await cluster.until('it is told', () => received.length > 0, 2 * MINUTE);
+    assert.equal(received[0]!.title, '[office] Pod default/shop keeps crashing on one');
     assert.match(
-      heard[0]!.text,
+      received[0]!.text,
       /exited with code 3.*\nLast log lines:\n> first\n> no {2}database\n/,
     );
   });
@@ -278,7 +284,7 @@ describe('alerts', () => {
   });
 
   it('wait for an unreachable receiver, report that in its status, and then send only what still fires', async () => {
-    const { cluster, heard, world } = await watched(4, ['one', 'two']);
+    const { cluster, received, world } = await watched(4, ['one', 'two']);
     const reached = () =>
       cluster.eye().objects.view.get('AlertReceiver', '', 'phone')?.status?.conditions?.[0];
     const finding = {
@@ -301,7 +307,7 @@ describe('alerts', () => {
     world.isAway = false;
     await cluster.until('it is reached', () => reached()?.status === 'True', 15 * MINUTE);
     assert.deepEqual(
-      heard.map(({ title }) => title),
+      received.map(({ title }) => title),
       ['[office] Webhook a fails'],
     );
   });

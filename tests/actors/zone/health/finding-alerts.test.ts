@@ -25,7 +25,7 @@ function log() {
   let seen = seenBefore(firing);
   return {
     newHolder: () => void (seen = seenBefore(firing)),
-    look: (nowMs: number, findings: readonly CheckResult[], absent: readonly string[] = []) => {
+    inspect: (nowMs: number, findings: readonly CheckResult[], absent: readonly string[] = []) => {
       seen = seenAfter(seen, { findings, absent }, firing, nowMs);
       for (const one of findingWrites(seen, firing, nowMs)) {
         const id = one.type === 'range' ? '' : one.key.slice(firingPrefix.length);
@@ -40,28 +40,28 @@ function log() {
 
 describe('findings of the doctor', () => {
   it('become alerts once they have lasted, whichever peer checks', () => {
-    const { look, nextMs, newHolder } = log();
+    const { inspect, nextMs, newHolder } = log();
     const told = 'warning: The container engine of a does not answer';
-    assert.deepEqual(look(0, [engine('a')]), []);
+    assert.deepEqual(inspect(0, [engine('a')]), []);
     assert.equal(nextMs(0), 5 * MINUTE);
-    assert.deepEqual(look(5 * MINUTE, [engine('a')]), [told]);
+    assert.deepEqual(inspect(5 * MINUTE, [engine('a')]), [told]);
     newHolder();
-    assert.deepEqual(look(6 * MINUTE, []), [told]);
-    assert.deepEqual(look(11 * MINUTE, []), []);
+    assert.deepEqual(inspect(6 * MINUTE, []), [told]);
+    assert.deepEqual(inspect(11 * MINUTE, []), []);
   });
 
   it('persist while their machine does not respond', () => {
-    const { look } = log();
-    look(0, [engine('a')]);
-    look(5 * MINUTE, [engine('a')]);
-    for (let at = 10; at < 60; at += 5) assert.equal(look(at * MINUTE, [], ['a']).length, 1);
+    const { inspect } = log();
+    inspect(0, [engine('a')]);
+    inspect(5 * MINUTE, [engine('a')]);
+    for (let at = 10; at < 60; at += 5) assert.equal(inspect(at * MINUTE, [], ['a']).length, 1);
   });
 
   it('raise no alert for mere notes, and one alert per check and machine', () => {
-    const { look } = log();
+    const { inspect } = log();
     const both = [engine('a'), { ...engine('a'), sentence: 'its socket is gone' }];
     const all = [...both, { ...engine('b'), severity: 'note' } as const];
-    look(0, all);
-    assert.equal(look(5 * MINUTE, all).length, 1);
+    inspect(0, all);
+    assert.equal(inspect(5 * MINUTE, all).length, 1);
   });
 });

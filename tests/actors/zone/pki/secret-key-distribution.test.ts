@@ -37,7 +37,7 @@ function world() {
   const keepings = new Map<string, SecretKeyring>();
   /** Starts a peer, with nothing but its own key and the log. */
   const start = (self: string, isReachable = true, from = 'a') => {
-    const heard = { from };
+    const received = { from };
     const simulated = simulation.peer(`${self} ${keepings.size}`);
     const { clock, random } = simulated;
     const roleNow = () => (memory.status().leader === self ? 'leader' : 'follower');
@@ -57,11 +57,16 @@ function world() {
     const objects = createObjects(createSealingStore(store, keeping));
     if (isReachable)
       keeping.begin(
-        () => Promise.resolve(ok(keepings.get(heard.from)?.all() ?? [])),
+        () => Promise.resolve(ok(keepings.get(received.from)?.all() ?? [])),
         spawnOn(simulated),
       );
     keepings.set(self, keeping);
-    return { keeping, heard, objects, read: () => objects.view.get('Secret', 'web', 'door')?.data };
+    return {
+      keeping,
+      received,
+      objects,
+      read: () => objects.view.get('Secret', 'web', 'door')?.data,
+    };
   };
   const until = async (holds: () => boolean): Promise<void> =>
     assert.ok(await simulation.run({ until: holds, limitMs: 600_000 }), holds.toString());
@@ -120,7 +125,7 @@ describe('the encryption keys for Secrets', () => {
     assert.deepEqual(node.objects.view.get('Secret', 'web', 'window')?.data, data);
     const back = start('b', false);
     assert.deepEqual(back.read(), data);
-    node.heard.from = 'b';
+    node.received.from = 'b';
     await until(() => node.read() !== undefined);
   });
 

@@ -191,7 +191,7 @@ describe('replication/autoscaling', () => {
       stabilizationWindowSeconds: 0,
       policies: each.map(([type, value, periodSeconds]) => ({ type, value, periodSeconds })),
     });
-    const wish = (change: Partial<ScalingRequest>): ScalingRequest => ({
+    const wanted = (change: Partial<ScalingRequest>): ScalingRequest => ({
       behavior: undefined,
       history: { asked: [], steps: [] },
       min: 1,
@@ -274,7 +274,7 @@ describe('replication/autoscaling', () => {
       ],
     ];
     for (const [what, change, size, reason] of cases) {
-      const pace = paceOf(wish(change));
+      const pace = paceOf(wanted(change));
       assert.deepEqual([pace.replicas, pace.limit.reason], [size, reason], what);
       assert.equal(pace.isLimited, reason !== 'DesiredWithinRange', what);
     }
@@ -427,12 +427,12 @@ describe('replication/autoscaling', () => {
           labels: ['pod', metadata.name],
           values: Float64Array.of(10 / pods.length),
         }));
-      for (const wish of [
+      for (const wanted of [
         { type: 'Pods', pods: { metric, target } },
         { type: 'External', external: { metric, target } },
         { type: 'External', external: { metric, target: { type: 'Value', value: '5' } } },
       ]) {
-        const { cluster, asked } = await busyZone({ metrics: [wish] }, sent);
+        const { cluster, asked } = await busyZone({ metrics: [wanted] }, sent);
         await cluster.until('four pods', () => sizeOf(cluster) === 4, MINUTE_MS);
         assert.equal(said(cluster)[1], 'ScalingActive=True ValidMetricFound');
         const { leaf } = asked[0]!;
@@ -475,7 +475,7 @@ describe('replication/autoscaling', () => {
         return [200, { items: pods.map(({ metadata }) => ({ describedObject: metadata, value })) }];
       };
       const labels = 'metricLabelSelector=to%3Db';
-      for (const [wish, api, path] of [
+      for (const [wanted, api, path] of [
         [{ type: 'External', external: source }, EXTERNAL, 'sent%7Ca?labelSelector=to%3Db'],
         [
           { type: 'Pods', pods: source },
@@ -491,10 +491,10 @@ describe('replication/autoscaling', () => {
         [about('v1', 'Namespace'), CUSTOM, `metrics/sent%7Ca?${labels}`],
       ] as const) {
         const server = { ...api, answer };
-        const { cluster, asked, paths } = await busyZone({ metrics: [wish] }, () => [], server);
+        const { cluster, asked, paths } = await busyZone({ metrics: [wanted] }, () => [], server);
         await cluster.until('four pods', () => sizeOf(cluster) === 4, MINUTE_MS);
         assert.equal(paths[0], `/apis/${api.group}/${api.version}/namespaces/default/${path}`);
-        assert.equal(statusOf(cluster)?.currentMetrics?.[0]?.type, wish.type);
+        assert.equal(statusOf(cluster)?.currentMetrics?.[0]?.type, wanted.type);
         assert.deepEqual(asked, []);
       }
     });

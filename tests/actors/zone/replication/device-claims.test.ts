@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { deviceKey } from '../../../../actors/kinds/resource/claim-status-validation.ts';
-import { claim, deviceClass, gpu, slice, wish } from '../scheduling/devices/devices.ts';
+import { claim, deviceClass, gpu, slice, desired } from '../scheduling/devices/devices.ts';
 import { createCluster, type Cluster } from './cluster.ts';
 
 const NODES = ['one', 'two', 'three'];
@@ -44,7 +44,7 @@ async function createDevices(seed: number): Promise<Cluster> {
   }
   await cluster.create('ResourceClaimTemplate', {
     metadata: { name: 'one-gpu', namespace: 'default', uid: 'template' },
-    spec: { spec: { devices: { requests: [{ name: 'gpu', exactly: wish() }] } } },
+    spec: { spec: { devices: { requests: [{ name: 'gpu', exactly: desired() }] } } },
   });
   return cluster;
 }
@@ -124,7 +124,7 @@ describe('claims on devices', () => {
     await cluster.until('it says so', () => events().includes(missing));
     await cluster.create('ResourceClaimTemplate', {
       metadata: { name: 'later', namespace: 'default', uid: 'later' },
-      spec: { spec: { devices: { requests: [{ name: 'gpu', exactly: wish() }] } } },
+      spec: { spec: { devices: { requests: [{ name: 'gpu', exactly: desired() }] } } },
     });
     await cluster.until('it runs', () => isPlaced(cluster, 'late'));
   });

@@ -302,7 +302,7 @@ describe('scheduling/schedule', () => {
     }),
     { maxLength: 12 },
   );
-  const wishes = fc.array(
+  const desiredItems = fc.array(
     fc.record({
       cpu: fc.integer({ min: 0, max: 4_000 }),
       memory: fc.integer({ min: 0, max: 4 }),
@@ -314,12 +314,12 @@ describe('scheduling/schedule', () => {
 
   it('never over-commits cpu, memory, pods or ports, and leaves out no pod that would fit', () => {
     fc.assert(
-      fc.property(shapes, wishes, fc.nat(), (shapes, wishes, seed) => {
+      fc.property(shapes, desiredItems, fc.nat(), (shapes, desiredItems, seed) => {
         const nodes = shapes.map((shape, at) => {
           const { held, ...rest } = shape;
           return nodeView(`n${at}`, held === undefined ? rest : { ...rest, held });
         });
-        const pods = wishes.map(({ cpu, memory, hostPort, owner }, at) => {
+        const pods = desiredItems.map(({ cpu, memory, hostPort, owner }, at) => {
           const ports = hostPort === undefined ? [] : [{ containerPort: 1, hostPort }];
           const resources = { requests: { cpu: `${cpu}m`, memory: `${memory}Gi` } };
           const containers = [{ name: 'a', image: 'x', ports, resources }];

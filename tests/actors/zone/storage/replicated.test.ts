@@ -66,7 +66,7 @@ interface ReplicatedCluster extends StorageCluster {
   /** The nodes whose disk has no room left. */
   readonly full: Set<string>;
   /** As a pod's start and end do. */
-  readonly wish: (node: string, wish: DesiredAttachment) => Promise<void>;
+  readonly wanted: (node: string, wanted: DesiredAttachment) => Promise<void>;
   /** Its peer leaves the zone for good. */
   readonly leave: (node: string) => Promise<void>;
   readonly lose: (node: string) => void;
@@ -96,7 +96,7 @@ async function createReplicatedCluster(
     ...cluster,
     copies,
     full,
-    wish: async (node, desired) => {
+    wanted: async (node, desired) => {
       const volume = cluster.volumeOf('data')!.metadata.name;
       let isDone = false;
       keepers.get(node)!.tell({
@@ -137,7 +137,7 @@ describe('a replicated volume', () => {
     const nodes = nodesWithReplicas(cluster.volumeOf('data')!);
     const second = nodes.find((node) => node !== first)!;
     assert.ok(nodes.length === 2 && nodes.includes(first), nodes.join());
-    await cluster.wish(first, 'here');
+    await cluster.wanted(first, 'here');
     assert.equal(cluster.condition(), `the data is on ${nodes.join(' and ')}`);
     const write = (node: string): void => {
       for (let i = 0; i < 100; i++) copies.write(copies.machine(node));
@@ -155,7 +155,7 @@ describe('a replicated volume', () => {
             ({ type, status }) => type === 'Ready' && status !== 'True',
           ) === true,
     );
-    await cluster.wish(second, 'here');
+    await cluster.wanted(second, 'here');
     assert.equal(copies.lostAt(copies.machine(second)), 0);
     write(second);
     const alone = `the only current replica is on ${second}: ${first} is lost`;
@@ -180,8 +180,8 @@ describe('a replicated volume', () => {
     await cluster.create('Pod', claimingPod('user', 'data'));
     await cluster.until('it is bound', () => cluster.claim('data')?.status?.phase === 'Bound');
     const node = cluster.pod('user')!.spec!.nodeName!;
-    await cluster.wish(node, 'here');
-    await cluster.wish(node, 'away');
+    await cluster.wanted(node, 'here');
+    await cluster.wanted(node, 'away');
     await cluster.erase('Pod', 'user');
     await cluster.erase('PersistentVolumeClaim', 'data');
     const { view } = cluster.eye().store;
@@ -200,7 +200,7 @@ describe('a replicated volume', () => {
     await cluster.create('PersistentVolumeClaim', replicated);
     await cluster.create('Pod', claimingPod('user', 'data'));
     await cluster.until('it is bound', () => cluster.claim('data')?.status?.phase === 'Bound');
-    await cluster.wish(cluster.pod('user')!.spec!.nodeName!, 'here');
+    await cluster.wanted(cluster.pod('user')!.spec!.nodeName!, 'here');
     const ask = (storage: string): Promise<void> =>
       cluster.change('PersistentVolumeClaim', 'data', (claim) => ({
         ...claim,
@@ -227,7 +227,7 @@ describe('a replicated volume', () => {
     await cluster.create('Pod', claimingPod('user', 'data'));
     await cluster.until('it is bound', () => cluster.claim('data')?.status?.phase === 'Bound');
     const node = cluster.pod('user')!.spec!.nodeName!;
-    await cluster.wish(node, 'here');
+    await cluster.wanted(node, 'here');
     const other = nodesWithReplicas(cluster.volumeOf('data')!).find((name) => name !== node)!;
     cluster.full.add(other);
     await cluster.change('PersistentVolumeClaim', 'data', (claim) => ({
@@ -258,7 +258,7 @@ describe('a replicated volume', () => {
     await cluster.create('Pod', claimingPod('user', 'data'));
     await cluster.until('it is bound', () => cluster.claim('data')?.status?.phase === 'Bound');
     const node = cluster.pod('user')!.spec!.nodeName!;
-    await cluster.wish(node, 'here');
+    await cluster.wanted(node, 'here');
     const other = nodesWithReplicas(cluster.volumeOf('data')!).find((name) => name !== node)!;
     await cluster.leave(other);
     assert.equal(cluster.copies.machine(other).disk, undefined);

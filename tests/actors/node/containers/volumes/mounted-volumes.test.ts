@@ -156,12 +156,12 @@ describe('volume mounts', () => {
       ends.push(options!.onExit!);
       return Promise.resolve(failed(new SkeinError('timeout', 'nothing came')));
     });
-    const look = () => workIn({ type: 'host-path', path, wanted: 'Directory' });
-    await assert.rejects(look, /timed out waiting for the disk or server behind .*a$/);
-    await assert.rejects(look, /timed out waiting for the disk or server behind .*a$/);
+    const inspect = () => workIn({ type: 'host-path', path, wanted: 'Directory' });
+    await assert.rejects(inspect, /timed out waiting for the disk or server behind .*a$/);
+    await assert.rejects(inspect, /timed out waiting for the disk or server behind .*a$/);
     assert.equal(ends.length, 1);
     ends[0]!();
-    await assert.rejects(look, /timed out waiting for the disk or server behind .*a$/);
+    await assert.rejects(inspect, /timed out waiting for the disk or server behind .*a$/);
     assert.equal(ends.length, 2);
     valueOf(await mounts.unmount('a'));
   });

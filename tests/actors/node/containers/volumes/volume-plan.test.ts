@@ -118,15 +118,15 @@ describe('the plan of a volume', () => {
       { configMap: { name: 'settings', items: [{ key: 'one', path: 'one' }] } },
       { secret: { name: 'keys' } },
     ];
-    const wish = { audience: '', seconds: 600 };
+    const desired = { audience: '', seconds: 600 };
     assert.deepEqual(filesOf({ projected: { sources } }), [
-      ['token', wish, '644'],
+      ['token', desired, '644'],
       ['one', '1', '644'],
       ['word', 'open', '644'],
     ]);
     const own = { securityContext: { runAsUser: 7 } };
     assert.deepEqual(filesOf({ projected: { sources: sources.slice(0, 1) } }, own), [
-      ['token', wish, '600'],
+      ['token', desired, '600'],
     ]);
   });
 

@@ -28,15 +28,15 @@ const container = (name: string, cpuMs: number): UsageSample['containers'][numbe
 });
 
 describe('usage between two samples', () => {
-  const look = (atMs: number, cpuMs: number, containers: UsageSample['containers']) => ({
+  const inspect = (atMs: number, cpuMs: number, containers: UsageSample['containers']) => ({
     atMs,
     machine: { cpuMs, memoryBytes: 5 * MIB },
     containers,
   });
 
   it('is a rate for the node and each container, also for one that began or restarted meanwhile', () => {
-    const first = look(1_000, 4_000, [container('steady', 500), container('restarted', 9_000)]);
-    const second = look(11_000, 19_000, [
+    const first = inspect(1_000, 4_000, [container('steady', 500), container('restarted', 9_000)]);
+    const second = inspect(11_000, 19_000, [
       container('steady', 1_500),
       container('restarted', 2_000),
       container('new', 5_000),

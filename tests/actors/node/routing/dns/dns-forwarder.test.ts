@@ -144,13 +144,13 @@ describe('servers that are slow or dead', () => {
       });
       for (const [tookMs, said] of expected) {
         const beganMs = clock.monotonicMs();
-        let heard: string | undefined;
+        let received: string | undefined;
         void forward(question, true, CLIENT).then((reply) => {
           const code = reply && reply.readUInt16BE(2) & 0xf;
-          heard = code === undefined ? 'nothing' : code === 0 ? 'yes' : 'no';
+          received = code === undefined ? 'nothing' : code === 0 ? 'yes' : 'no';
         });
-        await simulation.run({ until: () => heard !== undefined, limitMs: 10_000 });
-        assert.deepEqual([clock.monotonicMs() - beganMs, heard], [tookMs, said]);
+        await simulation.run({ until: () => received !== undefined, limitMs: 10_000 });
+        assert.deepEqual([clock.monotonicMs() - beganMs, received], [tookMs, said]);
       }
     });
   }

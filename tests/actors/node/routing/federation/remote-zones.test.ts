@@ -201,7 +201,7 @@ describe('a connection from another zone', () => {
   const passage = { to: 'service', namespace: 'shop', service: 'web', port: 'http' };
 
   /** What a peer of `from` receives when it sends this request to paris. */
-  const heard = async (from: string, header: unknown): Promise<string> => {
+  const received = async (from: string, header: unknown): Promise<string> => {
     const tied = createTiedZones(names);
     zone('paris', tied.of('paris'), {
       'shop/web': ['w'],
@@ -215,15 +215,15 @@ describe('a connection from another zone', () => {
   };
 
   it('reaches a port by name or number, after one status byte', async () => {
-    assert.equal(await heard('office', passage), '\u0001w:8080 heard hello');
-    assert.equal(await heard('office', { ...passage, port: 80 }), '\u0001w:8080 heard hello');
+    assert.equal(await received('office', passage), '\u0001w:8080 heard hello');
+    assert.equal(await received('office', { ...passage, port: 80 }), '\u0001w:8080 heard hello');
   });
 
   it('reaches no Service that is not shared with its zone', async () => {
-    assert.equal(await heard('office', { ...passage, namespace: 'private' }), refused);
-    assert.equal(await heard('office', { ...passage, namespace: 'attic' }), refused);
+    assert.equal(await received('office', { ...passage, namespace: 'private' }), refused);
+    assert.equal(await received('office', { ...passage, namespace: 'attic' }), refused);
     assert.equal(
-      await heard('aws', { ...passage, namespace: 'attic' }),
+      await received('aws', { ...passage, namespace: 'attic' }),
       '\u0001a:8080 heard hello',
     );
   });
@@ -237,7 +237,7 @@ describe('a connection from another zone', () => {
       undefined,
       'service',
     ]) {
-      assert.equal(await heard('office', header), refused, JSON.stringify(header));
+      assert.equal(await received('office', header), refused, JSON.stringify(header));
     }
   });
 });

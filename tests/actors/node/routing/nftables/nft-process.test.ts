@@ -84,13 +84,13 @@ describe('the nft process', function () {
   it('is replaced before it uses too much memory', async () => {
     // Its number is the answer to each command.
     const answer = `while read -r line; do read -r line; printf '%s\\n\\n%s\\n^\\n' $$ "$line" >&2; done`;
-    const talker = createNftProcess(['sh', '-c', answer]);
+    const sender = createNftProcess(['sh', '-c', answer]);
     const numbers = new Set<string>();
     for (let count = 0; count <= 1_000; count++) {
-      const written = await talker.write('who');
+      const written = await sender.write('who');
       numbers.add(written.ok ? '' : written.error.message);
     }
-    talker.close();
+    sender.close();
     assert.equal(numbers.size, 2);
   });
 

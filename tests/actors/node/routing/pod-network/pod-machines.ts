@@ -26,9 +26,12 @@ export interface PodMachines {
   /** Of its pod, one for each family. */
   readonly addressesOf: (machine: number) => readonly string[];
   /** From one pod to an address: by which address it is seen there once all bytes came back, or the error's code. */
-  readonly talk: (from: number, to: string, bytes?: number) => Promise<string>;
+  readonly exchange: (from: number, to: string, bytes?: number) => Promise<string>;
   /** The same, but the connection goes on; `ended` resolves with the error's code. */
-  readonly keepTalking: (from: number, to: string) => Promise<{ readonly ended: Promise<string> }>;
+  readonly keepExchanging: (
+    from: number,
+    to: string,
+  ) => Promise<{ readonly ended: Promise<string> }>;
   /** Sets this machine's membership status as the other peers see it. */
   readonly say: (machine: number, status: MemberStatus) => void;
   /** New settings of the zone, which the machines hear of one after the other. */
@@ -126,15 +129,15 @@ export async function startPodMachines(options: PodMachinesOptions): Promise<Pod
         ]);
       }),
     );
-    const order = async (from: number, wish: PodOrder): Promise<string> => {
+    const order = async (from: number, desired: PodOrder): Promise<string> => {
       const answered = once(pods[from]!, 'message');
-      pods[from]!.send(wish);
+      pods[from]!.send(desired);
       return ((await answered) as [string])[0];
     };
     return {
       addressesOf: (machine) => meant([`10.244.${machine + 1}.2`, `fd00:0:0:${machine + 1}::2`]),
-      talk: (from, host, bytes = 1) => order(from, { host, bytes, isKept: false }),
-      keepTalking: async (from, host) => {
+      exchange: (from, host, bytes = 1) => order(from, { host, bytes, isKept: false }),
+      keepExchanging: async (from, host) => {
         await order(from, { host, bytes: 1, isKept: true });
         return { ended: once(pods[from]!, 'message').then(([said]) => said as string) };
       },
@@ -193,11 +196,11 @@ async function joinPod(place: MachineNetwork, space: string, configuration: stri
 
 /** Polls until the condition holds. If it never does, the test times out. */
 export async function untilSeen<T>(
-  look: () => Promise<T>,
+  inspect: () => Promise<T>,
   holds: (seen: T) => boolean,
 ): Promise<T> {
   for (;;) {
-    const seen = await look();
+    const seen = await inspect();
     if (holds(seen)) return seen;
     await delay(LOOK_AGAIN_MS);
   }

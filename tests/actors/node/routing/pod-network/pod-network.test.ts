@@ -27,11 +27,14 @@ describe('the pod network', () => {
   });
 
   /** All pods reach each other and themselves in both families, and are seen by their own addresses. */
-  async function assertAllTalk({ addressesOf, talk }: PodMachines, count: number): Promise<void> {
+  async function assertAllConnect(
+    { addressesOf, exchange }: PodMachines,
+    count: number,
+  ): Promise<void> {
     for (let from = 0; from < count; from++) {
       for (let to = 0; to < count; to++) {
         for (const [family, address] of addressesOf(to).entries()) {
-          const seen = await talk(from, address, MUCH);
+          const seen = await exchange(from, address, MUCH);
           assert.equal(seen, addressesOf(from)[family], `from ${from} to ${address}`);
         }
       }
@@ -71,9 +74,9 @@ describe('the pod network', () => {
 
   it('is tunnelled by peers where there is no other path', async () => {
     const three = await start({ count: 3 });
-    await assertAllTalk(three, 3);
+    await assertAllConnect(three, 3);
     await assertOutsidersAreAnswered(three);
-    assert.match(await three.talk(0, '10.244.2.99'), /EHOSTUNREACH|ECONNREFUSED/);
+    assert.match(await three.exchange(0, '10.244.2.99'), /EHOSTUNREACH|ECONNREFUSED/);
     const seen = (await three.print(0, 'ip', 'route', 'get', '10.244.2.2')).split(' src ')[1];
     assert.match(
       seen ?? '',
@@ -85,13 +88,13 @@ describe('the pod network', () => {
   it('ends connections to a machine that dies, and recovers if it was wrongly declared dead', async () => {
     const two = await start({ count: 2 });
     const [address = ''] = two.addressesOf(1);
-    const { ended } = await two.keepTalking(0, address);
+    const { ended } = await two.keepExchanging(0, address);
     two.say(1, 'dead');
     assert.equal(await ended, 'ECONNRESET');
-    assert.equal(await two.talk(0, address), 'ECONNREFUSED');
+    assert.equal(await two.exchange(0, address), 'ECONNREFUSED');
     two.say(1, 'alive');
     await untilSeen(
-      () => two.talk(0, address),
+      () => two.exchange(0, address),
       (seen) => seen === '10.244.1.2',
     );
   });
@@ -100,7 +103,7 @@ describe('the pod network', () => {
     const two = await start({ count: 2, trustsLan: true, lanMtu: 1_400 });
     const routes = await Promise.all([0, 1].map((machine) => untilWay(two, machine, 'skein-lan')));
     for (const route of routes) assert.match(route, / mtu 1330/);
-    await assertAllTalk(two, 2);
+    await assertAllConnect(two, 2);
     await assertOutsidersAreAnswered(two);
     const members = await two.print(0, 'nft', 'list', 'set', 'ip', 'skein', 'members');
     assert.match(members, /elements = \{ 10\.90\.0\.2 \}/);
@@ -114,10 +117,10 @@ describe('the pod network', () => {
     );
     for (const route of routes)
       assert.match(route, /^10\.244\.\d\.0\/24 via 10\.90\.0\.\d .* mtu 1500/);
-    await assertAllTalk(two, 2);
+    await assertAllConnect(two, 2);
     await assertOutsidersAreAnswered(two, '10.90.0.1');
     const [address = ''] = two.addressesOf(1);
-    const { ended } = await two.keepTalking(0, address);
+    const { ended } = await two.keepExchanging(0, address);
     two.say(1, 'dead');
     await two.setPlugged(1, false);
     assert.equal(await ended, 'ECONNRESET');
@@ -127,13 +130,13 @@ describe('the pod network', () => {
     const two = await start({ count: 2, trustsLan: true });
     await Promise.all([0, 1].map((machine) => untilWay(two, machine, 'skein-lan')));
     const [address = ''] = two.addressesOf(1);
-    const { ended } = await two.keepTalking(0, address);
+    const { ended } = await two.keepExchanging(0, address);
     const outcome = Promise.race([ended, untilSet(two)]);
     two.set({ podPort: 7_500, pods: ['10.244.0.0/16', '10.250.0.0/16', 'fd00::/48'] });
     let isSet = false;
     void outcome.then(() => (isSet = true));
     while (!isSet) {
-      assert.equal(await two.talk(1, two.addressesOf(0)[0]!), address);
+      assert.equal(await two.exchange(1, two.addressesOf(0)[0]!), address);
     }
     assert.equal(await outcome, 'set');
   });
@@ -153,10 +156,10 @@ describe('the pod network', () => {
     skipBecause(this, 'WireGuard', missingPackages(WIREGUARD));
     const two = await start({ count: 2, hasWire: true });
     await Promise.all([0, 1].map((machine) => untilWay(two, machine, 'skein-wire')));
-    await assertAllTalk(two, 2);
+    await assertAllConnect(two, 2);
     await assertOutsidersAreAnswered(two);
     const [address = ''] = two.addressesOf(1);
-    const { ended } = await two.keepTalking(0, address);
+    const { ended } = await two.keepExchanging(0, address);
     two.say(1, 'dead');
     await two.setPlugged(1, false);
     assert.equal(await ended, 'ECONNRESET');
@@ -164,7 +167,7 @@ describe('the pod network', () => {
 
   it('works with IPv6 only, too: over peers, and then unencrypted', async () => {
     const two = await start({ count: 2, isIpv6Only: true });
-    await assertAllTalk(two, 2);
+    await assertAllConnect(two, 2);
     two.set({ trustsLan: true });
     for (const machine of [0, 1]) {
       await untilSeen(
@@ -172,7 +175,7 @@ describe('the pod network', () => {
         (seen) => /fd00:0:0:\d::\/64 .*skein-lan/.test(seen),
       );
     }
-    await assertAllTalk(two, 2);
+    await assertAllConnect(two, 2);
   });
 
   it('leaves nothing on a machine that it is removed from', async () => {

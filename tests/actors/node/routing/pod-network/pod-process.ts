@@ -20,10 +20,10 @@ createServer((socket) => {
 }).listen(PORT, '::', () => process.send!('ready'));
 
 /** The address by which the other pod sees this one, or the error's code. */
-function talk({ host, bytes, isKept }: PodOrder): void {
+function exchange({ host, bytes, isKept }: PodOrder): void {
   const socket: Socket = connect({ host, port: PORT });
   const answer = (text: string): void => void process.send!(text);
-  let heard = 0;
+  let received = 0;
   let seen = '';
   let sending: NodeJS.Timeout | undefined;
   const late = setTimeout(() => socket.destroy(new Error('silence')), LIMIT_MS);
@@ -32,10 +32,10 @@ function talk({ host, bytes, isKept }: PodOrder): void {
     if (seen === '') {
       const end = data.indexOf('\n');
       seen = data.toString('latin1', 0, end);
-      heard -= end + 1;
+      received -= end + 1;
     }
-    heard += data.length;
-    if (heard !== bytes) return;
+    received += data.length;
+    if (received !== bytes) return;
     clearTimeout(late);
     answer(seen);
     if (!isKept) return void socket.end();
@@ -49,5 +49,5 @@ function talk({ host, bytes, isKept }: PodOrder): void {
   });
 }
 
-process.on('message', talk);
+process.on('message', exchange);
 process.on('disconnect', () => process.exit(0));

@@ -106,10 +106,10 @@ function scene() {
     actor,
     kernel,
     /** The updates sent since the last call. */
-    news: () => {
-      const news = told;
+    updates: () => {
+      const updates = told;
       told = [];
-      return news;
+      return updates;
     },
     written: () => {
       for (const resolve of writing) resolve(ok(undefined));
@@ -218,14 +218,14 @@ describe("the kernel's rules for pods", () => {
     const [both] = cases.find(({ says }) => says.startsWith('wants either'))!.policies;
     on.cluster.put('NetworkPolicy', both!);
     await on.settle();
-    on.news();
+    on.updates();
     const friend = { ...second, name: 'b', uid: 'new', address: '10.244.2.7' };
     on.cluster.put('Pod', {
       ...podWith(friend, { node: 'there' }),
       metadata: { namespace: 'x', name: 'new', uid: 'new', labels: { pod: 'b' } },
     });
     await on.settle();
-    const [element, ...more] = on.news();
+    const [element, ...more] = on.updates();
     assert.deepEqual(more, []);
     assert.ok(element?.type === 'element' && element.key === '10.244.2.7');
   });

@@ -25,7 +25,7 @@ export interface ServiceNetworks {
   /** The address of the pod that answered each, and whom it has heard of over UDP until then. */
   readonly ask: (
     questions: readonly Question[],
-  ) => Promise<readonly { readonly pod: string; readonly heard: readonly string[] }[]>;
+  ) => Promise<readonly { readonly pod: string; readonly received: readonly string[] }[]>;
   readonly close: () => Promise<void>;
 }
 

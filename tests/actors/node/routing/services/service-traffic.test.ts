@@ -178,7 +178,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
         { ...question, from: '192.0.2.3', isVain: true },
         { ...question, from: '192.0.2.2' },
       ]);
-      assert.deepEqual(answer!.heard, ['192.0.2.2']);
+      assert.deepEqual(answer!.received, ['192.0.2.2']);
       assert.deepEqual(await podsFor({ ...question, to: SERVICES.ip6 }, 1), ['fd00:244::2']);
     });
 

@@ -91,7 +91,8 @@ describe('volumes of storage drivers', () => {
       drivers: found.open(register),
       directories: found.directories,
       holding: createVolumeHolding({ nodeName: NODE, objects, clock }),
-      tokensFor: (_pod, wishes) => Promise.resolve(ok(wishes.map((one) => one.audience).join())),
+      tokensFor: (_pod, desiredItems) =>
+        Promise.resolve(ok(desiredItems.map((one) => one.audience).join())),
     });
     const records = createMachineRecordsFile<AttachmentRecord>(
       join(directory, 'kept.json'),

@@ -39,7 +39,7 @@ interface Machine {
   readonly address: string;
   readonly ask: <T>(call: string, ...words: readonly unknown[]) => Promise<T>;
   readonly act: (place: LocalReplica, step: DeviceStep) => Promise<void>;
-  readonly look: () => Promise<Seen>;
+  readonly inspect: () => Promise<Seen>;
   readonly run: (...words: readonly string[]) => Promise<string>;
 }
 
@@ -91,7 +91,7 @@ function openMachine(network: KernelNetwork, directory: string, number: number):
   return {
     address,
     ask,
-    look: () => insist('inspect'),
+    inspect: () => insist('inspect'),
     act: (where, step) => insist('act', where, step),
     run: (...line) => insist('run', ...line),
   };
@@ -135,7 +135,7 @@ describe('volume replicas on separate kernels', function () {
     }
   };
   const device = async (machine: Machine, number: number): Promise<Device | undefined> =>
-    (await machine.look()).devices[number];
+    (await machine.inspect()).devices[number];
   const until = async (machine: Machine, number: number, holds: (one: Device) => boolean) => {
     for (;;) {
       const one = await device(machine, number);
@@ -220,7 +220,7 @@ describe('volume replicas on separate kernels', function () {
       await both((own) => own.act(where, { type: 'remove' }));
     }
     for (const machine of [ada, bob]) {
-      const { files, devices } = await machine.look();
+      const { files, devices } = await machine.inspect();
       assert.deepEqual([files, devices], [[], {}]);
       assert.equal(await machine.run('losetup', '--noheadings', '--list'), '');
     }

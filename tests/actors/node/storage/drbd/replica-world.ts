@@ -26,7 +26,7 @@ interface Proposal {
 interface Peer {
   readonly machine: CopyMachine;
   reachesLog: boolean;
-  wish: ReplicaNeeds['desired'];
+  wanted: ReplicaNeeds['desired'];
   /** A step that was decided, and is not done yet. */
   step: { readonly step: ReplicaStep; readonly revision: number } | undefined;
   /** What the log has not answered yet. */
@@ -60,7 +60,7 @@ export function createCopyWorld(
   const peers: readonly Peer[] = MACHINES.map((name) => ({
     machine: copies.machine(name),
     reachesLog: true,
-    wish: undefined,
+    wanted: undefined,
     step: undefined,
     asked: undefined,
     takenAt: 0,
@@ -120,12 +120,12 @@ export function createCopyWorld(
     const isNew = from === revision && peer.reachesLog;
     if (step.type === 'rest') return;
     if (step.type === 'decide') return isNew ? propose(peer, step.decision) : undefined;
-    const needsNews = ['make', 'remove', 'cut-off'].includes(step.type);
-    if (needsNews && !isNew) return;
+    const needsUpdate = ['make', 'remove', 'cut-off'].includes(step.type);
+    if (needsUpdate && !isNew) return;
     copies.act(peer.machine, step);
     tell(`${peer.machine.name}: ${step.type}`);
-    const heard = DECISION_AFTER_STEP[step.type];
-    if (heard !== undefined) propose(peer, heard);
+    const received = DECISION_AFTER_STEP[step.type];
+    if (received !== undefined) propose(peer, received);
     if (step.type === 'mount') judge();
   };
   /** Reads the log and the device, and carries out the step that an earlier turn decided. */
@@ -144,7 +144,7 @@ export function createCopyWorld(
       connectsTo: machine.link?.to,
     };
     const step = nextStep(log, machine.name, seen, {
-      desired: peer.wish,
+      desired: peer.wanted,
       otherAddress: other,
       isWriterLost: log.writer !== undefined && isLost(log.writer),
       isOtherExpected: !isLost(other) && random.integer(4) > 0,
@@ -162,13 +162,13 @@ export function createCopyWorld(
     for (const peer of peers) {
       // A machine that the zone cannot reach learns nothing of this, and its pod keeps running.
       if (!peer.machine.isOn || !peer.reachesLog) continue;
-      peer.wish = peer.machine.name === user ? 'here' : 'away';
+      peer.wanted = peer.machine.name === user ? 'here' : 'away';
     }
   };
   const cutPower = (peer: Peer): void => {
     copies.cutPower(peer.machine);
     tell(`${peer.machine.name} loses its power`);
-    [peer.step, peer.asked, peer.wish] = [undefined, undefined, undefined];
+    [peer.step, peer.asked, peer.wanted] = [undefined, undefined, undefined];
   };
   const events: readonly (() => void)[] = [
     () => {
@@ -221,7 +221,7 @@ export function createCopyWorld(
       peers.every(({ machine }) => machine.link?.connection === 'Connected') &&
       copies.machine(user).isMounted,
     story: () => {
-      const devices = peers.map(({ machine, wish }) => ({ ...copies.deviceOf(machine), wish }));
+      const devices = peers.map(({ machine, wanted }) => ({ ...copies.deviceOf(machine), wanted }));
       const now = [log, ...devices].map((one) => JSON.stringify(one));
       return [...story.slice(-STORY_LINES), ...now].join('\n');
     },

@@ -40,11 +40,11 @@ describe('the charter', () => {
   });
 
   it('is changed from every zone, one change after the other', async () => {
-    const wishes = ['a', 'b', 'c', 'd', 'e', 'f'].map((namespace, index) => {
+    const requests = ['a', 'b', 'c', 'd', 'e', 'f'].map((namespace, index) => {
       const home = index % 2 === 0 ? 'paris' : 'office';
       return desk(home).change(shared(namespace, home));
     });
-    const versions = (await Promise.all(wishes)).map((one) => valueOf(one).version);
+    const versions = (await Promise.all(requests)).map((one) => valueOf(one).version);
     assert.deepEqual(
       versions.toSorted((one, other) => one - other),
       [3, 4, 5, 6, 7, 8],

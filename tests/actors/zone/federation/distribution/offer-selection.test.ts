@@ -18,7 +18,7 @@ const offer = (
   return { fits: tranches(fits), runs: tranches(runs), isPriced: true };
 };
 
-const wish = (
+const desired = (
   replicas: number,
   offers: Readonly<Record<string, Offer>>,
   change: Partial<DistributionRequest> & { readonly prefer?: 'even' | 'order' } = {},
@@ -43,7 +43,10 @@ const aws = offer([[24, 0.031]]);
 
 describe('the selection of capacity offers', () => {
   it('fills the cheapest zone first, except for a tenth of its capacity, and orders failover targets the same way, within atLeast', () => {
-    const { copies, standIns, prices } = decideDistribution({}, wish(20, { office, paris, aws }));
+    const { copies, standIns, prices } = decideDistribution(
+      {},
+      desired(20, { office, paris, aws }),
+    );
     deepEqual(copies, { aws: 0, office: 11, paris: 9 });
     deepEqual(standIns, { office: { aws: 1, paris: 10 }, paris: { aws: 1, office: 8 } });
     deepEqual(prices, { aws: 0.031, office: 0, paris: 0.009 });
@@ -53,7 +56,7 @@ describe('the selection of capacity offers', () => {
     const moveAt = (price: number, copies: Record<string, number>) =>
       bestMove(
         copies,
-        wish(3, {
+        desired(3, {
           office: offer([[9, price]], [[2, price]]),
           paris: offer([[9, 1]], [[1, 1]]),
           aws: offer([[9, 3]]),
@@ -72,44 +75,48 @@ describe('the selection of capacity offers', () => {
       paris: offer([[24, 0.009]], [[7, 0.009]]),
       aws: offer([[24, 0.031]], [[2, 0.031]]),
     };
-    deepEqual(decideDistribution(before, wish(15, offers)).copies, {
+    deepEqual(decideDistribution(before, desired(15, offers)).copies, {
       aws: 0,
       office: 11,
       paris: 4,
     });
-    deepEqual(decideDistribution(before, wish(3, offers)).copies, { aws: 0, office: 2, paris: 1 });
+    deepEqual(decideDistribution(before, desired(3, offers)).copies, {
+      aws: 0,
+      office: 2,
+      paris: 1,
+    });
   });
 
   it('follows an order that the user has given', () => {
     const zones = ['office', 'aws', 'paris'];
-    const given = wish(20, { office, paris, aws }, { prefer: 'order', zones });
+    const given = desired(20, { office, paris, aws }, { prefer: 'order', zones });
     const { copies } = decideDistribution({}, { ...given, market: { ...given.market, zones } });
     deepEqual(copies, { aws: 9, office: 11, paris: 0 });
   });
 
   it('gives nothing to a zone that did not answer', () => {
-    const { copies } = decideDistribution({}, wish(4, { paris, aws }, { prefer: 'even' }));
+    const { copies } = decideDistribution({}, desired(4, { paris, aws }, { prefer: 'even' }));
     deepEqual(copies, { aws: 2, office: 0, paris: 2 });
   });
 
   it('moves replicas that do not fit in their zone to another', () => {
-    const before = decideDistribution({}, wish(20, { office, paris, aws }));
+    const before = decideDistribution({}, desired(20, { office, paris, aws }));
     const offers = { office: offer([], [[6, 0]]), paris, aws };
-    const next = decideDistribution(before, wish(20, offers));
+    const next = decideDistribution(before, desired(20, offers));
     deepEqual(next.copies, { aws: 0, office: 6, paris: 14 });
     const full = { office: offer([], [[6, 0]]), paris: offer([], [[9, 0.009]]), aws: offer([]) };
-    deepEqual(decideDistribution(before, wish(20, full)).copies, before.copies);
+    deepEqual(decideDistribution(before, desired(20, full)).copies, before.copies);
   });
 
   it('stops at the budget', () => {
     const { copies, unpaid } = decideDistribution(
       {},
-      wish(20, { office, paris, aws }, { money: 0.05 }),
+      desired(20, { office, paris, aws }, { money: 0.05 }),
     );
     deepEqual(copies, { aws: 0, office: 11, paris: 5 });
     equal(unpaid, 4);
     const kept = { copies: { aws: 0, office: 11, paris: 9 } };
-    const poor = wish(20, { office: offer([], [[11, 0]]), paris, aws }, { money: -1 });
+    const poor = desired(20, { office: offer([], [[11, 0]]), paris, aws }, { money: -1 });
     deepEqual(decideDistribution(kept, poor).copies, kept.copies);
   });
 
@@ -125,7 +132,7 @@ describe('the selection of capacity offers', () => {
         const given = Object.entries(rooms).map(([zone, one]) => [zone, offer([one])] as const);
         const { copies, unpaid } = decideDistribution(
           {},
-          wish(size, Object.fromEntries(given), prefer && { prefer }),
+          desired(size, Object.fromEntries(given), prefer && { prefer }),
         );
         equal(unpaid, 0);
         equal(

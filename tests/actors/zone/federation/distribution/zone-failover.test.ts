@@ -13,7 +13,7 @@ function createWatch() {
   let brokenMs: number | undefined;
   let standing: FailoverState | undefined;
   let writes = 0;
-  const look = (): number => {
+  const inspect = (): number => {
     if (!isReachable) brokenMs = nowMs;
     const next = nextFailoverState(
       standing,
@@ -31,13 +31,13 @@ function createWatch() {
     hear: (next: boolean) => {
       isReachable = next;
       sinceMs = nowMs;
-      look();
+      inspect();
     },
     /** Advances time, and checks whenever the watch asked for a check. */
     pass: (ms: number) => {
       const endMs = nowMs + ms;
       for (;;) {
-        const dueMs = nowMs + look();
+        const dueMs = nowMs + inspect();
         if (dueMs > endMs) break;
         nowMs = dueMs;
       }

@@ -24,14 +24,14 @@ async function said(
       { type: 'put', key: ownZoneKey, value: 'office' },
     ],
   });
-  const unheard = {
+  const unreceived = {
     name: '',
     isReachable: false,
     sinceMs: 0,
     report: undefined,
     roundTripMs: undefined,
   };
-  const observed = zones.map((zone) => ({ ...unheard, ...zone }));
+  const observed = zones.map((zone) => ({ ...unreceived, ...zone }));
   return JSON.stringify(
     federationFindings(createObjects(store).view, store.view, observed, 20_000, 0),
   );

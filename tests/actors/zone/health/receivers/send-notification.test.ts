@@ -48,9 +48,9 @@ describe('a receiver', () => {
   afterEach(() => ears.splice(0).forEach(({ close }) => close()));
 
   it('of a webhook gets what an Alertmanager sends', async () => {
-    const { address, heard } = await open(webEar([{ status: 200 }]));
+    const { address, received } = await open(webEar([{ status: 200 }]));
     assert.ok((await tellAs({ type: 'webhook', url: `http://${address}/hook` })).ok);
-    const body = JSON.parse(heard[0]!.body) as Record<string, unknown>;
+    const body = JSON.parse(received[0]!.body) as Record<string, unknown>;
     assert.deepEqual(
       [body['version'], body['status'], body['receiver'], body['externalURL']],
       ['4', 'firing', 'phone', place.dashboard],
@@ -68,13 +68,13 @@ describe('a receiver', () => {
   });
 
   it('of ntfy, Slack or an Alertmanager gets its own form', async () => {
-    const { address, heard } = await open(webEar([{ status: 200 }]));
+    const { address, received } = await open(webEar([{ status: 200 }]));
     for (const type of ['ntfy', 'slack', 'alertmanager'] as const) {
       assert.ok(
         (await tellAs({ type, url: `http://${address}/at/topic${type === 'ntfy' ? '/' : ''}` })).ok,
       );
     }
-    const [ntfy, slack, alertmanager] = heard.map(({ path, body }) => ({
+    const [ntfy, slack, alertmanager] = received.map(({ path, body }) => ({
       path,
       body: JSON.parse(body) as Record<string, unknown> & readonly Record<string, unknown>[],
     }));
@@ -96,7 +96,7 @@ describe('a receiver', () => {
 
   it('gets its token only over https, with a certificate that its CA has signed', async () => {
     const identity = await authority.issue('CN=ear', 'server', ['127.0.0.1']);
-    const { address, heard } = await open(webEar([{ status: 200 }], identity));
+    const { address, received } = await open(webEar([{ status: 200 }], identity));
     const url = `https://${address}/`;
     const known = { token: 'secret', 'ca.crt': authority.certificate };
     assert.match(
@@ -107,9 +107,9 @@ describe('a receiver', () => {
       whyNot(await tellAs({ type: 'webhook', url: `http://${address}/` }, known)),
       /only sent over https/,
     );
-    assert.equal(heard.length, 0);
+    assert.equal(received.length, 0);
     assert.ok((await tellAs({ type: 'webhook', url }, known)).ok);
-    assert.equal(heard[0]!.headers.authorization, 'Bearer secret');
+    assert.equal(received[0]!.headers.authorization, 'Bearer secret');
   });
 
   it('that redirects is not followed, and its refusal is quoted', async () => {
@@ -121,14 +121,17 @@ describe('a receiver', () => {
     const url = `http://${address}/`;
     assert.match(whyNot(await tellAs({ type: 'webhook', url })), /redirect 307.*final URL/);
     assert.match(whyNot(await tellAs({ type: 'webhook', url })), /responded with 403: a reason/);
-    assert.equal(other.heard.length, 0);
+    assert.equal(other.received.length, 0);
   });
 
   it('of heartbeats gets a plain request', async () => {
-    const { address, heard } = await open(webEar([{ status: 200 }]));
+    const { address, received } = await open(webEar([{ status: 200 }]));
     const told = await tellAs({ type: 'heartbeat' }, { url: `http://${address}/ping/1` }, true);
     assert.ok(told.ok, whyNot(told));
-    assert.deepEqual([heard[0]!.method, heard[0]!.path, heard[0]!.body], ['GET', '/ping/1', '']);
+    assert.deepEqual(
+      [received[0]!.method, received[0]!.path, received[0]!.body],
+      ['GET', '/ping/1', ''],
+    );
   });
 
   it('of e-mail gets a message, and a password only over TLS', async () => {
@@ -142,15 +145,15 @@ describe('a receiver', () => {
     const who = { username: 'robot', password: 'secret', 'ca.crt': authority.certificate };
     const refused = await tellAs({ ...spec, url: `smtp://${plain.address}` }, who);
     assert.equal(refused.ok, false);
-    assert.ok(!plain.heard.some((line) => line.startsWith('AUTH')), plain.heard.join('\n'));
+    assert.ok(!plain.received.some((line) => line.startsWith('AUTH')), plain.received.join('\n'));
     assert.ok((await tellAs({ ...spec, url: `smtp://${plain.address}` })).ok);
     const told = await tellAs({ ...spec, url: `smtps://${secure.address}` }, who);
     assert.ok(told.ok, whyNot(told));
     const login = Buffer.from('\0robot\0secret').toString('base64');
-    assert.ok(secure.heard.includes(`AUTH PLAIN ${login}`), secure.heard.join('\n'));
-    assert.ok(secure.heard.some((line) => line.startsWith('RCPT TO:<anna@example.org>')));
+    assert.ok(secure.received.includes(`AUTH PLAIN ${login}`), secure.received.join('\n'));
+    assert.ok(secure.received.some((line) => line.startsWith('RCPT TO:<anna@example.org>')));
     assert.ok(
-      secure.heard.includes('Subject: [office] Test notification: this receiver gets alerts'),
+      secure.received.includes('Subject: [office] Test notification: this receiver gets alerts'),
     );
   });
 });

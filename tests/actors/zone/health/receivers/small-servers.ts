@@ -10,7 +10,7 @@ import type { Issued } from '../../../api/certificates.ts';
 
 const HOST = '127.0.0.1';
 
-export interface Heard {
+export interface Received {
   readonly method: string;
   readonly path: string;
   readonly headers: IncomingHttpHeaders;
@@ -20,7 +20,7 @@ export interface Heard {
 export interface Ear<T> {
   /** `HOST:PORT`. */
   readonly address: string;
-  readonly heard: T[];
+  readonly received: T[];
   readonly close: () => void;
 }
 
@@ -33,15 +33,15 @@ const listening = async (server: NetServer): Promise<string> => {
 export async function webEar(
   answers: readonly { readonly status: number; readonly headers?: Record<string, string> }[],
   identity?: Issued,
-): Promise<Ear<Heard>> {
-  const heard: Heard[] = [];
+): Promise<Ear<Received>> {
+  const received: Received[] = [];
   const listener: RequestListener = (request, response) => {
     const chunks: Buffer[] = [];
     request.on('data', (chunk: Buffer) => chunks.push(chunk));
     request.on('end', () => {
-      const { status, headers = {} } = answers[Math.min(heard.length, answers.length - 1)]!;
+      const { status, headers = {} } = answers[Math.min(received.length, answers.length - 1)]!;
       const { method = '', url: path = '' } = request;
-      heard.push({
+      received.push({
         method,
         path,
         headers: request.headers,
@@ -54,18 +54,18 @@ export async function webEar(
     identity === undefined
       ? createHttpServer(listener)
       : createHttpsServer({ key: identity.key, cert: identity.certificate }, listener);
-  return { address: await listening(server), heard, close: () => void server.close() };
+  return { address: await listening(server), received, close: () => void server.close() };
 }
 
 /** A mail server that accepts every message. `heard` has each line that it was sent. */
 export async function mailEar(identity?: Issued): Promise<Ear<string>> {
-  const heard: string[] = [];
+  const received: string[] = [];
   const connection = (socket: Socket): void => {
     let rest = '';
     let isLetter = false;
     const say = (line: string): void => void socket.write(`${line}\r\n`);
     const answer = (line: string): void => {
-      heard.push(line);
+      received.push(line);
       if (isLetter) {
         if (line !== '.') return;
         isLetter = false;
@@ -95,5 +95,5 @@ export async function mailEar(identity?: Issued): Promise<Ear<string>> {
     identity === undefined
       ? createNetServer(connection)
       : createTlsServer({ key: identity.key, cert: identity.certificate }, connection);
-  return { address: await listening(server), heard, close: () => void server.close() };
+  return { address: await listening(server), received, close: () => void server.close() };
 }

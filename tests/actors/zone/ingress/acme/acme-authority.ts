@@ -31,7 +31,7 @@ interface Signed {
 
 /** `look` fetches what a host answers at a path. Certificates end after `lifeMs`. */
 export async function createTestAcme(
-  look: (host: string, path: string) => Promise<string>,
+  inspect: (host: string, path: string) => Promise<string>,
   lifeMs = 3_600_000,
 ): Promise<TestAcme> {
   const authority = await createAuthority('CN=test-acme');
@@ -105,7 +105,7 @@ export async function createTestAcme(
     const token = tokenOf(id, host);
     if (what === 'check') {
       const expected = `${token}.${thumbprint(accounts.get(order.account)!)}`;
-      const seen = await look(host, `/.well-known/acme-challenge/${token}`);
+      const seen = await inspect(host, `/.well-known/acme-challenge/${token}`);
       order.checked.set(host, seen === expected);
       return [200, {}];
     }

@@ -28,12 +28,12 @@ const ingress = (name: string): TestObject => ({
 
 describe('the certificates that are requested from an ACME server', () => {
   it('have the hosts of all Ingresses that share a Secret, and are requested only once', async () => {
-    const wished = (...more: readonly TestObject[]) => {
+    const requested = (...more: readonly TestObject[]) => {
       const view = viewOf([ours, ingress('a'), ingress('b'), ...more]);
       return acmeRequests(view, Date.now(), httpRoutes(view)).filter(({ isDue }) => isDue);
     };
     assert.deepEqual(
-      wished().map(({ secret, hosts }) => [secret, hosts]),
+      requested().map(({ secret, hosts }) => [secret, hosts]),
       [['shared', ['a.org', 'b.org']]],
     );
     const { certificate } = await (
@@ -41,6 +41,6 @@ describe('the certificates that are requested from an ACME server', () => {
     ).issue('CN=a.org', 'server', ['a.org', 'b.org']);
     const metadata = { name: 'shared', namespace: 'default', labels: { 'skein.dev/acme': 'true' } };
     const data = { 'tls.crt': Buffer.from(certificate).toString('base64') };
-    assert.deepEqual(wished({ kind: 'Secret', object: { metadata, data } }), []);
+    assert.deepEqual(requested({ kind: 'Secret', object: { metadata, data } }), []);
   });
 });

@@ -25,7 +25,7 @@ async function createWorld(spec: Partial<CronJobSpec> = {}) {
   const random = createSeededRandom(1);
   const events: string[] = [];
   let nowMs = START_MS;
-  let lookInMs: number | undefined;
+  let checkInMs: number | undefined;
   const given = {
     apiVersion: 'batch/v1',
     kind: 'CronJob',
@@ -43,7 +43,7 @@ async function createWorld(spec: Partial<CronJobSpec> = {}) {
       const asked = round === 0 ? key : 'default/report';
       const plan = cronJobController.reconcile(objects.view, asked, { nowMs, random });
       events.push(...(plan.notes ?? []).map(({ reason }) => reason));
-      lookInMs = plan.requeueAfterMs;
+      checkInMs = plan.requeueAfterMs;
       if (plan.writes.length === 0) return;
       const result = await objects.write(plan.writes);
       if (!result.ok) throw result.error;
@@ -93,7 +93,7 @@ async function createWorld(spec: Partial<CronJobSpec> = {}) {
     at,
     end,
     change,
-    recheckInMs: () => lookInMs,
+    recheckInMs: () => checkInMs,
     active: () => (cronJob().status?.active ?? []).map(({ name }) => name),
   };
 }

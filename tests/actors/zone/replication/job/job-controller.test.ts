@@ -82,7 +82,7 @@ describe('replication/job/job-controller', () => {
     for (const seconds of [10, 20]) {
       await world.end(world.active()[0]!, 1);
       assert.equal(world.active().length, 0);
-      assert.equal(world.looksAgainIn(), seconds);
+      assert.equal(world.rechecksIn(), seconds);
       await world.pass(seconds - 1);
       assert.equal(world.active().length, 0);
       await world.pass(1);
@@ -109,7 +109,7 @@ describe('replication/job/job-controller', () => {
     await world.end(world.active()[0]!, 0);
     await world.pass(5);
     await world.end(world.active()[0]!, 1);
-    assert.equal(world.looksAgainIn(), 10);
+    assert.equal(world.rechecksIn(), 10);
   });
 
   it('counts no failure for a pod of a preemptible Job that was preempted', async () => {
@@ -155,7 +155,7 @@ describe('replication/job/job-controller', () => {
 
   it('fails when its activeDeadlineSeconds are over, and counts the pods that it ends', async () => {
     const world = await createJobWorld({ activeDeadlineSeconds: 60, parallelism: 2 });
-    assert.equal(world.looksAgainIn(), 60);
+    assert.equal(world.rechecksIn(), 60);
     await world.pass(60);
     await world.sweep();
     assert.deepEqual(world.status(), { failed: 2, ...AT_REST });
@@ -178,7 +178,7 @@ describe('replication/job/job-controller', () => {
     assert.deepEqual(world.conditions(), []);
     assert.deepEqual(world.status(), { active: 2, ...AT_REST });
     assert.equal(world.job().status?.startTime, '2026-01-01T00:01:40Z');
-    assert.equal(world.looksAgainIn(), 60);
+    assert.equal(world.rechecksIn(), 60);
     assert.ok(world.events.includes('Suspended Job suspended'));
     assert.ok(world.events.includes('Resumed Job resumed'));
   });
@@ -232,7 +232,7 @@ describe('replication/job/job-controller', () => {
   it('deletes itself after its pods when ttlSecondsAfterFinished are over', async () => {
     const world = await createJobWorld({ ttlSecondsAfterFinished: 100 });
     await world.end(world.active()[0]!, 0);
-    assert.equal(world.looksAgainIn(), 100);
+    assert.equal(world.rechecksIn(), 100);
     await world.pass(99);
     assert.equal(world.job().metadata?.deletionTimestamp, undefined);
     await world.pass(1);

@@ -31,7 +31,7 @@ export interface JobWorld {
   /** Lets time pass, then settles. */
   readonly pass: (seconds: number) => Promise<void>;
   /** When the controller wants to reconcile again, in seconds from now. */
-  readonly looksAgainIn: () => number | undefined;
+  readonly rechecksIn: () => number | undefined;
   readonly change: (edit: (job: Job) => Job) => Promise<void>;
   readonly changePod: (pod: Pod, edit: (pod: Pod) => Pod) => Promise<void>;
   /** The pod ends on its node with this exit code, and the controller settles. */
@@ -125,7 +125,7 @@ export async function createJobWorld(spec: Partial<JobSpec> = {}): Promise<JobWo
       nowMs += seconds * 1_000;
       await settle();
     },
-    looksAgainIn: () => (dueMs === Infinity ? undefined : (dueMs - nowMs) / 1_000),
+    rechecksIn: () => (dueMs === Infinity ? undefined : (dueMs - nowMs) / 1_000),
     change: async (edit) => {
       await write({ type: 'update', kind: 'Job', object: edit(job()) });
       await settle();

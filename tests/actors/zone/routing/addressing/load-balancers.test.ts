@@ -176,8 +176,8 @@ describe('a Service of type LoadBalancer', () => {
 
   it('may request an address, in the forms that other load balancers accept', async () => {
     pool('198.51.100.0/24');
-    const wish = { 'metallb.io/loadBalancerIPs': '198.51.100.40' };
-    await cluster.create('Service', balanced('a', {}, wish));
+    const desired = { 'metallb.io/loadBalancerIPs': '198.51.100.40' };
+    await cluster.create('Service', balanced('a', {}, desired));
     await cluster.create('Service', balanced('b', { loadBalancerIP: '198.51.100.41' }));
     await until('a', '198.51.100.40');
     await until('b', '198.51.100.41');

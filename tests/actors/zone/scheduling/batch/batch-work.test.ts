@@ -9,12 +9,12 @@ import { prepareCreate } from '../../../../../actors/kinds/write-preparation.ts'
 import { isPodActive, isPodHolding } from '../../../../../actors/kinds/pod/pod-status.ts';
 import { createCluster, testDeployment, type Cluster } from '../../replication/cluster.ts';
 
-interface Wish {
+interface Desired {
   readonly cpu?: string;
   readonly pods?: number;
   /** How long each pod runs. */
   readonly runsForMs?: number;
-  readonly wishes?: Record<string, string>;
+  readonly desiredItems?: Record<string, string>;
   readonly spec?: Partial<JobSpec>;
 }
 
@@ -33,12 +33,12 @@ async function batchCluster(seed: number, names: readonly string[]): Promise<Clu
   return cluster;
 }
 
-function submit(cluster: Cluster, name: string, wish: Wish = {}): Promise<void> {
-  const { cpu = '1', pods = 1, runsForMs, wishes = {}, spec = {} } = wish;
+function submit(cluster: Cluster, name: string, desired: Desired = {}): Promise<void> {
+  const { cpu = '1', pods = 1, runsForMs, desiredItems = {}, spec = {} } = desired;
   const annotations = runsForMs === undefined ? {} : { [RUNS_FOR]: String(runsForMs) };
   const resources = { requests: { cpu } };
   const job = {
-    metadata: { name, namespace: 'default', annotations: wishes },
+    metadata: { name, namespace: 'default', annotations: desiredItems },
     spec: {
       parallelism: pods,
       completions: pods,
@@ -116,7 +116,7 @@ describe('the queue for batch work', () => {
     await cluster.until('the first runs', () => running(cluster, 'first') === 3);
     const seen: number[] = [];
     cluster.eye().objects.view.watch(['Pod'], () => seen.push(running(cluster, 'gang')));
-    await submit(cluster, 'gang', { pods: 6, wishes: GANG, runsForMs: 5_000 });
+    await submit(cluster, 'gang', { pods: 6, desiredItems: GANG, runsForMs: 5_000 });
     await cluster.run(10_000);
     const [pod] = podsOf(cluster, 'gang');
     const said = pod?.status?.conditions?.find(({ type }) => type === 'PodScheduled');
@@ -132,7 +132,7 @@ describe('the queue for batch work', () => {
   it('lets two gangs that each lost pods not wait for each other', async () => {
     const cluster = await batchCluster(4, ['one', 'two', 'three']);
     for (const name of ['older', 'younger']) {
-      await submit(cluster, name, { pods: 3, cpu: '2', wishes: GANG });
+      await submit(cluster, name, { pods: 3, cpu: '2', desiredItems: GANG });
       await cluster.until(`${name} runs`, () => running(cluster, name) === 3);
       await cluster.run(2_000);
     }
@@ -153,7 +153,7 @@ describe('the queue for batch work', () => {
     await submit(cluster, 'yields', {
       cpu: '1',
       pods: 3,
-      wishes: GIVES_WAY,
+      desiredItems: GIVES_WAY,
       spec: { backoffLimit: 0 },
     });
     await cluster.until(

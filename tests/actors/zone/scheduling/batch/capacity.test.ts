@@ -21,7 +21,7 @@ const LONG_AGO = '2025-12-31T23:58:00Z';
 interface Shape {
   readonly cpu?: number;
   readonly priority?: number;
-  readonly wishes?: Record<string, string>;
+  readonly desiredItems?: Record<string, string>;
   readonly since?: string;
   /** Where it runs. */
   readonly node?: string;
@@ -31,7 +31,7 @@ interface Shape {
 
 /** `NAME-NUMBER` belongs to the Job or ReplicaSet NAME. */
 function pod(kind: 'Job' | 'ReplicaSet', name: string, shape: Shape = {}): Stored<'Pod'> {
-  const { cpu = 1, priority = 0, wishes = {}, since = NOW, node, nominated } = shape;
+  const { cpu = 1, priority = 0, desiredItems = {}, since = NOW, node, nominated } = shape;
   const owner = name.split('-')[0]!;
   const apiVersion = kind === 'Job' ? 'batch/v1' : 'apps/v1';
   const resources = { requests: { cpu: String(cpu) } };
@@ -43,7 +43,7 @@ function pod(kind: 'Job' | 'ReplicaSet', name: string, shape: Shape = {}): Store
       namespace: 'default',
       uid: name,
       creationTimestamp: since,
-      annotations: wishes,
+      annotations: desiredItems,
       ownerReferences: [{ apiVersion, kind, name: owner, uid: owner, controller: true }],
     },
     spec: {
@@ -92,7 +92,7 @@ const outcomes = (
   decide(view, pods.map(waiting), createSeededRandom(3)).map((one) => outcomeOf(one));
 
 describe('scheduling/batch', () => {
-  const yielding = job('j-1', { cpu: 4, node: 'a', wishes: GIVES_WAY });
+  const yielding = job('j-1', { cpu: 4, node: 'a', desiredItems: GIVES_WAY });
   const stubborn = job('j-1', { cpu: 4, node: 'a' });
   const CASES: readonly [string, readonly Pod[], Pod, string][] = [
     ['a service ends a Job of its priority that gives way', [yielding], service('s'), 'a! j-1'],
@@ -101,7 +101,7 @@ describe('scheduling/batch', () => {
     ['a Job ends less important ones', [stubborn], job('k-1', { priority: 1 }), 'a! j-1'],
     [
       'the annotation means nothing on a pod of a service',
-      [service('t', { cpu: 4, node: 'a', wishes: GIVES_WAY })],
+      [service('t', { cpu: 4, node: 'a', desiredItems: GIVES_WAY })],
       service('s'),
       'waits',
     ],
@@ -109,7 +109,7 @@ describe('scheduling/batch', () => {
       'a Job ends that gives way before one that does not',
       [
         job('j-1', { cpu: 2, node: 'a', priority: -1 }),
-        job('k-1', { cpu: 2, node: 'a', priority: -1, wishes: GIVES_WAY }),
+        job('k-1', { cpu: 2, node: 'a', priority: -1, desiredItems: GIVES_WAY }),
       ],
       service('s'),
       'a! k-1',
@@ -122,10 +122,10 @@ describe('scheduling/batch', () => {
   }
 
   it('preempts a whole gang rather than a part of it, and a single pod rather than a gang', () => {
-    const wishes = { ...GANG, ...GIVES_WAY };
-    const gang = ['a', 'b'].map((node, at) => job(`g-${at}`, { cpu: 4, node, wishes }));
+    const desiredItems = { ...GANG, ...GIVES_WAY };
+    const gang = ['a', 'b'].map((node, at) => job(`g-${at}`, { cpu: 4, node, desiredItems }));
     assert.match(outcomes(viewOf(gang, [], 'ab'), [service('s')])[0]!, /^[ab]! g-0 g-1$/);
-    const single = job('j-1', { cpu: 4, node: 'c', wishes: GIVES_WAY });
+    const single = job('j-1', { cpu: 4, node: 'c', desiredItems: GIVES_WAY });
     assert.deepEqual(outcomes(viewOf([...gang, single], [], 'abc'), [service('s')]), ['c! j-1']);
   });
 
@@ -134,14 +134,16 @@ describe('scheduling/batch', () => {
       job('j-1', { cpu: 4, node: 'a' }),
       service('s', { cpu: 4, priority: 9, node: 'b' }),
     ];
-    const gang = [1, 2].map((at) => job(`g-${at}`, { cpu: 4, priority: 5, wishes: GANG }));
+    const gang = [1, 2].map((at) => job(`g-${at}`, { cpu: 4, priority: 5, desiredItems: GANG }));
     const view = viewOf(running, [], 'ab');
     assert.deepEqual(outcomes(view, gang, scheduleTogether), ['waits', 'waits']);
     assert.deepEqual(outcomes(view, gang.slice(1), scheduleTogether), ['a! j-1']);
   });
 
   it('places a gang as a whole, also beside what it has taken itself', () => {
-    const gang = [1, 2, 3, 4, 5].map((at) => job(`g-${at}`, { wishes: GANG, since: LONG_AGO }));
+    const gang = [1, 2, 3, 4, 5].map((at) =>
+      job(`g-${at}`, { desiredItems: GANG, since: LONG_AGO }),
+    );
     assert.deepEqual(outcomes(viewOf([]), gang.slice(1), scheduleTogether), ['a', 'a', 'a', 'a']);
     assert.deepEqual(new Set(outcomes(viewOf([]), gang, scheduleTogether)), new Set(['waits']));
     const running = [job('j-1', { cpu: 2, node: 'a' })];

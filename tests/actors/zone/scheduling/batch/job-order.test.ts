@@ -63,7 +63,7 @@ describe('scheduling/batch/job-queue', () => {
     isGang,
   });
   /** Tries all that are due; `fits` says which pods find a node. */
-  const look = (
+  const inspect = (
     queue: ReturnType<typeof createJobQueue>,
     nowMs: number,
     fits: (key: string) => boolean = () => false,
@@ -83,11 +83,11 @@ describe('scheduling/batch/job-queue', () => {
     const queue = createJobQueue();
     for (const [at, uid] of ['old', 'middle', 'young'].entries()) {
       queue.add(uid, about(uid, at), amounts(1));
-      assert.deepEqual(look(queue, at * 1_000), [uid]);
+      assert.deepEqual(inspect(queue, at * 1_000), [uid]);
     }
-    assert.deepEqual(look(queue, 10_000), []);
+    assert.deepEqual(inspect(queue, 10_000), []);
     queue.stir();
-    assert.deepEqual(look(queue, 20_000), ['old', 'middle', 'young']);
+    assert.deepEqual(inspect(queue, 20_000), ['old', 'middle', 'young']);
   });
 
   it('takes a gang by itself, with all of its pods', () => {
@@ -110,7 +110,7 @@ describe('scheduling/batch/job-queue', () => {
     queue.add('x', about('x'), amounts(1));
     const rests: number[] = [];
     for (let nowMs = 0; rests.length < 12;) {
-      look(queue, nowMs);
+      inspect(queue, nowMs);
       queue.stir();
       const nextMs = queue.dueMs(nowMs)!;
       rests.push(nextMs - nowMs);
@@ -126,13 +126,13 @@ describe('scheduling/batch/job-queue', () => {
     const queue = createJobQueue();
     const count = 5 * PASS_LIMIT;
     for (let at = 0; at < count; at++) queue.add(`${at}`, about(`${at}`, at), amounts(1));
-    look(queue, 0);
+    inspect(queue, 0);
     const tried = new Set<string>();
     let nowMs = 0;
     for (let looks = 0; looks < 6; looks++) {
       queue.stir();
       nowMs = queue.dueMs(nowMs)!;
-      for (const key of look(queue, nowMs)) tried.add(key);
+      for (const key of inspect(queue, nowMs)) tried.add(key);
     }
     assert.equal(tried.size, count);
   });
@@ -161,14 +161,14 @@ describe('scheduling/batch/job-queue', () => {
             all.delete(one.key);
           } else if (one.type === 'stir') queue.stir();
           else
-            for (const found of look(queue, nowMs, (found) => fits.has(found))) {
+            for (const found of inspect(queue, nowMs, (found) => fits.has(found))) {
               assert.ok(all.has(found));
               if (fits.has(found)) all.delete(found);
             }
           assert.equal(queue.size(), all.size);
         }
         queue.stir();
-        assert.deepEqual(new Set(look(queue, nowMs + 20_000)), all);
+        assert.deepEqual(new Set(inspect(queue, nowMs + 20_000)), all);
       }),
     );
   });

@@ -7,7 +7,7 @@ import type {
 } from '../../../../../actors/kinds/resource/device-kinds.ts';
 import { allocate } from '../../../../../actors/zone/scheduling/devices/allocation.ts';
 import { createPools } from '../../../../../actors/zone/scheduling/devices/pools.ts';
-import { claim, deviceClass, DRIVER, gpu, slice, wish } from './devices.ts';
+import { claim, deviceClass, DRIVER, gpu, slice, desired } from './devices.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 import { asStored } from '../../../../stored-objects.ts';
 
@@ -27,7 +27,7 @@ const NODE = { name: 'n', labels: { rack: 'r1' } };
 const two = [slice([gpu('a'), gpu('b')])];
 const numa = (value: number) => ({ attributes: { numa: { int: value } } });
 const size = (value: string) => ({ capacity: { memory: { value } } });
-const request = (name: string, more: object = {}) => ({ name, exactly: wish(more) });
+const request = (name: string, more: object = {}) => ({ name, exactly: desired(more) });
 const selecting = (expression: string) => ({ selectors: [{ cel: { expression } }] });
 const ANY = `${DRIVER}/numa`;
 const broken = { taints: [{ key: 'broken', value: 'yes', effect: 'NoSchedule' }] };
@@ -184,8 +184,8 @@ const CASES: readonly Case[] = [
           {
             name: 'gpu',
             firstAvailable: [
-              { name: 'large', ...wish({ capacity: { requests: { memory: '40Gi' } } }) },
-              { name: 'small', ...wish({ count: 2 }) },
+              { name: 'large', ...desired({ capacity: { requests: { memory: '40Gi' } } }) },
+              { name: 'small', ...desired({ count: 2 }) },
             ],
           },
         ],

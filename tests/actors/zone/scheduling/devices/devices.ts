@@ -41,7 +41,7 @@ export const deviceClass = (
   spec: { selectors: [{ cel: { expression } }] },
 });
 
-export const wish = (more: Partial<ExactDeviceRequest> = {}): ExactDeviceRequest => ({
+export const desired = (more: Partial<ExactDeviceRequest> = {}): ExactDeviceRequest => ({
   deviceClassName: 'gpu',
   allocationMode: 'ExactCount',
   ...(more.allocationMode === 'All' ? {} : { count: 1 }),
@@ -50,7 +50,7 @@ export const wish = (more: Partial<ExactDeviceRequest> = {}): ExactDeviceRequest
 
 export const claim = (
   name: string,
-  devices: ResourceClaimSpec['devices'] = { requests: [{ name: 'gpu', exactly: wish() }] },
+  devices: ResourceClaimSpec['devices'] = { requests: [{ name: 'gpu', exactly: desired() }] },
 ): Stored<'ResourceClaim'> & ResourceClaim => ({
   apiVersion: 'resource.k8s.io/v1',
   kind: 'ResourceClaim',
