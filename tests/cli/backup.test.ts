@@ -25,7 +25,14 @@ import { until } from '../until.ts';
 
 const PASSPHRASE = 'a passphrase for tests';
 const authority = { membershipSeed: Buffer.alloc(32, 1), api: { certificate: 'c', key: 'k' } };
-const member = { peer: 'here', name: 'old', addresses: ['192.0.2.1:7460'] };
+const member = {
+  peer: 'here',
+  name: 'old',
+  zone: 'z',
+  sealingKey: '',
+  admittedAtMs: 0,
+  addresses: ['192.0.2.1:7460'],
+};
 const cluster = { name: 'skein-1', membershipKey: '', apiAuthority: 'c' };
 
 /** A replica's state with what the store in memory has. */

@@ -23,6 +23,7 @@ import {
 } from '../../actors/zone/pki/x509-authority.ts';
 import { generateSealingKey, seal } from '../../mesh/index.ts';
 import { spawnLoop } from '../../runtime/index.ts';
+import { peerText } from '../actors/objects/stored-values.ts';
 import { createCluster, type Cluster, type UpMember } from './cluster.ts';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
@@ -86,7 +87,7 @@ async function zone({ seed, size, given }: Zone) {
     const { publicKey } = sealing.get(peer)!;
     const member = { peer, name: peer, zone: 'z', addresses: [], sealingKey: text(publicKey) };
     const box = text(seal(publicKey, authorityPurpose, encodeAuthority(first.keys)));
-    return [put(peerKey(peer), JSON.stringify(member)), put(sealedAuthorityKey(peer), box)];
+    return [put(peerKey(peer), peerText(member)), put(sealedAuthorityKey(peer), box)];
   });
   /** Writes through the leader, and retries until a write succeeds. */
   const write = async (...success: ReturnType<typeof put>[]): Promise<void> => {

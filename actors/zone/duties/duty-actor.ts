@@ -15,7 +15,14 @@ import type { Compare, Lease, Store, Transaction } from '../../../consensus/inde
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, ActorRef, Context, Result } from '../../../runtime/index.ts';
 import { parseAddress, unreachable } from '../../../runtime/index.ts';
-import { dutyKey, lockCompare, parseHolder, type DutyDefinition, type DutyLock } from './duty.ts';
+import {
+  dutyKey,
+  dutyLockRecords,
+  lockCompare,
+  parseHolder,
+  type DutyDefinition,
+  type DutyLock,
+} from './duty.ts';
 import { DUTY_LEASE_MS, INITIAL_TERM, nextLeaseTerm, type LeaseTerm } from './lease-term.ts';
 import { dutyCandidates, leaderLastOrder } from './placement.ts';
 
@@ -158,9 +165,8 @@ function lockTransaction(
   leaseId: number,
   compare: readonly Compare[],
 ): Transaction {
-  const value = JSON.stringify({ peer: args.mesh.self, leaseId });
-  const key = dutyKey(args.definition.name);
-  return { compare, success: [{ type: 'put', key, value, lease: leaseId }] };
+  const put = dutyLockRecords.at(args.definition.name).put({ peer: args.mesh.self, leaseId });
+  return { compare, success: [{ ...put, lease: leaseId }] };
 }
 
 /**
@@ -357,8 +363,9 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
           ? retry(giveUp(state, 'the lease was not renewed in time', ctx), ctx)
           : state;
       case 'revoked':
+        // The watch reports a lock that went with its lease. Checking here would retry a refused lock without a pause.
         // Without a Raft leader the revocation fails at once, so wait before trying again.
-        return message.isDone ? checkLock(state, ctx) : retry(state, ctx);
+        return message.isDone ? state : retry(state, ctx);
       case 'hand-over':
         return state.phase === 'holding'
           ? giveUp(state, 'another peer is better placed', ctx)

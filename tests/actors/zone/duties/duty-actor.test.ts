@@ -11,7 +11,7 @@ import {
 import { DUTY_LEASE_MS } from '../../../../actors/zone/duties/lease-term.ts';
 import { rendezvousOrder } from '../../../../actors/zone/duties/placement.ts';
 import { levelWith, raiseLevel } from '../../../../consensus/index.ts';
-import type { Actor } from '../../../../runtime/index.ts';
+import { failed, SkeinError, type Actor, type Result } from '../../../../runtime/index.ts';
 import { createZone, type Zone, type ZonePeer } from './zone.ts';
 
 const NAMES = ['one', 'two', 'three'];
@@ -73,6 +73,18 @@ describe('duties/duty-actor', () => {
       assert.equal(holder(), ORDER[0]);
       assert.deepEqual(workers(), [ORDER[0]]);
     }
+  });
+
+  it('is tried again with pauses while the leader refuses its lock', async () => {
+    const { zone } = createScene();
+    let attempts = 0;
+    const transact = (): Promise<Result<never>> => {
+      attempts += 1;
+      return Promise.resolve(failed(new SkeinError('forbidden', 'not a member')));
+    };
+    for (const { store } of zone.peers) Object.assign(store, { transact });
+    await zone.simulation.run({ until: () => attempts > 1_000, limitMs: 10_000 });
+    assert.ok(attempts > 1 && attempts < 200, `${attempts} attempts in 10 s`);
   });
 
   it('stays with its holder for hours without writing to the log', async () => {

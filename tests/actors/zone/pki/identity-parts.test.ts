@@ -16,6 +16,7 @@ import type { Member, MembershipState } from '../../../../mesh/index.ts';
 import { verifyMember } from '../../../../mesh/identity/member-verification.ts';
 import { SkeinError } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import { peerText } from '../../objects/stored-values.ts';
 
 describe('a peer that presents a certificate', () => {
   const authority = generateSigningKey();
@@ -68,7 +69,7 @@ describe('the list of members', () => {
     const put = (key: string, value: unknown) =>
       memory.apply({ compare: [], success: [{ type: 'put', key, value: JSON.stringify(value) }] });
     put(clusterKey, { name: 'c' });
-    for (const record of records) put(peerKey(record.peer!), record);
+    for (const record of records) put(peerKey(record.peer!), JSON.parse(peerText(record)));
     return { view: memory.view, status: () => ({ ...memory.status(), leader }) as never };
   };
 

@@ -119,7 +119,7 @@ export async function createLongLivedZone(options: LongLivedOptions): Promise<Lo
   });
   const put = (key: string, value: unknown) =>
     memory.apply({ compare: [], success: [{ type: 'put', key, value: JSON.stringify(value) }] });
-  put(clusterKey, { name: cluster });
+  put(clusterKey, { name: cluster, membershipKey: '', apiAuthority: '' });
   const sealing = new Map(names.map((name) => [name, generateSealingKey()]));
   for (const name of names) {
     const sealingKey = Buffer.from(sealing.get(name)!.publicKey).toString('base64');

@@ -13,6 +13,7 @@ import { clusterKey, peerKey } from '../../../../actors/zone/pki/records.ts';
 import { tokenSecretDuty } from '../../../../actors/zone/pki/token-secrets/token-secret-actor.ts';
 import { failed, SkeinError } from '../../../../runtime/index.ts';
 import { testTokens } from '../../api/api-fixture.ts';
+import { peerText } from '../../objects/stored-values.ts';
 import { createZone } from '../duties/zone.ts';
 
 const ACCOUNT = { metadata: { namespace: 'ci', name: 'robot', uid: 'a' } };
@@ -100,7 +101,11 @@ describe('a token Secret', () => {
     const old = tokenIn(secret()!);
     Object.assign(authority, { ageingBefore: authority.signatures + 1, text: 'second' });
     // In a zone with an authority, only members may write.
-    const member = { type: 'put', key: peerKey('a'), value: '{"peer":"a","name":"a"}' } as const;
+    const member = {
+      type: 'put',
+      key: peerKey('a'),
+      value: peerText({ peer: 'a', name: 'a' }),
+    } as const;
     zone.memory.apply({
       compare: [],
       success: [member, { type: 'put', key: clusterKey, value: '{}' }],

@@ -12,7 +12,7 @@ import { NOT_MEASURED } from '../../../../actors/zone/replication/autoscaling/ta
 import { testDeployment } from './cluster.ts';
 
 const target = { kind: { id: 'Deployment' }, object: testDeployment('web', 4) } as ScaleTarget;
-const counts = JSON.stringify({ replicas: 2, available: 2 });
+const counts = JSON.stringify({ generation: 1, replicas: 2, updated: 2, ready: 2, available: 2 });
 const records = {
   get: (key: string) => ({
     key,

@@ -27,13 +27,14 @@ import {
 import { jobsCondition } from '../../../../../actors/zone/federation/mirroring/placement-conditions.ts';
 import { levelKey, type StoreView } from '../../../../../consensus/index.ts';
 import { asStored } from '../../../../stored-objects.ts';
+import { testCharter } from '../../../objects/stored-values.ts';
 
 const ZONES = ['aws', 'office', 'paris'];
 
 /** The store of the zone paris, in a federation whose namespace `shop` has the home zone aws. */
 function recordsWith(entries: Readonly<Record<string, unknown>>, voters = ZONES): StoreView {
   const zones = Object.fromEntries(ZONES.map((zone) => [zone, {}]));
-  const charter = { voters, zones, namespaces: { shop: { home: 'aws', term: 1 } } };
+  const charter = testCharter({ voters, zones, namespaces: { shop: { home: 'aws' } } });
   const all: Record<string, unknown> = { [charterKey]: charter, [ownZoneKey]: 'paris', ...entries };
   const get = (key: string) => {
     const value = typeof all[key] === 'string' ? all[key] : JSON.stringify(all[key]);
