@@ -1,7 +1,8 @@
 // Typed records: JSON values in the store whose key and schema are declared once.
 //
 // The schema only checks a value. Readers get the JSON as it is stored, with its order of fields and with the fields of
-// later releases, so a schema must have no defaults and no transforms. It must accept what every release has written.
+// later releases, so a schema must have no defaults and no transforms. It must accept what every release has written:
+// check the shape here, and the limits of a request where it is made.
 
 import { z } from 'zod';
 import { isObject, SkeinError } from '../../runtime/index.ts';

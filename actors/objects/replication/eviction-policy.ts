@@ -33,9 +33,9 @@ const policySchema = z.strictObject({
 
 export type EvictionPolicy = Readonly<z.infer<typeof policySchema>>;
 
-export const evictionPolicyRecord = defineRecord<EvictionPolicy>(
+export const evictionPolicyRecord = defineRecord<Partial<EvictionPolicy>>(
   evictionPolicyKey,
-  policySchema.loose(),
+  z.record(z.string(), z.number()),
 );
 
 const DEFAULT_POLICY: EvictionPolicy = {
@@ -79,7 +79,7 @@ export const changedPolicy = (
  */
 export function evictionPolicy(records: Pick<StoreView, 'get'>): EvictionPolicy {
   if (!hasLevelFeature(records, 'eviction-policy')) return { ...DEFAULT_POLICY, ...NO_WAITING };
-  return evictionPolicyRecord.read(records) ?? DEFAULT_POLICY;
+  return { ...DEFAULT_POLICY, ...evictionPolicyRecord.read(records) };
 }
 
 export const evictionPolicyRule: RecordRule = {

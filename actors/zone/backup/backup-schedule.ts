@@ -70,10 +70,15 @@ export type BackupReport = RecordValue<typeof backupReportSchema>;
 
 type Records = Pick<StoreView, 'get'>;
 
-export const scheduleRecord = defineRecord(
-  scheduleKey,
-  backupSchedule.extend({ setAtMs: z.number() }),
-);
+/** The limits of `backupSchedule` apply to requests only, so that a change to them invalidates no stored schedule. */
+const storedSchedule = backupSchedule.extend({
+  to: z.string(),
+  everySeconds: z.number(),
+  keep: z.number(),
+  lock: z.object({ publicKey: z.string(), salt: z.string() }),
+  setAtMs: z.number(),
+});
+export const scheduleRecord = defineRecord(scheduleKey, storedSchedule);
 export const backupReportRecord = defineRecord<BackupReport>(reportKey, backupReportSchema);
 
 type Rhythm = Pick<BackupSchedule, 'everySeconds' | 'atSeconds'>;

@@ -33,7 +33,12 @@ export const silenceRequest = z.object({
 
 const silenceSchema = silenceRequest
   .omit({ seconds: true })
-  .extend({ untilMs: z.number(), setAtMs: z.number(), by: z.string() });
+  .extend({
+    selector: z.string().optional(),
+    untilMs: z.number(),
+    setAtMs: z.number(),
+    by: z.string(),
+  });
 export type Silence = RecordValue<typeof silenceSchema>;
 
 /** By name. */

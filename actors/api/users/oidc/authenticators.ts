@@ -1,13 +1,14 @@
 // The zone's JWT authenticators, which follow its AuthenticationConfiguration.
 
+import { z } from 'zod';
 import { defineRecord, type StoreView } from '../../../../consensus/index.ts';
 import { unverifiedClaims } from '../../../objects/users/credentials.ts';
 import { oidcKey } from '../../../objects/users/records.ts';
 import type { User } from '../../request/api-request.ts';
 import { unauthorized, unavailable, type StatusError } from '../../status.ts';
-import type { Result, SkeinError } from '../../../../runtime/index.ts';
+import { isObject, type Result, type SkeinError } from '../../../../runtime/index.ts';
 import { compileClaimMapping, type ClaimMapping } from './claim-mapping.ts';
-import { authenticationSpec, type AuthenticationSpec } from './configuration.ts';
+import type { AuthenticationSpec } from './configuration.ts';
 import type { OidcProvider, OpenOidcProvider } from './provider.ts';
 
 interface Authenticator {
@@ -22,7 +23,10 @@ export interface OidcAuthenticators {
   readonly userOf: (token: string) => Promise<User | undefined>;
 }
 
-export const authenticationRecord = defineRecord(oidcKey, authenticationSpec);
+export const authenticationRecord = defineRecord<AuthenticationSpec>(
+  oidcKey,
+  z.object({ jwt: z.array(z.custom<AuthenticationSpec['jwt'][number]>(isObject)) }),
+);
 
 export const authenticationIn = (view: Pick<StoreView, 'get'>): AuthenticationSpec =>
   authenticationRecord.read(view) ?? { jwt: [] };
