@@ -1,7 +1,8 @@
 // A single-node volume is never mounted on two machines, whatever happens to peers, links, power and Nodes.
 
-import { deepEqual, equal } from 'node:assert/strict';
+import { deepEqual } from 'node:assert/strict';
 import { createSeededRandom, pick } from '../../runtime/index.ts';
+import { INJECTED } from './adapter-faults.ts';
 import { call, type ApiCall } from './api-client.ts';
 import type { Member } from './cluster.ts';
 import { createSimulatedStorage, SIMULATED_DRIVER } from './simulated-storage.ts';
@@ -154,7 +155,13 @@ describe('a volume for a single machine of a simulated cluster', () => {
       heal();
       await until('it is mounted again', () => disks.mountedOn(VOLUME).length === 1, 400_000);
       deepEqual(wrongs, []);
-      equal(cluster.failures.length, 0);
+      // A peer whose transport cannot start ends, and is started again.
+      const isFailedStart = ({ path, error }: (typeof cluster.failures)[number]): boolean =>
+        path === 'startPeer' && error.message.includes(INJECTED);
+      deepEqual(
+        cluster.failures.filter((one) => !isFailedStart(one)),
+        [],
+      );
     });
   }
 });
