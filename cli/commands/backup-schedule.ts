@@ -37,10 +37,14 @@ const clockText = (seconds: number): string =>
 
 function scheduleText({ spec, status }: Schedule): string {
   const { to, everySeconds, atSeconds, keep, volumes, freeze } = spec;
+  const every =
+    everySeconds % 3_600 === 0
+      ? `${everySeconds / 3_600} h`
+      : `${Number((everySeconds / 60).toFixed(1))} min`;
   const withVolumes = volumes ? `, with volumes${freeze ? ' and frozen pods' : ''}` : '';
   const { madeAt, name, failedAt, why, by } = status;
   return [
-    `Every ${everySeconds / 3_600} h, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}; ${keep} are kept.\n`,
+    `Every ${every}, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}; ${keep} ${keep === 1 ? 'is' : 'are'} kept.\n`,
     madeAt === undefined
       ? 'No backup has been made yet.\n'
       : `Last: ${name} at ${madeAt}, by ${by}.\n`,
@@ -128,7 +132,7 @@ export const backupScheduleCommand: Command = {
   summary: 'Schedule regular backups, or show the schedule and its status',
   usage: '[/DIRECTORY | s3://BUCKET/PREFIX]',
   flags: {
-    every: { value: 'TIME', help: `6h, 24h, 7d (default: ${DAY})` },
+    every: { value: 'TIME', help: `from 5m to 31d, such as 6h (default: ${DAY})` },
     at: { value: 'HH:MM', help: 'when, in UTC (default: 00:00)' },
     keep: { value: 'N', help: `how many are kept (default: ${KEPT})` },
     secret: { value: 'NS/NAME', help: 'the Secret with the keys of the bucket' },

@@ -4,7 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { PLACEMENT_FIELDS, type PlacementSpec } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import type { Command } from '../shell/command.ts';
-import { EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
+import { asFailure, EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import type { ZoneObject } from './zones.ts';
 
 const NAME = 'spread';
@@ -70,15 +70,19 @@ async function currentZones(client: Client, namespace: string): Promise<string[]
   return items[0]?.spec.zones;
 }
 
-async function ensureNamespace(client: Client, name: string): Promise<void> {
-  const path = '/api/v1/namespaces';
-  try {
-    await client.json({ path: `${path}/${encodeURIComponent(name)}` });
-  } catch (error) {
+/** Runs `work` in a namespace that exists. One that was created for it is deleted again if `work` is refused as invalid. */
+async function inNamespace<T>(client: Client, name: string, work: () => Promise<T>): Promise<T> {
+  const path = `/api/v1/namespaces/${encodeURIComponent(name)}`;
+  const found = await client.json({ path }).catch((error: unknown) => {
     if (!isNotFound(error)) throw error;
-    const body = { apiVersion: 'v1', kind: 'Namespace', metadata: { name } };
-    await client.json(sending('POST', path, body));
-  }
+  });
+  if (found !== undefined) return work();
+  const body = { apiVersion: 'v1', kind: 'Namespace', metadata: { name } };
+  await client.json(sending('POST', '/api/v1/namespaces', body));
+  return work().catch(async (error: unknown) => {
+    if (asFailure(error).status?.code === 422) await client.json({ method: 'DELETE', path });
+    throw error;
+  });
 }
 
 /**
@@ -177,14 +181,14 @@ export const spreadCommand: Command = {
       status?.homeOf?.includes(namespace) === true;
     const home = items.find(isHome) ?? items.find(({ status }) => status?.state === 'here');
     const others = (zones ?? known).filter((zone) => zone !== home?.metadata?.name);
-    await ensureNamespace(client, namespace);
+
     const annotations = {
       ...(args.isSet('adopt') === true && { 'skein.dev/adopt': others.join(',') }),
       // The flag also confirms a value that release 0.2.0 has stored.
       ...(settings['singleWriters'] === 'move' && { 'skein.dev/confirm-singleWriters': 'move' }),
     };
     const path = placementsIn(namespace);
-    const placed = await put<Placement>(client, path, 'placement', {
+    const body = {
       apiVersion: 'skein.dev/v1',
       kind: 'Placement',
       ...(Object.keys(annotations).length > 0 && { metadata: { annotations } }),
@@ -193,7 +197,10 @@ export const spreadCommand: Command = {
         ...(args.text('prefer') && { prefer: args.text('prefer') }),
         ...settings,
       },
-    });
+    };
+    const placed = await inNamespace(client, namespace, () =>
+      put<Placement>(client, path, 'placement', body),
+    );
     if (args.isSet('no-admins') !== true) {
       const here = items.find(({ status }) => status?.state === 'here');
       const own = [here, home].flatMap((zone) => zone?.metadata?.name ?? []);

@@ -64,6 +64,12 @@ describe('spreading from the command line', () => {
 
   const placement = () => api.fixture.options.objects.view.get('Placement', 'shop', PLACEMENT_NAME);
 
+  it('leaves no new namespace behind after an invalid value', async () => {
+    assert.equal((await api.skein(['spread', 'typo', '--prefer', 'best'])).code, 1);
+    const left = api.fixture.options.objects.view.get('Namespace', '', 'typo');
+    assert.ok(left === undefined || left.metadata.deletionTimestamp !== undefined);
+  });
+
   it('creates what is missing, and prints the result in one sentence', async () => {
     const { out, err, code } = await api.skein(['spread', 'shop']);
     const sentence =

@@ -96,8 +96,12 @@ export function alertController(
     const symptoms = hasReceivers(view) ? finder.symptomsOf(thing) : [];
     const ages = agesOf(symptoms, key, seenMs, nowMs);
     const lasting = symptoms.filter((one) => ages.get(one)! + one.afterMs <= nowMs);
-    // An alert continues as long as its rule matches, whatever other symptoms appear.
-    const found = lasting.find(({ rule }) => rule === before?.rule) ?? lasting[0];
+    // An alert continues as long as its rule matches, whatever other symptoms appear. A new holder of the duty does not
+    // know the age of a symptom without a start time, but the alert shows that it has lasted.
+    const continues = (one: Symptom): boolean =>
+      one.rule === before?.rule &&
+      (lasting.includes(one) || (one.sinceMs === undefined && one.afterMs !== NEVER));
+    const found = symptoms.find(continues) ?? lasting[0];
     const checkMs = nextCheck(symptoms, ages, nowMs);
     const write = (alert: Alert | undefined): Plan => ({
       writes: [],

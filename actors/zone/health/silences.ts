@@ -31,14 +31,12 @@ export const silenceRequest = z.object({
   why: text(500).min(1),
 });
 
-const silenceSchema = silenceRequest
-  .omit({ seconds: true })
-  .extend({
-    selector: z.string().optional(),
-    untilMs: z.number(),
-    setAtMs: z.number(),
-    by: z.string(),
-  });
+const silenceSchema = silenceRequest.omit({ seconds: true }).extend({
+  selector: z.string().optional(),
+  untilMs: z.number(),
+  setAtMs: z.number(),
+  by: z.string(),
+});
 export type Silence = RecordValue<typeof silenceSchema>;
 
 /** By name. */

@@ -48,12 +48,12 @@ export const plantedBugs: readonly PlantedBug[] = [
     edit: ['writer-lease-server.js', 'newestCharters(store.view).every(', '[].every('],
     episode: 'partial return',
     breaks: 'overlap',
-    seed: 1,
+    seed: 3,
   },
   {
     rule: 'confirmed',
     says: 'a standby relies only on deadlines that the writers have confirmed',
-    edit: ['takeover-plan.js', 'one?.synced?.fence === fence.version', 'true'],
+    edit: ['takeover-plan.js', 'one?.synced?.fence === automatic.version', 'true'],
     episode: 'switch on',
     breaks: 'overlap',
     seed: 1,
@@ -93,7 +93,11 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     rule: 'limit',
     says: 'a failover is automatic only within maxDataLoss',
-    edit: ['takeover-plan.js', 'loss.fencedMs - loss.lostSinceMs <= fence.maxDataLossMs', 'true'],
+    edit: [
+      'takeover-plan.js',
+      'loss.fencedMs - loss.lostSinceMs <= automatic.maxDataLossMs',
+      'true',
+    ],
     episode: 'broken transfers',
     breaks: 'limit',
     seed: 1,

@@ -3,14 +3,17 @@
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { ALERT_DUTY } from '../../../../actors/zone/health/alert-controller.ts';
 import { silenceRecords } from '../../../../actors/zone/health/silences.ts';
 import type { Store, Transaction } from '../../../../consensus/index.ts';
 import {
   alertsEnd,
   alertsPrefix,
   FIRING_LIMIT,
+  firingIn,
   firingKey,
   silencesPrefix,
+  type Alert,
 } from '../../../../actors/zone/health/alert.ts';
 import { alertDuties } from '../../../../actors/zone/health/alert-duties.ts';
 import type { Findings } from '../../../../actors/zone/health/finding-alerts.ts';
@@ -77,6 +80,23 @@ const holderOf = ({ memory }: Cluster): string =>
   parseHolder(memory.view.get(dutyKey(NOTIFIER_DUTY))?.value ?? '')?.peer ?? '';
 
 describe('alerts', () => {
+  it('keep firing when their duty moves, also for a symptom without a start time', async () => {
+    const { cluster } = await watched(1, ['one', 'two', 'three']);
+    const service = testService('web');
+    await cluster.create('Deployment', testDeployment('web', 1));
+    await cluster.create('Service', {
+      ...service,
+      spec: { ...service.spec, ports: [{ port: 80, targetPort: 'absent' }] },
+    });
+    const alert = (): Alert | undefined => firingIn(cluster.memory.view).get('service.default.web');
+
+    await cluster.until('it fires', () => alert()?.rule === 'wrong-port', 20 * MINUTE);
+    const before = alert();
+    cluster.memory.apply({ compare: [], success: [{ type: 'delete', key: dutyKey(ALERT_DUTY) }] });
+    await cluster.run(10 * MINUTE);
+    assert.deepEqual(alert(), before);
+  });
+
   it('report a lost machine once, even when the notifying peer is lost, and report its return', async () => {
     const { cluster, received, timesTold } = await watched(1, [
       'one',
