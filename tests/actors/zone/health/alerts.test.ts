@@ -92,7 +92,8 @@ describe('alerts', () => {
 
     await cluster.until('it fires', () => alert()?.rule === 'wrong-port', 20 * MINUTE);
     const before = alert();
-    cluster.memory.apply({ compare: [], success: [{ type: 'delete', key: dutyKey(ALERT_DUTY) }] });
+    const { peer } = parseHolder(cluster.memory.view.get(dutyKey(ALERT_DUTY))!.value)!;
+    cluster.kill(peer);
     await cluster.run(10 * MINUTE);
     assert.deepEqual(alert(), before);
   });
