@@ -1,7 +1,8 @@
 // `skein deploy` and `skein undeploy`: run a Compose project in the cluster, and remove it.
 //
-//   read --> translate --> build and send images --> plan --> roll out --> remove what is obsolete --> URLs
+//   read --> translate --> lock --> build --> plan --> check --> pull --> roll out --> remove what is obsolete --> URLs
 
+import { checkHosts, confirmRemoval } from '../compose/deploy/checks.ts';
 import { buildImages, builtServices, deployedImages } from '../compose/deploy/images.ts';
 import { readLocalContent, readOptionalFile } from '../compose/deploy/local-files.ts';
 import {
@@ -11,7 +12,9 @@ import {
   planDeployment,
   planText,
   serviceNameOf,
+  type Plan,
 } from '../compose/deploy/plan.ts';
+import { withProjectLock } from '../compose/deploy/project-lock.ts';
 import { openProject, type ProjectObjects } from '../compose/deploy/project-objects.ts';
 import { removeObsolete } from '../compose/deploy/removal.ts';
 import { rollOut } from '../compose/deploy/rollout.ts';
@@ -27,7 +30,7 @@ import { formatTable, visible } from '../output/table.ts';
 import { parseArguments } from '../shell/arguments.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { parseSeconds } from '../shell/durations.ts';
-import { isForbidden, refused, wrongUsage } from '../shell/failure.ts';
+import { alreadyExists, isForbidden, refused, wrongUsage } from '../shell/failure.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
 import { spreadCommand } from './spread.ts';
 
@@ -107,12 +110,18 @@ const hasNamespace = (objects: ProjectObjects): Promise<boolean> =>
     (error: unknown) => (isForbidden(error) ? true : Promise.reject(error as Error)),
   );
 
-async function prepareNamespace(
+async function ensureNamespace(objects: ProjectObjects, app: Application): Promise<void> {
+  if (await hasNamespace(objects)) return;
+  await objects.create(manifestsOf(app)[0]!).catch((error: unknown) => {
+    if (!alreadyExists(error)) throw error;
+  });
+}
+
+async function spreadNamespace(
   invocation: Invocation,
   objects: ProjectObjects,
   app: Application,
 ): Promise<void> {
-  if (!(await hasNamespace(objects))) await objects.create(manifestsOf(app)[0]!);
   if (app.zones.length === 0) return;
   const placement = await objects.get('Placement', 'placement');
   if (String(placement?.spec?.['zones']) === String(app.zones)) return;
@@ -135,7 +144,10 @@ async function printManifests(
       ? undefined
       : await session()
           .then(async (opened) =>
-            deployedImages(await openProject(opened, project.model.name, namespace), project),
+            deployedImages(
+              await openProject(opened, project.model.name, namespace, terminal.interrupted),
+              project,
+            ),
           )
           .catch(() => undefined);
   if (built.length > 0)
@@ -156,30 +168,14 @@ async function printManifests(
   );
 }
 
-async function deploy(
-  invocation: Invocation,
-  project: ComposeProject,
-  timeoutMs: number,
-): Promise<void> {
-  const { args, terminal } = invocation;
-  const isDryRun = args.isSet('dry-run') === true;
-  const translate = translatorOf(invocation, project);
-  // Mistakes in the file are reported before anything is built.
-  const draft = translate();
-  const objects = await openProject(await invocation.session(), draft.project, draft.namespace);
-  const built = builtServices(project);
-  let app = draft;
-  if (isDryRun) app = translate(await deployedImages(objects, project));
-  else if (built.length > 0) {
-    const builder = await findBuilder(terminal, args.text('builder'));
-    app = translate(
-      await buildImages(objects, project, { builder, terminal, isSpread: draft.zones.length > 0 }),
-    );
-  }
-  if (!isDryRun) await prepareNamespace(invocation, objects, app);
-  const deletesVolumes = args.isSet('delete-volumes') === true;
+/** Plans the deployment, and prints the plan. */
+async function showPlan(
+  { args, terminal }: Invocation,
+  objects: ProjectObjects,
+  app: Application,
+): Promise<Plan> {
   const plan = await planDeployment(objects, app, {
-    deletesVolumes,
+    deletesVolumes: args.isSet('delete-volumes') === true,
     hasNamespace: await hasNamespace(objects),
   });
   terminal.out(planText(plan, app) || 'no changes\n');
@@ -187,18 +183,82 @@ async function deploy(
     terminal.err(
       `The file no longer has ${claimText(claim)}. It stays until you deploy with --delete-volumes.\n`,
     );
-  if (isDryRun && built.length > 0)
-    terminal.err(
-      `A dry run builds nothing, so it shows no change to the source of: ${built.join(', ')}.\n`,
-    );
-  if (isDryRun) return;
-  const rollout = { objects, app, plan, terminal, timeoutMs };
-  await rollOut(rollout);
-  await removeObsolete(objects, app.project, plan.obsolete, [
-    ...app.services.map(({ name }) => name),
-    ...app.inactiveServices,
-  ]);
-  await printSummary(rollout);
+  await checkHosts(objects, app);
+  return plan;
+}
+
+async function deploy(
+  invocation: Invocation,
+  project: ComposeProject,
+  timeoutMs: number,
+): Promise<void> {
+  const { args, terminal } = invocation;
+  const translate = translatorOf(invocation, project);
+  // Mistakes in the file are reported before anything is built.
+  const draft = translate();
+  const objects = await openProject(
+    await invocation.session(),
+    draft.project,
+    draft.namespace,
+    terminal.interrupted,
+  );
+  const built = builtServices(project);
+  if (args.isSet('dry-run') === true) {
+    await showPlan(invocation, objects, translate(await deployedImages(objects, project)));
+    if (built.length > 0)
+      terminal.err(
+        `A dry run builds nothing, so it shows no change to the source of: ${built.join(', ')}.\n`,
+      );
+    return;
+  }
+  const builder =
+    built.length === 0 ? undefined : await findBuilder(terminal, args.text('builder'));
+  await ensureNamespace(objects, draft);
+  // The lock covers the build, because the end of another deployment unloads the images that nothing uses yet.
+  await withProjectLock(objects, draft.project, terminal, async ({ origin, setOrigin }) => {
+    const isSpread = draft.zones.length > 0;
+    const app = builder
+      ? translate(await buildImages(objects, project, { builder, terminal, isSpread }))
+      : draft;
+    await spreadNamespace(invocation, objects, app);
+    const plan = await showPlan(invocation, objects, app);
+    const { directory } = project;
+    if (args.isSet('remove-orphans') !== true)
+      await confirmRemoval(plan, app, { origin, directory }, terminal);
+    const rollout = { objects, app, plan, terminal, timeoutMs };
+    // A deployment from another folder that fails has replaced nothing, so a second attempt is checked again.
+    setOrigin(origin ?? directory);
+    await rollOut(rollout);
+    const remaining = [...app.services.map(({ name }) => name), ...app.inactiveServices];
+    await removeObsolete(objects, app.project, plan.obsolete, remaining);
+    setOrigin(directory);
+    await printSummary(rollout);
+  });
+}
+
+async function undeploy(
+  { args, terminal }: Invocation,
+  objects: ProjectObjects,
+  project: string,
+): Promise<void> {
+  const owned = await objects.owned();
+  const keepsVolumes = args.isSet('delete-volumes') !== true;
+  await removeObsolete(
+    objects,
+    project,
+    owned.filter((object) => !(keepsVolumes && isClaim(object))),
+    [],
+  );
+  const services = new Set(
+    owned.filter((object) => !isClaim(object) && !isUpload(object)).map(serviceNameOf),
+  );
+  const rows = [
+    ...[...services].map((name) => ['removed', name]),
+    ...owned.filter(isClaim).map((claim) => [keepsVolumes ? 'kept' : 'deleted', claimText(claim)]),
+  ];
+  terminal.out(
+    formatTable(rows) || `Project ${project} has nothing in namespace ${objects.namespace}.\n`,
+  );
 }
 
 export const deployCommand: Command = {
@@ -214,6 +274,7 @@ export const deployCommand: Command = {
     },
     timeout: { value: 'TIME', help: `how long the rollout may take (default: ${DEFAULT_TIMEOUT})` },
     'delete-volumes': { help: 'delete the volumes that the file no longer has, with their data' },
+    'remove-orphans': { help: 'remove the services that the file no longer has, without asking' },
     'dry-run': { help: 'show the plan, and build and change nothing' },
     output: {
       short: 'o',
@@ -260,26 +321,16 @@ export const undeployCommand: Command = {
       );
     const project = args.text('project-name') ?? projectOf(invocation).model.name;
     const namespace = namespaceOf(invocation, project);
-    const objects = await openProject(await invocation.session(), project, namespace);
-    const owned = await objects.owned();
-    const keepsVolumes = args.isSet('delete-volumes') !== true;
-    await removeObsolete(
-      objects,
+    const objects = await openProject(
+      await invocation.session(),
       project,
-      owned.filter((object) => !(keepsVolumes && isClaim(object))),
-      [],
+      namespace,
+      terminal.interrupted,
     );
-    const services = new Set(
-      owned.filter((object) => !isClaim(object) && !isUpload(object)).map(serviceNameOf),
-    );
-    const rows = [
-      ...[...services].map((name) => ['removed', name]),
-      ...owned
-        .filter(isClaim)
-        .map((claim) => [keepsVolumes ? 'kept' : 'deleted', claimText(claim)]),
-    ];
-    terminal.out(
-      formatTable(rows) || `Project ${project} has nothing in namespace ${namespace}.\n`,
-    );
+    if (!(await hasNamespace(objects))) return undeploy(invocation, objects, project);
+    return withProjectLock(objects, project, terminal, async ({ setOrigin }) => {
+      await undeploy(invocation, objects, project);
+      setOrigin(undefined);
+    });
   },
 };

@@ -56,6 +56,9 @@ export const isConflict = (error: unknown): boolean =>
   error.status?.code === 409 &&
   error.status.reason === 'Conflict';
 
+export const alreadyExists = (error: unknown): boolean =>
+  error instanceof CommandFailure && error.status?.reason === 'AlreadyExists';
+
 /** Converts any thrown value to a failure with a message and a code. */
 export function asFailure(thrown: unknown): CommandFailure {
   if (thrown instanceof CommandFailure) return thrown;

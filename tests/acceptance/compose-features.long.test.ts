@@ -89,13 +89,16 @@ describe('a Compose project on real machines', function () {
     assert.match(await run('VERSION=two skein deploy'), /^no changes/);
   });
 
-  it('restores a single writer whose new image does not exist, with its data', async () => {
+  it('does not stop a single writer whose new image does not exist', async () => {
     await run(`skein exec -n app deploy/store -- sh -c 'echo written > /www/index.html'`);
     writeOnLaptop(site(), { 'app/compose.override.yaml': STORE.replace('nginx', 'nginx:absent') });
+    const pods = 'skein get -n app pods -l app=store -o name';
+    const before = await run(pods);
     assert.match(
       await failure('VERSION=two skein deploy'),
-      /it stops before[^]*store failed.*Rolled back/,
+      /store failed: its image nginx:absent cannot be pulled/,
     );
+    assert.equal(await run(pods), before);
     await eventually(
       () => run(`${fetchIn('my-api', 'http://store')} || true`),
       (text) => text === 'written\n',

@@ -123,9 +123,22 @@ function updateText(plan: Plan, service: AppService, gone: readonly KubeObject[]
 export const claimText = ({ metadata, spec }: KubeObject): string =>
   `volume ${metadata.name}, ${(spec as { resources: { requests: { storage: string } } }).resources.requests.storage}`;
 
+const knownServices = ({ live }: Plan): ReadonlySet<string> =>
+  new Set([...live.values()].filter((one) => !isUpload(one)).map(serviceNameOf));
+
+export const addedServices = (plan: Plan, { services }: Application): readonly string[] =>
+  services.map(({ name }) => name).filter((name) => !knownServices(plan).has(name));
+
+export function removedServices({ obsolete }: Plan, { services }: Application): readonly string[] {
+  const names = obsolete
+    .filter((object) => !isUpload(object) && !isClaim(object))
+    .map(serviceNameOf);
+  return [...new Set(names)].filter((name) => !services.some((service) => service.name === name));
+}
+
 /** One line for each volume and service that changes. Empty if nothing does. */
 export function planText(plan: Plan, app: Application): string {
-  const known = new Set([...plan.live.values()].filter((one) => !isUpload(one)).map(serviceNameOf));
+  const known = knownServices(plan);
   // Earlier revisions still need their uploads, which are removed in passing.
   const obsolete = plan.obsolete.filter((object) => !isUpload(object));
   const volumes = app.claims
@@ -141,9 +154,7 @@ export function planText(plan: Plan, app: Application): string {
       known.has(name) ? ['update', `${key}: ${updateText(plan, service, gone)}`] : ['create', key],
     ];
   });
-  const removed = [...new Set(obsolete.filter((object) => !isClaim(object)).map(serviceNameOf))]
-    .filter((name) => !app.services.some((service) => service.name === name))
-    .map((name) => ['remove', name]);
+  const removed = removedServices(plan, app).map((name) => ['remove', name]);
   const deleted = obsolete
     .filter(isClaim)
     .map((claim) => ['delete', `${claimText(claim)}, with its data`]);

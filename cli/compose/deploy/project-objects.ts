@@ -1,13 +1,14 @@
 // Reads and writes the objects of one Compose project in the cluster.
 
+import { setTimeout as delay } from 'node:timers/promises';
 import { applyManifest, type Outcome } from '../../apply/apply-manifest.ts';
 import { manifestsOf } from '../../apply/manifests.ts';
 import { LAST_APPLIED } from '../../apply/takeover.ts';
-import type { Client } from '../../client/client.ts';
+import type { Client, Request } from '../../client/client.ts';
 import { pathOf, type Resource } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
 import { withQuery, type ApiList } from '../../client/watch.ts';
-import { asFailure, CommandFailure, isNotFound } from '../../shell/failure.ts';
+import { alreadyExists, asFailure, CommandFailure, EXIT, isNotFound } from '../../shell/failure.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { selectorOf } from '../translate/names.ts';
 
@@ -24,6 +25,32 @@ const OWNED_KINDS = [
   'PersistentVolumeClaim',
 ] as const;
 
+/** How long a request is repeated while the zone has no leader, or no peer responds. */
+const OUTAGE_TIMEOUT_MS = 30_000;
+const RETRY_MS = 500;
+
+function isOutage(error: unknown): boolean {
+  const { exitCode, status } = asFailure(error);
+  return exitCode === EXIT.unreachable || status?.code === 503 || status?.code === 504;
+}
+
+/** `request` must be safe to repeat, also after an attempt whose outcome is unknown. */
+async function throughOutage<T>(
+  request: (isRepeat: boolean) => Promise<T>,
+  interrupted: AbortSignal,
+): Promise<T> {
+  const endMs = performance.now() + OUTAGE_TIMEOUT_MS;
+  for (let isRepeat = false; ; isRepeat = true) {
+    try {
+      return await request(isRepeat);
+    } catch (error) {
+      if (!isOutage(error) || interrupted.aborted || performance.now() > endMs) throw error;
+    }
+    await delay(RETRY_MS);
+  }
+}
+
+/** Each request outlasts a short outage, such as the election of a new leader. */
 export interface ProjectObjects {
   readonly client: Client;
   readonly namespace: string;
@@ -37,6 +64,8 @@ export interface ProjectObjects {
   readonly get: <T = KubeObject>(kind: string, name: string) => Promise<T | undefined>;
   readonly apply: (object: KubeObject, isDryRun?: boolean) => Promise<Outcome>;
   readonly create: (object: KubeObject) => Promise<void>;
+  /** Fails with a conflict unless the object still has its `resourceVersion`. */
+  readonly replace: (object: KubeObject) => Promise<void>;
   readonly remove: (object: Pick<KubeObject, 'kind' | 'metadata'>) => Promise<void>;
 }
 
@@ -50,10 +79,13 @@ export async function openProject(
   session: Session,
   project: string,
   namespace: string,
+  interrupted: AbortSignal,
 ): Promise<ProjectObjects> {
   const { client } = session;
   const resources = await session.resources();
   const resourceOf = (kind: string): Resource => resources.named(kind);
+  const send = <T>(request: Request): Promise<T> =>
+    throughOutage(() => client.json<T>(request), interrupted);
   const orMissing = (error: unknown): undefined => {
     if (!isNotFound(error)) throw error;
   };
@@ -64,7 +96,7 @@ export async function openProject(
     const pairs = Object.entries({ ...selectorOf(project), ...labels });
     const labelSelector = pairs.map((pair) => pair.join('=')).join();
     const path = withQuery(pathOf(resourceOf(kind), namespace), { labelSelector });
-    const { items } = await client.json<ApiList<T>>({ path });
+    const { items } = await send<ApiList<T>>({ path });
     return items.map((item) => ({ ...item, kind }));
   };
   return {
@@ -74,7 +106,7 @@ export async function openProject(
     owned: async () =>
       (await Promise.all(OWNED_KINDS.map((kind) => list<KubeObject>(kind)))).flat(),
     get: <T>(kind: string, name: string) =>
-      client.json<T>({ path: pathOf(resourceOf(kind), namespace, name) }).catch(orMissing),
+      send<T>({ path: pathOf(resourceOf(kind), namespace, name) }).catch(orMissing),
     apply: async (object, isDryRun = false) => {
       const name = `${object.kind} ${object.metadata.name}`;
       const placed = {
@@ -83,20 +115,35 @@ export async function openProject(
         namespace,
       };
       try {
-        return await applyManifest(client, placed, { isDryRun });
+        return await throughOutage(() => applyManifest(client, placed, { isDryRun }), interrupted);
       } catch (error) {
         const { exitCode, message, status } = asFailure(error);
         throw new CommandFailure(exitCode, `${name}: ${message}`, status, error);
       }
     },
     create: async (body) => {
-      await client.json({ method: 'POST', path: pathOf(resourceOf(body.kind), namespace), body });
+      const request = { method: 'POST', path: pathOf(resourceOf(body.kind), namespace), body };
+      await throughOutage(
+        (isRepeat) =>
+          client.json(request).catch((error: unknown) => {
+            // The earlier attempt has created it.
+            if (!isRepeat || !alreadyExists(error)) throw error;
+          }),
+        interrupted,
+      );
+    },
+    replace: async (body) => {
+      await send({
+        method: 'PUT',
+        path: pathOf(resourceOf(body.kind), namespace, body.metadata.name),
+        body,
+      });
     },
     remove: async ({ kind, metadata }) => {
       const path = pathOf(resourceOf(kind), namespace, metadata.name);
       // The default for a Job would leave its pods behind.
       const body = { propagationPolicy: 'Background' };
-      await client.json({ method: 'DELETE', path, body }).catch(orMissing);
+      await send({ method: 'DELETE', path, body }).catch(orMissing);
     },
   };
 }

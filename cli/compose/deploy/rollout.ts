@@ -11,11 +11,12 @@ import type { Application, AppService, KubeObject } from '../translate/context.t
 import { REVISION_LABEL, SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import { revisionOf, templateOf } from '../translate/workload.ts';
+import { pullImages } from './image-pulls.ts';
 import { isChanged, isUpload, serviceNameOf, type Plan } from './plan.ts';
 import { hasFailed, isComplete, milestoneOf, podFailure, progressOf } from './progress.ts';
 import type { Progress } from './progress.ts';
 import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
-import { fillVolume } from './volume-content.ts';
+import { prepareVolumes } from './volume-content.ts';
 
 const POLL_INTERVAL_MS = 250;
 const ROLLBACK_TIMEOUT_MS = 60_000;
@@ -46,17 +47,8 @@ const newPodsOf = ({ objects }: Rollout, { name, workload }: AppService): Promis
   objects.list<Pod>('Pod', { [SERVICE_LABEL]: name, [REVISION_LABEL]: revisionOf(workload) });
 
 async function start(rollout: Rollout, service: AppService, signal: AbortSignal): Promise<void> {
-  const { objects, plan, terminal } = rollout;
+  const { objects, plan } = rollout;
   const before = plan.live.get(idOf(service.workload));
-  for (const { claim, initialContent } of service.claims) {
-    const found = plan.live.get(`PersistentVolumeClaim/${claim}`);
-    // A claim whose volume is in another zone is not bound in this one.
-    const isUsed =
-      found !== undefined && (found.status?.['phase'] === 'Bound' || before !== undefined);
-    if (initialContent === undefined || isUsed) continue;
-    const warning = await fillVolume(objects, service, { claim, initialContent }, signal);
-    if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
-  }
   signal.throwIfAborted();
   if (before !== undefined && hasFailed(before)) await objects.remove(before);
   // The cause may have been fixed elsewhere, and these pods would wait minutes for their next attempt.
@@ -103,9 +95,12 @@ interface Failure {
 }
 
 /** Starts each service once its dependencies allow it. Returns when all are ready, or at the first failure. */
-async function runServices(rollout: Rollout, tracked: Tracked): Promise<Failure | undefined> {
+async function runServices(
+  rollout: Rollout,
+  tracked: Tracked,
+  signal: AbortSignal,
+): Promise<Failure | undefined> {
   const { app, terminal, timeoutMs } = rollout;
-  const signal = abortWithin(terminal.interrupted, timeoutMs);
   let waiting = app.services;
   try {
     for (;;) {
@@ -115,7 +110,7 @@ async function runServices(rollout: Rollout, tracked: Tracked): Promise<Failure 
           tracked.set(service.name, { progress: { state: 'pending' }, milestone: '', sinceMs: 0 });
           await start(rollout, service, signal);
         }
-        // The peer may be restarting; the deadline bounds the wait.
+        // The peer may take longer to restart than a request waits. The deadline bounds the wait.
         await observe(rollout, service, tracked).catch((error: unknown) => {
           if (asFailure(error).exitCode !== EXIT.unreachable) throw error;
         });
@@ -205,16 +200,35 @@ async function rollbackText(
   return ` Rolled back to the previous version: ${keys}.`;
 }
 
+/** Pulls images, and creates volumes. No running service is touched. */
+async function prepare(rollout: Rollout, signal: AbortSignal): Promise<void> {
+  const { objects, app, plan, terminal, timeoutMs } = rollout;
+  try {
+    await pullImages(objects, app, plan, signal);
+    await applyChanged(rollout, app.claims);
+    for (const warning of await prepareVolumes(objects, app, plan, signal))
+      terminal.err(`Warning: ${warning}\n`);
+  } catch (error) {
+    if (terminal.interrupted.aborted) throw refused('Interrupted. No service was changed.');
+    if (!signal.aborted) throw error;
+    throw refused(
+      `The images and volumes are not ready after ${timeoutMs / 1_000} s (--timeout). No service was changed.`,
+    );
+  }
+}
+
 /** Throws if a service fails, after printing its diagnosis and rolling back. */
 export async function rollOut(rollout: Rollout): Promise<void> {
-  const { app, terminal } = rollout;
+  const { app, terminal, timeoutMs } = rollout;
+  const signal = abortWithin(terminal.interrupted, timeoutMs);
+  await prepare(rollout, signal);
   // Every name resolves before the first pod starts.
-  await applyChanged(rollout, [
-    ...app.claims,
-    ...app.services.flatMap(({ prerequisites }) => prerequisites),
-  ]);
+  await applyChanged(
+    rollout,
+    app.services.flatMap(({ prerequisites }) => prerequisites),
+  );
   const tracked: Tracked = new Map();
-  const failure = await runServices(rollout, tracked);
+  const failure = await runServices(rollout, tracked, signal);
   if (failure === undefined)
     return applyChanged(
       rollout,

@@ -107,6 +107,22 @@ async function rowOf(
   ];
 }
 
+const findingsAbout = (
+  { objects, app }: Rollout,
+  route: KubeObject,
+): Promise<readonly FindingObject[]> =>
+  listFindings(objects.client, app.namespace, { about: idOf(route), starting: 'true' }).catch(
+    () => [],
+  );
+
+/** An Ingress has an address even if another one has its host, so the proxy's own verdict counts too. */
+async function isAnswered(rollout: Rollout, route: KubeObject): Promise<boolean> {
+  if (!isServed(route) || route.kind !== 'Ingress') return isServed(route);
+  return (await findingsAbout(rollout, route)).every(
+    ({ status }) => status.rule !== 'route-rejected',
+  );
+}
+
 /** Throws if a route is not served, because another object has its port or its host name, for example. */
 export async function printSummary(rollout: Rollout): Promise<void> {
   const { objects, app, terminal } = rollout;
@@ -118,7 +134,8 @@ export async function printSummary(rollout: Rollout): Promise<void> {
         route,
     ),
   );
-  const served = routes.filter(isServed);
+  const verdicts = await Promise.all(routes.map((route) => isAnswered(rollout, route)));
+  const served = routes.filter((_, index) => verdicts[index]);
   const ingresses = served.filter(({ kind }) => kind === 'Ingress');
   const warnings = await Promise.all(
     ingresses.map((ingress) => certificateWarning(rollout, ingress)),
@@ -127,13 +144,10 @@ export async function printSummary(rollout: Rollout): Promise<void> {
     formatTable(await Promise.all(app.services.map((service) => rowOf(rollout, service, served)))),
   );
   for (const warning of warnings) if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
-  const unserved = routes.filter((route) => !isServed(route));
+  const unserved = routes.filter((route) => !served.includes(route));
   for (const route of unserved) {
-    const query = { about: idOf(route), starting: 'true' };
-    const findings = await listFindings(objects.client, app.namespace, query).catch(
-      (): FindingObject[] => [],
-    );
-    for (const finding of findings) terminal.err(findingText(finding, Date.now()));
+    for (const finding of await findingsAbout(rollout, route))
+      terminal.err(findingText(finding, Date.now()));
   }
   if (unserved.length > 0)
     throw refused(`The services run, but no machine serves ${unserved.map(idOf).join(', ')}.`);

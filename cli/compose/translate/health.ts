@@ -50,7 +50,16 @@ export function healthOf(context: ServiceContext): Health {
         "has no `test`, and the image's own check is not used: add one",
       );
     // A new pod must not get requests before it listens.
-    const isServing = extension.host !== undefined || (service.ports ?? []).length > 0;
+    // Of several published ports any may be unused, such as one for HTTPS or a debugger, so none decides.
+    const published = new Set(
+      (service.ports ?? [])
+        .filter(({ protocol }) => protocol === 'tcp')
+        .map(({ target }) => target),
+    );
+    const isServing =
+      extension.host !== undefined ||
+      published.size === 1 ||
+      (published.size > 1 && extension.port !== undefined);
     const isDisabled = check.disable === true || check.test?.[0] === 'NONE';
     const port = isServing && !isDisabled ? mainPortOf(context) : undefined;
     const probes =

@@ -1,44 +1,12 @@
 // What the keys of a Compose file become, and what is reported instead.
 
 import assert from 'node:assert/strict';
-import { relative } from 'node:path';
 import type { Container, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { expandVariables } from '../../../actors/node/containers/manifest/variable-expansion.ts';
-import { readProject } from '../../../cli/compose/read/read-project.ts';
-import type {
-  Application,
-  AppService,
-  LocalContent,
-} from '../../../cli/compose/translate/context.ts';
-import { idOf, manifestsOf, translateProject } from '../../../cli/compose/translate/translate.ts';
+import type { Application, AppService } from '../../../cli/compose/translate/context.ts';
+import { idOf, manifestsOf } from '../../../cli/compose/translate/translate.ts';
 import { revisionOf, templateOf } from '../../../cli/compose/translate/workload.ts';
-
-const DIRECTORY = '/srv/shop';
-
-const file = (path: string, text: string): LocalContent => ({
-  type: 'file',
-  files: [{ path, bytes: Buffer.from(text), isExecutable: false }],
-});
-
-function translate(
-  text: string,
-  contents: Readonly<Record<string, LocalContent>> = {},
-): Application {
-  const request = {
-    directory: DIRECTORY,
-    files: [],
-    envFiles: [],
-    profiles: [],
-    services: [],
-    environment: {},
-  };
-  const project = readProject(request, (path) =>
-    path === `${DIRECTORY}/compose.yaml` ? Buffer.from(text) : undefined,
-  );
-  const readPath = (path: string): LocalContent =>
-    contents[relative(DIRECTORY, path)] ?? { type: 'missing' };
-  return translateProject({ project, namespace: 'shop', images: new Map(), readPath });
-}
+import { file, translate } from './translation.ts';
 
 /** A project whose only service has these keys, from line 4 on. */
 const web = (keys: string, rest = ''): string =>
@@ -233,5 +201,17 @@ describe('the translation of a Compose project', () => {
       errors.join(),
       /compose.yaml:3: services.a-b needs the Deployment a-b, as services.a_b does/,
     );
+  });
+});
+
+describe('a published port', () => {
+  const probeOf = (keys: string): unknown =>
+    templateOf(translate(web(keys)).services[0]!.workload).spec!.containers[0]!.readinessProbe
+      ?.tcpSocket;
+
+  it('decides readiness only if it is the only one, or is named as the HTTP port', () => {
+    assert.deepEqual(probeOf("ports: ['8080:80', '53:53/udp']"), { port: 80 });
+    assert.equal(probeOf("ports: ['8143:443', '8104:80']"), undefined);
+    assert.deepEqual(probeOf("ports: ['8143:443', '8104:80']\nx-skein: {port: 80}"), { port: 80 });
   });
 });

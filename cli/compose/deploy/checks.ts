@@ -1,0 +1,76 @@
+// What a deployment checks before its first change: that it replaces no other application, and that its hosts are free.
+
+import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
+import type { ApiList } from '../../client/watch.ts';
+import { visible } from '../../output/table.ts';
+import { confirm } from '../../shell/confirmation.ts';
+import { isForbidden, refused } from '../../shell/failure.ts';
+import type { Terminal } from '../../shell/terminal.ts';
+import type { Application } from '../translate/context.ts';
+import { objectName, PROJECT_LABEL } from '../translate/names.ts';
+import { addedServices, removedServices, type Plan } from './plan.ts';
+import type { ProjectObjects } from './project-objects.ts';
+
+export interface Folders {
+  /** The project directory of the last deployment, if it is known. */
+  readonly origin: string | undefined;
+  readonly directory: string;
+}
+
+/**
+ * Asks before services are removed. Without a terminal, refuses only if the files are evidently those of another
+ * application: they come from another folder, and replace services with others.
+ */
+export async function confirmRemoval(
+  plan: Plan,
+  app: Application,
+  { origin, directory }: Folders,
+  terminal: Terminal,
+): Promise<void> {
+  const removed = removedServices(plan, app).join(', ');
+  if (removed === '') return;
+  const isElsewhere = origin !== undefined && origin !== directory;
+  const history = isElsewhere
+    ? `Project ${app.project} was last deployed from ${visible(origin)}. `
+    : '';
+  if (terminal.isInteractive)
+    return confirm(terminal, `${history}Remove ${removed}? Type yes to continue: `);
+  if (isElsewhere && addedServices(plan, app).length > 0) {
+    throw refused(
+      `${history}These files would remove ${removed}, so nothing was changed. To deploy another application, name it with -p. To replace that one, add --remove-orphans.`,
+    );
+  }
+}
+
+const pathsOf = ({ spec }: Ingress): readonly string[] =>
+  (spec?.rules ?? []).flatMap(({ host, http }) =>
+    host === undefined ? [] : (http?.paths ?? []).map(({ path = '/' }) => `${host}${path}`),
+  );
+
+/** The first Ingress of a host and path keeps it. For a user who may not list all Ingresses, the summary finds out. */
+export async function checkHosts({ client }: ProjectObjects, app: Application): Promise<void> {
+  const wanted = app.services.flatMap(({ key, routes }) =>
+    routes.flatMap((route) =>
+      route.kind === 'Ingress' ? pathsOf(route as Ingress).map((path) => ({ key, path })) : [],
+    ),
+  );
+  if (wanted.length === 0) return;
+  const { items } = await client
+    .json<ApiList<Ingress>>({ path: '/apis/networking.k8s.io/v1/ingresses' })
+    .catch((error: unknown) =>
+      isForbidden(error) ? { items: [] } : Promise.reject(error as Error),
+    );
+  const isOwn = ({ metadata }: Ingress): boolean =>
+    metadata?.namespace === app.namespace &&
+    metadata.labels?.[PROJECT_LABEL] === objectName(app.project);
+  const served = items.filter(({ spec }) => (spec?.ingressClassName ?? 'skein') === 'skein');
+  for (const { key, path } of wanted) {
+    const users = served.filter((ingress) => pathsOf(ingress).includes(path));
+    // If this project names the path already, only the proxy knows who was first.
+    if (users.length === 0 || users.some(isOwn)) continue;
+    const { namespace, name } = users[0]!.metadata!;
+    throw refused(
+      `${key} cannot have ${path}: the Ingress ${namespace}/${name} serves it. Nothing was changed. Give ${key} another x-skein.host, or remove that Ingress.`,
+    );
+  }
+}

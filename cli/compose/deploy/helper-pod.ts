@@ -1,0 +1,78 @@
+// Runs the short-lived pods that prepare a deployment: they pull an image, or create and fill volumes.
+
+import { randomBytes } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { AppService, KubeObject } from '../translate/context.ts';
+import { compact } from '../translate/names.ts';
+import { templateOf } from '../translate/workload.ts';
+import type { ProjectObjects } from './project-objects.ts';
+
+const POLL_INTERVAL_MS = 250;
+/** A pod that fits nowhere may be waiting for its volumes, or for a machine that restarts. */
+const UNSCHEDULABLE_TIMEOUT_MS = 10_000;
+
+/** A pod with the service's image and placement. By default it runs nothing: the image need not have any program. */
+export function helperPod(
+  { workload, name }: AppService,
+  purpose: string,
+  pod: Partial<PodSpec>,
+  container: Partial<Container> = {},
+): KubeObject {
+  const { containers, affinity, imagePullSecrets } = templateOf(workload).spec!;
+  const { image, imagePullPolicy, securityContext } = containers[0]!;
+  const own = { name, image, imagePullPolicy, securityContext, command: ['/.skein-nothing'] };
+  const spec = compact({
+    restartPolicy: 'Never',
+    automountServiceAccountToken: false,
+    terminationGracePeriodSeconds: 1,
+    containers: [compact({ ...own, ...container })],
+    affinity,
+    imagePullSecrets,
+    ...pod,
+  });
+  // The name is new each time, so that a pod of an interrupted deployment is not taken for this one.
+  const metadata = { name: `${name}-${purpose}-${randomBytes(3).toString('hex')}` };
+  return { apiVersion: 'v1', kind: 'Pod', metadata, spec };
+}
+
+export type HelperOutcome =
+  | { readonly type: 'succeeded' }
+  /** `failed`: the image is on the machine, but the container did not succeed. */
+  | { readonly type: 'failed' | 'no-image' | 'unschedulable'; readonly message: string };
+
+/** Undefined while the pod is under way. */
+export function helperOutcomeOf({ status }: Pod, ageMs: number): HelperOutcome | undefined {
+  const { waiting, terminated } = status?.containerStatuses?.[0]?.state ?? {};
+  const { reason = '', message = reason } = waiting ?? {};
+  if (status?.phase === 'Succeeded') return { type: 'succeeded' };
+  if (status?.phase === 'Failed')
+    return { type: 'failed', message: terminated?.message ?? status.message ?? 'it failed' };
+  if (/^(ErrImage|ImagePull|InvalidImage)/.test(reason)) return { type: 'no-image', message };
+  if (/Err|BackOff/.test(reason)) return { type: 'failed', message };
+  const pending = status?.conditions?.find((one) => one.reason === 'Unschedulable');
+  return pending !== undefined && ageMs > UNSCHEDULABLE_TIMEOUT_MS
+    ? { type: 'unschedulable', message: pending.message ?? '' }
+    : undefined;
+}
+
+/** Creates the pod, waits for its outcome, and deletes it. Rejects when the signal aborts. */
+export async function runHelperPod(
+  objects: ProjectObjects,
+  pod: KubeObject,
+  signal: AbortSignal,
+): Promise<HelperOutcome> {
+  const startMs = performance.now();
+  await objects.create(pod);
+  try {
+    for (;;) {
+      const found = await objects.get<Pod>('Pod', pod.metadata.name);
+      if (found === undefined) return { type: 'failed', message: 'its pod was deleted' };
+      const outcome = helperOutcomeOf(found, performance.now() - startMs);
+      if (outcome !== undefined) return outcome;
+      await delay(POLL_INTERVAL_MS, undefined, { signal });
+    }
+  } finally {
+    await objects.remove(pod);
+  }
+}

@@ -1,0 +1,117 @@
+// Lets the deployments of one project take turns, and records the folder from which the project was deployed.
+//
+// Both are one Lease in the project's namespace. A lock has expired when a waiter has seen no renewal for its duration,
+// so no two clocks are compared.
+
+import { randomBytes } from 'node:crypto';
+import { hostname } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Lease } from 'kubernetes-types/coordination/v1.d.ts';
+import { visible } from '../../output/table.ts';
+import { asFailure, isForbidden, refused } from '../../shell/failure.ts';
+import type { Terminal } from '../../shell/terminal.ts';
+import type { KubeObject } from '../translate/context.ts';
+import { objectName, selectorOf } from '../translate/names.ts';
+import type { ProjectObjects } from './project-objects.ts';
+
+const ORIGIN = 'skein.dev/compose-origin';
+const DURATION_SECONDS = 20;
+const RENEW_INTERVAL_MS = 5_000;
+const POLL_INTERVAL_MS = 500;
+
+export interface ProjectLock {
+  /** The project directory of the last deployment; undefined if unknown. */
+  readonly origin: string | undefined;
+  /** Records the project directory. With undefined the project is gone, and its Lease is deleted at the release. */
+  readonly setOrigin: (directory: string | undefined) => void;
+}
+
+const leaseName = (project: string): string => `compose-${objectName(project)}`;
+
+/** Another writer was faster. */
+const isOvertaken = (error: unknown): boolean => asFailure(error).status?.code === 409;
+
+/** Waits until the lock is free, and returns the Lease that names `holder`. */
+async function acquire(
+  objects: ProjectObjects,
+  project: string,
+  holder: string,
+  terminal: Terminal,
+): Promise<Lease> {
+  const name = leaseName(project);
+  const spec = { holderIdentity: holder, leaseDurationSeconds: DURATION_SECONDS };
+  let seen: { readonly version: string | undefined; readonly sinceMs: number } | undefined;
+  while (!terminal.interrupted.aborted) {
+    const lease = await objects.get<Lease>('Lease', name);
+    const { holderIdentity: other = '' } = lease?.spec ?? {};
+    if (other === holder) return lease!;
+    const version = lease?.metadata?.resourceVersion;
+    if (other !== '' && seen?.version !== version) {
+      if (seen === undefined)
+        terminal.err(`Waiting for another deployment of ${project}, from ${visible(other)}.\n`);
+      seen = { version, sinceMs: performance.now() };
+    }
+    if (other !== '' && performance.now() - seen!.sinceMs < DURATION_SECONDS * 1_000) {
+      await delay(POLL_INTERVAL_MS);
+      continue;
+    }
+    const metadata = { name, labels: selectorOf(project), ...lease?.metadata };
+    const taken = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata, spec };
+    await (lease === undefined ? objects.create(taken) : objects.replace(taken)).catch(
+      (error: unknown) => {
+        if (!isOvertaken(error)) throw error;
+      },
+    );
+  }
+  throw refused('Interrupted. Nothing was changed.');
+}
+
+/** Runs `work` while it holds the project's lock. A user who may not write Leases works without the lock. */
+export async function withProjectLock(
+  objects: ProjectObjects,
+  project: string,
+  terminal: Terminal,
+  work: (lock: ProjectLock) => Promise<void>,
+): Promise<void> {
+  const holder = `${hostname()}-${randomBytes(3).toString('hex')}`;
+  const lease = await acquire(objects, project, holder, terminal).catch((error: unknown) => {
+    if (!isForbidden(error)) throw error;
+  });
+  if (lease === undefined) return work({ origin: undefined, setOrigin: () => undefined });
+  const before = lease.metadata?.annotations?.[ORIGIN];
+  let origin = before;
+
+  /** Does nothing once another deployment has taken the lock. After a failure, the lock expires by itself. */
+  const write = async (spec: Lease['spec']): Promise<void> => {
+    const current = await objects.get<KubeObject>('Lease', leaseName(project));
+    if (current?.spec?.['holderIdentity'] !== holder) return;
+    if (spec === undefined && origin === undefined) return objects.remove(current);
+    const annotations = {
+      ...current.metadata.annotations,
+      ...(origin !== undefined && { [ORIGIN]: origin }),
+    };
+    await objects.replace({
+      ...current,
+      metadata: { ...current.metadata, annotations },
+      spec: { ...spec },
+    });
+  };
+  // Renewals and the release are queued, because each is conditional on the one before.
+  let writing = Promise.resolve();
+  const enqueue = (spec: Lease['spec']): Promise<void> =>
+    (writing = writing.then(() => write(spec)).catch(() => undefined));
+  const renew = (): void =>
+    void enqueue({ ...lease.spec, renewTime: new Date().toISOString().replace('Z', '000Z') });
+  const renewals = setInterval(renew, RENEW_INTERVAL_MS);
+  try {
+    await work({
+      origin: before,
+      setOrigin: (directory) => {
+        origin = directory;
+      },
+    });
+  } finally {
+    clearInterval(renewals);
+    await enqueue(undefined);
+  }
+}
