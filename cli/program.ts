@@ -1,5 +1,6 @@
 // Runs the program: finds the command, calls it, and turns any error into a sentence and an exit code.
 
+import { fromDockerLine } from './compose/project-flags.ts';
 import { parseArguments } from './shell/arguments.ts';
 import type { Command, Invocation } from './shell/command.ts';
 import { commandGroups, commands } from './shell/command-table.ts';
@@ -139,7 +140,11 @@ export async function runProgram(line: readonly string[], terminal: Terminal): P
       terminal.out(`skein ${VERSION}\n`);
       return EXIT.done;
     }
-    const ordered = commandFirst(line);
+    const at = leadingLength(line);
+    const ordered = commandFirst([
+      ...line.slice(0, at),
+      ...fromDockerLine(line.slice(at), commands),
+    ]);
     if (first === undefined || first === 'help' || ordered[0] === undefined) {
       terminal.out(programHelp(commandGroups));
       return first === undefined ? EXIT.usage : EXIT.done;

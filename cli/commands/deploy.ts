@@ -4,7 +4,7 @@
 
 import { checkHosts, confirmRemoval } from '../compose/deploy/checks.ts';
 import { buildImages, builtServices, deployedImages } from '../compose/deploy/images.ts';
-import { readLocalContent, readOptionalFile } from '../compose/deploy/local-files.ts';
+import { readLocalContent } from '../compose/deploy/local-files.ts';
 import {
   claimText,
   isClaim,
@@ -19,10 +19,9 @@ import { openProject, type ProjectObjects } from '../compose/deploy/project-obje
 import { removeObsolete } from '../compose/deploy/removal.ts';
 import { rollOut } from '../compose/deploy/rollout.ts';
 import { printSummary } from '../compose/deploy/summary.ts';
+import { projectFlags, projectNamespace, projectOf } from '../compose/project-flags.ts';
 import type { ComposeProject } from '../compose/project.ts';
-import { readProject } from '../compose/read/read-project.ts';
 import type { Application, ServiceImage } from '../compose/translate/context.ts';
-import { existingName } from '../compose/translate/names.ts';
 import { manifestsOf, translateProject } from '../compose/translate/translate.ts';
 import { findBuilder } from '../images/builder.ts';
 import { documentOf, formatValue } from '../output/object-output.ts';
@@ -31,66 +30,18 @@ import { parseArguments } from '../shell/arguments.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { alreadyExists, isForbidden, refused, wrongUsage } from '../shell/failure.ts';
-import type { FlagDefinitions } from '../shell/flags.ts';
 import { spreadCommand } from './spread.ts';
 
 const DEPLOY = 'deploy';
 const UNDEPLOY = 'undeploy';
 const DEFAULT_TIMEOUT = '10m';
 
-const projectFlags: FlagDefinitions = {
-  file: {
-    short: 'f',
-    value: 'FILE',
-    repeatable: true,
-    help: 'a Compose file (default: compose.yaml and its override)',
-  },
-  'env-file': {
-    value: 'FILE',
-    repeatable: true,
-    help: 'variables for interpolation (default: .env)',
-  },
-  'project-name': {
-    short: 'p',
-    value: 'NAME',
-    help: 'the project (default: its `name`, or the folder)',
-  },
-  'project-directory': {
-    value: 'DIR',
-    help: 'the base of relative paths (default: that of the first file)',
-  },
-  namespace: {
-    short: 'n',
-    value: 'NAME',
-    help: 'the namespace (default: the name of the project)',
-  },
-};
-
-function projectOf({ args, terminal }: Invocation): ComposeProject {
-  const projectName = args.text('project-name');
-  const projectDirectory = args.text('project-directory');
-  const request = {
-    directory: terminal.directory,
-    environment: terminal.environment,
-    files: args.texts('file'),
-    envFiles: args.texts('env-file'),
-    profiles: args.texts('profile'),
-    services: args.positionals,
-    ...(projectName !== undefined && { projectName }),
-    ...(projectDirectory !== undefined && { projectDirectory }),
-  };
-  return readProject(request, readOptionalFile);
-}
-
-const namespaceOf = ({ args }: Invocation, project: string): string =>
-  args.text('namespace') ?? existingName(project);
-
 /** Makes a translator that prints each warning once, and throws if a key cannot be honoured. */
 function translatorOf(
   invocation: Invocation,
   project: ComposeProject,
 ): (images?: ReadonlyMap<string, ServiceImage>) => Application {
-  const namespace = namespaceOf(invocation, project.model.name);
+  const namespace = projectNamespace(invocation, project.model.name);
   const printed = new Set<string>();
   return (images = new Map()) => {
     const app = translateProject({ project, namespace, images, readPath: readLocalContent });
@@ -320,7 +271,7 @@ export const undeployCommand: Command = {
         UNDEPLOY,
       );
     const project = args.text('project-name') ?? projectOf(invocation).model.name;
-    const namespace = namespaceOf(invocation, project);
+    const namespace = projectNamespace(invocation, project);
     const objects = await openProject(
       await invocation.session(),
       project,

@@ -72,7 +72,7 @@ async function printLog(
 }
 
 /** Prints the log lines that all peers find. Returns the number of lines. */
-async function printFound(
+export async function printFound(
   invocation: Invocation,
   session: Session,
   asked?: LogQuery,

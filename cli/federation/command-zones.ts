@@ -11,6 +11,13 @@ export type ZoneMode = 'spread' | 'merged' | 'own' | 'each' | 'in-turn';
 
 const COMMANDS: Readonly<Record<ZoneMode, readonly string[]>> = {
   spread: [
+    'compose exec',
+    'compose logs',
+    'compose ps',
+    'compose restart',
+    'compose start',
+    'compose stop',
+    'compose up',
     'cp',
     'dashboard',
     'deploy',

@@ -1,5 +1,6 @@
 // All commands, in the order of the help.
 
+import { composeCommands } from '../commands/compose.ts';
 import type { Command } from './command.ts';
 import { alertsCommand } from '../commands/alerts.ts';
 import { alertsSilenceCommand, alertsUnsilenceCommand } from '../commands/alerts-silence.ts';
@@ -78,7 +79,7 @@ import { zonesOpenCommand } from '../commands/zones-open.ts';
 import type { CommandGroups } from './help.ts';
 
 export const commandGroups: CommandGroups = [
-  ['Compose projects', [deployCommand, undeployCommand]],
+  ['Compose projects', [deployCommand, undeployCommand, ...composeCommands]],
   [
     'Peers',
     [

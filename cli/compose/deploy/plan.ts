@@ -10,6 +10,7 @@ import { idOf, objectsOfService } from '../translate/translate.ts';
 import { revisionOf, templateOf } from '../translate/workload.ts';
 import { hasFailed } from './progress.ts';
 import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
+import { isStopped } from './stopping.ts';
 
 export interface Plan {
   /** What applying each object does, by its ID. */
@@ -148,7 +149,7 @@ export function planText(plan: Plan, app: Application): string {
     const { key, name, workload } = service;
     const gone = obsolete.filter((object) => serviceNameOf(object) === name);
     if (gone.length === 0 && !objectsOfService(service).some((object) => isChanged(plan, object)))
-      return [];
+      return isStopped(plan.live.get(idOf(workload))) ? [['start', key]] : [];
     if (workload.kind === 'Job' && isChanged(plan, workload)) return [['run', key]];
     return [
       known.has(name) ? ['update', `${key}: ${updateText(plan, service, gone)}`] : ['create', key],

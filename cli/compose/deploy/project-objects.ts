@@ -66,6 +66,8 @@ export interface ProjectObjects {
   readonly create: (object: KubeObject) => Promise<void>;
   /** Fails with a conflict unless the object still has its `resourceVersion`. */
   readonly replace: (object: KubeObject) => Promise<void>;
+  /** Applies a JSON merge patch. */
+  readonly patch: (object: KubeObject, body: object) => Promise<void>;
   readonly remove: (object: Pick<KubeObject, 'kind' | 'metadata'>) => Promise<void>;
 }
 
@@ -138,6 +140,10 @@ export async function openProject(
         path: pathOf(resourceOf(body.kind), namespace, body.metadata.name),
         body,
       });
+    },
+    patch: async ({ kind, metadata }, body) => {
+      const path = pathOf(resourceOf(kind), namespace, metadata.name);
+      await send({ method: 'PATCH', path, body, contentType: 'application/merge-patch+json' });
     },
     remove: async ({ kind, metadata }) => {
       const path = pathOf(resourceOf(kind), namespace, metadata.name);

@@ -16,6 +16,7 @@ import { isChanged, isUpload, serviceNameOf, type Plan } from './plan.ts';
 import { hasFailed, isComplete, milestoneOf, podFailure, progressOf } from './progress.ts';
 import type { Progress } from './progress.ts';
 import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
+import { isStopped, startService } from './stopping.ts';
 import { prepareVolumes } from './volume-content.ts';
 
 const POLL_INTERVAL_MS = 250;
@@ -57,6 +58,7 @@ async function start(rollout: Rollout, service: AppService, signal: AbortSignal)
       await objects.remove({ kind: 'Pod', metadata: { name: pod.metadata!.name! } });
   }
   await applyChanged(rollout, [service.workload]);
+  if (isStopped(before)) await startService(objects, before!, service.workload.spec?.['replicas']);
 }
 
 async function observe(rollout: Rollout, service: AppService, tracked: Tracked): Promise<void> {

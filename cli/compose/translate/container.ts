@@ -20,7 +20,7 @@ const PULL_POLICIES: Readonly<Record<string, string>> = {
 };
 
 /** Kubernetes would expand `$(NAME)` and `$$`. */
-const literal = (text: string): string =>
+export const literal = (text: string): string =>
   /\$[$(]/.test(text) ? text.replaceAll('$', '$$$$') : text;
 
 const shellWord = (word: string): string => `'${word.replaceAll("'", String.raw`'\''`)}'`;

@@ -29,7 +29,7 @@ const pathText = (path: KeyPath): string =>
     .slice(1);
 
 /** The keys of the services, each after its dependencies. The reader has refused cycles. */
-function inStartOrder({ services }: ComposeModel): readonly string[] {
+export function inStartOrder({ services }: ComposeModel): readonly string[] {
   const ordered = new Set<string>();
   const visit = (key: string): void => {
     if (ordered.has(key) || !Object.hasOwn(services, key)) return;

@@ -1,0 +1,72 @@
+// What the `skein compose` commands share: the project in this folder, its objects in the cluster, and its pods.
+
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { openProject, type ProjectObjects } from './deploy/project-objects.ts';
+import { projectFlags, projectNamespace, projectOf } from './project-flags.ts';
+import type { ComposeProject } from './project.ts';
+import { objectName, SERVICE_LABEL } from './translate/names.ts';
+import { ONE_OFF } from './translate/one-off.ts';
+import { inStartOrder } from './translate/translate.ts';
+import { parseArguments } from '../shell/arguments.ts';
+import type { Command, Invocation } from '../shell/command.ts';
+import type { FlagDefinitions } from '../shell/flags.ts';
+
+export const selectionFlags: FlagDefinitions = {
+  ...projectFlags,
+  profile: { value: 'NAME', repeatable: true, help: 'include the services of this profile' },
+};
+export const unneeded = (short?: string): FlagDefinitions[string] => ({
+  ...(short !== undefined && { short }),
+  help: 'has no effect: that is the default',
+});
+/** A command's invocation, whose session is in the project's namespace. */
+export interface InProject extends Invocation {
+  readonly project: ComposeProject;
+  readonly objects: ProjectObjects;
+  /** The keys of the services that the command line names, or of all. Each comes after its dependencies. */
+  readonly keys: readonly string[];
+}
+
+export const inProject =
+  (run: (invocation: InProject) => Promise<number | void>): Command['run'] =>
+  async (invocation) => {
+    const { args, terminal } = invocation;
+    const project = projectOf(invocation);
+    const { name } = project.model;
+    const session = {
+      ...(await invocation.session()),
+      namespace: projectNamespace(invocation, name),
+    };
+    const objects = await openProject(session, name, session.namespace, terminal.interrupted);
+    const keys = inStartOrder(project.model).filter(
+      (key) => args.positionals.length === 0 || args.positionals.includes(key),
+    );
+    return run({ ...invocation, session: () => Promise.resolve(session), project, objects, keys });
+  };
+
+export const invocationOf = (
+  invocation: Invocation,
+  command: Command,
+  words: readonly string[],
+): Invocation => ({
+  ...invocation,
+  command,
+  args: parseArguments(command, words),
+});
+
+/** The pods of a service by name, without those of `run`. */
+export async function podsOf({ objects }: InProject, key: string): Promise<readonly Pod[]> {
+  const pods = await objects.list<Pod>('Pod', { [SERVICE_LABEL]: objectName(key) });
+  return pods.filter(({ metadata }) => metadata?.labels?.[ONE_OFF] === undefined);
+}
+
+export function podState({ metadata, status }: Pod): string {
+  const { state, ready } = status?.containerStatuses?.[0] ?? {};
+  if (metadata?.deletionTimestamp !== undefined) return 'stopping';
+  if (state?.terminated !== undefined) return `exited (${state.terminated.exitCode})`;
+  if (state?.running === undefined) return state?.waiting?.reason ?? 'pending';
+  const isReady =
+    ready === true &&
+    status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True');
+  return isReady ? 'running' : 'running, not ready';
+}

@@ -1,0 +1,94 @@
+// The flags that select a Compose project, and the command lines of `docker compose`.
+
+import type { Command, Invocation } from '../shell/command.ts';
+import { flagsOf } from '../shell/arguments.ts';
+import type { FlagDefinitions } from '../shell/flags.ts';
+import { readOptionalFile } from './deploy/local-files.ts';
+import type { ComposeProject } from './project.ts';
+import { readProject } from './read/read-project.ts';
+import { existingName } from './translate/names.ts';
+
+export const projectFlags: FlagDefinitions = {
+  file: {
+    short: 'f',
+    value: 'FILE',
+    repeatable: true,
+    help: 'a Compose file (default: compose.yaml and its override)',
+  },
+  'env-file': {
+    value: 'FILE',
+    repeatable: true,
+    help: 'variables for interpolation (default: .env)',
+  },
+  'project-name': {
+    short: 'p',
+    value: 'NAME',
+    help: 'the project (default: its `name`, or the folder)',
+  },
+  'project-directory': {
+    value: 'DIR',
+    help: 'the base of relative paths (default: that of the first file)',
+  },
+  namespace: {
+    short: 'n',
+    value: 'NAME',
+    help: 'the namespace (default: the name of the project)',
+  },
+};
+
+/** With the services that the command line names and their dependencies, or with all. */
+export function projectOf({ args, terminal }: Invocation): ComposeProject {
+  const projectName = args.text('project-name');
+  const projectDirectory = args.text('project-directory');
+  const request = {
+    directory: terminal.directory,
+    environment: terminal.environment,
+    files: args.texts('file'),
+    envFiles: args.texts('env-file'),
+    profiles: args.texts('profile'),
+    services: args.positionals,
+    ...(projectName !== undefined && { projectName }),
+    ...(projectDirectory !== undefined && { projectDirectory }),
+  };
+  return readProject(request, readOptionalFile);
+}
+
+export const projectNamespace = ({ args }: Invocation, project: string): string =>
+  args.text('namespace') ?? existingName(project);
+
+/** The index of the first word that is neither a flag nor its value. */
+function firstPositional(words: readonly string[], flags: FlagDefinitions): number {
+  const takesValue = (word: string): boolean =>
+    Object.entries(flags).some(
+      ([name, { short, value }]) =>
+        value !== undefined &&
+        (word === `--${name}` || (/^-[a-zA-Z]+$/.test(word) && word.at(-1) === short)),
+    );
+  let index = 0;
+  while (words[index]?.startsWith('-') === true && words[index] !== '--')
+    index += takesValue(words[index]!) ? 2 : 1;
+  return index;
+}
+
+/**
+ * Rewrites two habits of Docker's users. The project's flags may stand before the verb, where `-f` is always the file:
+ * `compose -f x.yaml logs -f`. And the command of `exec` and `run` follows the service without `--`.
+ */
+export function fromDockerLine(
+  line: readonly string[],
+  commands: readonly Command[],
+): readonly string[] {
+  const named = (verb: string | undefined): Command | undefined =>
+    commands.find(({ name }) => name === `compose ${verb}`);
+  const [group, ...words] = line;
+  if (group !== 'compose') return line;
+  const at = firstPositional(words, flagsOf(named('up')!));
+  const [verb, ...rest] = words.slice(at);
+  const command = named(verb);
+  if (command === undefined) return line;
+  const leading = words.slice(0, at).map((word) => (word === '-f' ? '--file' : word));
+  const service = firstPositional(rest, flagsOf(command));
+  const isRunning =
+    command.usage.includes('COMMAND') && rest[service] !== '--' && rest[service + 1] !== '--';
+  return [group, verb!, ...leading, ...(isRunning ? rest.toSpliced(service + 1, 0, '--') : rest)];
+}

@@ -1,0 +1,63 @@
+// The pod of `skein compose run`: a service's container with another command, which gets none of its traffic. Pure.
+
+import type { Container } from 'kubernetes-types/core/v1.d.ts';
+import { literal } from './container.ts';
+import type { AppService, KubeObject } from './context.ts';
+import { compact, REVISION_LABEL, SERVICE_LABEL } from './names.ts';
+import { templateOf } from './workload.ts';
+
+export const ONE_OFF = 'skein.dev/compose-one-off';
+
+export interface OneOff {
+  readonly name: string;
+  /** Replaces the image's entrypoint, and with it the service's command. */
+  readonly entrypoint: string | undefined;
+  /** Empty for the service's own command. */
+  readonly command: readonly string[];
+  readonly environment: readonly (readonly [name: string, value: string])[];
+  readonly workingDir: string | undefined;
+  readonly stdin: boolean;
+  readonly tty: boolean;
+}
+
+export function oneOffPod({ workload }: AppService, run: OneOff): KubeObject {
+  const { metadata, spec } = templateOf(workload);
+  const {
+    startupProbe: _s,
+    readinessProbe: _r,
+    lifecycle: _l,
+    ports: _p,
+    ...own
+  } = spec!.containers[0]!;
+  const isOwnCommand = run.command.length === 0 && run.entrypoint === undefined;
+  const container = compact<Container>({
+    ...own,
+    command: run.entrypoint === undefined ? own.command : [literal(run.entrypoint)],
+    args: isOwnCommand ? own.args : run.command.map(literal),
+    env: [
+      ...(own.env ?? []),
+      ...run.environment.map(([name, value]) => ({ name, value: literal(value) })),
+    ],
+    workingDir: run.workingDir ?? own.workingDir,
+    stdin: run.stdin || undefined,
+    stdinOnce: run.stdin || undefined,
+    tty: run.tty || undefined,
+  });
+  // The service's label subjects the pod to its network policy. A DaemonSet would adopt a pod with that label.
+  const dropped =
+    workload.kind === 'DaemonSet' ? [REVISION_LABEL, SERVICE_LABEL] : [REVISION_LABEL];
+  const labels = Object.entries(metadata!.labels!).filter(([label]) => !dropped.includes(label));
+  const { topologySpreadConstraints: _t, ...settings } = spec!;
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: run.name, labels: { ...Object.fromEntries(labels), [ONE_OFF]: 'true' } },
+    spec: {
+      ...settings,
+      containers: [container],
+      restartPolicy: 'Never',
+      // Nothing sets this condition, so the pod never becomes an endpoint of the service.
+      readinessGates: [{ conditionType: ONE_OFF }],
+    },
+  };
+}
