@@ -89,7 +89,11 @@ const stop = serviceCommand(
   (invocation) =>
     eachWorkload(invocation, invocation.keys.toReversed(), async (key, workload) => {
       if (workload.kind === 'DaemonSet') {
-        invocation.report(refused(`${key} runs on every machine, and can only be removed.`));
+        invocation.report(
+          refused(
+            `${key} has \`deploy.mode: global\`: to stop it, remove it from the file and deploy.`,
+          ),
+        );
         return 'keeps running';
       }
       await stopService(invocation.objects, workload);

@@ -73,7 +73,7 @@ const logs: Command = {
       help: 'a Compose file; `-f FILE` works before `logs`',
     },
     follow: logsCommand.flags['follow']!,
-    tail: { value: 'N', help: 'only the last N lines, or `all`' },
+    tail: { value: 'N', help: 'only the last N lines in total, or of each pod with -f' },
     since: { value: 'TIME', help: 'only lines newer than TIME: 30s, 5m, 2h' },
     timestamps: { short: 't', help: 'with the time of each line' },
   },

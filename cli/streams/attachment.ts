@@ -1,10 +1,11 @@
 // Attaches to the first container of a new pod, and ends with its exit code.
 
 import type { Invocation } from '../shell/command.ts';
-import { CommandFailure, EXIT } from '../shell/failure.ts';
+import { CommandFailure, EXIT, refused } from '../shell/failure.ts';
 import { joinTerminal } from './joined-terminal.ts';
 import { pathOf, type Resource } from '../client/resources.ts';
 import { waitUntil, withQuery, type ApiObject } from '../client/watch.ts';
+import { visible } from '../output/table.ts';
 import { isTerminal, shownStream } from '../logs/shown-text.ts';
 
 export interface AttachedPod {
@@ -21,7 +22,11 @@ const END_MS = 60_000;
 
 interface ContainerState {
   readonly running?: object;
-  readonly terminated?: { readonly exitCode: number };
+  readonly terminated?: {
+    readonly exitCode: number;
+    readonly reason?: string;
+    readonly message?: string;
+  };
 }
 
 function stateOf(pod: ApiObject | undefined, container: string): ContainerState {
@@ -98,6 +103,10 @@ export async function attachPod(invocation: Invocation, pod: AttachedPod): Promi
     return EXIT.done;
   }
   const isEnded = ({ terminated }: ContainerState): boolean => terminated !== undefined;
-  const ended = await awaitState(invocation, pod, END_MS, 'to exit', isEnded);
-  return ended.terminated?.exitCode ?? EXIT.done;
+  const { terminated } = await awaitState(invocation, pod, END_MS, 'to exit', isEnded);
+  if (terminated === undefined)
+    throw refused(`pod/${pod.name} was deleted before its command ended.`);
+  if (terminated.reason === 'StartError')
+    terminal.err(`skein: the command did not start: ${visible(terminated.message ?? '')}\n`);
+  return terminated.exitCode;
 }

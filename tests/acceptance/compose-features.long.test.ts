@@ -105,6 +105,36 @@ describe('a Compose project on real machines', function () {
     );
   });
 
+  it("runs a command with a service's variables, secrets and files, and reports its end", async () => {
+    const script = `'echo $VERSION $(cat /run/secrets/word /site/a/b.txt); exit 3'`;
+    assert.equal(
+      await run(`VERSION=two skein compose run --rm my_api sh -c ${script} || echo $?`),
+      'two secret-upload\n3\n',
+    );
+    assert.match(await failure('skein compose run my_api nonsense'), /did not start: .*nonsense/);
+    const deleting = `until skein compose logs my_api | grep -q begun; do sleep 1; done; skein delete pods -n app -l skein.dev/compose-one-off --force`;
+    await run(
+      `skein compose run my_api sh -c 'echo begun; exec sleep inf' & ${deleting}; if wait $!; then exit 1; fi`,
+    );
+  });
+
+  it('stops a service until it is started or deployed, and restarts it', async () => {
+    assert.match(
+      await run('skein compose stop proxy; skein compose ps proxy'),
+      /proxy +not running/,
+    );
+    assert.match(await run('skein compose start proxy; skein compose ps proxy'), /proxy +running/);
+    assert.match(
+      await run('skein compose stop proxy; VERSION=two skein compose up -d proxy'),
+      /^start +proxy/m,
+    );
+    const before = await run('skein compose ps -q proxy');
+    await run('skein compose restart proxy');
+    const fetch = 'skein compose exec my_api wget -qO- 127.0.0.1:9000';
+    assert.equal(await run(`${fetch} </dev/null`), 'two secret-upload\n');
+    assert.notEqual(await run('skein compose ps -q proxy'), before);
+  });
+
   it('removes a service with the file, and its volume only on request', async () => {
     const kinds = 'skein get -n app deploy,svc,pvc,networkpolicy -o name';
     assert.match(
