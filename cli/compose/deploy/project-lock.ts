@@ -10,7 +10,6 @@ import type { Lease } from 'kubernetes-types/coordination/v1.d.ts';
 import { visible } from '../../output/table.ts';
 import { asFailure, isForbidden, refused } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
-import type { KubeObject } from '../translate/context.ts';
 import { objectName, selectorOf } from '../translate/names.ts';
 import type { ProjectObjects } from './project-objects.ts';
 
@@ -83,7 +82,7 @@ export async function withProjectLock(
 
   /** Does nothing once another deployment has taken the lock. After a failure, the lock expires by itself. */
   const write = async (spec: Lease['spec']): Promise<void> => {
-    const current = await objects.get<KubeObject>('Lease', leaseName(project));
+    const current = await objects.get('Lease', leaseName(project));
     if (current?.spec?.['holderIdentity'] !== holder) return;
     if (spec === undefined && origin === undefined) return objects.remove(current);
     const annotations = {

@@ -67,7 +67,7 @@ describe('a deployment', () => {
 
   it('takes turns with another deployment of the project', async () => {
     const both = await Promise.all([1, 2].map(() => succeeds(deploy('shop', { web: IDLE }))));
-    assert.deepEqual(both.map(({ out }) => out.split(/\s/)[0]).sort(), ['create', 'no']);
+    assert.deepEqual(both.map(({ out }) => out.split(/\s/)[0]!).sort(), ['create', 'no']);
   });
 
   it('leaves no Lease behind when the project is removed', async () => {
