@@ -115,9 +115,12 @@ function ownerObjection(pod: Pod, view: ObjectView, concurrent: number): string 
   const set = view.getByUid(kind, uid);
   if (set === undefined) return undefined;
   const others = view.listOwnedBy('Pod', uid).filter(isPodLive);
+  const replicas = set.spec?.replicas ?? 1;
+  // After a scale-down, more pods can wait for their lost nodes than the set would keep.
+  if (isSuperseded(pod) && others.filter(isSuperseded).length >= replicas) return undefined;
   if (others.some((other) => !isSuperseded(other) && originalOf(other) === originalOf(pod))) {
     const isBroken = pod.status?.containerStatuses?.every(({ ready }) => ready) !== true;
     return originalOf(pod) !== uidOf(pod) || isBroken ? undefined : 'it is a healthy original';
   }
-  return others.length + concurrent >= (set.spec?.replicas ?? 1) ? undefined : 'its set needs it';
+  return others.length + concurrent >= replicas ? undefined : 'its set needs it';
 }
