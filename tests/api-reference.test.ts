@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import type { ExtraResource } from '../actors/api/extra-resources.ts';
+import { PLACEMENT_FIELDS } from '../actors/kinds/skein/placement-fields.ts';
 import { OWN_DEFINITIONS } from '../actors/kinds/schema/own-definitions.ts';
 import { resourcesOf } from '../actors/peer/host/host-resources.ts';
 import { createCluster } from './simulation/cluster.ts';
@@ -38,13 +39,23 @@ const table = (head: string, rows: readonly (readonly string[])[]): string =>
 
 const wrap = (text: string): string => text.replace(/(.{1,120})(?: |$)/g, '$1\n').trimEnd();
 
-/** The fields and their comments come from the kind's TypeScript declaration. */
+const TYPE_NAMES: Readonly<Record<string, string>> = { int32: 'number', float: 'number' };
+
+const placementSpecRows = (source: string): readonly (readonly string[])[] =>
+  PLACEMENT_FIELDS.map(([name, { type, values }]) => [
+    `\`spec.${name}\``,
+    `\`${values?.map((value) => `'${value}'`).join(' | ') ?? TYPE_NAMES[type] ?? type}\``,
+    new RegExp(`/\\*\\* (.*) \\*/\\s+${name}: `).exec(source)![1]!,
+  ]);
+
+/** The fields and their comments come from the kind's TypeScript declaration, or from its table of fields. */
 function storedKind(kind: string): readonly string[] {
   const file = kind.replace(/\B[A-Z]/g, '-$&').toLowerCase();
   const source = readFileSync(`actors/kinds/skein/${file}-fields.ts`, 'utf8');
   const aliasOf = (type: string): string =>
     new RegExp(`^export type ${/^\w+$/.exec(type)?.[0]} = (.*);`, 'm').exec(source)?.[1] ?? type;
   const rows = ['Spec', 'Status'].flatMap((part) => {
+    if (`${kind}${part}` === 'PlacementSpec') return placementSpecRows(source);
     const body = new RegExp(`interface ${kind}${part} \\{([^}]*)\\}`).exec(source)![1]!;
     return [...body.matchAll(/(?:\/\*\* (.*) \*\/\s+)?(\w+)\?: (.*);/g)].map(
       ([, comment, name, type]) => [

@@ -11,6 +11,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { fromDockerLine } from '../../cli/compose/project-flags.ts';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -414,7 +415,8 @@ red \u001b[31m\nnext
       .filter((line) => /^skein [a-z]/.test(line))
       .map((line) => splitLine(line));
     assert.ok(lines.length > 60);
-    for (const [, ...words] of lines) {
+    for (const [, ...typed] of lines) {
+      const words = fromDockerLine(typed, commands);
       const found = [2, 1].flatMap((length) => {
         const command = commands.find(({ name }) => name === words.slice(0, length).join(' '));
         return command === undefined ? [] : [{ command, rest: words.slice(length) }];

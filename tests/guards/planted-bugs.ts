@@ -28,7 +28,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/zone/federation/writers/volume-plan', 'isWritingZone(records, primary)', 'false', 'actors/zone/federation/writers/volume-plan'],
   ],
   'a standby zone takes over': [
-    ['actors/zone/federation/writers/takeover-plan', '<= fence.maxDataLossMs', '<= Infinity', 'actors/zone/federation/writers/takeover-plan'],
+    ['actors/zone/federation/writers/takeover-plan', '<= automatic.maxDataLossMs', '<= Infinity', 'actors/zone/federation/writers/takeover-plan'],
     ['actors/zone/federation/writers/takeover-plan', 'finalAt === move.stoppedAt', 'finalAt !== undefined', 'actors/zone/federation/writers/takeover-plan'],
     ['actors/zone/federation/writers/takeover-plan', 'return UNKNOWN_SINCE_MS', 'return seen.askedMs', 'actors/zone/federation/writers/takeover-plan'],
     ['actors/zone/federation/charter/takeover-rule', 'grantedAt > freeAt', 'false', 'actors/zone/federation/charter/vote'],

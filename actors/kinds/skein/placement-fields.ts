@@ -15,6 +15,8 @@ export const ZONES_LIMIT = 16;
 interface SpecField<T> {
   /** In the notation of `schema.generated.ts`. */
   readonly type: string;
+  /** The valid values of a choice. */
+  readonly values?: readonly string[];
   /** Written into a Placement that lacks the field. */
   readonly default?: T;
   readonly validate: (path: string, value: T) => readonly FieldError[];
@@ -29,6 +31,7 @@ const choice = <const T extends string>(
   more: Pick<SpecField<NoInfer<T>>, 'default' | 'flag'>,
 ): SpecField<T> => ({
   type: 'string',
+  values,
   validate: (path, value) => oneOf(path, value, values),
   ...more,
 });

@@ -25,15 +25,17 @@ const imageSettingsSchema = z.object({
 });
 export type ImageSettings = RecordValue<typeof imageSettingsSchema>;
 
-export const imageSettingsRecord = defineRecord<ImageSettings>(
+export const imageSettingsRecord = defineRecord<Partial<ImageSettings>>(
   imageSettingsKey,
-  imageSettingsSchema,
+  imageSettingsSchema.partial() as z.ZodType<Partial<ImageSettings>>,
 );
 
 const FIRST: ImageSettings = { mirrors: {}, whenAway: 'known' };
 
-export const imageSettings = (records: Pick<StoreView, 'get'>): ImageSettings =>
-  imageSettingsRecord.read(records) ?? FIRST;
+export const imageSettings = (records: Pick<StoreView, 'get'>): ImageSettings => ({
+  ...FIRST,
+  ...imageSettingsRecord.read(records),
+});
 
 const mirror = z
   .url({ protocol: /^https?$/, error: 'write a URL such as https://mirror.example' })

@@ -30,10 +30,16 @@ const dnsSettingsSchema = z.object({
 });
 export type DnsSettings = RecordValue<typeof dnsSettingsSchema>;
 
-export const dnsSettingsRecord = defineRecord<DnsSettings>(dnsSettingsKey, dnsSettingsSchema);
+export const dnsSettingsRecord = defineRecord<Partial<DnsSettings>>(
+  dnsSettingsKey,
+  dnsSettingsSchema.partial() as z.ZodType<Partial<DnsSettings>>,
+);
 
-export const dnsSettings = (records: Pick<StoreView, 'get'>): DnsSettings =>
-  dnsSettingsRecord.read(records) ?? { hosts: {}, forwards: {} };
+export const dnsSettings = (records: Pick<StoreView, 'get'>): DnsSettings => ({
+  hosts: {},
+  forwards: {},
+  ...dnsSettingsRecord.read(records),
+});
 
 /** What users send: the entries to set. An empty list removes its entry. */
 export const dnsSettingsChange = z.strictObject(dnsSettingsSchema.shape).partial();
