@@ -31,12 +31,12 @@ export interface ServiceNetworks {
 
 /** Each pod answers at port 8080 who it is. The list of clients is cut, so that it fits into a datagram. */
 const SERVE = `
-const heard = [];
-const say = (pod) => JSON.stringify({ pod, heard: heard.slice(-1000) });
+const received = [];
+const say = (pod) => JSON.stringify({ pod, received: received.slice(-1000) });
 for (const pod of process.argv.slice(1)) {
   require('net').createServer((s) => { s.on('error', () => {}); s.end(say(pod)); }).listen(8080, pod, () => process.send(''));
   const udp = require('dgram').createSocket(pod.includes(':') ? 'udp6' : 'udp4');
-  udp.on('message', (_, from) => { heard.push(from.address); udp.send(say(pod), from.port, from.address); });
+  udp.on('message', (_, from) => { received.push(from.address); udp.send(say(pod), from.port, from.address); });
   udp.bind(8080, pod);
 }
 process.on('disconnect', () => process.exit());`;
@@ -48,12 +48,12 @@ const ask = ({ protocol, to, port, from, isVain }) => new Promise((resolve) => {
   const end = (text) => resolve(JSON.parse(text));
   if (protocol === 'tcp') {
     const socket = require('net').connect({ host: to, port, localAddress: from });
-    return require('stream/consumers').text(socket).then(end, (e) => resolve({ pod: e.code, heard: [] }));
+    return require('stream/consumers').text(socket).then(end, (e) => resolve({ pod: e.code, received: [] }));
   }
   const key = to + port + from;
   const socket = sockets.get(key) ?? require('dgram').createSocket(to.includes(':') ? 'udp6' : 'udp4');
   socket.removeAllListeners('message').on('message', end);
-  const send = () => socket.send('?', port, to, () => isVain && resolve({ pod: '', heard: [] }));
+  const send = () => socket.send('?', port, to, () => isVain && resolve({ pod: '', received: [] }));
   if (sockets.has(key)) return send();
   sockets.set(key, socket);
   socket.bind(0, from, send);
