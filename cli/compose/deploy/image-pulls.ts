@@ -7,6 +7,7 @@ import { SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import { templateOf } from '../translate/workload.ts';
 import { helperPod, runHelperPod } from './helper-pod.ts';
+import { isBuiltImage } from './images.ts';
 import type { Plan } from './plan.ts';
 import type { ProjectObjects } from './project-objects.ts';
 
@@ -47,7 +48,9 @@ export function plannedPulls(
       return [];
     const own = serving.filter(({ metadata }) => metadata?.labels?.[SERVICE_LABEL] === name);
     const nodes = new Set(stopsFirst(workload) ? own.map(({ spec }) => spec?.nodeName) : []);
-    return (nodes.size > 0 ? [...nodes] : [undefined]).map((node) => ({ service, node }));
+    // A built image was just sent, so it is known to exist.
+    if (nodes.size === 0 && !isBuiltImage(imageOf(workload))) nodes.add(undefined);
+    return [...nodes].map((node) => ({ service, node }));
   });
 }
 

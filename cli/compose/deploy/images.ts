@@ -17,8 +17,12 @@ import { templateOf } from '../translate/workload.ts';
 import type { ProjectObjects } from './project-objects.ts';
 
 /** The domain `.invalid` is reserved, so no registry can ever supply an image of this name. */
+const BUILT_DOMAIN = 'skein.invalid';
+
+export const isBuiltImage = (image: string): boolean => image.startsWith(`${BUILT_DOMAIN}/`);
+
 const repositoryOf = (namespace: string, project: string): string =>
-  `skein.invalid/${namespace}/${objectName(project)}/`;
+  `${BUILT_DOMAIN}/${namespace}/${objectName(project)}/`;
 
 async function platformsOf(client: Client, isOfAllZones: boolean): Promise<readonly string[]> {
   const { items } = await client

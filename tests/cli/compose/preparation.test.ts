@@ -50,6 +50,13 @@ describe('the images of a deployment', () => {
     assert.deepEqual(pulls(versions(1, 1)), []);
   });
 
+  it('are pulled ahead only for a service that stops first, if they were built', () => {
+    const image = 'skein.invalid/shop/shop/web:1';
+    assert.deepEqual(pulls(appOf({ db: { image, volumes: ['db:/data'] }, web: { image } })), [
+      'db one',
+    ]);
+  });
+
   it('are not pulled ahead while nothing runs', () => {
     assert.deepEqual(pulls(versions(2, 2), []), []);
   });
