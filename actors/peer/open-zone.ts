@@ -127,7 +127,8 @@ export async function openZone(
     await mesh.stop().catch(logFailedStop(log));
     secretKeys?.stop();
     await zoneLog.close();
-    await role.store();
+    // If this fails, the peer starts in its old role, as after a crash at this point.
+    await role.store().catch(logFailedStop(log));
   };
   return { parts, admission, authorization, convert, extensions, webhooks, leaveLog, close };
 }
