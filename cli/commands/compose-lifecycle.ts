@@ -9,7 +9,7 @@ import {
 } from '../compose/in-project.ts';
 import { setTimeout as delay } from 'node:timers/promises';
 import { serviceNameOf } from '../compose/deploy/plan.ts';
-import { startService, stopService } from '../compose/deploy/stopping.ts';
+import { isStopped, startService, stopService } from '../compose/deploy/stopping.ts';
 import type { KubeObject } from '../compose/translate/context.ts';
 import { objectName } from '../compose/translate/names.ts';
 import type { Command, Invocation } from '../shell/command.ts';
@@ -35,7 +35,9 @@ async function eachWorkload(
     );
   for (const key of keys) {
     const workload = all.find((one) => serviceNameOf(one) === objectName(key));
-    if (workload !== undefined) terminal.out(`${key} ${await work(key, workload)}\n`);
+    if (workload?.spec?.['replicas'] === 0 && !isStopped(workload))
+      terminal.out(`${key} is scaled to 0 replicas\n`);
+    else if (workload !== undefined) terminal.out(`${key} ${await work(key, workload)}\n`);
     else if (args.positionals.length > 0)
       invocation.report(
         refused(
@@ -103,9 +105,9 @@ const stop = serviceCommand(
 );
 
 async function startIfStopped(invocation: InProject, workload: KubeObject): Promise<boolean> {
-  const isIdle = workload.spec?.['replicas'] === 0;
-  if (isIdle) await startService(invocation.objects, workload);
-  return isIdle;
+  if (!isStopped(workload)) return false;
+  await startService(invocation.objects, workload);
+  return true;
 }
 
 const start = serviceCommand(

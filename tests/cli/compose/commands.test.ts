@@ -94,6 +94,16 @@ describe('`skein compose`', () => {
     assert.equal(deployments(), 0);
   });
 
+  it('starts no service that has zero replicas on purpose', async () => {
+    await compose('up');
+    for (const verb of ['start', 'restart'])
+      assert.equal((await compose(`${verb} web`)).out, 'web is scaled to 0 replicas\n');
+    assert.equal(
+      api.fixture.options.objects.view.get('Deployment', 'shop', 'web')?.spec?.replicas,
+      0,
+    );
+  });
+
   it('prints the project after interpolation', async () => {
     const { services } = JSON.parse((await compose('config --format json')).out);
     assert.equal(services.web.image, 'web:1');
