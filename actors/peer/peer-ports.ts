@@ -62,6 +62,7 @@ import type { BackupWork } from '../zone/backup/backup-actor.ts';
 import type { OpenedParts, PeerParts } from '../resources/peer-parts.ts';
 import type { ProbeMachine } from '../resources/health/probe/probe-machine.ts';
 import type { MemoryBudget } from '../node/containers/node-status/memory-reservation.ts';
+import type { BlockDevices } from '../node/containers/volumes/block-devices.ts';
 
 export interface PeerPorts {
   readonly clock: Clock;
@@ -159,6 +160,8 @@ export interface PodPorts {
   readonly attachedVolumes?: MachineRecords<AttachmentRecord>;
   /** Mounts network and block volumes for this driver's pods. */
   readonly createVolumeMounts?: (driver: ContainerDriver) => VolumeMounts;
+  /** Absent in the simulator. */
+  readonly blockDevices?: BlockDevices;
   /** Logs in to iSCSI targets. Absent in the simulator. */
   readonly iscsiDisks?: IscsiDisks;
   /** The DRBD devices of replicated volumes. Absent without a real machine. */

@@ -8,7 +8,7 @@ import { validateClaimSpec } from '../core/persistent-volume-claim-validation.ts
 import { isZeroShare, validateShare } from '../pod/share-validation.ts';
 import { notMoreThan, validateCounts } from '../status-counts.ts';
 import { validateWorkload } from './workload-validation.ts';
-import { templatesBeforeGrowth } from './claim-growth.ts';
+import { grownTemplates, requestedStorage, templatesBeforeGrowth } from './claim-growth.ts';
 
 type Errors = readonly FieldError[];
 
@@ -75,6 +75,11 @@ export function validateStatefulSetUpdate(
   set: Readonly<StatefulSet>,
   old: Readonly<StatefulSet>,
 ): Errors {
+  const [larger] = grownTemplates(old, set);
+  if (larger !== undefined) {
+    const why = `field is immutable, except that storage can grow: ${larger.metadata?.name} must request at least ${requestedStorage(larger)}`;
+    return [invalid('spec.volumeClaimTemplates', set.spec?.volumeClaimTemplates, why)];
+  }
   const next = { ...set.spec, volumeClaimTemplates: templatesBeforeGrowth(set, old) };
   return IMMUTABLE.flatMap((field) => unchanged(`spec.${field}`, next[field], old.spec?.[field]));
 }

@@ -67,6 +67,7 @@ import { createUdpProxyListener } from '../../node/routing/udp-proxy-listener.ts
 import { createTcpProxyListener } from '../../node/routing/tcp-proxy-listener.ts';
 import { measureProcess } from '../../node/metrics/telemetry/peer/process-metrics.ts';
 import { hostDevices } from './adapters/device-adapters.ts';
+import { nodeBlockDevices } from '../../node/containers/volumes/disk/device-format.ts';
 
 /** The ports that do not depend on the peer's membership. */
 type MachineSide = Omit<PeerPorts, 'mesh' | 'services' | 'api' | 'onFailure' | 'restart'> & {
@@ -153,6 +154,7 @@ export function machinePorts({
       createPodKey,
       createVolumeMounts: (driver) =>
         createHostVolumeMounts(driver, identity.peer, paths.volumes, options.log),
+      blockDevices: nodeBlockDevices,
       iscsiDisks: createNodeIscsiDisks(options.log.child({ part: 'volumes' })),
       ...(deviceDrivers !== undefined && {
         openStorageDrivers: () =>

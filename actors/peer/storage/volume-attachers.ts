@@ -27,6 +27,7 @@ export function openAttachedVolumes(
   const { clock, random, pods } = ports;
   const {
     attachedVolumes: records,
+    blockDevices,
     createVolumeMounts,
     iscsiDisks: disks,
     openStorageDrivers,
@@ -36,9 +37,11 @@ export function openAttachedVolumes(
   const holding = createVolumeHolding({ nodeName, objects, clock });
   const mounts = createVolumeMounts?.(driver);
   if (mounts !== undefined) bringers.push(createNfsVolumes(mounts));
-  if (mounts !== undefined && disks !== undefined) {
-    bringers.push(createIscsiVolumes({ view: objects.view, disks, mounts, holding }));
-    bringers.push(createLocalDevices({ fileSystem: disks.fileSystem, mounts }));
+  if (mounts !== undefined && disks !== undefined && blockDevices !== undefined) {
+    bringers.push(
+      createIscsiVolumes({ ...blockDevices, view: objects.view, disks, mounts, holding }),
+    );
+    bringers.push(createLocalDevices({ ...blockDevices, mounts }));
   }
   const storage = openStorageDrivers?.();
   if (storage !== undefined) {

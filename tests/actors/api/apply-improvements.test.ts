@@ -273,6 +273,8 @@ describe('applying a manifest', () => {
     };
     await fixture.json('POST', '/apis/storage.k8s.io/v1/storageclasses', disks);
     assert.equal(await sizeAfterReconcile(), '2Gi');
-    assert.equal((await apply(setWith('1Gi'))).status, 422);
+    const shrunk = await apply(setWith('1Gi'));
+    assert.equal(shrunk.status, 422);
+    assert.match(JSON.stringify(shrunk), /data must request at least 2Gi/);
   });
 });

@@ -146,7 +146,7 @@ describe('evictions', () => {
     assert.equal(await evict('p0'), undefined);
     await setReady('p1', 'False');
     await count();
-    assert.notEqual(await evict('p1'), undefined);
+    assert.match(JSON.stringify(await evict('p1')), /unhealthyPodEvictionPolicy: AlwaysAllow/);
     const patch = { spec: { unhealthyPodEvictionPolicy: 'AlwaysAllow' } };
     const headers = { 'content-type': 'application/merge-patch+json' };
     await fixture.ask('PATCH', `${BUDGETS}/web`, patch, headers);

@@ -70,17 +70,24 @@ const CHECKS: readonly ContainerFields[] = [
   { livenessProbe: probe('true') },
 ];
 
+/** The kubelet fails to nest mounts in a volume with generated files if one of them has a `subPath`. */
+const onlySkeinMounts = (outer: VolumeMount, inner: VolumeMount): boolean =>
+  inner.mountPath.startsWith(`${outer.mountPath}/`) &&
+  VOLUMES.some(({ name, emptyDir }) => name === outer.name && emptyDir === undefined) &&
+  (outer.subPath ?? inner.subPath) !== undefined;
+
 /** Only one container has mounts, because what it sees would otherwise depend on which one starts first. */
 function mountsOf({ pick, happens, below }: Chance): VolumeMount[] {
   const paths = new Set(
     Array.from({ length: below(4) }, () => pick(['/v', '/v/a', '/v/sub', '/v/x/y'])),
   );
-  return [...paths].map((mountPath) => ({
+  const mounts = [...paths].map((mountPath) => ({
     name: pick(VOLUMES).name,
     mountPath,
     ...(happens(0.25) && { subPath: pick(['a', 'sub', 'new/dir']) }),
     ...(happens(0.2) && { readOnly: true }),
   }));
+  return mounts.filter((inner) => !mounts.some((outer) => onlySkeinMounts(outer, inner)));
 }
 
 function containerOf(chance: Chance, name: string, role: Role): Container {

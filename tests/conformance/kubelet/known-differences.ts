@@ -146,6 +146,12 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       /^(restarting after terminated|waiting (ImagePullBackOff|InvalidImageName|CreateContainerConfigError))/,
   },
   {
+    reason: 'A container shows its resources before it has been created, too.',
+    scenario: /^seed-/,
+    path: /\.limits$/,
+    kubernetes: /^$/,
+  },
+  {
     reason: 'A resize that can never fit also gets an Event.',
     path: /\.events\.ResizeInfeasible Warning$/,
     kubernetes: /^$/,

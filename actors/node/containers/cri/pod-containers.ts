@@ -82,6 +82,8 @@ export function createPodContainers(part: CriDependencies): PodContainers {
       mkdirSync(dirname(logPath), { recursive: true, mode: 0o755 });
       const group = await groups.nameInUse(pod.cgroupParent);
       if (!group.ok) return group;
+      // For each container, because the peer may have been killed right after it created the sandbox.
+      if (pod.limits !== undefined) await groups.limit(pod.cgroupParent, pod.limits);
       const request = {
         podSandboxId: held.id,
         config: containerRequest(mounted.value, pod, owner, machine),

@@ -9,7 +9,6 @@ import {
   limitCgroup,
   memoryKills,
   deleteCgroup,
-  setCgroupWeight,
 } from '../keeper/cgroup.ts';
 import type { PodLimits } from '../driver/pod-config.ts';
 import { PODS_CGROUP, systemdPathOf, systemdSliceOf } from '../manifest/pod-cgroup.ts';
@@ -74,7 +73,7 @@ export function createPodCgroups(
     nameInUse: async (path) => nameOf(path, await hasSlice(path, NAME_TIMEOUT_MS)),
     weigh: async (path, cpuShares) => {
       if (path === undefined || cpuShares === undefined) return;
-      if (!(await isSystemd(path))) setCgroupWeight(path, cpuShares);
+      if (!(await isSystemd(path))) limitCgroup(path, { cpuShares });
       else {
         const weight = `CPUWeight=${cpuWeightOf(cpuShares)}`;
         await systemctl('set-property', '--runtime', systemdSliceOf(path), weight);

@@ -68,7 +68,6 @@ export function createPodSandboxes(
     if (made.ok) {
       const { podSandboxId } = made.value;
       await groups.weigh(config.cgroupParent, config.cpuShares);
-      if (config.limits !== undefined) await groups.limit(config.cgroupParent, config.limits);
       if (config.forbidsSwap === true) await groups.forbidSwap(config.cgroupParent);
       // The cached entry may be from before the sandbox was complete.
       table.sandboxes.forget(podSandboxId);

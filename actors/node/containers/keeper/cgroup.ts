@@ -85,11 +85,7 @@ export function makeContainerCgroup(path: string, resources: ContainerResources)
   if (isUnified()) tryTo(() => writeFileSync(join(ROOT, path, 'memory.oom.group'), '1'));
 }
 
-/** Sets the CPU weight of a cgroup, if this user has permission. */
-export const setCgroupWeight = (path: string, cpuShares: number): boolean =>
-  tryTo(() => makeCgroup(path, { cpuShares }));
-
-/** Sets the limits of a cgroup, if this user has permission. */
+/** Sets the limits or the CPU weight of a cgroup, if this user has permission. */
 export const limitCgroup = (path: string, limits: ContainerResources): boolean =>
   tryTo(() => makeCgroup(path, limits));
 

@@ -269,7 +269,8 @@ function afterHook(
   if (event.kind === 'preStop' || spec === undefined) return done;
   if (event.problem === undefined) return { ...done, probes: beginProbes(spec, nowMs, nowMs) };
   const graceMs = graceMsOf(pod);
-  return stopped(pod, done, { graceMs, deadlineMs: nowMs + graceMs, isUnwell: true });
+  const failed = { ...done, run: { ...done.run, hasFailedPostStart: true } };
+  return stopped(pod, failed, { graceMs, deadlineMs: nowMs + graceMs, isUnwell: true });
 }
 
 /** Stops a container: first its preStop hook, then the signal. */

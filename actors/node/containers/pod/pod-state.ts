@@ -88,6 +88,7 @@ export interface RunningContainer {
   readonly isOutdated?: boolean;
   /** Since when the pod's spec has named a different image than the running one. */
   readonly oldSinceMs?: number | undefined;
+  readonly hasFailedPostStart?: boolean;
   /** The hook that must run, or is running. */
   readonly hook?: { readonly kind: HookKind; readonly isUnderWay: boolean } | undefined;
   readonly stop?: StopOrder | undefined;
@@ -242,9 +243,10 @@ export const isRefused = ({ sandbox, containers }: PodLifecycle): boolean =>
 export const isAtRest = ({ run }: ContainerLifecycle): boolean =>
   run.type !== 'running' && run.type !== 'starting';
 
-/** Whether the container runs, its postStart hook has ended, and its startup probe has succeeded. */
+/** Whether the container runs, and its postStart hook and its startup probe have succeeded. */
 export function isStarted({ run, probes }: ContainerLifecycle): boolean {
-  if (run.type !== 'running' || run.hook?.kind === 'postStart') return false;
+  if (run.type !== 'running' || run.hook?.kind === 'postStart' || run.hasFailedPostStart === true)
+    return false;
   return (probes.startup?.verdict ?? 'success') === 'success';
 }
 

@@ -4,13 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { failed, ok, SkeinError, type Logger, type Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig, ContainerResources } from '../driver/container-config.ts';
 import { mayLowerScore } from '../../../objects/containers/processes/oom-score.ts';
-import {
-  claimCgroup,
-  findCgroup,
-  forbidSwap,
-  makeCgroup,
-  setCgroupWeight,
-} from '../keeper/cgroup.ts';
+import { claimCgroup, findCgroup, forbidSwap, makeCgroup, limitCgroup } from '../keeper/cgroup.ts';
 import { PODS_CGROUP } from '../manifest/pod-cgroup.ts';
 import type { ProcessRights } from '../keeper/keeper-protocol.ts';
 import { idConflict, privilegedGroupsIn } from './id-conflicts.ts';
@@ -55,7 +49,7 @@ export function createConfinement(log: Logger, allPods: () => readonly KeeperPod
     hasGroups ??= tryGroups();
     const { cgroupParent: parent, cpuShares, forbidsSwap } = pod.sandbox().config;
     if (hasGroups && parent !== undefined && cpuShares !== undefined)
-      setCgroupWeight(parent, cpuShares);
+      limitCgroup(parent, { cpuShares });
     if (hasGroups && parent !== undefined && forbidsSwap === true) forbidSwap(parent);
     const path = `${parent}/${instanceOf(config.name, config.attempt)}`;
     return ok({
@@ -98,7 +92,7 @@ export function reconfine(
   if (parent === undefined || findCgroup(path) === undefined) return ok(undefined);
   try {
     makeCgroup(path, resources);
-    setCgroupWeight(parent, podCpuShares);
+    limitCgroup(parent, { cpuShares: podCpuShares });
     return ok(undefined);
   } catch (error) {
     return failed(new SkeinError('unavailable', (error as Error).message));

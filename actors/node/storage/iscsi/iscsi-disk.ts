@@ -29,12 +29,7 @@ export interface IscsiDisk {
 export interface IscsiDisks {
   /** Returns the device. One portal that answers is enough. Errors: unsupported (what this machine lacks), unavailable. */
   readonly connect: (disk: IscsiDisk) => Promise<Result<string>>;
-  /** Returns the type of the device's file system. An empty device is formatted as `forEmpty`, if that is given. */
-  readonly fileSystem: (
-    device: string,
-    forEmpty: string | undefined,
-    mustBeZeroed?: boolean,
-  ) => Promise<Result<string>>;
+
   /**
    * Logs out of the target. Once this has succeeded, no write that this machine still has in memory can reach the disk.
    */

@@ -8,16 +8,14 @@ import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { RequestedVolume, VolumeAttacher } from '../../../objects/storage/volume-attacher.ts';
 import { isForManyNodes } from '../../../objects/storage/volume-holders.ts';
-import { mountDevice } from '../local/device-mount.ts';
+import { mountDevice, type DeviceMounting } from '../local/device-mount.ts';
 import type { IscsiDisks } from './iscsi-disk.ts';
 import { chapOf, diskId, diskOf, secretOf } from './iscsi-request.ts';
 import type { VolumeHolding } from '../../containers/volumes/volume-holding.ts';
-import type { VolumeMounts } from '../../containers/volumes/volume-mounts.ts';
 
-export interface IscsiVolumesOptions {
+export interface IscsiVolumesOptions extends DeviceMounting {
   readonly view: Pick<ObjectView, 'get' | 'list'>;
   readonly disks: IscsiDisks;
-  readonly mounts: VolumeMounts;
   readonly holding: VolumeHolding;
 }
 
@@ -58,15 +56,12 @@ export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeAttacher
       if (asked.volume?.spec?.volumeMode === 'Block') {
         return ok({ path: device.value, isDevice: true, isOwned: false });
       }
-      const path = await mountDevice(
-        { fileSystem: disks.fileSystem, mounts },
-        {
-          ...disk.value,
-          device: device.value,
-          fsType: source.fsType,
-          options: asked.volume?.spec?.mountOptions,
-        },
-      );
+      const path = await mountDevice(options, {
+        ...disk.value,
+        device: device.value,
+        fsType: source.fsType,
+        options: asked.volume?.spec?.mountOptions,
+      });
       return path.ok ? ok({ path: path.value, isOwned: !disk.value.isReadOnly }) : path;
     },
     takeAway: async ({ id, details: { target = '', held = '' } }) => {

@@ -6,7 +6,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../runtime/index.ts';
 import type { IscsiDisk, IscsiDisks } from './iscsi-disk.ts';
-import { fileSystemOn } from '../../containers/volumes/disk/device-format.ts';
 import {
   doneIfGone,
   interfaceOf,
@@ -32,7 +31,6 @@ const asResult = <T>(done: Promise<Result<T>>): Promise<Result<T>> =>
 
 export const createNodeIscsiDisks = (log: Logger): IscsiDisks => ({
   connect: (disk) => asResult(connect(disk, log)),
-  fileSystem: (...args) => asResult(fileSystemOn(...args)),
   disconnect: (disk) => asResult(disconnect(disk, log)),
 });
 

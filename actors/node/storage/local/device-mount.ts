@@ -1,15 +1,10 @@
 // Mounts the file system of a block device, and formats the device first if it is empty.
 
 import { failed, SkeinError, type Result } from '../../../../runtime/index.ts';
+import type { BlockDevices } from '../../containers/volumes/block-devices.ts';
 import type { VolumeMounts } from '../../containers/volumes/volume-mounts.ts';
 
-export interface DeviceMounting {
-  /** Returns the type of the device's file system. An empty device gets the type `forEmpty`. */
-  readonly fileSystem: (
-    device: string,
-    forEmpty: string | undefined,
-    mustBeZeroed?: boolean,
-  ) => Promise<Result<string>>;
+export interface DeviceMounting extends Pick<BlockDevices, 'fileSystem'> {
   readonly mounts: VolumeMounts;
 }
 

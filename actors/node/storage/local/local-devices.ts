@@ -1,25 +1,23 @@
-// Attaches `local` PersistentVolumes that are block devices. Those that are directories need no attacher.
+// Attaches `local` PersistentVolumes that are block devices. Directories outside /dev need no attacher.
 
 import { ok } from '../../../../runtime/index.ts';
 import { hash64 } from '../../../kinds/values/stable-hash.ts';
 import type { VolumeAttacher } from '../../../objects/storage/volume-attacher.ts';
+import type { BlockDevices } from '../../containers/volumes/block-devices.ts';
 import { mountDevice, type DeviceMounting } from './device-mount.ts';
 
 const NAME = 'local-device';
 
-/** The exceptions are the file systems that Linux mounts below /dev. */
-const isDevicePath = (path: string): boolean =>
-  /^\/dev\/(?!(shm|hugepages|mqueue)(\/|$))/.test(path);
-
-export const createLocalDevices = (mounting: DeviceMounting): VolumeAttacher => ({
+export const createLocalDevices = (mounting: DeviceMounting & BlockDevices): VolumeAttacher => ({
   name: NAME,
   volumeFor: ({ volume }) => {
     const { local, volumeMode = 'Filesystem' } = volume?.spec ?? {};
-    if (local === undefined || !isDevicePath(local.path)) return undefined;
+    if (local === undefined || !local.path.startsWith('/dev/')) return undefined;
     return ok({ id: `${NAME}-${hash64(local.path)}`, details: { device: local.path, volumeMode } });
   },
   attach: async ({ id, details: { device = '', volumeMode } }, { volume, isReadOnly }) => {
     if (volumeMode === 'Block') return ok({ path: device, isDevice: true, isOwned: false });
+    if (await mounting.isDirectory(device)) return ok({ path: device, isOwned: true });
     const { local, mountOptions: options } = volume!.spec!;
     // A mistyped path may name a disk that is in use. Other pods may write, so the mount itself is never read-only.
     const fileSystem: DeviceMounting['fileSystem'] = (path, forEmpty) =>

@@ -1,9 +1,10 @@
 // Detects the file system of a device, and formats the device only if it is certainly empty.
 
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { failed, ok, SkeinError, type Result } from '../../../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../../runtime/index.ts';
+import type { BlockDevices } from '../block-devices.ts';
 import { runSystemTool } from './system-tool.ts';
 
 const PROBE_TIMEOUT_MS = 10_000;
@@ -23,10 +24,17 @@ const FORMAT_ARGUMENTS = new Map([
 
 const refuse = (message: string): Result<never> => failed(new SkeinError('invalid', message));
 
-/**
- * Returns the file system type, by the name that mount(8) uses. With `mustBeZeroed`, a device counts as empty only if
- * its first megabytes are zero, and not merely without a known signature.
- */
+export const nodeBlockDevices: BlockDevices = {
+  fileSystem: (...args) =>
+    fileSystemOn(...args).catch((error: unknown) => failed(asSkeinError(error))),
+  isDirectory: (path) =>
+    stat(path).then(
+      (found) => found.isDirectory(),
+      () => false,
+    ),
+};
+
+/** Returns the file system type, by the name that mount(8) uses. */
 export async function fileSystemOn(
   device: string,
   forEmpty: string | undefined,

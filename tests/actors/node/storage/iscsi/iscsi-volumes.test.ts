@@ -40,12 +40,12 @@ describe('iSCSI volumes', () => {
     const bringer = createIscsiVolumes({
       view: objects.view,
       holding: createVolumeHolding({ nodeName, objects, clock: createSystemClock() }),
+      fileSystem: (_device, forEmpty) => done(`if empty ${forEmpty}`, found ?? forEmpty!),
       disks: {
         connect: (disk) => {
           state.disk = disk;
           return done('connect', '/dev/sda');
         },
-        fileSystem: (_device, forEmpty) => done(`if empty ${forEmpty}`, found ?? forEmpty!),
         disconnect: () =>
           state.isStuck
             ? Promise.resolve(failed(new SkeinError('unavailable', 'cannot log out')))

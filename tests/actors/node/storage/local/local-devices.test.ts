@@ -5,11 +5,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { PersistentVolumeSpec } from 'kubernetes-types/core/v1.d.ts';
-import { createNodeIscsiDisks } from '../../../../../actors/node/storage/iscsi/node-iscsi-disks.ts';
+import { nodeBlockDevices } from '../../../../../actors/node/containers/volumes/disk/device-format.ts';
 import type { VolumeMounts } from '../../../../../actors/node/containers/volumes/volume-mounts.ts';
 import { createLocalDevices } from '../../../../../actors/node/storage/local/local-devices.ts';
 import type { RequestedVolume } from '../../../../../actors/objects/storage/volume-attacher.ts';
-import { createRingLogger, createSystemClock, ok } from '../../../../../runtime/index.ts';
+import { ok } from '../../../../../runtime/index.ts';
 import { needsLinux } from '../../../../skip-because.ts';
 import { valueOf } from '../../containers/driver-compliance.ts';
 
@@ -25,6 +25,7 @@ async function attach(
       if (found === undefined) calls.push(`format ${forEmpty}`);
       return Promise.resolve(ok(found ?? forEmpty!));
     },
+    isDirectory: nodeBlockDevices.isDirectory,
     mounts: {
       mount: ({ type, source, options }) => {
         calls.push(`mount ${[source, type, ...options].join(' ')}`);
@@ -44,13 +45,8 @@ describe('a local volume', () => {
   const local = { path: '/dev/disk/by-id/one' };
 
   it('is a directory unless its path is that of a device', async () => {
-    for (const path of [
-      '/mnt/data',
-      '/dev/shm',
-      '/dev/shm/cache',
-      '/dev/hugepages',
-      '/development',
-    ]) {
+    assert.deepEqual(await attach({ local: { path: '/dev/fd' } }), ['/dev/fd']);
+    for (const path of ['/mnt/data', '/development']) {
       assert.equal(await attach({ local: { path } }), undefined, path);
     }
   });
@@ -83,8 +79,8 @@ describe('a local volume', () => {
       ]);
       writeFileSync(path, content);
       const attacher = createLocalDevices({
-        fileSystem: (_device, ...rest) =>
-          createNodeIscsiDisks(createRingLogger(createSystemClock())).fileSystem(path, ...rest),
+        fileSystem: (_device, ...rest) => nodeBlockDevices.fileSystem(path, ...rest),
+        isDirectory: nodeBlockDevices.isDirectory,
         mounts: {} as VolumeMounts,
       });
       const asked = { volume: { spec: { local } } } as RequestedVolume;
