@@ -132,8 +132,16 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     reason:
       'A probe fails if it runs just when its container is killed. That is a matter of chance in both.',
     scenario: /^seed-/,
-    index: 1,
     path: /\.events\.Unhealthy /,
+  },
+  {
+    reason:
+      'A pod stays initialized. The kubelet takes that back when a sidecar ends and no main container runs or has run.',
+    scenario: /^seed-/,
+    index: 1,
+    path: /\.conditions\.Initialized$/,
+    kubernetes: /^False ContainersNotInitialized$/,
+    skein: /^True$/,
   },
   {
     reason:
