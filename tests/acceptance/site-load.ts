@@ -7,7 +7,8 @@ import { SITE_NAME, type Site } from './site.ts';
 
 const VISITORS = 4;
 const PAUSE_MS = 50;
-const TIMEOUT_MS = 5_000;
+/** Longer than the proxy's connect timeout, after which it tries another pod, and than the stalls of a busy host. */
+const TIMEOUT_MS = 20_000;
 
 const PROGRAM = `const [host, servername] = process.argv.slice(1);
 const options = { host, servername, headers: { host: servername }, ca: fs.readFileSync('acme.crt') };
