@@ -154,6 +154,13 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       /^(restarting after terminated|waiting (ImagePullBackOff|InvalidImageName|CreateContainerConfigError))/,
   },
   {
+    reason:
+      "Each container reports the pull of its image. The kubelet skips it for a container whose sibling's pull has just failed.",
+    scenario: /^seed-/,
+    path: /\.events\.Pulling other /,
+    kubernetes: /^$/,
+  },
+  {
     reason: 'A container shows its resources before it has been created, too.',
     scenario: /^seed-/,
     path: /\.limits$/,

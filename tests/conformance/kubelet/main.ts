@@ -135,9 +135,10 @@ async function explore(firstSeed: number, minutes: number): Promise<void> {
         const { name } = scenario;
         const references = [await runScenario(kubernetes, scenario)];
         const outcome = await runBeside(skein, scenario, references);
-        // The kubelet may have lagged.
+        // The kubelet may have lagged: after a failed start, it pauses a pod's updates for 10 s or more.
         if (differencesOf(name, references, outcome).some(isUnexplained)) {
-          references.push(await runScenario(kubernetes, { ...scenario, name: `${name}-again` }));
+          const patient = { ...kubernetes, isExpected: () => false };
+          references.push(await runScenario(patient, { ...scenario, name: `${name}-again` }));
         }
         differences.push(...reported(differencesOf(name, references, outcome)));
       }),

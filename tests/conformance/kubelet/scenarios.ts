@@ -30,7 +30,7 @@ export const PULL_IMAGES: Scenario = scenariosOf({
 })[0]!;
 
 /** Seeds of the generator that once showed a difference. */
-const SEEDS: readonly number[] = [10, 15, 19];
+const SEEDS: readonly number[] = [10, 15, 19, 24, 52, 573, 593, 632, 833, 873];
 
 export const SCENARIOS: readonly Scenario[] = [
   ...CONNECTION_SCENARIOS,
