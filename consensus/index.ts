@@ -55,7 +55,7 @@ export type { LevelFeature } from './store/format-levels.ts';
 export { absentKey, atRevision, noWritesAfter, unchangedKey } from './store/compares.ts';
 export { watchAlways, watchKey, watchPrefix } from './store/resumable-watch.ts';
 export { defineRecord, defineRecords } from './store/typed-record.ts';
-export type { RecordValue, TypedRecord } from './store/typed-record.ts';
+export type { RecordValue, TypedRecord, TypedRecords } from './store/typed-record.ts';
 export { readValues } from './store/state-values.ts';
 export { endOfKeys, prefixEnd } from './store/store.ts';
 export type {

@@ -1,4 +1,4 @@
-# A shop that takes orders over HTTPS, and stores them in PostgreSQL on a volume that replicates to another zone.
+# A shop that takes orders over HTTPS, and stores them in PostgreSQL. The goal of its namespace decides the claim's class.
 # docs/tutorials/failover.md uses it. Replace the host name and the password with your own.
 apiVersion: v1
 kind: Secret
@@ -31,7 +31,6 @@ spec:
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
-        storageClassName: geo-replicated
         accessModes: [ReadWriteOnce]
         resources: { requests: { storage: 1Gi } }
 ---

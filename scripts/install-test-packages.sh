@@ -12,7 +12,7 @@ packages=(
   # networks, names and Ingresses
   iproute2 iptables nftables conntrack wireguard-tools wireguard-go bind9-dnsutils haproxy gcc musl-tools
   # systemd, other kernels and volumes
-  systemd dbus user-mode-linux drbd-utils btrfs-progs
+  systemd dbus user-mode-linux drbd-utils btrfs-progs rsync
   # programs to compare with, and clients
   etcd-server chromium unzip netcat-openbsd wget
   # services outside the cluster

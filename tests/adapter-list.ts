@@ -100,6 +100,8 @@ export const adapters: readonly string[] = [
   'actors/node/storage/drbd/drbd-requirements.ts',
   // The Btrfs file systems of geo-replicated volumes.
   'actors/node/storage/btrfs/',
+  'actors/node/storage/kernel-modules.ts',
+  'actors/node/storage/moves/rsync-copier.ts',
   // Storage drivers, reached through their sockets, and the directories that they share with a node.
   'actors/node/storage/iscsi/iscsi-records.ts',
   'actors/node/storage/iscsi/iscsi-sessions.ts',

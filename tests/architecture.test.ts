@@ -158,7 +158,8 @@ describe('the architecture', () => {
       const [home, target] = [folderOf(from), folderOf(to)];
       if (home === undefined || target === undefined || home === target) return false;
       // The dashboard's page is compiled without Node's types, which the index of actors/ needs.
-      if (from.startsWith('cli/dashboard/') && to === 'actors/objects/health/finding.ts')
+      const isOfPage = /^cli\/(dashboard\/|output\/forecast-words)/.test(from);
+      if (isOfPage && /^actors\/.*\/(health\/finding|protection\/forecast)\.ts$/.test(to))
         return false;
       if (home === 'cli' && from.startsWith('cli/recover') && target === 'consensus') return false;
       return order.indexOf(target) > order.indexOf(home) || !isIndex(to);

@@ -22,6 +22,9 @@ export const PARTS: readonly Part[] = [
     patterns: [
       '*.long',
       // Each of these features has another system test.
+      'acceptance/install',
+      'acceptance/safety',
+      'acceptance/zones',
       'e2e/geo-volumes',
       'e2e/backup',
       'e2e/belonging',
@@ -49,6 +52,7 @@ export const PARTS: readonly Part[] = [
       'simulation/silent-nodes',
       'simulation/writer-leases',
       'simulation/starved-peers',
+      'simulation/geo/doctor',
       'actors/api/list-cost',
       'actors/zone/pki/thirteen-months',
       'mesh/membership/simulated-lives',
@@ -120,6 +124,7 @@ export const PARTS: readonly Part[] = [
       'actors/node/containers/systemd-groups',
       'actors/node/storage/drbd/drbd-devices',
       'actors/node/storage/btrfs/btrfs-store',
+      'actors/node/storage/moves/rsync-copier',
       'e2e/*',
       'actors/node/storage/csi/driver-volumes',
       'actors/node/storage/csi/shared-directories',
@@ -166,13 +171,7 @@ export const PARTS: readonly Part[] = [
     suite: 'system',
     name: 'acceptance',
     jobs: 3,
-    patterns: [
-      'acceptance/database',
-      'acceptance/install',
-      'acceptance/failover',
-      'acceptance/compose',
-      'acceptance/*',
-    ],
+    patterns: ['acceptance/database', 'acceptance/failover', 'acceptance/compose', 'acceptance/*'],
   },
   {
     // These need no root, but would take `npm test` over its ten minutes. Each uses one thread.

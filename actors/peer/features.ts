@@ -13,6 +13,7 @@ import { lightPeersFeature } from './light-peers/feature.ts';
 import { logsFeature } from './logs/feature.ts';
 import { metricsFeature } from './metrics/feature.ts';
 import { pkiFeature } from './pki/feature.ts';
+import { protectionFeature } from './protection/feature.ts';
 import { replicationFeature } from './replication/feature.ts';
 import { routingFeature } from './routing/feature.ts';
 import { schedulingFeature } from './scheduling/feature.ts';
@@ -28,6 +29,7 @@ export const FEATURES: readonly Feature[] = [
   logsFeature,
   metricsFeature,
   storageFeature,
+  protectionFeature,
   ingressFeature,
   globalDnsFeature,
   replicationFeature,

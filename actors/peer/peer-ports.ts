@@ -63,6 +63,7 @@ import type { OpenedParts, PeerParts } from '../resources/peer-parts.ts';
 import type { ProbeMachine } from '../resources/health/probe/probe-machine.ts';
 import type { MemoryBudget } from '../node/containers/node-status/memory-reservation.ts';
 import type { BlockDevices } from '../node/containers/volumes/block-devices.ts';
+import type { FileCopier } from '../node/storage/moves/file-copier.ts';
 
 export interface PeerPorts {
   readonly clock: Clock;
@@ -162,6 +163,8 @@ export interface PodPorts {
   readonly createVolumeMounts?: (driver: ContainerDriver) => VolumeMounts;
   /** Absent in the simulator. */
   readonly blockDevices?: BlockDevices;
+  /** Copies the files of volumes that move. */
+  readonly fileCopier?: FileCopier;
   /** Logs in to iSCSI targets. Absent in the simulator. */
   readonly iscsiDisks?: IscsiDisks;
   /** The DRBD devices of replicated volumes. Absent without a real machine. */

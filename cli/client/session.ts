@@ -49,6 +49,8 @@ export interface Session {
   readonly parts?: readonly ZonePart[];
   /** A client whose peer merges all zones. */
   readonly merged: () => Client;
+  /** A client of another zone, through this peer. Throws if that zone cannot be reached. */
+  readonly inZone: (zone: string) => Promise<Client>;
   /** Whether a response so far has covered several zones. */
   readonly isMerged: () => boolean;
   /** Whether a response has lacked a zone that was unreachable. */
@@ -245,6 +247,7 @@ export async function openSession(
       namespace: args.text('namespace') ?? peers[0]!.namespace,
       ...(parts !== undefined && zone === ALL_ZONES && { parts }),
       merged: () => scoped('all'),
+      inZone: async (other) => clientFor(other, await partsOf(entry, clients)),
       isMerged: () => clients.seen.isMerged,
       isPartial: () => clients.seen.isPartial,
       missingCode: () => clients.seen.code,

@@ -10,7 +10,7 @@ import type { Client } from '../client/client.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { asFailure, EXIT, refused, unreachablePeer, wrongUsage } from '../shell/failure.ts';
 import { givenPassphrase, passphraseFlag } from '../backup/passphrase.ts';
-import { boundClaims, saveClaims } from '../storage/claim-data.ts';
+import { boundClaims, remoteClaims, saveClaims } from '../storage/claim-data.ts';
 import type { SavedClaim } from '../storage/frozen-claim.ts';
 import { assertFreezeHasVolumes, volumeFlags } from '../storage/volume-flags.ts';
 
@@ -43,7 +43,14 @@ async function backup(invocation: Invocation): Promise<number> {
   terminal.err(`${name} holds cluster ${cluster} as of ${createdAt}, revision ${revision}.\n`);
   const claims = await boundClaims(client);
   const isAsked = args.isSet('volumes') === true;
-  const left = isAsked ? await saveClaims(invocation, path, claims, passphrase) : claims;
+  const left = isAsked
+    ? await saveClaims(
+        invocation,
+        path,
+        [...claims, ...(await remoteClaims(client, claims))],
+        passphrase,
+      )
+    : claims;
   terminal.err(whatIsMissing(left));
   if (given === undefined) {
     terminal.err(

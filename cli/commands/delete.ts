@@ -78,12 +78,14 @@ function waitSeconds({ args }: Invocation): number {
   throw wrongUsage(`--timeout ${JSON.stringify(timeout)} is not a time such as 30s.`, 'delete');
 }
 
-/** The uid of the object to delete, to distinguish it from a new object with the same name. */
+/** The uid of the object to delete, to distinguish it from a new one. A claim may exist only in its primary zone. */
 async function uidOf(invocation: Invocation, doomed: DeleteTarget): Promise<string | undefined> {
   const { client } = await invocation.session();
   const path = pathOf(doomed.resource, doomed.namespace, doomed.name);
-  const { metadata } = await client.json<ApiObject>({ path });
-  return metadata?.uid;
+  const found = await client.json<ApiObject>({ path }).catch((error: unknown) => {
+    if (!isNotFound(error)) throw error;
+  });
+  return found?.metadata?.uid;
 }
 
 export const deleteCommand: Command = {

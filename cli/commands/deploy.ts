@@ -45,6 +45,7 @@ import type { Command, Invocation } from '../shell/command.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { alreadyExists, isForbidden, refused, wrongUsage } from '../shell/failure.ts';
 import { spreadCommand } from './spread.ts';
+import { finishProtection, prepareProtection } from '../compose/deploy/protection.ts';
 
 const DEPLOY = 'deploy';
 const UNDEPLOY = 'undeploy';
@@ -243,6 +244,7 @@ async function deploy(invocation: Invocation, project: ComposeProject): Promise<
     );
     const app = checked(invocation, translate(resolved));
     await spreadNamespace(invocation, objects, app);
+    await prepareProtection(invocation, objects, app);
     const { plan, reruns, text } = await showPlan(
       objects,
       app,
@@ -258,6 +260,7 @@ async function deploy(invocation: Invocation, project: ComposeProject): Promise<
     await carryOut(rollout, await readKnownImages(objects), summaryOf(text));
     setOrigin(directory);
     await printSummary(rollout);
+    await finishProtection(invocation, objects, app, timeoutMs);
   });
 }
 

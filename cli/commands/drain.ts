@@ -11,6 +11,7 @@ import { pathOf } from '../client/resources.ts';
 import { waitUntil, withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
 import { nodeNames, setUnschedulable } from './cordon.ts';
 import { parseSeconds } from '../shell/durations.ts';
+import { moveVolumesOff } from '../storage/volume-moves.ts';
 
 /** If a disruption budget forbids an eviction, it is tried again after this time. */
 const RETRY_MS = 2_000;
@@ -98,7 +99,7 @@ async function evict(invocation: Invocation, pod: ApiObject, untilMs: number): P
   terminal.out(`pod/${name} evicted\n`);
 }
 
-async function drain(invocation: Invocation, node: string, untilMs: number): Promise<void> {
+async function drain(invocation: Invocation, node: string, timeoutMs: number): Promise<void> {
   const { args, terminal } = invocation;
   const { client, resources } = await invocation.session();
   const known = await resources();
@@ -109,16 +110,23 @@ async function drain(invocation: Invocation, node: string, untilMs: number): Pro
     fieldSelector,
     labelSelector: args.text('pod-selector'),
   });
-  const { items } = await client.json<ApiList>({ path });
-  const going = podsToEvict(items, {
-    force: args.isSet('force') === true,
-    ignoreDaemonSets: args.isSet('ignore-daemonsets') === true,
-    deleteLocalData: args.isSet('delete-emptydir-data') === true,
-  });
+  const evictable = async (): Promise<readonly ApiObject[]> =>
+    podsToEvict((await client.json<ApiList>({ path })).items, {
+      force: args.isSet('force') === true,
+      ignoreDaemonSets: args.isSet('ignore-daemonsets') === true,
+      deleteLocalData: args.isSet('delete-emptydir-data') === true,
+    });
+  let going = await evictable();
+  const movesVolumes = args.isSet('move-volumes') === true;
+  if (movesVolumes) {
+    await moveVolumesOff(client, node, terminal);
+    going = await evictable();
+  }
+  const untilMs = performance.now() + timeoutMs;
   const claims = await localClaims(client, known, node);
   if (claims !== '') {
     terminal.err(
-      `These claims have their data on ${node} only. It stays there, and pods that need it wait until the node is uncordoned:\n${claims}`,
+      `These claims have their data on ${node} only. It stays there, and pods that need it wait until the node is uncordoned:\n${claims}${movesVolumes ? '' : 'To take them to other machines, add --move-volumes.\n'}`,
     );
   }
   for (const pod of going) terminal.out(`evicting pod ${label(pod)}\n`);
@@ -134,9 +142,15 @@ export const drainCommand: Command = {
     force: { help: 'also pods without a controller: nothing replaces them' },
     'ignore-daemonsets': { help: 'leave pods of daemon sets where they are' },
     'delete-emptydir-data': { help: 'also pods whose emptyDir volumes are lost' },
+    'move-volumes': {
+      help: 'first move the claims whose data is only on the node to other machines',
+    },
     'grace-period': { value: 'SECONDS', help: 'termination grace period of pods' },
     'pod-selector': { value: 'SELECTOR', help: 'only pods with these labels' },
-    timeout: { value: 'TIME', help: `how long to try (default: ${DEFAULT_TIMEOUT_SECONDS}s)` },
+    timeout: {
+      value: 'TIME',
+      help: `how long to try evictions on each node (default: ${DEFAULT_TIMEOUT_SECONDS}s)`,
+    },
   },
   asksPeer: true,
   run: async (invocation) => {
@@ -147,8 +161,7 @@ export const drainCommand: Command = {
     if (seconds === undefined) {
       throw wrongUsage(`--timeout ${JSON.stringify(timeout)} is not a time such as 2m.`, 'drain');
     }
-    const untilMs = performance.now() + seconds * 1_000;
-    for (const name of names) await drain(invocation, name, untilMs);
+    for (const name of names) await drain(invocation, name, seconds * 1_000);
     return EXIT.done;
   },
 };

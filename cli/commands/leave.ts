@@ -4,6 +4,7 @@ import type { Command } from '../shell/command.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { localClaims } from '../storage/local-data.ts';
 import { STATUS_PATH, type PeerStatus } from './status.ts';
+import { moveVolumesOff } from '../storage/volume-moves.ts';
 
 /** The peer answers only after it has left, and draining takes as long as its pods need to end. */
 const LEAVE_TIMEOUT_MS = 150_000;
@@ -13,6 +14,7 @@ export const leaveCommand: Command = {
   summary: 'Drain a peer and remove it from the cluster permanently',
   usage: '[--peer URL]',
   flags: {
+    'move-volumes': { help: 'first move the claims whose data is only here to other machines' },
     'leave-data': { help: 'leave even if claims have their only data here; the data stays' },
   },
   asksPeer: true,
@@ -24,10 +26,11 @@ export const leaveCommand: Command = {
     const { client, resources } = await session();
     const { status } = await client.json<PeerStatus>({ path: STATUS_PATH });
     const isWitness = status.witnesses?.includes(status.name) === true;
+    if (args.isSet('move-volumes') === true) await moveVolumesOff(client, status.name, terminal);
     const claims = await localClaims(client, await resources(), status.name);
     if (claims !== '' && args.isSet('leave-data') !== true) {
       throw refused(
-        `These claims have their data on ${status.name} only, and it stays behind when the peer leaves:\n${claims}Copy what is still needed, then add --leave-data.`,
+        `These claims have their data on ${status.name} only, and it stays behind when the peer leaves:\n${claims}Add --move-volumes to take them to other machines, or --leave-data to go without them.`,
       );
     }
     const first = isWitness ? 'it gives up its vote' : 'its pods are moved';

@@ -10,6 +10,8 @@ import { EXIT, refused, wrongUsage } from '../shell/failure.ts';
 const NAME = 'move';
 export const MOVES = '/apis/skein.dev/v1/moves';
 const POLL_INTERVAL_MS = 250;
+/** Longer than a zone waits before it sends the volumes back, and long enough for the recovery of a database. */
+const START_TIMEOUT_MS = 300_000;
 
 /** An object of kind Move in skein.dev/v1. */
 export interface Move {
@@ -25,11 +27,23 @@ export interface Move {
       readonly isLagUnknown?: true;
       readonly problem?: string;
       readonly transferError?: string;
+      /** The claims without a snapshot there. */
+      readonly missing?: readonly string[];
+      readonly waitsFor?: string;
     }[];
+    /** A workload that is not ready in the primary zone, and why. */
+    readonly notReady?: string;
+    /** The claims that had no snapshot at a failover. */
+    readonly withoutData?: readonly string[];
     readonly maxDataLossSeconds?: number;
-    readonly protection?: { readonly status: string; readonly message: string };
+    readonly protection?: {
+      readonly status: string;
+      readonly reason?: string;
+      readonly message: string;
+    };
     readonly takeover?: {
       readonly type: string;
+      readonly isLossless?: boolean;
       readonly lostSince?: string;
       readonly fencedAt: string;
       readonly message: string;
@@ -91,6 +105,10 @@ async function confirmFailover(
   const lost = isBounded
     ? `the writes of up to the last ${standby.lagSeconds} s`
     : 'all writes since the last snapshot';
+  for (const claim of standby.missing ?? [])
+    terminal.err(
+      `The claim ${claim} has no snapshot in ${to}. Its pods stay stopped until you accept an empty volume.\n`,
+    );
   terminal.err(
     `If ${primary} does not respond, ${lost} are lost. It keeps them, should it return.\n` +
       (maxDataLossSeconds === undefined
@@ -103,26 +121,68 @@ async function confirmFailover(
   await confirm(terminal, `Fail over to ${to}? Type yes: `);
 }
 
+interface MoveSpec {
+  readonly to: string;
+  readonly failover?: boolean;
+  readonly withoutSnapshots?: boolean;
+  readonly acceptEmpty?: readonly string[];
+}
+
+const movePath = (namespace: string): string => `${MOVES}/${encodeURIComponent(namespace)}`;
+
+export const requestMove = (client: Client, name: string, spec: MoveSpec): Promise<Move> =>
+  client.json({
+    method: 'POST',
+    path: MOVES,
+    body: { apiVersion: 'skein.dev/v1', kind: 'Move', metadata: { name }, spec },
+  });
+
+export const acceptEmptyText = ({ metadata, status: { withoutData = [] } }: Move): string =>
+  withoutData
+    .map(
+      (claim) =>
+        `The claim ${claim} has no data. To start its pods on an empty volume: skein move ${metadata.name} --accept-empty ${claim}\n`,
+    )
+    .join('');
+
+/** Resolves when the workloads are ready, when the volumes have gone back, or at the timeout. */
+export async function awaitWorkloads(
+  invocation: Invocation,
+  client: Client,
+  namespace: string,
+): Promise<Move> {
+  for (const endMs = performance.now() + START_TIMEOUT_MS; ;) {
+    const move = await client.json<Move>({ path: movePath(namespace) });
+    if (move.status.phase !== 'Replicating') await followMove(invocation, client, move);
+    else if (move.status.notReady === undefined || performance.now() > endMs) return move;
+    await delay(POLL_INTERVAL_MS, undefined, { signal: invocation.terminal.interrupted });
+  }
+}
+
 /** Prints the progress until the move has ended. */
-async function follow(
+export async function followMove(
   { terminal }: Invocation,
   client: Client,
-  path: string,
   started: Move,
 ): Promise<Move> {
+  const path = movePath(started.metadata.name);
   const printed = new Set<string | undefined>([undefined]);
   for (let move = started; ; move = await client.json<Move>({ path })) {
     if (move.status.phase === 'Replicating' || move.spec.to !== started.spec.to) return move;
-    const { transferError } = move.status.standbys.find(({ zone }) => zone === move.spec.to) ?? {};
+    const { transferError, waitsFor } =
+      move.status.standbys.find(({ zone }) => zone === move.spec.to) ?? {};
     const isFailure = !move.spec.failover && transferError !== undefined;
     for (const line of [
       progressText(move),
       isFailure ? `Retrying: ${transferError}.` : undefined,
+      move.status.phase === 'CatchingUp' && waitsFor !== undefined
+        ? `Waiting: ${waitsFor}.`
+        : undefined,
     ]) {
       if (!printed.has(line)) terminal.err(`${line}\n`);
       printed.add(line);
     }
-    await delay(POLL_INTERVAL_MS);
+    await delay(POLL_INTERVAL_MS, undefined, { signal: terminal.interrupted });
   }
 }
 
@@ -135,6 +195,10 @@ export const moveCommand: Command = {
     to: { value: 'ZONE', help: 'the next primary zone; the current one cancels a move' },
     failover: {
       help: 'take over from a lost zone or machine, and accept the loss of its last writes',
+    },
+    'accept-empty': {
+      value: 'CLAIM',
+      help: 'start the pods of a claim that had no snapshot at a failover on an empty volume',
     },
     yes: { help: 'do not ask before a failover' },
     output: { short: 'o', value: 'FORMAT', help: 'json or yaml' },
@@ -155,33 +219,57 @@ export const moveCommand: Command = {
     const failover = args.isSet('failover') === true;
     if (failover && to === undefined) throw wrongUsage('--failover needs --to ZONE.', NAME);
     const { client } = await session();
-    const path = `${MOVES}/${encodeURIComponent(namespace)}`;
     const print = (move: Move, text: string): void =>
       terminal.out(format === 'json' || format === 'yaml' ? formatValue(move, format) : text);
-    const before = await client.json<Move>({ path });
+    const before = await client.json<Move>({ path: movePath(namespace) });
+    const acceptEmpty = args.texts('accept-empty');
+    if (acceptEmpty.length > 0) {
+      if (to !== undefined) throw wrongUsage('Give --accept-empty or --to, not both.', NAME);
+      const accepted = await requestMove(client, namespace, {
+        to: before.status.primary,
+        acceptEmpty,
+      });
+      print(
+        accepted,
+        `${namespace}: ${acceptEmpty.join(', ')} starts empty in ${accepted.status.primary}.\n`,
+      );
+      return EXIT.done;
+    }
     if (to === undefined) {
       print(before, moveText(before));
       return EXIT.done;
     }
     if (failover) await confirmFailover(invocation, before, to);
-    const body = {
-      apiVersion: 'skein.dev/v1',
-      kind: 'Move',
-      metadata: { name: namespace },
-      spec: { to, failover },
-    };
-    const started = await client.json<Move>({ method: 'POST', path: MOVES, body });
-    const ended = await follow(invocation, client, path, started);
+    const ended = await followMove(
+      invocation,
+      client,
+      await requestMove(client, namespace, { to, failover }),
+    );
     if (ended.status.primary !== to) {
       throw refused(
         `The move was cancelled, because ${to} became unreachable, the writers did not stop, or somebody changed it.\n${moveText(ended).trimEnd()}`,
       );
     }
-    const result =
-      before.status.primary === to
-        ? `${to} stays the primary zone`
-        : ended.status.takeover?.message;
-    print(ended, `${namespace}: ${result}.\n`);
+    if (before.status.primary === to) {
+      print(ended, `${namespace}: ${to} stays the primary zone.\n`);
+      return EXIT.done;
+    }
+    const final = await awaitWorkloads(invocation, client, namespace);
+    const { primary, notReady, takeover } = final.status;
+    print(final, `${namespace}: ${takeover?.message}.\n`);
+    terminal.err(acceptEmptyText(final));
+    if (primary !== to)
+      throw refused(
+        `The move has failed: the primary zone is ${primary}. See skein get events -n ${namespace} --zone ${to}`,
+      );
+    if (notReady !== undefined)
+      throw refused(
+        `The volumes are in ${to}, but ${notReady}. See skein why -n ${namespace} --zone ${to}`,
+      );
+    if (!failover && takeover?.lostSince !== undefined)
+      throw refused(
+        `${before.status.primary} failed during the move, which became a failover and lost writes.`,
+      );
     return EXIT.done;
   },
 };

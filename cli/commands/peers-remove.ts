@@ -4,30 +4,33 @@ import type { Client } from '../client/client.ts';
 import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { PEERS_PATH } from './peers.ts';
-import type { Stored } from '../../actors/index.ts';
+import { fetchForecast } from '../output/forecast-text.ts';
 
 const REJOIN_HINT =
   'If the machine still has its disk, keep the claims instead: see "Joining again as a new peer" in docs/guides/operations.md.\n';
 
 /**
- * Describes the claims whose data was on the removed node. Also empty if the user may not list volumes, or the client
+ * Describes the claims whose data was on the removed node. Also empty if the user may not read forecasts, or the client
  * was connected to the removed peer; `skein doctor` reports the claims then.
  */
 async function lostClaimsText(client: Client, node: string): Promise<string> {
-  const { items } = await client
-    .json<{ readonly items: readonly Stored<'PersistentVolume'>[] }>({
-      path: '/api/v1/persistentvolumes',
-    })
-    .catch(() => ({ items: [] }));
-  if (items.length === 0) return '';
-  const { localClaims, lostClaimRemedy } = await import('../../actors/index.ts');
-  const lines = localClaims(items)
-    .filter((local) => local.node === node)
+  const { claims = [] } =
+    (await fetchForecast(client, 'machine', node).catch(() => undefined)) ?? {};
+  if (claims.length === 0) return '';
+  const { lostClaimRemedy } = await import('../../actors/index.ts');
+  const failovers = claims
+    .filter(({ loses }) => loses === 'recent')
     .map(
-      (lost) =>
-        `The data of claim ${lost.namespace}/${lost.claim} was on it, so its pods cannot start: ${lostClaimRemedy(lost)}.\n`,
+      ({ namespace, name, why, remedy }) =>
+        `Claim ${namespace}/${name} was on it, and ${why}. Unless that zone has taken over, run: ${remedy}\n`,
     );
-  return lines.length === 0 ? '' : `${lines.join('')}${REJOIN_HINT}`;
+  const lines = claims
+    .filter(({ loses }) => loses === 'all')
+    .map(
+      ({ namespace, name: claim }) =>
+        `The data of claim ${namespace}/${claim} was on it, so its pods cannot start: ${lostClaimRemedy({ namespace, claim })}.\n`,
+    );
+  return [...failovers, ...lines, ...(lines.length === 0 ? [] : [REJOIN_HINT])].join('');
 }
 
 export const peersRemoveCommand: Command = {

@@ -18,6 +18,9 @@ import { claimsBeside } from '../storage/claim-groups.ts';
 import { podsWith } from '../storage/claim-holder.ts';
 import { fillPendingClaims } from '../storage/pending-claims.ts';
 import type { ApiObject } from '../client/watch.ts';
+import { inZoneOfClaim } from '../storage/claim-zone.ts';
+import { withTemplateClaims } from '../storage/template-claims.ts';
+import { clientForClaim } from '../storage/volume-reports.ts';
 
 const LEFT = 'already exists, left unchanged';
 const RESTORED = 'restored';
@@ -64,7 +67,11 @@ async function restore(invocation: Invocation): Promise<number> {
     try {
       // A pod that already waits for the claim must not start before it is filled.
       const wanted = claim === undefined ? object : withPendingRestore(object as object);
-      done = await restoreObject(client, resource, wanted, settings, claim !== undefined);
+      const owner =
+        claim === undefined || (await isLive(client, pathOf(resource, claim.namespace, claim.name)))
+          ? client
+          : await clientForClaim(await session(), claim.namespace, claim.name);
+      done = await restoreObject(owner, resource, wanted, settings, claim !== undefined);
       terminal.out(`${name} ${done}${settings.isDryRun ? ' (dry run)' : ''}\n`);
     } catch (error) {
       const failure = asFailure(error);
@@ -87,10 +94,16 @@ async function restore(invocation: Invocation): Promise<number> {
     if (claim === undefined || done === LEFT || settings.isDryRun) continue;
     const isNew = done === RESTORED;
     const path = pathOf(resource, claim.namespace, claim.name);
-    const { spec } = await client.json<ApiObject>({ path });
     const companions = claimsBeside(claim.name, objects).filter((one) => filled.has(one));
-    const held = { ...claim, companions, volumeName: spec?.['volumeName'] as string | undefined };
-    const fill = fillClaim(invocation, file, held, passphrase);
+    const fill = inZoneOfClaim(invocation, claim, isNew, async (there) => {
+      const { spec } = await (await there.session()).client.json<ApiObject>({ path });
+      return fillClaim(
+        there,
+        file,
+        { ...claim, companions, volumeName: spec?.['volumeName'] as string | undefined },
+        passphrase,
+      );
+    });
     const createdAt = await fill.catch(async (error: unknown) => {
       const remove = () => client.json({ method: 'DELETE', path });
       throw await withoutData(name, fileOf(file, claim), error, isNew ? remove : undefined);
@@ -147,9 +160,21 @@ async function chosenObjects({ args, terminal, session }: Invocation): Promise<{
   const named = targetArgs.length === 0 ? undefined : namedIn(await resources(), targetArgs);
   const { objectsIn } = await import('../../actors/index.ts');
   const path = resolve(terminal.directory, file);
-  const objects: readonly ApiObject[] = await objectsIn(path, passphrase, { namespace, named });
-  const isThere = ({ kind, name }: Named): boolean =>
-    objects.some((object) => object.kind === kind && object.metadata?.name === name);
+  const wholeNamespace = async (): Promise<readonly ApiObject[]> =>
+    withTemplateClaims(path, await objectsIn(path, passphrase, { namespace, named: undefined }));
+  let objects =
+    named === undefined
+      ? await wholeNamespace()
+      : await objectsIn(path, passphrase, { namespace, named });
+  const isThere = (one: Named): boolean => objects.some((object) => isNamed(object, one));
+  const absent =
+    named?.filter((one) => one.kind === 'PersistentVolumeClaim' && !isThere(one)) ?? [];
+  if (absent.length > 0) {
+    const claims = (await wholeNamespace()).filter((object) =>
+      absent.some((one) => isNamed(object, one)),
+    );
+    objects = [...claims, ...objects];
+  }
   const missing = named?.filter((one) => !isThere(one)).map(({ kind, name }) => `${kind} ${name}`);
   if (objects.length === 0 || (missing ?? []).length > 0) {
     const what = missing?.join(', ') ?? 'anything';
@@ -172,6 +197,9 @@ interface Named {
   readonly kind: string;
   readonly name: string;
 }
+
+const isNamed = (object: ApiObject, { kind, name }: Named): boolean =>
+  object.kind === kind && object.metadata?.name === name;
 
 const namedIn = (resources: Resources, targetArgs: readonly string[]): readonly Named[] =>
   targetsOf(resources, targetArgs, 'restore').map(({ resource, name }) => {

@@ -1,5 +1,5 @@
 // `skein why`: shows the diagnoser's findings about the cluster, an object or a URL. It also explains where a pod can
-// run, how a Deployment is spread over zones, what the loss of a zone would stop, and whether policies allow a connection.
+// run, how a Deployment is spread over zones, what the loss of a machine or zone would stop, and whether policies allow a connection.
 
 import type { FindingObject } from '../../actors/index.ts';
 import { listFindings } from '../client/findings.ts';
@@ -12,6 +12,8 @@ import { formatTable } from '../output/table.ts';
 import { fullName, pathOf, targetsOf } from '../client/resources.ts';
 import { EVACUATIONS, replicasText, priceText, type Evacuation } from './evacuate.ts';
 import { zoneLossText } from './why-zone.ts';
+import { fetchForecast, forecastText } from '../output/forecast-text.ts';
+import { unlessUnavailable } from '../storage/volume-reports.ts';
 
 const NAME = 'why';
 /** The kinds whose scheduling the resource `explanations` describes. */
@@ -144,6 +146,7 @@ export const whyCommand: Command = {
     'skein why https://shop.example.org/cart',
     'skein why statefulset/db',
     'skein why deployment/web -o json',
+    'skein why node/m2',
     'skein why zone/paris',
     'skein why pod/web --from shop/cart --port 80',
   ],
@@ -180,7 +183,12 @@ export const whyCommand: Command = {
     if (!SCHEDULED.has(resource.plural) && !query.has('from')) {
       await client.json({ path: pathOf(resource, namespace, target.name) });
       const findings = await listFindings(client, resource.namespaced ? namespace : '', about);
-      return printFindings(invocation, findings, `with ${fullName(resource, target.name)}`);
+      printFindings(invocation, findings, `with ${fullName(resource, target.name)}`);
+      const forecast =
+        resource.kind === 'Node' && !isValue
+          ? await unlessUnavailable(fetchForecast(client, 'machine', target.name))
+          : undefined;
+      return forecast && terminal.out(`\n${forecastText(target.name, forecast)}`);
     }
     const path = `/apis/skein.dev/v1/namespaces/${namespace}/explanations/${name}?${query.toString()}`;
     const explanation = await client.json<Explanation>({ path });

@@ -1,6 +1,7 @@
 // `skein zones remove` removes a lost zone; `skein zones recover` continues without the votes of lost zones.
 
-import type { Command, Invocation } from '../shell/command.ts';
+import type { Client } from '../client/client.ts';
+import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
 
 /** An object of kind ZoneChange in skein.dev/v1. */
@@ -8,11 +9,10 @@ interface ZoneChange {
   readonly status: { readonly voters: readonly string[]; readonly zones: readonly string[] };
 }
 
-async function ask(
-  { session }: Pick<Invocation, 'session'>,
+export async function changeZones(
+  client: Client,
   spec: { readonly remove: string } | { readonly recover: true },
 ): Promise<ZoneChange['status']> {
-  const { client } = await session();
   const { status } = await client.json<ZoneChange>({
     method: 'POST',
     path: '/apis/skein.dev/v1/zonechanges',
@@ -34,7 +34,7 @@ export const zonesRemoveCommand: Command = {
     if (zone === undefined || more.length > 0) {
       throw wrongUsage('Specify one zone: `skein zones` lists them.', 'zones remove');
     }
-    const { zones } = await ask(invocation, { remove: zone });
+    const { zones } = await changeZones((await invocation.session()).client, { remove: zone });
     terminal.out(`${zone} removed, zones now: ${zones.join(', ')}\n`);
     terminal.err(
       'If the zone returns, its pods keep running, and it needs a new token to rejoin.\n',
@@ -58,7 +58,9 @@ export const zonesRecoverCommand: Command = {
         'If most voting zones are permanently lost, confirm with --yes.';
       throw wrongUsage(sentence, 'zones recover');
     }
-    const { voters, zones } = await ask(invocation, { recover: true });
+    const { voters, zones } = await changeZones((await invocation.session()).client, {
+      recover: true,
+    });
     const lost = zones.filter((zone) => !voters.includes(zone));
     terminal.out(`${voters.join()} is now the only voting zone\n`);
     if (lost.length > 0) {

@@ -51,6 +51,7 @@ const COMMANDS: Readonly<Record<ZoneMode, readonly string[]>> = {
     'status',
     'token list',
     'version',
+    'volumes',
     'wait',
     'why',
     'zones',

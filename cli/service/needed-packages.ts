@@ -15,6 +15,8 @@ export interface NeededPackage {
   readonly provides: readonly string[];
   /** Completes "Without it, …". */
   readonly consequence: string;
+  /** The kernel module without which the package is of no use. */
+  readonly module?: 'drbd' | 'btrfs';
   readonly minimum?: { readonly version: string; readonly flag: string };
 }
 
@@ -69,6 +71,35 @@ export const CONTAINER_PACKAGES: readonly NeededPackage[] = [
     name: 'wireguard-tools',
     provides: ['wg'],
     consequence: 'peers encrypt pod traffic in user space, which takes much more CPU',
+  },
+];
+
+/** The packages for volumes that move, or that survive the loss of a machine or zone. */
+export const VOLUME_PACKAGES: readonly NeededPackage[] = [
+  {
+    name: 'rsync',
+    provides: ['rsync'],
+    consequence: 'volumes cannot move to or from this machine',
+  },
+  {
+    name: 'btrfs-progs',
+    otherNames: { zypper: 'btrfsprogs' },
+    provides: ['mkfs.btrfs'],
+    consequence: 'this machine holds no volumes that survive the loss of a zone',
+    rhelSource: 'ELRepo',
+    module: 'btrfs',
+  },
+  {
+    name: 'drbd-utils',
+    provides: ['/lib/drbd/drbdsetup-84', '/usr/lib/drbd/drbdsetup-84'],
+    consequence: 'this machine holds no volumes that survive the loss of a machine',
+    rhelSource: 'drbd84-utils from ELRepo',
+    module: 'drbd',
+  },
+  {
+    name: 'e2fsprogs',
+    provides: ['mkfs.ext4'],
+    consequence: 'new replicated volumes cannot be formatted here',
   },
 ];
 

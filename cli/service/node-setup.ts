@@ -1,7 +1,8 @@
 // Prepares a machine for pods: installs the packages, and sets up a working container engine.
 
+import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { findEngine, PRIVATE_ENGINE_SOCKET } from '../../actors/index.ts';
+import { findEngine, moduleRemedyHere, PRIVATE_ENGINE_SOCKET } from '../../actors/index.ts';
 import type { HostOptions, StoredPeer } from '../../actors/index.ts';
 import { asFailure } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
@@ -12,6 +13,7 @@ import {
   CONTAINER_PACKAGES,
   ENGINE_PACKAGE,
   PROXY_PACKAGE,
+  VOLUME_PACKAGES,
   imagesProblem,
   nameFor,
   packageProblem,
@@ -21,6 +23,7 @@ import {
 import { findPackageManager, installPackages } from './package-installer.ts';
 import { PRIVATE_ENGINE_UNIT, startPrivateEngine } from './private-engine.ts';
 import { systemctl } from './systemd.ts';
+import { runProgram } from '../../runtime/index.ts';
 
 /** containerd tells systemd that it is ready shortly before its CRI plugin is. */
 const ENGINE_START_TIMEOUT_MS = 10_000;
@@ -46,6 +49,11 @@ async function find(needed: NeededPackage): Promise<FoundPackage> {
   return { version: needed.minimum && (await versionOf(path, needed.minimum.flag)) };
 }
 
+const hasModule = async (name: string): Promise<boolean> =>
+  existsSync(`/sys/module/${name}`) ||
+  existsSync(`/sys/fs/${name}`) ||
+  (await runProgram(findProgram('modprobe') ?? 'modprobe', ['--dry-run', name])).ok;
+
 /** Resolves with the names of the newly installed packages. */
 async function providePackages(
   needed: readonly NeededPackage[],
@@ -61,7 +69,12 @@ async function providePackages(
   }
   for (const one of needed) {
     const problem = packageProblem(manager, one, await find(one));
+    const { module, consequence } = one;
     if (problem !== undefined) terminal.out(`${problem}\n`);
+    else if (module !== undefined && !(await hasModule(module)))
+      terminal.out(
+        `The kernel lacks the module ${module}, so ${consequence}: ${moduleRemedyHere(module)}.\n`,
+      );
   }
   return missing.filter((one) => pathOf(one) !== undefined).map((one) => nameFor(manager, one));
 }
@@ -82,6 +95,7 @@ export async function setUpNode(
       ...(wantsEngine && needsContainerd ? [ENGINE_PACKAGE] : []),
       ...(wantsEngine ? CONTAINER_PACKAGES : []),
       PROXY_PACKAGE,
+      ...VOLUME_PACKAGES,
     ],
     terminal,
   );

@@ -79,6 +79,10 @@ import { zonesLateCommand } from '../commands/zones-late.ts';
 import { zonesJoinCommand } from '../commands/zones-join.ts';
 import { zonesOpenCommand } from '../commands/zones-open.ts';
 import type { CommandGroups } from './help.ts';
+import { protectCommand } from '../commands/protect.ts';
+import { volumesCommand } from '../commands/volumes-list.ts';
+import { volumesMoveCommand } from '../commands/volumes-move.ts';
+import { zonesLostCommand } from '../commands/zones-lost.ts';
 
 export const commandGroups: CommandGroups = [
   ['Compose projects', [deployCommand, undeployCommand, ...composeCommands, ...credentialCommands]],
@@ -107,6 +111,9 @@ export const commandGroups: CommandGroups = [
       backupCommand,
       restoreCommand,
       backupScheduleCommand,
+      protectCommand,
+      volumesCommand,
+      volumesMoveCommand,
       volumesImportCommand,
       volumesExportCommand,
       networkCommand,
@@ -149,6 +156,7 @@ export const commandGroups: CommandGroups = [
       zonesOpenCommand,
       zonesAcceptCommand,
       zonesLateCommand,
+      zonesLostCommand,
       zonesRemoveCommand,
       zonesRecoverCommand,
     ],

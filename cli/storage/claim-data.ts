@@ -16,6 +16,8 @@ import { chainOf } from './claim-chain.ts';
 import { withMountedClaim, type ClaimMount } from './claim-holder.ts';
 import { withSnapshot, type SavedClaim } from './frozen-claim.ts';
 import type { HeldClaim } from './claim-pods.ts';
+import { invocationIn, otherZoneText } from './claim-zone.ts';
+import { unlessUnavailable, volumeReports } from './volume-reports.ts';
 
 /** The peer's code is loaded only when needed, since the import loads all of it. */
 const load = () => import('../../actors/index.ts');
@@ -34,18 +36,43 @@ const pathFor = (namespace: string): string =>
 
 const bodyOf = (spec: object) => ({ apiVersion: 'skein.dev/v1', kind: 'VolumeData', spec });
 
-/** The claims that have a volume with files. */
+/** The claims that have a volume with files, here or in another zone. */
 export async function boundClaims(client: Client): Promise<readonly SavedClaim[]> {
   const { items } = await client.json<ApiList>({ path: '/api/v1/persistentvolumeclaims' });
-  const { isRestorePending } = await load();
+  const reports = (await unlessUnavailable(volumeReports(client, ''))) ?? [];
+  const { isAuxiliaryClaim, isRestorePending } = await load();
   return items.flatMap((claim: ApiObject) => {
     const { metadata, spec, status } = claim;
     const { capacity } = (status ?? {}) as { readonly capacity?: { readonly storage?: string } };
-    if (spec?.['volumeName'] === undefined || spec['volumeMode'] === 'Block') return [];
     const { namespace = '', name = '' } = metadata ?? {};
+    const { otherZone } =
+      reports.find((one) => one.metadata.namespace === namespace && one.metadata.name === name)
+        ?.status ?? {};
+    if (
+      spec === undefined ||
+      (spec['volumeName'] ?? otherZone) === undefined ||
+      spec['volumeMode'] === 'Block' ||
+      isAuxiliaryClaim(claim as object)
+    )
+      return [];
     const isPending = isRestorePending(claim as object);
-    return [{ namespace, name, spec, storage: capacity?.storage ?? '0', isPending }];
+    return [{ namespace, name, spec, storage: capacity?.storage ?? '0', isPending, otherZone }];
   });
+}
+
+/** The replicated claims of StatefulSets whose pods have not run in this zone, which therefore has no such object. */
+export async function remoteClaims(
+  client: Client,
+  known: readonly SavedClaim[],
+): Promise<readonly SavedClaim[]> {
+  const reports = (await unlessUnavailable(volumeReports(client, ''))) ?? [];
+  return reports.flatMap(({ metadata: { namespace, name }, status: { otherZone, protection } }) =>
+    otherZone === undefined ||
+    protection === undefined ||
+    known.some((one) => one.namespace === namespace && one.name === name)
+      ? []
+      : { namespace, name, spec: {}, storage: '0', isPending: false, otherZone },
+  );
 }
 
 /** Returns the claims that could not be saved. Each failure is reported, and does not hold up the other claims. */
@@ -67,16 +94,24 @@ export async function saveClaims(
       // A pending claim's empty volume must not replace the backup file that holds the claim's data.
       if (claim.isPending)
         throw refused('its data has not been restored yet: run skein restore FILE --volumes');
-      const how = await saveClaim(invocation, fileOf(backup, claim), claim, {
-        label,
-        lock,
-        passphrase,
-      });
-      terminal.err(
-        how === undefined
-          ? `Skipped claim ${what}: it is a standby, and another zone has its current data.\n`
-          : `Saved the data of claim ${what}, ${how}.\n`,
-      );
+      const { otherZone } = claim;
+      const there =
+        otherZone === undefined
+          ? invocation
+          : await invocationIn(invocation, otherZone, claim.namespace).catch(() => undefined);
+      const held = there && otherZone !== undefined ? await claimIn(there, claim) : claim;
+      const how =
+        there &&
+        held &&
+        (await saveClaim(there, fileOf(backup, claim), held, { label, lock, passphrase }));
+      if (how === undefined) {
+        terminal.err(
+          `Skipped claim ${what}: ${otherZone === undefined ? 'it is a standby, and another zone has its current data' : otherZoneText(otherZone)}.\n`,
+        );
+        continue;
+      }
+      terminal.err(`Saved the data of claim ${what}, ${how}.\n`);
+      await recordBackup(there!, claim, label.createdAt);
     } catch (error) {
       if (terminal.interrupted.aborted) throw error;
       lost.push(claim);
@@ -84,6 +119,38 @@ export async function saveClaims(
     }
   }
   return lost;
+}
+
+/** The claim as another zone has it; undefined if it has no volume there. */
+async function claimIn(
+  { session }: Invocation,
+  { namespace, name }: SavedClaim,
+): Promise<SavedClaim | undefined> {
+  return (await boundClaims((await session()).client)).find(
+    (one) => one.namespace === namespace && one.name === name,
+  );
+}
+
+/** For `skein volumes`. The backup is complete without it. */
+async function recordBackup(
+  { session }: Invocation,
+  { namespace, name }: SavedClaim,
+  time: string,
+): Promise<void> {
+  const { BACKED_UP_AT } = await load();
+  const path = `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${name}`;
+  const body = { metadata: { annotations: { [BACKED_UP_AT]: time } } };
+  await (
+    await session()
+  ).client
+    .json({
+      method: 'PATCH',
+      path,
+      body,
+      contentType: 'application/merge-patch+json',
+      isQuiet: true,
+    })
+    .catch(() => undefined);
 }
 
 const AT_ONE_MOMENT = 'as it was at one moment';

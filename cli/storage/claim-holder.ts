@@ -104,6 +104,7 @@ async function createHolder(
       method: 'POST',
       path: podsPath(claim.namespace),
       body: holderPod({ ...holder, resources }),
+      isQuiet: true,
     });
   // Tries without resources first, since a LimitRange may refuse zero; then with zero, since a ResourceQuota may refuse
   // anything else.
@@ -131,6 +132,8 @@ async function untilMounted<T>(
     const current = await client.json<ApiObject>({
       path: `${podsPath(claim.namespace)}/${mount.pod}`,
     });
+    const isPending = current.spec?.['nodeName'] === undefined && podProblem(current) !== undefined;
+    if (isPending) client.note(`Waiting for claim ${claim.name}: ${podProblem(current)}`);
     if (!isPodActive(current) || Date.now() > deadlineMs) {
       const why = podProblem(current) ?? 'the pod has ended';
       throw refused(`Claim ${claim.name} is not mounted for pod ${mount.pod}: ${why}`);

@@ -23,6 +23,8 @@ export interface SavedClaim {
   readonly storage: string;
   /** True while the claim's data has not been restored from a backup yet. */
   readonly isPending: boolean;
+  /** Set if another zone has the claim's current data. */
+  readonly otherZone?: string | undefined;
 }
 
 interface SnapshotStatus {

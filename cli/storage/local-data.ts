@@ -4,6 +4,7 @@ import type { Client } from '../client/client.ts';
 import { CommandFailure } from '../shell/failure.ts';
 import { pathOf, type Resources } from '../client/resources.ts';
 import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
+import { unlessUnavailable, volumeReports } from './volume-reports.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 
@@ -52,12 +53,22 @@ export async function localClaims(
   };
   try {
     const volumes = await list('persistentvolumes');
-    const claims = volumes.flatMap(({ spec }) => {
-      const { claimRef, ...rest } = (spec ?? {}) as VolumeSpec;
-      return claimRef !== undefined && isOnlyOn(rest, node)
-        ? [`${claimRef.namespace}/${claimRef.name}`]
-        : [];
-    });
+    // Standbys, and the old volumes of moves, are not the only copy.
+    const copies = ((await unlessUnavailable(volumeReports(client, ''))) ?? [])
+      .filter(
+        ({ status }) =>
+          (status.oldVolumeOf ?? status.newVolumeOf ?? status.otherZone) !== undefined,
+      )
+      .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
+    const claims = volumes
+      .filter(({ metadata }) => metadata?.annotations?.['skein.dev/standby'] === undefined)
+      .flatMap(({ spec }) => {
+        const { claimRef, ...rest } = (spec ?? {}) as VolumeSpec;
+        return claimRef !== undefined && isOnlyOn(rest, node)
+          ? [`${claimRef.namespace}/${claimRef.name}`]
+          : [];
+      })
+      .filter((claim) => !copies.includes(claim));
     if (claims.length === 0) return '';
     const pods = await list('pods', `spec.nodeName=${node}`);
     return claims

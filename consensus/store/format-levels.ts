@@ -78,6 +78,17 @@ export const LEVELS = [
       users: 'The zone has invited users and OIDC providers, and revokes tokens and certificates.',
     },
   },
+  {
+    level: 4,
+    commit: '00000000',
+    brings: {
+      'volume-moves': 'A claim may move to another machine or class, and its pods wait meanwhile.',
+      'survival-goals':
+        'A namespace may name the loss that it must survive, which decides the class of new claims.',
+      'partial-failover':
+        'A zone may take over without the claims that it has no snapshot of, and a standby may change its node.',
+    },
+  },
 ] as const;
 
 type FeaturesOf<L> = L extends { readonly brings: infer B } ? keyof B : never;

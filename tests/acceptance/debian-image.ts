@@ -5,6 +5,7 @@ import {
   CONTAINER_PACKAGES,
   ENGINE_PACKAGE,
   PROXY_PACKAGE,
+  VOLUME_PACKAGES,
 } from '../../cli/service/needed-packages.ts';
 import { cachedDirectory } from './cached-directory.ts';
 import { shell } from './shell.ts';
@@ -19,9 +20,12 @@ export const SUITES: Readonly<Record<Release, string>> = {
 };
 export const FROM_UNSTABLE = ['containerd', 'runc', 'nftables', 'haproxy'];
 /** The packages that `skein install` installs. */
-export const NODE_PACKAGES = [ENGINE_PACKAGE, ...CONTAINER_PACKAGES, PROXY_PACKAGE].map(
-  ({ name }) => name,
-);
+export const NODE_PACKAGES = [
+  ENGINE_PACKAGE,
+  ...CONTAINER_PACKAGES,
+  PROXY_PACKAGE,
+  ...VOLUME_PACKAGES,
+].map(({ name }) => name);
 const INSTALLED = ['systemd-sysv', 'dbus'];
 /** With their dependencies. `apt-get` on a test machine finds no other package. */
 const AVAILABLE = [
@@ -30,6 +34,8 @@ const AVAILABLE = [
   'conntrack',
   'containerd',
   'containernetworking-plugins',
+  'drbd-utils',
+  'e2fsprogs',
   'haproxy',
   'iproute2',
   'iptables',
@@ -37,6 +43,7 @@ const AVAILABLE = [
   'nftables',
   'python3-psycopg2',
   'python3-redis',
+  'rsync',
   'wireguard-tools',
 ];
 

@@ -12,6 +12,26 @@ export const LOSS_LIMIT_MS = 15_000;
 
 /** So many orders are placed before the power cut. */
 const FIRST_ORDERS = 30;
+const UNREPLICATED_CLAIM = 'data-db-0-unreplicated-0';
+
+/** A second PostgreSQL on unreplicated data, as in docs/guides/zones-volumes.md. */
+export const rescuePod = (claim: string): string =>
+  JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'rescue' },
+    spec: {
+      containers: [
+        {
+          name: 'postgres',
+          image: 'postgres:15',
+          envFrom: [{ secretRef: { name: 'db' } }],
+          volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql/data' }],
+        },
+      ],
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: claim } }],
+    },
+  });
 
 export interface TutorialOutcome {
   /** Keeps placing orders. */
@@ -51,7 +71,9 @@ export async function followFailoverTutorial(site: Site): Promise<TutorialOutcom
       },
       'switch paris on': paris.boot,
       'find the lost orders': async () => {
+        await paris.run(`echo '${rescuePod(UNREPLICATED_CLAIM)}' | skein apply -n shop -f -`);
         assert.deepEqual(await missingOrders(site, 'paris', 'rescue', loss.orders), []);
+        await paris.run('skein delete -n shop pod/rescue');
         moveMs = Date.now();
       },
       'check the move': async () => {

@@ -3,7 +3,12 @@
 
 import assert from 'node:assert/strict';
 import { eventually } from '../until.ts';
-import { followFailoverTutorial, LOSS_LIMIT_MS, OUTAGE_LIMIT_MS } from './failover-tutorial.ts';
+import {
+  followFailoverTutorial,
+  LOSS_LIMIT_MS,
+  OUTAGE_LIMIT_MS,
+  rescuePod,
+} from './failover-tutorial.ts';
 import { checkLoss, longestPauseMs, missingOrders, moveStatus } from './order-checks.ts';
 import type { Customer, Order } from './order-checks.ts';
 import { ZONES } from './shop-checks.ts';
@@ -14,24 +19,6 @@ const PAUSE_LIMIT_MS = 15_000;
 const ROUNDS = Number(process.env['SKEIN_ROUNDS'] ?? 100);
 const ROUNDS_PER_POWER_CUT = 5;
 const ROUND_TIMEOUT_MS = 180_000;
-
-const rescuePod = (claim: string): string =>
-  JSON.stringify({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: 'rescue' },
-    spec: {
-      containers: [
-        {
-          name: 'postgres',
-          image: 'postgres:15',
-          envFrom: [{ secretRef: { name: 'db' } }],
-          volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql/data' }],
-        },
-      ],
-      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: claim } }],
-    },
-  });
 
 interface Rounds {
   readonly site: Site;

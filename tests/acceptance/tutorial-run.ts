@@ -10,7 +10,7 @@ import { eventually } from '../until.ts';
 
 /** Read-only commands. A user repeats them until they show what the page shows. */
 const READ_ONLY =
-  /^curl |^skein (get|why|logs) |^kubectl .*\b(get|logs) |^skein (zones|upgrade|doctor|dns|move \w+)$|'select /;
+  /^curl |^skein (get|why|logs) |^kubectl .*\b(get|logs) |^skein (zones|upgrade|doctor|dns|(move|protect) \w+)$|'select /;
 
 export const readTutorial = (name: string): string =>
   readFileSync(`docs/tutorials/${name}.md`, 'utf8');

@@ -11,7 +11,7 @@ export const NESTED_IMAGE = '/srv/image';
 /** A node's packages are there already, because apt is slow under emulation and other tests cover it. */
 const PACKAGES = [
   'systemd-sysv,dbus,udev,kmod,systemd-resolved,apparmor,linux-image-cloud-amd64,initramfs-tools',
-  'openssh-server,curl,procps,btrfs-progs,drbd-utils,e2fsprogs',
+  'openssh-server,curl,procps',
   ...NODE_PACKAGES,
 ];
 

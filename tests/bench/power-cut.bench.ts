@@ -8,7 +8,7 @@
 import { loadavg } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../actors/kinds/meta/conditions.ts';
 import { REPLICATED } from '../../actors/objects/storage/replicated-volumes.ts';
 import { kernelTrouble } from '../e2e/kernels/kernel-network.ts';
@@ -77,9 +77,7 @@ async function cutOnce(zone: KernelZone, customer: Customer): Promise<Cut> {
 async function measure(zone: KernelZone): Promise<readonly Cut[]> {
   await insist(() => zone.skein(THIRD_PEER, ['apply', '-f', '-'], databaseManifest()));
   say('three peers are ready, and PostgreSQL starts');
-  const { status } = await zone.at(THIRD_PEER).json<Node>({ path: `/api/v1/nodes/${THIRD_PEER}` });
-  const { address } = status!.addresses!.find(({ type }) => type === 'InternalIP')!;
-  const customer = createCustomer(zone.beside, address, isOver);
+  const customer = createCustomer(zone.beside, await zone.nodeAddress(), isOver);
   const all: Cut[] = [];
   for (let at = 1; at <= cuts; at++) {
     const cut = await cutOnce(zone, customer);

@@ -56,7 +56,7 @@ describe('replicas in several zones, from the command line', () => {
   before(async () => {
     const clock = createSystemClock();
     const federation = standaloneLinks;
-    const mesh = { member: () => undefined, memberNamed: () => undefined };
+    const mesh = { self: 'self', member: () => undefined, memberNamed: () => undefined };
     const parts = { store, objects, mesh, clock, federation, charter: { change } };
     const federate = () => Promise.reject(new Error('not in this test'));
     const listed = zones({ ...parts, zone: 'paris', ownStatus: () => undefined, federate });
@@ -112,7 +112,10 @@ describe('replicas in several zones, from the command line', () => {
       await put(originKey(`/registry/${resource}/default/db`), origin);
     }
     const office = await run('why', 'zone/office');
-    match(office, /StatefulSet default\/db +it runs only in the zone that started it +.*back up/);
+    match(
+      office,
+      /StatefulSet default\/db +it runs only in the zone that started it +skein protect/,
+    );
     match(office, /default\/web +12 +paris 7, aws 5 +served by other zones/);
     match(await run('evacuate', 'office', '--plan'), /CronJob default\/db stays in office/);
     const paris = await run('why', 'zone/paris');

@@ -295,12 +295,15 @@ describe('commands about peers', function () {
 
     const refused = await api.skein(['leave']);
     assert.equal(refused.code, 1);
-    assert.match(refused.err, /data on peer-1 only.*:\n {2}default\/claim-near, used by db\nCopy/);
+    assert.match(
+      refused.err,
+      /data on peer-1 only.*:\n {2}default\/claim-near, used by db\nAdd --move-volumes/,
+    );
     assert.equal((await api.skein(['leave', '--leave-data'])).out, 'peer-1 left\n');
     const drained = await api.skein(['drain', 'peer-1', '--pod-selector=none=here']);
     assert.match(
       drained.err,
-      /^These claims .* uncordoned:\n {2}default\/claim-near, used by db\n$/,
+      /^These claims .* uncordoned:\n {2}default\/claim-near, used by db\nTo take .* --move-volumes/,
     );
     assert.match(drained.out, /node\/peer-1 drained\n$/);
   });

@@ -36,6 +36,19 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/zone/federation/writers/takeover-plan', 'return UNKNOWN_SINCE_MS', 'return seen.askedMs', 'actors/zone/federation/writers/takeover-plan'],
     ['actors/zone/federation/charter/takeover-rule', 'grantedAt > freeAt', 'false', 'actors/zone/federation/charter/vote'],
   ],
+  'a standby zone takes over without a claim': [
+    ['actors/zone/federation/writers/takeover-plan', "claim.isNew === true || phaseOf(primary) === 'forced'", 'true', 'actors/zone/federation/writers/takeover-plan'],
+    ['actors/zone/federation/writers/takeover-plan', '!present.has(id)', 'true', 'actors/zone/federation/writers/takeover-plan'],
+  ],
+  'geo-replicated volumes move back': [
+    ['actors/zone/federation/writers/primary-plan', 'facts.isStranded === true', 'true', 'actors/zone/federation/writers/primary-plan'],
+    ['actors/zone/federation/writers/primary-plan', 'isReturn !== true', 'true', 'actors/zone/federation/writers/primary-plan'],
+  ],
+  'the pods of a claim are deleted for a [volume move](../guides/volume-moves.md)': [
+    ['actors/zone/storage/moves/move-plan', "progress?.state !== 'copied'", 'false', 'actors/zone/storage/move-plan'],
+    ['actors/zone/storage/moves/move-plan', 'restartObstacle(users) ??', '', 'actors/zone/storage/move-plan'],
+    ['actors/zone/storage/moves/move-plan', 'obstacle !== undefined', 'false', 'actors/zone/storage/move-plan'],
+  ],
   'a single writer of an unreachable node is deleted': [
     ['actors/zone/replication/node-lifecycle/fence-certainty', "? 'lease' :", "? 'ended' :", 'actors/zone/replication/node-lifecycle'],
     ['actors/zone/replication/node-lifecycle/eviction-controller', 'reliesOnLease ?', 'false ?', 'actors/zone/replication/node-lifecycle'],
@@ -92,6 +105,22 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/zone/storage/claim-reconciliation', 'if (isUsed)', 'if (false)', 'actors/zone/storage/storage'],
     ['actors/zone/storage/replicated/volume-maintenance', 'isBeingCopied(records, name)', 'false', 'actors/zone/storage/cloned-volumes'],
   ],
+  'a claim gets another volume': [
+    ['actors/zone/storage/moves/move-plan', 'running.length === 0', 'true', 'actors/zone/storage/move-plan'],
+    ['actors/zone/storage/moves/move-plan', "facts.progress?.state === 'verified'", 'true', 'actors/zone/storage/move-plan'],
+    ['actors/node/storage/moves/move-source', 'isFinal && (', 'false && (', 'actors/node/storage/moves/move-source'],
+  ],
+  'a moved claim gets its old volume back': [
+    ['actors/zone/storage/moves/move-plan', '&& !hasWriter', '', 'actors/zone/storage/move-plan'],
+    ['actors/zone/storage/moves/move-plan', 'waitedMs >= SCHEDULING_TIMEOUT_MS', 'true', 'actors/zone/storage/move-plan'],
+  ],
+  'the copy of a volume move is deleted': [
+    ['actors/zone/storage/moves/move-plan', 'move.isCancelled === true', 'true', 'actors/zone/storage/move-plan'],
+    ['actors/zone/storage/moves/move-plan', "if (phase === 'starting')", "if (phase === 'starting' && !move.isCancelled)", 'actors/zone/storage/move-plan'],
+  ],
+  'a geo-replicated claim starts empty after a failover': [
+    ['actors/node/storage/geo/geo-access', '&& !isAccepted', '&& false', 'actors/node/storage/geo/geo-access'],
+  ],
   'a volume replica is dropped': [
     ['actors/zone/storage/replicated/replica-replacement', 'lost.inMs > 0', 'false', 'actors/zone/storage/replica-replacement'],
     ['actors/zone/storage/replicated/replica-replacement', 'hasLeftZone(view, records, node)', 'true', 'actors/zone/storage/replica-replacement'],
@@ -99,8 +128,12 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   ],
   'a standby volume is deleted': [
     ['actors/objects/node-member', 'records.get(nameKey(node)) === undefined', 'true', 'actors/zone/federation/writers/volume-plan'],
-    ['actors/zone/federation/writers/volume-plan', '![self, ...reachable].includes(primary.zone)', 'false', 'actors/zone/federation/writers/volume-plan'],
+    ['actors/zone/federation/writers/volume-plan', 'reachable.includes(zone)', 'true', 'actors/zone/federation/writers/volume-plan'],
     ['actors/zone/federation/writers/volume-plan', 'terms.length === 0', 'terms.length >= 0', 'actors/zone/federation/writers/volume-plan'],
+  ],
+  "a standby's file is deleted on its former node": [
+    ['actors/zone/federation/writers/volume-plan', 'status?.synced !== undefined', 'true', 'actors/zone/federation/writers/volume-plan'],
+    ['actors/node/storage/local/local-provisioning', '[VACATED_NODE] === node', "[VACATED_NODE] !== ''", 'actors/node/storage/local/local-provisioning'],
   ],
   'a standby deletes a snapshot': [
     ['actors/node/storage/geo/standby-volume', 'unwrap(received);', '', 'actors/node/storage/geo/volume-loop'],

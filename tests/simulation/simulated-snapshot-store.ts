@@ -36,6 +36,8 @@ export interface SimulatedSnapshotHost {
     unsupported: string | undefined;
     /** This many of the next streams of `send` throw before their last chunk. */
     brokenSends: number;
+    /** Whether streams without a parent throw too, so that no first transfer ends. */
+    breaksFullSends: boolean;
     /** The time of each call, and of each chunk of a stream. */
     delayMs: number;
   };
@@ -117,6 +119,7 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
   const faults: SimulatedSnapshotHost['faults'] = {
     unsupported: undefined,
     brokenSends: 0,
+    breaksFullSends: false,
     delayMs: 10,
   };
   const history: SimulatedSnapshotHost['history'] = {
@@ -205,8 +208,8 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
             snapshotOf(volume, name),
             parent === undefined ? undefined : snapshotOf(volume, parent),
           );
-        const isBroken = faults.brokenSends > 0;
-        if (isBroken) faults.brokenSends--;
+        const isBroken = faults.brokenSends > 0 || (faults.breaksFullSends && parent === undefined);
+        if (faults.brokenSends > 0) faults.brokenSends--;
         for (let chunk = 0; chunk < CHUNKS; chunk++) {
           // Reading again for each chunk ends the transfer when a snapshot is removed.
           const stream = unwrap(await use(id, read));

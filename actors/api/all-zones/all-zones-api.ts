@@ -37,6 +37,8 @@ const FEDERATION_WIDE: readonly string[] = [
   'zones',
   'evacuations',
   'moves',
+  'lossforecasts',
+  'survivalreports',
   'delegateddomains',
   'users',
   'invitations',

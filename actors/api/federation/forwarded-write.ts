@@ -58,7 +58,7 @@ export async function writeAtHome(
   });
   if (!answered.ok) {
     const { message } = answered.error;
-    const summary = `the request to zone ${home}, the home zone of namespace ${namespace}, failed: ${message}`;
+    const summary = `the request to zone ${home}, ${roleOf(exchange, home, namespace)}, failed: ${message}`;
     if (!wasSent) throw unavailable(`${summary}. Nothing was changed: try again`);
     throw new StatusError(
       504,
@@ -70,18 +70,22 @@ export async function writeAtHome(
   return answerWith(exchange, home, answered.value);
 }
 
+const roleOf = ({ gateway }: Exchange, zone: string, namespace: string): string =>
+  `the ${spreadOf(gateway.store.view, namespace)?.home === zone ? 'home' : 'primary'} zone of namespace ${namespace}`;
+
 function checkReachable(
-  { gateway: { clock } }: Exchange,
+  exchange: Exchange,
   links: Pick<FederationLinks, 'zones'>,
   home: string,
   namespace: string,
 ): void {
+  const { clock } = exchange.gateway;
   const observation = links.zones().find(({ name }) => name === home);
   if (observation?.isReachable === true) return;
   const unreachableMs = clock.monotonicMs() - (observation?.sinceMs ?? clock.monotonicMs());
   const since = new Date(clock.wallMs() - unreachableMs).toISOString().replace(/\.\d+/, '');
   throw unavailable(
-    `zone ${home}, the home zone of namespace ${namespace}, has been unreachable since ${since}: ` +
+    `zone ${home}, ${roleOf(exchange, home, namespace)}, has been unreachable since ${since}: ` +
       'nothing was changed. Running pods are not affected. Try again when `skein zones` shows that zone as reachable',
   );
 }
@@ -167,7 +171,7 @@ async function answerWith(
 }
 
 const whoDecides = ({ gateway, user }: Exchange, home: string): string =>
-  `the home zone ${home} authorizes writes to this namespace, and knows you as ` +
+  `zone ${home} authorizes this write, and knows you as ` +
   `${remoteUser(ownZone(gateway.store.view) ?? '', user).name}: bind a role to that name there`;
 
 interface WrittenKey {

@@ -4,8 +4,12 @@ import { isObject } from '../../../runtime/index.ts';
 import { unchangedKey, type Compare, type Operation } from '../../../consensus/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { objectKey, storeKey } from '../../objects/store/object-keys.ts';
-import { isOptionalKind, RUNS_ONCE } from '../../objects/federation/mirrored-kinds.ts';
-import { charterKey, spreadOf, type Spread } from '../../objects/federation/charter.ts';
+import {
+  isMirrorable,
+  isOptionalKind,
+  RUNS_ONCE,
+} from '../../objects/federation/mirrored-kinds.ts';
+import { charterKey, ownZone, spreadOf, type Spread } from '../../objects/federation/charter.ts';
 import { handoverKey, holdsHome } from '../../objects/federation/home-zone.ts';
 import { isRunOfFollowingCronJob } from '../../objects/federation/job-assignments.ts';
 import { formatOrigin, originKey, originOf } from '../../objects/federation/mirror-origins.ts';
@@ -18,6 +22,7 @@ import type { ResourceRoute, Route, Verb } from '../request/route.ts';
 import { StatusError, unavailable } from '../status.ts';
 import type { RemoteOrigin } from './remote-identifiers.ts';
 import { isPerson } from './remote-user.ts';
+import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
 
 const READS: ReadonlySet<Verb> = new Set<Verb>(['get', 'list', 'watch']);
 
@@ -44,10 +49,31 @@ function spreadOfWrite(
   return spread;
 }
 
-/** The remote home zone that must perform this write; undefined if the local zone performs it. */
+/**
+ * The primary zone, for the deletion of a replicated claim that a StatefulSet has created. Each zone has its own object
+ * for such a claim, and only the primary's stands for the data.
+ */
+function primaryOfDeletion(
+  { store, objects }: Pick<ApiOptions, 'objects' | 'store'>,
+  { verb, group, plural, namespace, name }: ResourceRoute,
+): string | undefined {
+  if (verb !== 'delete' || group !== '' || plural !== 'persistentvolumeclaims') return undefined;
+  const primary = primaryOf(store.view, namespace);
+  const id = replicatedClaim(primary, name)?.id;
+  const claim = objects.view.get('PersistentVolumeClaim', namespace, name);
+  // After a restore, a claim may have another volume than the replicated one.
+  const isOther =
+    claim !== undefined &&
+    (isMirrorable('PersistentVolumeClaim', claim) || (claim.spec?.volumeName ?? id) !== id);
+  return id === undefined || isOther ? undefined : primary!.zone;
+}
+
+/** The remote zone that must perform this write, usually the home zone; undefined if the local zone performs it. */
 export function homeOfWrite(exchange: Exchange): string | undefined {
   const { gateway, route, request } = exchange;
   if (gateway.federation === undefined || request.remoteOrigin !== undefined) return undefined;
+  const primary = primaryOfDeletion(gateway, route);
+  if (primary !== undefined) return primary === ownZone(gateway.store.view) ? undefined : primary;
   const spread = spreadOfWrite(gateway, route);
   if (spread === undefined || spread.isHome) return undefined;
   return isOwn(exchange) ? undefined : spread.home;
@@ -56,7 +82,8 @@ export function homeOfWrite(exchange: Exchange): string | undefined {
 /** Refuses forwarded writes, except those of shared objects whose home zone is this zone. Throws 403. */
 export function checkRemoteWrite(gateway: ApiOptions, route: Route, { zone }: RemoteOrigin): void {
   const spread = route.type === 'resource' ? spreadOfWrite(gateway, route) : undefined;
-  if (spread?.isHome === true && spread.among.includes(zone)) return;
+  const isPrimary = route.type === 'resource' && primaryOfDeletion(gateway, route) === spread?.self;
+  if (spread !== undefined && (spread.isHome || isPrimary) && spread.among.includes(zone)) return;
   const why = `this zone does not accept this write from zone ${zone}: the namespace has another home zone now, or is not spread to that zone`;
   throw new StatusError(403, 'Forbidden', why, {});
 }
@@ -70,7 +97,8 @@ export function heldHome(exchange: Exchange): readonly Compare[] {
   const spread = spreadOfWrite(exchange.gateway, exchange.route);
   if (spread === undefined) return [];
   if (!spread.isHome) {
-    if (isOwn(exchange)) return [];
+    if (isOwn(exchange) || primaryOfDeletion(exchange.gateway, exchange.route) === spread.self)
+      return [];
     throw unavailable(`the home zone is now ${spread.home}: nothing was changed, try again`);
   }
   return [charterKey, handoverKey].map((key) => unchangedKey(view, key));

@@ -1,7 +1,7 @@
 // Validates a request body by the rules of its kind, and reports errors as Kubernetes does.
 
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
-import type { Namespace, Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { Namespace, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { ManagedFieldsEntry } from 'kubernetes-types/meta/v1.d.ts';
 import { isObject, randomUuid } from '../../../runtime/index.ts';
 import { prepareMutated } from '../../admission/changed-object.ts';
@@ -34,6 +34,8 @@ import { excuses } from './excused-fields.ts';
 import type { AdmissionView } from './change.ts';
 import type { Written } from './managed-fields.ts';
 import { badRequest, forbidden, invalid, type StatusCause, type StatusError } from '../status.ts';
+import { movedClassWarnings } from '../../kinds/core/previous-classes.ts';
+import { protectionWarnings } from './protection-warnings.ts';
 
 /** The part of an object that a write may change. */
 export type Part = 'object' | 'finalize' | StatusSubresource | PartName;
@@ -199,7 +201,7 @@ function warn(exchange: Exchange, object: KubernetesObject, old?: KubernetesObje
   const { generation } = object.metadata ?? {};
   const isSame = generation !== undefined && generation === old?.metadata?.generation;
   if (old === undefined || (!isSame && isPerson(exchange.user)))
-    addWarnings(exchange, stayingWarnings(gateway.store.view, kind, object));
+    addWarnings(exchange, stayingWarnings(gateway.objects.view, gateway.store.view, kind, object));
   if (isCustom(kind)) {
     addWarnings(exchange, finalizerWarnings(object.metadata ?? {}, old?.metadata));
     return;
@@ -208,6 +210,11 @@ function warn(exchange: Exchange, object: KubernetesObject, old?: KubernetesObje
   addWarnings(exchange, warningsOf(kind, written!, before));
   if (!isSame && isPerson(exchange.user) && exchange.route.subresource === '')
     addWarnings(exchange, relatedWarnings(gateway.objects.view, kind, object, old));
+  if (!isSame && isPerson(exchange.user))
+    addWarnings(
+      exchange,
+      protectionWarnings(gateway.objects.view, gateway.store.view, kind, object, old),
+    );
   if (kind === 'StatefulSet' && old !== undefined)
     addWarnings(
       exchange,
@@ -250,6 +257,8 @@ export function prepareChanged(
     gateway.clock.wallMs(),
   );
   const changed = unwrapPrepared(exchange, route.name, prepared);
+  if (definition.id === 'PersistentVolumeClaim' && part === 'object')
+    addWarnings(exchange, movedClassWarnings(plain, old as PersistentVolumeClaim));
   if (part === 'resize') checkResizable(exchange, old as Pod);
   const isOfStatus = part === 'status' || part === 'approval';
   const next =

@@ -18,6 +18,7 @@ import {
   protect,
   storageClassOf,
 } from './volume-rules.ts';
+import { keepMovedClass } from './previous-classes.ts';
 
 export const persistentVolumeClaimKind: KindDefinition<'PersistentVolumeClaim'> = {
   names: {
@@ -61,6 +62,7 @@ export const persistentVolumeClaimKind: KindDefinition<'PersistentVolumeClaim'> 
     validateUpdate: validatePersistentVolumeClaimUpdate,
     hasStatus: true,
     countsGenerations: false,
+    prepareUpdate: keepMovedClass,
     prepareCreate: (claim) => {
       Object.assign(claim, { status: { phase: 'Pending' } });
       protect(claim, CLAIM_PROTECTION);

@@ -55,7 +55,10 @@ export function groupNames(
         if (charterOf(records)?.zones[zone]?.isDrained === true) return 'its zone is evacuated';
         return isUnleased && zone === ownZone(records) ? 'its zone has lost its lease' : undefined;
       };
-      groups.set(key, { names: [], targets: selectTargets(targets, health, whyAvoided) });
+      groups.set(key, {
+        names: [],
+        targets: selectTargets(targets, health, whyAvoided, isUnleased),
+      });
     }
     groups.get(key)!.names.push(name);
   }

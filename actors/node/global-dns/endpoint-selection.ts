@@ -7,6 +7,7 @@ import type { ProbeTarget } from './name-server.ts';
 
 const FAILURES_TO_WITHDRAW = 3;
 const RESTORE_AFTER_MS = 30_000;
+const AVOIDED_RANK = 2;
 
 export type TargetHealth =
   | { readonly state: 'healthy'; readonly failures: number }
@@ -50,23 +51,27 @@ function rankOf(
 ): { readonly rank: number; readonly problem?: string } {
   if (health === undefined) return { rank: 3, problem: 'not probed yet' };
   if ('why' in health) return { rank: 3, problem: `its probe fails: ${health.why}` };
-  if (avoided !== undefined) return { rank: 2, problem: avoided };
+  if (avoided !== undefined) return { rank: AVOIDED_RANK, problem: avoided };
   return health.state === 'healthy'
     ? { rank: 0 }
     : { rank: 1, problem: `it responds again, and returns after ${RESTORE_AFTER_MS / 1_000} s` };
 }
 
-/** `whyAvoided` says why a zone should get no clients although it responds. */
+/**
+ * `whyAvoided` says why a zone should get no clients although it responds. A zone that `isCutOff` cannot tell from its
+ * probes what clients reach, so it answers with all endpoints unless another zone responds.
+ */
 export function selectTargets(
   targets: readonly ProbeTarget[],
   health: HealthTable,
   whyAvoided: (zone: string) => string | undefined,
+  isCutOff = false,
 ): readonly SelectedTarget[] {
   const ranks = targets.map((one) => rankOf(health.get(targetKey(one)), whyAvoided(one.zone)));
   const best = Math.min(...ranks.map(({ rank }) => rank));
   return targets.map((target, i) => ({
     ...target,
     problem: ranks[i]!.problem,
-    isAnswered: ranks[i]!.rank === best,
+    isAnswered: ranks[i]!.rank === best || (isCutOff && best === AVOIDED_RANK),
   }));
 }

@@ -87,7 +87,7 @@ export interface Examination {
   readonly servers?: readonly ExtensionServer[];
   /** Zone failures for which another zone has too little capacity. */
   readonly losses?: readonly FailoverShortfall[] | undefined;
-  /** Findings about other zones, and about Placements. */
+  /** Findings about other zones, Placements and survival goals. */
   readonly federation?: readonly FederationProblem[] | undefined;
   readonly rollbacks?: readonly PendingRollback[] | undefined;
   /** Machines that should serve Ingresses and do not. */
@@ -168,6 +168,10 @@ export interface ExaminationDependencies {
   readonly backup?: () => BackupProblem | undefined;
   readonly losses?: () => readonly FailoverShortfall[];
   readonly federation?: () => readonly FederationProblem[];
+  /** The namespaces that do not meet their survival goal. */
+  readonly survival?: () => Promise<readonly FederationProblem[]>;
+  /** False for a claim with a standby, which the federation's findings cover, and for the old volume of a move. */
+  readonly isOnlyCopy?: (claim: LocalClaim) => boolean;
   readonly rollbacks?: () => readonly PendingRollback[];
   readonly proxy?: () => ProxyReport;
 }
@@ -181,6 +185,8 @@ export async function examine({
   backup,
   losses,
   federation,
+  survival,
+  isOnlyCopy = () => true,
   rollbacks,
   proxy,
 }: ExaminationDependencies): Promise<Examination> {
@@ -205,7 +211,10 @@ export async function examine({
   };
   const members = mesh.members();
   const living = members.filter(({ status }) => status === 'alive' || status === 'suspect');
-  const responses = await mapConcurrently(living, REQUESTS_LIMIT, ask);
+  const [responses, unmetGoals = []] = await Promise.all([
+    mapConcurrently(living, REQUESTS_LIMIT, ask),
+    survival?.(),
+  ]);
   const peers = responses.filter(isAnswer).sort((a, b) => (a.name < b.name ? -1 : 1));
   const listed = new Map(register?.members().map(({ peer, name }) => [peer, name]));
   const names = new Set(listed.values());
@@ -217,7 +226,7 @@ export async function examine({
     zone: register && zoneOf(register, peers, mesh, view),
     backup: backup?.(),
     losses: losses?.(),
-    federation: federation?.(),
+    federation: [...(federation?.() ?? []), ...unmetGoals],
     rollbacks: rollbacks?.(),
     servers: extensionServers(view),
     closedNodes: [...closedNodes(view.list('Node')), ...closedPorts(view.list('Node'))],
@@ -230,10 +239,12 @@ export async function examine({
     unfit: unfitForReplicas(view),
     replicaPairs: replicaPairs(view),
     unreached: unreached(view),
-    localClaims: localClaims(view.list('PersistentVolume')).map((one) => ({
-      ...one,
-      isMember: register === undefined || names.has(one.node),
-    })),
+    localClaims: localClaims(view.list('PersistentVolume'))
+      .filter(isOnlyCopy)
+      .map((one) => ({
+        ...one,
+        isMember: register === undefined || names.has(one.node),
+      })),
     published: publishedPorts(view),
     sandboxFailures: sandboxFailures(view),
     engineVersions: new Map(

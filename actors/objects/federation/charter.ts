@@ -64,7 +64,12 @@ export interface ReplicatedClaim {
   readonly className: string;
   readonly accessModes: readonly string[];
   readonly reclaimPolicy: string;
-  /** The last takeover: the term of the writable tree, and the oldest snapshot from which it may be created. */
+  /** The claim was added after the others, and no standby has had it yet. A failover does not wait for it. */
+  readonly isNew?: true | undefined;
+  /**
+   * The last takeover: the term of the writable tree, and the oldest snapshot from which it may be created, or
+   * `NO_SNAPSHOT` or `EMPTY_ACCEPTED`.
+   */
   readonly promoted?:
     | { readonly term: number; readonly snapshot: string; readonly isLossless: boolean }
     | undefined;
@@ -77,6 +82,8 @@ export interface PrimaryMove {
   readonly stoppedAt?: number | undefined;
   /** An administrator accepts the loss of data if the primary does not send its final snapshots. */
   readonly isForced?: true | undefined;
+  /** The volumes go back, because no pod started after the last move. */
+  readonly isReturn?: true | undefined;
 }
 
 /** The last change of the primary zone. Times are in milliseconds since the Unix epoch, by the new primary's clock. */
@@ -85,6 +92,7 @@ export interface Takeover {
   readonly version: number;
   readonly from: string;
   readonly type: 'move' | 'automatic' | 'forced';
+  readonly isReturn?: true | undefined;
   /** The old writers had stopped by this time. */
   readonly fencedMs: number;
   /** Writes since this time may be lost. Absent if nothing was lost; `UNKNOWN_SINCE_MS` if there is no bound. */

@@ -13,11 +13,17 @@ import type { StoreView } from '../../../consensus/index.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
-import { charterOf, ownZone, spreadOf } from './charter.ts';
+import { charterOf, ownZone, spreadOf, type ReplicatedClaim } from './charter.ts';
 import { creationOf, hasVolume, isEphemeral, volumeReports } from './volume-reports.ts';
 import { templateClaims } from './template-claims.ts';
 import { hasGeoClass } from './writer-workloads.ts';
-import { replicatedClaim, writeRefusal, primaryOf } from './primary-record.ts';
+import {
+  lacksData,
+  noDataText,
+  replicatedClaim,
+  writeRefusal,
+  primaryOf,
+} from './primary-record.ts';
 import { distributionOf } from './zone-records.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -61,7 +67,7 @@ export function zonesWithVolume(records: Records, claim: Claim): readonly string
 
 /** The primary zone, for a geo-replicated claim that has its volume there or has none yet. */
 export function primaryZoneOf(
-  view: Pick<ObjectView, 'list'>,
+  view: Pick<ObjectView, 'get' | 'list'>,
   records: Records,
   claim: Claim,
 ): string | undefined {
@@ -76,7 +82,7 @@ export function primaryZoneOf(
 
 /** The zones in which the Deployments that mount the claim run; undefined until the home zone has decided. */
 function deploymentZones(
-  view: Pick<ObjectView, 'list'>,
+  view: Pick<ObjectView, 'get' | 'list'>,
   records: Records,
   claim: Claim,
 ): readonly string[] | undefined {
@@ -98,7 +104,7 @@ function deploymentZones(
 
 /** The zones in which pods can use the claim, by the rules above. Empty while that is undecided. */
 export function usableZones(
-  view: Pick<ObjectView, 'list'>,
+  view: Pick<ObjectView, 'get' | 'list'>,
   records: Records,
   claim: Claim,
 ): readonly string[] {
@@ -118,12 +124,22 @@ export function usableZones(
 export const chooseZoneCommand = ({ metadata }: Claim, zone: string): string =>
   `skein annotate pvc ${metadata.name} -n ${metadata.namespace} --overwrite ${CLAIM_ZONES}=${zone}`;
 
+/** A claim that still has the class of its template would get a new, empty volume. */
+function replicaRefusal(listed: ReplicatedClaim | undefined, claim: Claim): string | undefined {
+  const { namespace, name } = claim.metadata;
+  if (lacksData(listed)) return noDataText(namespace, name);
+  const isOpen = listed !== undefined && claim.status?.phase !== 'Bound';
+  return isOpen && claim.spec?.storageClassName !== listed.className
+    ? `waits for its class ${listed.className}`
+    : undefined;
+}
+
 /**
  * Why this zone may neither provision a volume for the claim nor start a pod that uses the claim; undefined if it may
  * do both.
  */
 export function zoneRefusal(
-  view: Pick<ObjectView, 'list'>,
+  view: Pick<ObjectView, 'get' | 'list'>,
   records: Records,
   claim: Claim,
 ): string | undefined {
@@ -131,7 +147,9 @@ export function zoneRefusal(
   if (self === undefined || isEphemeral(claim)) return undefined;
   const { namespace, name } = claim.metadata;
   if (primaryZoneOf(view, records, claim) !== undefined) {
-    const why = writeRefusal(records, primaryOf(records, namespace)!);
+    const primary = primaryOf(records, namespace)!;
+    const why =
+      writeRefusal(records, primary) ?? replicaRefusal(replicatedClaim(primary, name), claim);
     return why && `persistentvolumeclaim "${name}" ${why}`;
   }
   const unlessHere = (zones: readonly string[], verb: string): string | undefined =>
@@ -162,10 +180,15 @@ export function claimWarnings(
   if (spreadOf(records, namespace) === undefined) return [];
   return templateClaims(workload).flatMap((name) => {
     const claim = view.get('PersistentVolumeClaim', namespace, name);
-    if (claim !== undefined && hasGeoClass(view, claim)) return [];
-    const chosen = claim === undefined ? [] : chosenZones(records, claim);
-    const zones =
-      chosen.length > 0 || claim === undefined ? chosen : zonesWithVolume(records, claim);
+    // The class of a claim that does not exist yet is unknown.
+    if (
+      claim === undefined ||
+      hasGeoClass(view, claim) ||
+      replicatedClaim(primaryOf(records, namespace), name)
+    )
+      return [];
+    const chosen = chosenZones(records, claim);
+    const zones = chosen.length > 0 ? chosen : zonesWithVolume(records, claim);
     const where = zones.length === 0 ? 'one zone' : `zone ${zones.join(', ')}`;
     return `pods that mount the claim ${name} run only in ${where}: its data does not move when a zone is evacuated or lost`;
   });

@@ -16,6 +16,8 @@ import { MIRROR_ANNOTATION, mirrorModeIn } from './optional-kinds.ts';
 import { spreadRowOf } from './spread-kinds.ts';
 import { primaryOfWorkload } from './primary-record.ts';
 import { isAssignable } from './job-assignments.ts';
+import type { ObjectView } from '../objects.ts';
+import { expectedClassOf } from '../storage/survival-goal.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -28,25 +30,38 @@ const localObjects = z.record(
 export type LocalObjects = z.infer<typeof localObjects>;
 export const localReport: NamespaceReport<LocalObjects> = namespaceReport('local', localObjects);
 
+type View = Pick<ObjectView, 'get'>;
+
 /** Whether objects of this kind can stay in one zone although a user wrote them. */
 export const mayStay = (kind: KindId): boolean =>
   isOptionalKind(kind) || spreadRowOf(kind)?.consequence !== undefined;
 
 /** Such a StatefulSet can move with its data. The class name tells so before the charter lists the StatefulSet. */
-const usesGeoClaims = (records: Records, key: ObjectKey, object: KubernetesObject): boolean =>
+const usesGeoClaims = (
+  view: View,
+  records: Records,
+  key: ObjectKey,
+  object: KubernetesObject,
+): boolean =>
   primaryOfWorkload(records, key) !== undefined ||
   ((object as StatefulSet).spec?.volumeClaimTemplates ?? []).some(
-    ({ spec }) => spec?.storageClassName === GEO_CLASS,
+    ({ spec = {} }) =>
+      expectedClassOf(view, { metadata: { namespace: key.namespace }, spec }) === GEO_CLASS,
   );
 
 /** Whether an object of a spread namespace exists or runs only here. Objects with a controller share its fate. */
-export function staysHere(records: Records, kind: KindId, object: KubernetesObject): boolean {
+export function staysHere(
+  view: View,
+  records: Records,
+  kind: KindId,
+  object: KubernetesObject,
+): boolean {
   const key = objectKey(kind, object);
   if (!mayStay(kind) || controllerOf(object) !== undefined) return false;
   if (RUNS_ONCE.has(kind))
     return (
       !runsElsewhere(records, key) &&
-      !usesGeoClaims(records, key, object) &&
+      !usesGeoClaims(view, records, key, object) &&
       !isAssignable(records, kind, object)
     );
   if (kind === 'Secret') return isTokenSecret(object as Secret);
@@ -61,13 +76,14 @@ export function staysHere(records: Records, kind: KindId, object: KubernetesObje
 
 /** The warning for a user who writes an object that stays in this zone. */
 export function stayingWarnings(
+  view: View,
   records: Records,
   kind: KindId,
   object: KubernetesObject,
 ): readonly string[] {
   const { namespace, name } = objectKey(kind, object);
   const spread = spreadOf(records, namespace);
-  if (spread === undefined || spread.among.length < 2 || !staysHere(records, kind, object))
+  if (spread === undefined || spread.among.length < 2 || !staysHere(view, records, kind, object))
     return [];
   const optIn = `other zones forward requests for it there. To mirror its kind, install the definition in each zone, with the annotation ${MIRROR_ANNOTATION}=true`;
   const consequence = spreadRowOf(kind)?.consequence ?? optIn;

@@ -30,7 +30,7 @@ export const areWritersStopped = (primary: PrimaryRecord): boolean =>
   ['writers-stopped', 'forced'].includes(phaseOf(primary));
 
 export type MoveEvent =
-  | { readonly type: 'move'; readonly to: string }
+  | { readonly type: 'move'; readonly to: string; readonly isReturn?: true }
   | { readonly type: 'force'; readonly to: string }
   | { readonly type: 'cancel' }
   | { readonly type: 'stop-writers' }
@@ -54,7 +54,9 @@ export function transition(
   switch (event.type) {
     case 'move':
       // A new target has no final snapshots, so the writers may run again while it catches up.
-      return primary.move?.to === event.to ? primary : { ...primary, move: { to: event.to } };
+      return primary.move?.to === event.to
+        ? primary
+        : { ...primary, move: { to: event.to, ...(event.isReturn && { isReturn: true }) } };
     case 'force':
       return { ...primary, move: { to: event.to, stoppedAt: version, isForced: true } };
     case 'cancel':
@@ -70,7 +72,12 @@ export function transition(
         standby: primary.zone,
         claims: event.claims,
         move: undefined,
-        takeover: { ...event.takeover, version, from: primary.zone },
+        takeover: {
+          ...event.takeover,
+          version,
+          from: primary.zone,
+          ...(primary.move?.isReturn && { isReturn: true }),
+        },
       };
     default:
       return unreachable(event);

@@ -26,6 +26,21 @@ export const replicatedClaim = (
 ): ReplicatedClaim | undefined =>
   primary !== undefined && Object.hasOwn(primary.claims, claim) ? primary.claims[claim] : undefined;
 
+/** In place of a promoted snapshot: the zone took over without one, and no pod starts on the claim. */
+export const NO_SNAPSHOT = 'none';
+/** In place of a promoted snapshot: a person has accepted an empty volume, which the node has not created yet. */
+export const EMPTY_ACCEPTED = 'empty';
+
+export const lacksData = (claim: ReplicatedClaim | undefined): boolean =>
+  claim?.promoted?.snapshot === NO_SNAPSHOT;
+
+export const acceptEmptyCommand = (namespace: string, claim: string): string =>
+  `skein move ${namespace} --accept-empty ${claim}`;
+
+/** Why no pod may start on a claim that `lacksData`. */
+export const noDataText = (namespace: string, claim: string): string =>
+  `had no snapshot when its zone failed over: to start with an empty volume, run ${acceptEmptyCommand(namespace, claim)}`;
+
 /** The zones that receive snapshots. */
 export const standbysOf = ({ standby, move }: PrimaryRecord): readonly string[] => [
   ...new Set([standby, move?.to].filter((zone) => zone !== undefined)),

@@ -13,7 +13,7 @@ import {
   type Store,
   type StoreView,
 } from '../../../consensus/index.ts';
-import type { Stored } from '../../kinds/kinds.ts';
+import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { SELECTED_NODE } from '../storage/volume-claims.ts';
 import { charterKey, zonesPrefix } from './charter.ts';
@@ -39,7 +39,8 @@ export const reportsPrefix = (zone: string, namespace: string): string =>
   `${countsPrefix(zone)}${namespace}/claims/`;
 
 /** The claim of a generic ephemeral volume ends with its pod, so it pins no workload to a zone. */
-export const isEphemeral = (claim: Claim): boolean => controllerOf(claim)?.kind === 'Pod';
+export const isEphemeral = (claim: KubernetesObject): boolean =>
+  controllerOf(claim)?.kind === 'Pod';
 
 /** A volume that is being provisioned counts, too. */
 export const hasVolume = ({ spec, metadata }: Claim): boolean =>

@@ -13,16 +13,33 @@ import { namespaceReport, reportedName, type NamespaceReport } from './namespace
 import { failoverObstacle, geoWorkloads, moveObstacle } from './writer-workloads.ts';
 import type { GeoWorkload } from './writer-workloads.ts';
 import { WRITER_LEASE_MS } from './zone-writer-leases.ts';
-import { automaticFailoverOf, primaryOf } from './primary-record.ts';
+import {
+  acceptEmptyCommand,
+  automaticFailoverOf,
+  lacksData,
+  noDataText,
+  primaryOf,
+} from './primary-record.ts';
 
 type Records = Pick<StoreView, 'get'>;
+
+/** The most claims that a report names. */
+export const CLAIMS_LIMIT = 256;
 
 const zoneReport = z.object({
   /** No node of the zone could hold one of the volumes. */
   lacksSpace: z.literal(true).optional(),
   /** From a standby with recent snapshots: the `protectionKey` of the record that it has acted on. */
   protects: z.string().max(100).optional(),
-  /** From a standby without recent snapshots: the reason. */
+  /** Instead of `protects`, if only new claims lack their first snapshot. */
+  protectsOlder: z.string().max(100).optional(),
+  /** From a standby: why the workloads could not run there. */
+  obstacle: z.string().max(2_500).optional(),
+  /** The claims of which the zone has a snapshot. */
+  copied: z.array(reportedName).max(CLAIMS_LIMIT).readonly().optional(),
+  /** From the primary zone: a node with one of the volumes that is not ready. */
+  lostNode: reportedName.optional(),
+  /** From a standby that would not take over, or not with all claims: the reason. */
   problem: z.string().max(2_500).optional(),
   /** The claims that hold the unreplicated data of this zone. */
   unreplicated: z.array(reportedName).max(16).readonly().optional(),
@@ -51,10 +68,12 @@ export const UNKNOWN_SINCE_MS = 0;
 
 export function takeoverText(
   zone: string,
-  { from, type, lostSinceMs, fencedMs }: Takeover,
+  { from, type, isReturn, lostSinceMs, fencedMs }: Takeover,
 ): string {
   if (lostSinceMs === undefined)
-    return `the volumes moved from ${from} to ${zone}, and nothing was lost`;
+    return isReturn === true
+      ? `the volumes moved back to ${zone}, because no pod started in ${from}; nothing was lost`
+      : `the volumes moved from ${from} to ${zone}, and nothing was lost`;
   const seconds = Math.ceil((fencedMs - lostSinceMs) / 1_000);
   const how = type === 'forced' ? "at an administrator's request" : 'automatically';
   const until = timestamp(Math.ceil(fencedMs / 1_000) * 1_000);
@@ -67,6 +86,8 @@ export interface Protection {
   readonly status: 'True' | 'False';
   readonly reason: string;
   readonly message: string;
+  /** The command that brings stopped workloads back. */
+  readonly remedy?: string;
 }
 
 const lacking = (reason: string, message: string): Protection => ({
@@ -74,6 +95,66 @@ const lacking = (reason: string, message: string): Protection => ({
   reason,
   message,
 });
+
+/** The zone whose snapshots a failover should use: the standby, unless a former standby still has more of them. */
+export function failoverTarget(
+  records: Records,
+  namespace: string,
+  { zone, standby }: PrimaryRecord,
+): string | undefined {
+  const others = (spreadOf(records, namespace)?.among ?? []).filter(
+    (one) => one !== zone && one !== standby,
+  );
+  const countIn = (one: string): number =>
+    replicationReport.read(records, one, namespace)?.copied?.length ?? 0;
+  const candidates = [
+    ...(standby === undefined ? [] : [standby]),
+    ...others.filter((one) => countIn(one) > 0),
+  ];
+  return candidates
+    .filter((one) => !isZoneLost(records, one))
+    .toSorted((a, b) => countIn(b) - countIn(a))[0];
+}
+
+/** Whether the voting zones that are not lost have a majority, also without `zone` if one is given. */
+export function keepsMajority(records: Records, zone?: string): boolean {
+  const { voters = [] } = charterOf(records) ?? {};
+  return (
+    voters.filter((one) => one !== zone && !isZoneLost(records, one)).length > voters.length / 2
+  );
+}
+
+function primaryProblem(
+  records: Records,
+  namespace: string,
+  primary: PrimaryRecord,
+): Protection | undefined {
+  const { zone, claims } = primary;
+  const { lostNode } = replicationReport.read(records, zone, namespace) ?? {};
+  const target = failoverTarget(records, namespace, primary);
+  // A failover needs the vote, which only `zones lost` recovers.
+  const command =
+    target &&
+    (keepsMajority(records) ? failoverCommand(namespace, target) : `skein zones lost ${zone}`);
+  const remedy =
+    command === undefined
+      ? 'no reachable zone has its snapshots'
+      : `\`${command}\` shows what a takeover would lose`;
+  const what = isZoneLost(records, zone)
+    ? `the primary zone ${zone}`
+    : lostNode && `the machine ${lostNode} in the primary zone ${zone}`;
+  if (what !== undefined)
+    return {
+      ...lacking('PrimaryUnreachable', `${what} is lost: ${remedy}`),
+      ...(command && { remedy: command }),
+    };
+  const empty = Object.keys(claims).find((name) => lacksData(claims[name]));
+  if (empty === undefined) return undefined;
+  return {
+    ...lacking('NoData', `the claim ${empty} ${noDataText(namespace, empty)}`),
+    remedy: acceptEmptyCommand(namespace, empty),
+  };
+}
 
 function standbyProblem(
   records: Records,
@@ -86,18 +167,29 @@ function standbyProblem(
       'an open zone of the namespace with a node that supports Btrfs and has enough space';
     return lacking('NoStandby', `the volumes are only in ${zone}: a standby needs ${need}`);
   }
-  if (isZoneLost(records, zone)) {
-    const remedy = `\`${failoverCommand(namespace, standby)}\` shows what a takeover would lose`;
-    return lacking('PrimaryUnreachable', `the primary zone ${zone} is lost: ${remedy}`);
-  }
+
   if (isZoneLost(records, standby))
     return lacking('StandbyUnreachable', `the standby zone ${standby} is lost`);
-  const { protects, problem = 'it has not confirmed its snapshots yet' } =
-    replicationReport.read(records, standby, namespace) ?? {};
-  return protects === protectionKey(primary)
-    ? undefined
+  const {
+    protects,
+    protectsOlder,
+    obstacle,
+    problem = 'it has not confirmed its snapshots yet',
+  } = replicationReport.read(records, standby, namespace) ?? {};
+  const key = protectionKey(primary);
+  if (protects === key) return undefined;
+  if (obstacle !== undefined)
+    return lacking('CannotRun', `the standby zone ${standby} is not ready: ${obstacle}`);
+  return protectsOlder === key
+    ? lacking(
+        'FirstTransfer',
+        `${problem} to the standby zone ${standby}; a failover would go ahead without it`,
+      )
     : lacking('Lagging', `the standby zone ${standby} is behind ${zone}: ${problem}`);
 }
+
+const wantsAutomaticFailover = (view: Pick<ObjectView, 'get'>, namespace: string): boolean =>
+  isActive(view.get('Placement', namespace, PLACEMENT_NAME), 'singleWriters');
 
 /** The condition `Protected` of a Placement. Undefined if the namespace neither has nor asks for such protection. */
 export function protectionOf(
@@ -107,19 +199,31 @@ export function protectionOf(
 ): Protection | undefined {
   if ((spreadOf(records, namespace)?.among.length ?? 0) === 0) return undefined;
   const primary = primaryOf(records, namespace);
-  const workloads = geoWorkloads(view, namespace, primary);
-  const isWanted = isActive(view.get('Placement', namespace, PLACEMENT_NAME), 'singleWriters');
   if (primary === undefined) {
-    if (workloads.length > 0) {
+    if (geoWorkloads(view, namespace, primary).length > 0) {
       const why =
         'a volume must exist, and all zones must be reachable and have finished their upgrade';
       return lacking('Pending', `replication has not begun: ${why}`);
     }
     const why = 'singleWriters: move applies to workloads with claims of the class geo-replicated';
-    return isWanted ? lacking('NoClaims', `${why}, and there are none`) : undefined;
+    return wantsAutomaticFailover(view, namespace)
+      ? lacking('NoClaims', `${why}, and there are none`)
+      : undefined;
   }
-  const problem = standbyProblem(records, namespace, primary);
-  if (problem !== undefined) return problem;
+  const problem =
+    primaryProblem(records, namespace, primary) ?? standbyProblem(records, namespace, primary);
+  return problem ?? failoverMode(view, records, namespace, primary);
+}
+
+/** What would happen with a standby that is up to date. */
+function failoverMode(
+  view: Pick<ObjectView, 'get' | 'list'>,
+  records: Records,
+  namespace: string,
+  primary: PrimaryRecord,
+): Protection {
+  const workloads = geoWorkloads(view, namespace, primary);
+  const isWanted = wantsAutomaticFailover(view, namespace);
   const { zone, standby = '' } = primary;
   const automatic = automaticFailoverOf(primary);
   const roles = `primary in ${zone}, standby in ${standby}`;
@@ -137,6 +241,45 @@ export function protectionOf(
   }
   const message = `${roles}; failover is automatic if at most ${automatic.maxDataLossMs / 1_000} s of writes are lost`;
   return { status: 'True', reason: 'AutomaticFailover', message };
+}
+
+/** What the loss of the primary zone would lead to now, as the zones have reported it. */
+export interface FailoverOutlook {
+  /** The zone that would take over. */
+  readonly to: string | undefined;
+  /** The claims of which that zone has a snapshot. */
+  readonly copied: readonly string[];
+  /** Why it would not take over by itself; undefined if it would. */
+  readonly obstacle: (Protection & { readonly isTemporary: boolean }) | undefined;
+}
+
+export function failoverOutlook(
+  view: Pick<ObjectView, 'get' | 'list'>,
+  records: Records,
+  namespace: string,
+  primary: PrimaryRecord,
+): FailoverOutlook {
+  const to = failoverTarget(records, namespace, primary);
+  const { copied, protects } = replicationReport.read(records, to ?? '', namespace) ?? {};
+  const problem = standbyProblem(records, namespace, primary);
+  const mode =
+    problem === undefined || problem.reason === 'FirstTransfer'
+      ? failoverMode(view, records, namespace, primary)
+      : problem;
+  const isBeingAgreed =
+    mode.reason === 'ManualFailover' &&
+    automaticFailoverOf(primary) === undefined &&
+    failoverObstacle(geoWorkloads(view, namespace, primary), charterOf(records)!.voters) ===
+      undefined;
+  return {
+    to,
+    // A zone of release 0.3.0 reports only whether it has all claims.
+    copied: copied ?? (protects === undefined ? [] : Object.keys(primary.claims)),
+    obstacle:
+      mode.reason === 'AutomaticFailover'
+        ? undefined
+        : { ...mode, isTemporary: mode.reason === 'Lagging' || isBeingAgreed },
+  };
 }
 
 /** The workloads that a standby could take over from this zone. */

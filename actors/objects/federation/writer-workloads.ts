@@ -8,13 +8,15 @@ import { storageClassOf } from '../storage/volume-claims.ts';
 import type { PrimaryRecord } from './charter.ts';
 import { templateClaims } from './template-claims.ts';
 import { replicatedClaim } from './primary-record.ts';
+import { goalClassOf } from '../storage/survival-goal.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
 const DEFAULT_MARK = 'storageclass.kubernetes.io/is-default-class';
 
-export function hasGeoClass(view: Pick<ObjectView, 'list'>, claim: PersistentVolumeClaim): boolean {
-  const named = claim.spec?.storageClassName === undefined ? undefined : storageClassOf(claim);
+export function hasGeoClass(view: View, claim: PersistentVolumeClaim): boolean {
+  const named =
+    claim.spec?.storageClassName === undefined ? goalClassOf(view, claim) : storageClassOf(claim);
   return view
     .list('StorageClass')
     .some(
@@ -60,7 +62,11 @@ export function geoWorkloads(
       })),
       ...volumeClaimTemplates.map((template) => {
         const first = `${template.metadata?.name}-${name}-${ordinals?.start ?? 0}`;
-        const count = isGeo(first, template) ? Math.max(1, replicas) : 0;
+        const claim = view.get('PersistentVolumeClaim', namespace, first) ?? {
+          ...template,
+          metadata: { ...template.metadata, namespace },
+        };
+        const count = isGeo(first, claim) ? Math.max(1, replicas) : 0;
         return { name: template.metadata?.name ?? '', count };
       }),
     ];

@@ -10,10 +10,10 @@ const QUERY_TIMEOUT_MS = 3_000;
 
 export const zoneQuery = z.object({
   /**
-   * `failover` is about the zone, `budget` about a PodDisruptionBudget, `metrics` about an autoscaler's pods, and
-   * `volumes` about a standby's snapshots.
+   * `failover` is about the zone, `budget` about a PodDisruptionBudget, `metrics` about an autoscaler's pods,
+   * `volumes` about a standby's snapshots, and `readiness` about the capacity and images for a failover.
    */
-  query: z.enum(['failover', 'budget', 'metrics', 'volumes', 'schedule']),
+  query: z.enum(['failover', 'budget', 'metrics', 'volumes', 'schedule', 'readiness']),
   /** `schedule` asks for a vote that the home zone of this term may trigger the CronJobs that are due at this time. */
   term: z.int().optional(),
   dueMs: z.int().optional(),

@@ -14,6 +14,7 @@ import {
   storageClassOf,
 } from '../storage/volume-claims.ts';
 import type { Admission, PodAdmissionContext } from './pod-admission.ts';
+import { expectedClassOf } from '../storage/survival-goal.ts';
 
 /** Whether several machines can reach the volume, unlike a directory on one machine. */
 const isNetworkVolume = (volume: Stored<'PersistentVolume'>): boolean =>
@@ -31,7 +32,7 @@ function isSingle(
   if (claim === undefined || isForManyNodes({ spec: claim.spec ?? {} })) return false;
   const volume = view.get('PersistentVolume', '', claim.spec?.volumeName ?? '');
   if (volume !== undefined) return isNetworkVolume(volume);
-  const className = storageClassOf(claim);
+  const className = expectedClassOf(view, claim);
   const { provisioner = LOCAL_PROVISIONER } = view.get('StorageClass', '', className) ?? {};
   if (provisioner !== NO_PROVISIONER) return !isNodeProvisioner(provisioner);
   // The claim will be bound to a pre-provisioned volume, usually a disk of a single machine.
@@ -59,7 +60,9 @@ export const writesToGeoVolume = (view: PodAdmissionContext['view'], pod: Readon
     if (claim === undefined) return false;
     const volume = view.get('PersistentVolume', '', claim.spec?.volumeName ?? '');
     if (volume !== undefined) return isGeoVolume(volume);
-    return view.get('StorageClass', '', storageClassOf(claim))?.provisioner === GEO_PROVISIONER;
+    return (
+      view.get('StorageClass', '', expectedClassOf(view, claim))?.provisioner === GEO_PROVISIONER
+    );
   });
 
 /** Marks the pod as a single writer if its volumes require it. An explicit setting on the pod is left unchanged. */

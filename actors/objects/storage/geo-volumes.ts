@@ -9,6 +9,7 @@ import {
   VOLUME_PROTECTION,
 } from './volume-claims.ts';
 import type { Stored } from '../../kinds/kinds.ts';
+import { affinityTo } from './replicated-volumes.ts';
 
 export const GEO_CLASS = 'geo-replicated';
 export { GEO_PROVISIONER };
@@ -17,10 +18,24 @@ export const GEO_CAPABLE = 'skein.dev/geo-replicated';
 /** The annotation of a Node without that label: what its machine lacks, and the remedy. */
 export const GEO_MISSING_KEY = 'skein.dev/geo-replicated-missing';
 
+/** Keeps a primary's PersistentVolume until the charter has dropped it, so that the standby learns of its deletion. */
+export const REPLICATION_FINALIZER = 'skein.dev/zone-replication';
+
+/**
+ * The annotations of a standby volume that was given another node: the node that it had, while that may have the only
+ * snapshot; and the node that may delete its snapshots.
+ */
+export const PREVIOUS_NODE = 'skein.dev/previous-node';
+export const VACATED_NODE = 'skein.dev/vacated-node';
+
+/** The annotation of a PersistentVolume in a zone that is not the primary zone. */
+export const STANDBY_MARK = 'skein.dev/standby';
+export const isStandby = ({ metadata }: PersistentVolume): boolean =>
+  metadata?.annotations?.[STANDBY_MARK] === 'true';
+
 const MIB = 1024 ** 2;
 /** The metadata of even the smallest file system needs this much. */
 const LEAST_SPARE_BYTES = 256 * MIB;
-const HOSTNAME = 'kubernetes.io/hostname';
 
 export const isGeoVolume = ({ metadata }: PersistentVolume): boolean =>
   metadata?.annotations?.[PROVISIONED_BY] === GEO_PROVISIONER;
@@ -76,12 +91,6 @@ export const geoVolume = (fields: GeoVolumeFields): PersistentVolume => ({
     // The attacher supplies the real path, which depends on the peer's data directory and on the term.
     local: { path: `/skein/geo-replicated/${fields.id}` },
     claimRef: fields.claimRef,
-    nodeAffinity: {
-      required: {
-        nodeSelectorTerms: [
-          { matchExpressions: [{ key: HOSTNAME, operator: 'In', values: [fields.node] }] },
-        ],
-      },
-    },
+    nodeAffinity: affinityTo([fields.node]),
   },
 });

@@ -1,4 +1,4 @@
-// The holder pod, which makes a node mount a claim that no other pod uses, for a backup or a restore. Pure.
+// The holder pod, which makes a node mount a claim that no other pod uses, for a backup, a restore or a move. Pure.
 
 import type { Pod, ResourceRequirements } from 'kubernetes-types/core/v1.d.ts';
 import { BUILT_IN_IMAGE } from '../images/built-in-image.ts';
@@ -54,7 +54,7 @@ export const holderPod = (holder: Holder): Pod => ({
       },
       ...(holder.companions ?? []).map((claimName, index) => ({
         name: `companion-${index}`,
-        persistentVolumeClaim: { claimName },
+        persistentVolumeClaim: { claimName, readOnly: holder.isReadOnly },
       })),
     ],
   },

@@ -20,7 +20,7 @@ export function localVolumesOf(
   });
 }
 
-function isLocal(volume: Stored<'PersistentVolume'>): boolean {
+export function isLocal(volume: Stored<'PersistentVolume'>): boolean {
   if (isProvisionedHere(volume)) return true;
   const { local, hostPath, nodeAffinity } = volume.spec ?? {};
   return (local ?? hostPath) !== undefined && nodeAffinity !== undefined && !isReplicated(volume);

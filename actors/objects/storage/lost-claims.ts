@@ -21,5 +21,8 @@ export const localClaims = (
     return [{ namespace, claim, volume: volume.metadata.name, node }];
   });
 
-export const lostClaimRemedy = ({ namespace, claim }: LocalClaim): string =>
+export const lostClaimRemedy = ({
+  namespace,
+  claim,
+}: Pick<LocalClaim, 'namespace' | 'claim'>): string =>
   `scale its workload to 0, skein delete pvc ${claim} -n ${namespace}, skein restore FILE pvc/${claim} -n ${namespace}, and scale it up again; without a backup it starts empty`;

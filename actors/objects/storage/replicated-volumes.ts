@@ -1,6 +1,10 @@
 // The API objects of the storage class `replicated`: their names, what claims may request, and what nodes report. Pure.
 
-import type { PersistentVolume, VolumeNodeAffinity } from 'kubernetes-types/core/v1.d.ts';
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+  VolumeNodeAffinity,
+} from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../kinds/meta/conditions.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
@@ -29,8 +33,6 @@ export const REPLICATED_MOUNTS = '/run/skein/replicated';
 /** Pods get a subdirectory of the volume, because its root contains the file system's own entries. */
 export const replicatedPath = (volume: string): string => `${REPLICATED_MOUNTS}/${volume}/data`;
 
-type Claim = Stored<'PersistentVolumeClaim'>;
-
 const SOURCES = ['PersistentVolumeClaim', 'VolumeSnapshot'];
 
 export const isReplicated = ({ metadata }: Readonly<PersistentVolume>): boolean =>
@@ -50,7 +52,7 @@ export const makesClones = ({ metadata }: Stored<'Node'>): boolean =>
  * Why no replicated volume can be created for the claim, regardless of the available machines; undefined if the claim
  * is acceptable.
  */
-export function replicatedRefusal(claim: Claim): string | undefined {
+export function replicatedRefusal(claim: Readonly<PersistentVolumeClaim>): string | undefined {
   const { accessModes = [], volumeMode } = claim.spec ?? {};
   const name = storageClassOf(claim);
   const shared = accessModes.find((mode) => mode.endsWith('Many'));

@@ -42,6 +42,8 @@ export const LOCAL_STORAGE_KEY = 'skein.dev/local-storage';
 
 /** The annotation with the node for a new volume: the scheduler sets it, the provisioner reads it. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
+/** The annotation of a claim with the time at which `skein backup` last saved its files. */
+export const BACKED_UP_AT = 'skein.dev/backed-up-at';
 export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
 /** The claim annotations that request a volume from a provisioner: the current name and the deprecated name. */
 export const ASKED_PROVISIONER = [

@@ -33,6 +33,7 @@ import { openFederationLinks } from './open-links.ts';
 import { createWriteReplayer } from './write-replay.ts';
 import { createQueryAnswerer } from './zone-queries.ts';
 import { zoneEntry } from './zone-entry.ts';
+import { trialPlacement } from '../../zone/scheduling/trial-placement.ts';
 
 export { zoneStatusOf } from './open-links.ts';
 
@@ -47,7 +48,7 @@ export const federationFeature: Feature = {
       entryDuty({ store, charter, mesh, federation, entry, from: [clusterKey, peersPrefix] }),
       ...distributionDuties({ store, objects, federation, clock, offerHere }),
       ...mirroringDuties({ store, objects, federation, charter, writeLate }),
-      writersDuty(parts),
+      writersDuty({ ...parts, tryPlacement: trialPlacement(objects.view, store.view) }),
       ...jobDuties({ store, objects, federation, clock, offerHere, cronJobController }),
     ];
   },

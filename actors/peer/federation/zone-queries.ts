@@ -10,6 +10,7 @@ import { answerMetrics } from '../../zone/replication/autoscaling/target-measure
 import type { RunningPeer } from '../feature.ts';
 import { castScheduleVote } from '../../zone/federation/jobs/schedule-votes.ts';
 import { lagHere } from '../../resources/federation/move-resource.ts';
+import { readinessHere } from '../../resources/protection/forecast-facts.ts';
 
 const BARRIER_TIMEOUT_MS = 2_000;
 
@@ -42,6 +43,7 @@ export function createQueryAnswerer({
     if (!(await store.barrier(BARRIER_TIMEOUT_MS)).ok) return undefined;
     if (query.query === 'failover') return failover();
     if (query.query === 'volumes') return lagHere(parts, clock, namespace);
+    if (query.query === 'readiness') return readinessHere(objects.view, records, namespace);
     if (query.query === 'metrics') {
       const sources = { series: () => measuring.series, ask };
       return answerMetrics({ objects, usage, sources, records }, query, clock.wallMs());

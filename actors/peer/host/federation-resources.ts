@@ -18,5 +18,5 @@ export function zoneResources(prepared: Prepared, deps: PeerParts): readonly Ext
   const ownStatus = () => zoneStatusOf(deps.mesh, deps.store, credentials.current().zone);
   const ports = { ...deps, clock, zone: credentials.current().zone, ownStatus, federate: tie };
   const ofCharter = [zones(ports), zoneFederations(ports), zoneChanges(deps)];
-  return [...ofCharter, evacuations(deps), acceptances(ports), unreplicatedWriteResource(ports)];
+  return [...ofCharter, evacuations(ports), acceptances(ports), unreplicatedWriteResource(ports)];
 }

@@ -68,6 +68,7 @@ import { createTcpProxyListener } from '../../node/routing/tcp-proxy-listener.ts
 import { measureProcess } from '../../node/metrics/telemetry/peer/process-metrics.ts';
 import { hostDevices } from './adapters/device-adapters.ts';
 import { nodeBlockDevices } from '../../node/containers/volumes/disk/device-format.ts';
+import { rsyncCopier } from '../../node/storage/moves/rsync-copier.ts';
 
 /** The ports that do not depend on the peer's membership. */
 type MachineSide = Omit<PeerPorts, 'mesh' | 'services' | 'api' | 'onFailure' | 'restart'> & {
@@ -155,6 +156,7 @@ export function machinePorts({
       createVolumeMounts: (driver) =>
         createHostVolumeMounts(driver, identity.peer, paths.volumes, options.log),
       blockDevices: nodeBlockDevices,
+      fileCopier: rsyncCopier,
       iscsiDisks: createNodeIscsiDisks(options.log.child({ part: 'volumes' })),
       ...(deviceDrivers !== undefined && {
         openStorageDrivers: () =>

@@ -1,42 +1,47 @@
 // The evacuation of a zone as an API resource, named like the zone: preview it, start it, and reopen the zone.
 
-import type { Store } from '../../../consensus/index.ts';
-import type { FederationLinks } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
-import { failsOverAutomatically } from '../../objects/federation/primary-record.ts';
-import type { Objects } from '../../objects/objects.ts';
+import { primaryOf } from '../../objects/federation/primary-record.ts';
+import type { Subject } from '../../objects/health/finding.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { Charter, CharterClient, ZoneEntry } from '../../objects/federation/charter.ts';
 import { movableWorkloads } from '../../objects/federation/writer-status.ts';
 import { freeCapacity } from '../../zone/federation/distribution/free-capacity.ts';
 import { lossOf, pinnedTo } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import { stayingPods } from '../../zone/federation/distribution/staying-pods.ts';
-import { stoppingWith } from '../../zone/federation/distribution/stopping-workloads.ts';
+import { gatherFacts, type ForecastDependencies } from '../protection/forecast-facts.ts';
+import { forecastLoss } from '../protection/loss-forecast.ts';
 import { apiVersion, refuse, reply } from '../extra-replies.ts';
 
-export interface EvacuationDependencies {
-  readonly store: Pick<Store, 'view'>;
-  readonly objects: Pick<Objects, 'view'>;
-  readonly federation: Pick<FederationLinks, 'zones'>;
+export interface EvacuationDependencies extends ForecastDependencies {
   readonly charter: Pick<CharterClient, 'change'>;
 }
 
 /** The most pods that a response lists. */
 const STAYING_LIMIT = 100;
 
-export function evacuations({
-  store,
-  objects,
-  federation,
-  charter,
-}: EvacuationDependencies): ExtraResource {
-  const object = (zone: string, entry: ZoneEntry) => {
+export function evacuations(deps: EvacuationDependencies): ExtraResource {
+  const { store, objects, federation, charter } = deps;
+  const object = async (zone: string, entry: ZoneEntry) => {
     const { view } = objects;
+    const spread = Object.keys(charterOf(store.view)?.namespaces ?? {});
+    const { workloads, keepsQuorum } = forecastLoss(
+      await gatherFacts(deps, spread),
+      { type: 'zone', name: zone },
+      spread,
+    );
+    const movable = spread.flatMap((namespace) =>
+      movableWorkloads(view, store.view, zone, namespace).map(({ kind, name }) => ({
+        kind,
+        namespace,
+        name,
+      })),
+    );
+    const stops = workloads.filter(({ outcome }) => outcome === 'stops');
     const capacity = freeCapacity(view, store.view, federation);
     const loss = lossOf(view, store.view, zone, capacity);
     const staying = zone === ownZone(store.view) ? stayingPods(view, store.view) : undefined;
-    const { voters = [] } = charterOf(store.view) ?? {};
     return {
       kind: 'Evacuation',
       apiVersion,
@@ -45,18 +50,22 @@ export function evacuations({
       status: {
         moves: loss.workloads,
         pinned: pinnedTo(view, store.view, zone),
-        volumes: Object.entries(charterOf(store.view)?.namespaces ?? {}).flatMap(
-          ([namespace, { writers }]) =>
-            movableWorkloads(view, store.view, zone, namespace).map(({ kind, name }) => ({
-              kind,
-              namespace,
-              name,
-              to: writers?.standby,
-              isAutomatic: failsOverAutomatically(writers),
-            })),
-        ),
-        stops: stoppingWith(view, store.view, zone),
-        keepsMajority: voters.filter((one) => one !== zone).length > voters.length / 2,
+        volumes: movable.map((one) => ({
+          ...one,
+          to: primaryOf(store.view, one.namespace)?.standby,
+          isAutomatic: workloads.some(
+            (other) => isSame(one, other) && other.outcome === 'restarts',
+          ),
+        })),
+        stops: stops.map(({ kind, namespace, name, why, remedy, isMovable }) => ({
+          kind,
+          namespace,
+          name,
+          why,
+          remedy,
+          isMovable,
+        })),
+        keepsMajority: keepsQuorum,
         missingMillis: loss.missingMillis,
         // Only the evacuated zone itself knows which of its pods would stay.
         ...(staying && { stays: staying.slice(0, STAYING_LIMIT), staying: staying.length }),
@@ -66,9 +75,11 @@ export function evacuations({
       },
     };
   };
-  const respond = (zone: string) => {
+  const respond = async (zone: string) => {
     const entry = charterOf(store.view)?.zones[zone];
-    return entry === undefined ? refuse('not-found', nobody(zone)) : reply(object(zone, entry));
+    return entry === undefined
+      ? refuse('not-found', nobody(zone))
+      : reply(await object(zone, entry));
   };
   const set = async (zone: string, isDrained: boolean) => {
     const known = charterOf(store.view)?.zones[zone];
@@ -96,6 +107,9 @@ export function evacuations({
     },
   };
 }
+
+const isSame = (a: Subject, b: Subject): boolean =>
+  a.kind === b.kind && a.namespace === b.namespace && a.name === b.name;
 
 const nobody = (zone: string): string => `no zone is named "${zone}": skein zones lists them`;
 

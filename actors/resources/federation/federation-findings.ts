@@ -48,7 +48,13 @@ function replicationFindings(
     found.push(
       protection.reason === 'NoClaims'
         ? { check: 'replication', severity: 'note', sentence }
-        : { ...about, check: 'replication', severity: 'fault', sentence },
+        : {
+            ...about,
+            check: 'replication',
+            severity: 'fault',
+            sentence,
+            ...(protection.remedy && { remedy: protection.remedy }),
+          },
     );
   }
   if (takeover?.lostSinceMs !== undefined && wallMs - takeover.fencedMs < RECENT_TAKEOVER_MS) {

@@ -1,11 +1,13 @@
 // The primary zone of a namespace's geo-replicated volumes as an API resource: show it, and move it.
 
 import { z } from 'zod';
+import { levelOf, levelWith } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { Charter, PrimaryRecord } from '../../objects/federation/charter.ts';
 import {
+  failoverTarget,
   protectionOf,
   takeoverText,
   UNKNOWN_SINCE_MS,
@@ -14,18 +16,34 @@ import {
 import { geoWorkloads, moveObstacle } from '../../objects/federation/writer-workloads.ts';
 import {
   automaticFailoverOf,
+  EMPTY_ACCEPTED,
+  lacksData,
   primaryIn,
   primaryOf,
   standbysOf,
   withPrimary,
 } from '../../objects/federation/primary-record.ts';
 import { queryZones } from '../../objects/federation/zone-queries.ts';
-import { observeVolumes, inWallTime } from '../../zone/federation/writers/namespace-step.ts';
-import { replicatedUntilMs, standbyReport } from '../../zone/federation/writers/takeover-plan.ts';
+import {
+  observeVolumes,
+  inWallTime,
+  startObstacle,
+} from '../../zone/federation/writers/namespace-step.ts';
+import {
+  lacksSnapshot,
+  replicatedUntilMs,
+  standbyReport,
+} from '../../zone/federation/writers/takeover-plan.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
 import { phaseOf, transition } from '../../objects/federation/move-phases.ts';
 import type { MoveEvent, MovePhase } from '../../objects/federation/move-phases.ts';
+import { isPodActive, isPodReady } from '../../kinds/pod/pod-status.ts';
+import type { ObjectView } from '../../objects/objects.ts';
+import { claimUsers } from '../../objects/storage/claim-users.ts';
+import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
+import { standbyObstacle, writerPods } from '../../zone/federation/writers/standby-nodes.ts';
+import { trialPlacement } from '../../zone/scheduling/trial-placement.ts';
 
 type Dependencies = Pick<
   OpenedParts,
@@ -39,10 +57,32 @@ const standbyLag = z.object({
   problem: z.string().optional(),
   /** Why the last transfer of a snapshot failed. */
   transferError: z.string().optional(),
+  /** The claims without a snapshot, which `lagMs` leaves out. */
+  missing: z.array(z.string()).readonly().optional(),
+  /** Why the workloads could not run in the zone. */
+  obstacle: z.string().optional(),
+  /** What a move to the zone waits for, such as an image. */
+  waitsFor: z.string().optional(),
+  /** From the primary zone: a workload that is not ready, and why. */
+  notReady: z.string().optional(),
 });
 type StandbyLag = z.infer<typeof standbyLag>;
 
-/** The age of this zone's snapshots; absent unless each volume has one. */
+function notReady(view: ObjectView, namespace: string, primary: PrimaryRecord): string | undefined {
+  const users = claimUsers(view, namespace, Object.keys(primary.claims)).filter(isPodActive);
+  for (const wanted of writerPods({ view, namespace }, primary)) {
+    const pods = users.filter((pod) =>
+      claimNamesOf(wanted).every((name) => claimNamesOf(pod).includes(name)),
+    );
+    if (pods.some(isPodReady)) continue;
+    const { metadata, status } = pods[0] ?? wanted;
+    const why = status?.conditions?.find((one) => one.status === 'False' && one.message)?.message;
+    return `pod ${metadata.name} is not ready${why === undefined ? '' : `: ${why.replace(/\.$/, '')}`}`;
+  }
+  return undefined;
+}
+
+/** The age of this zone's snapshots, and whether the workloads run or could run here. */
 export async function lagHere(
   deps: Dependencies,
   clock: Clock,
@@ -51,12 +91,26 @@ export async function lagHere(
   const seen = await observeVolumes(deps, clock, namespace);
   const primary = primaryOf(deps.store.view, namespace);
   if (primary === undefined) return {};
-  const untilMs = replicatedUntilMs(primary, inWallTime(clock, seen));
+  const { view } = deps.objects;
+  if (primary.zone === ownZone(deps.store.view))
+    return { notReady: notReady(view, namespace, primary) };
+  const claims = Object.entries(primary.claims).filter(([, claim]) => !lacksData(claim));
+  const missing = claims.flatMap(([name, claim]) => (lacksSnapshot(claim, seen) ? name : []));
+  const copied = {
+    ...primary,
+    claims: Object.fromEntries(claims.filter(([name]) => !missing.includes(name))),
+  };
+  const hasNone = missing.length > 0 && missing.length === claims.length;
+  const untilMs = hasNone ? undefined : replicatedUntilMs(copied, inWallTime(clock, seen));
+  const tryPlacement = trialPlacement(view, deps.store.view);
   return {
     lagMs: untilMs === undefined ? undefined : clock.wallMs() - untilMs,
     isLagUnknown: untilMs === UNKNOWN_SINCE_MS || undefined,
     problem: standbyReport(primary, seen).problem,
     transferError: [...seen.volumes.values()].find(({ problem }) => problem)?.problem,
+    missing: missing.length === 0 ? undefined : missing,
+    obstacle: standbyObstacle({ view, records: deps.store.view, namespace, tryPlacement }, primary),
+    waitsFor: startObstacle({ ...deps, tryPlacement }, namespace, primary),
   };
 }
 
@@ -67,6 +121,16 @@ const moveSpec = z.object({
     .default(false)
     .describe(
       'Takes over from the newest snapshots if the primary does not respond. Its machines must be off.',
+    ),
+  withoutSnapshots: z
+    .boolean()
+    .optional()
+    .describe('With `failover`: takes over even if the zone has no snapshot at all.'),
+  acceptEmpty: z
+    .array(z.string())
+    .optional()
+    .describe(
+      'Claims that had no snapshot at a failover, and that start empty. `to` must be the primary zone.',
     ),
 });
 
@@ -84,7 +148,7 @@ const notReplicated = (namespace: string): string =>
 export function withMove(
   charter: Charter,
   namespace: string,
-  { to, failover }: z.infer<typeof moveSpec>,
+  { to, failover, acceptEmpty = [] }: z.infer<typeof moveSpec>,
 ): Result<Charter> {
   const invalid = (why: string): Result<never> => failed(new SkeinError('invalid', why));
   const primary = primaryIn(charter, namespace);
@@ -93,18 +157,34 @@ export function withMove(
     const next = transition(primary, event, charter.version + 1);
     return ok(next === primary ? charter : withPrimary(charter, namespace, next));
   };
+  if (acceptEmpty.length > 0) {
+    const waiting = Object.keys(primary.claims).filter((name) => lacksData(primary.claims[name]));
+    const stranger = acceptEmpty.find((name) => !waiting.includes(name));
+    if (stranger !== undefined)
+      return invalid(
+        `the claim "${stranger}" does not wait for an empty volume; these do: ${waiting.join(', ') || 'none'}`,
+      );
+    if (to !== primary.zone) return invalid(`spec.to must be the primary zone ${primary.zone}`);
+    const accepted = acceptEmpty.map((name) => {
+      const claim = primary.claims[name]!;
+      return [
+        name,
+        { ...claim, promoted: { ...claim.promoted!, snapshot: EMPTY_ACCEPTED } },
+      ] as const;
+    });
+    return ok(
+      withPrimary(charter, namespace, {
+        ...primary,
+        claims: { ...primary.claims, ...Object.fromEntries(accepted) },
+      }),
+    );
+  }
   if (to === primary.zone) return after({ type: 'cancel' });
   const { zones = Object.keys(charter.zones), leaving = [] } = charter.namespaces[namespace]!;
   const known = zones.filter((zone) => !charter.zones[zone]?.isWitness && !leaving.includes(zone));
   if (!known.includes(to))
     return invalid(`namespace ${namespace} has no zone "${to}": its zones are ${known.join(', ')}`);
-  if (failover) {
-    return standbysOf(primary).includes(to)
-      ? after({ type: 'force', to })
-      : invalid(
-          `zone ${to} has no snapshots of ${namespace}: the standby is ${primary.standby ?? 'missing'}`,
-        );
-  }
+  if (failover) return after({ type: 'force', to });
   if (charter.zones[to]?.isDrained === true)
     return invalid(`zone ${to} is evacuated: first run skein zones open ${to}`);
   return after({ type: 'move', to });
@@ -121,7 +201,11 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
   const object = async (namespace: string, primary: PrimaryRecord) => {
     const { zone, claims, move, takeover } = primary;
     const automatic = automaticFailoverOf(primary);
-    const standbys = standbysOf(primary).map(async (standby) => {
+    const target = failoverTarget(store.view, namespace, primary);
+    const ofPrimary = move === undefined ? lagIn(zone, namespace) : undefined;
+    const standbys = [
+      ...new Set([...standbysOf(primary), ...(target === undefined ? [] : [target])]),
+    ].map(async (standby) => {
       const { lagMs, ...details } = await lagIn(standby, namespace);
       return {
         zone: standby,
@@ -139,11 +223,14 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
         phase: API_PHASES[phaseOf(primary)],
         claims: Object.keys(claims),
         standbys: await Promise.all(standbys),
+        notReady: (await ofPrimary)?.notReady,
+        withoutData: Object.keys(claims).filter((name) => lacksData(claims[name])),
         maxDataLossSeconds: automatic && automatic.maxDataLossMs / 1_000,
         protection: protectionOf(objects.view, store.view, namespace),
         takeover: takeover && {
           type: takeover.type,
           from: takeover.from,
+          isLossless: takeover.lostSinceMs === undefined,
           lostSince: timeText(takeover.lostSinceMs),
           fencedAt: timeText(takeover.fencedMs),
           message: takeoverText(zone, takeover),
@@ -162,7 +249,7 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
   const obstacle = async (
     namespace: string,
     primary: PrimaryRecord,
-    { to, failover }: z.infer<typeof moveSpec>,
+    { to, failover, withoutSnapshots }: z.infer<typeof moveSpec>,
   ) => {
     if (to === primary.zone) return undefined;
     const isLost = (zone: string): boolean =>
@@ -171,9 +258,25 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
     if (isLost(to)) return `zone ${to} is unreachable`;
     if (!failover && isLost(primary.zone))
       return `the primary zone ${primary.zone} is unreachable: to take over without it, add --failover`;
-    const { lagMs, problem } = failover ? await lagIn(to, namespace) : { lagMs: 0, problem: '' };
-    if (lagMs === undefined) return `zone ${to} has no complete snapshots: ${problem}`;
-    return moveObstacle(geoWorkloads(objects.view, namespace, primary));
+    const { lagMs, problem, missing, obstacle: cannotRun } = await lagIn(to, namespace);
+    // Once the primary is lost, an obstacle in the target can be removed after the takeover too.
+    if (!failover)
+      return (
+        moveObstacle(geoWorkloads(objects.view, namespace, primary)) ??
+        (cannotRun && `zone ${to} is not ready: ${cannotRun}`)
+      );
+    if (lagMs !== undefined && missing === undefined) return undefined;
+    if (lagMs !== undefined || withoutSnapshots === true) {
+      const { report } = federation.zones().find(({ name }) => name === to) ?? {};
+      const level = to === ownZone(store.view) ? levelOf(store.view) : (report?.level ?? 0);
+      return level >= levelWith('partial-failover')
+        ? undefined
+        : `zone ${to} lacks a snapshot (${problem}). To take over without it, upgrade ${to} and run skein upgrade finish there`;
+    }
+    const target = failoverTarget(store.view, namespace, primary);
+    if (!standbysOf(primary).includes(to))
+      return `zone ${to} has no snapshots of ${namespace}: the standby is ${target ?? 'missing'}`;
+    return `zone ${to} has no complete snapshots: ${problem}. If ${primary.zone} will not return, run skein zones lost ${primary.zone}`;
   };
   const start = async (namespace: string, spec: z.infer<typeof moveSpec>) => {
     const known = charterOf(store.view);

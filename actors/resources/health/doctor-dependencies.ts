@@ -10,6 +10,11 @@ import { pendingRollbacks } from '../../zone/federation/mirroring/rollback.ts';
 import { lossesExceedingCapacity } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import { federationFindings } from '../federation/federation-findings.ts';
 import type { OpenedParts } from '../peer-parts.ts';
+import { ownZone } from '../../objects/federation/charter.ts';
+import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
+import { failoverOutlook } from '../../objects/federation/writer-status.ts';
+import { isAuxiliaryClaim } from '../../objects/storage/volume-moves.ts';
+import { survivalFindings } from '../protection/survival.ts';
 
 export const membersIn = (store: Pick<Store, 'view'>): readonly PeerRecord[] =>
   storedPeers(store.view).filter(({ endedAtMs }) => endedAtMs === undefined);
@@ -19,7 +24,7 @@ interface Examiner {
   readonly mesh: ExaminationDependencies['mesh'];
   readonly store: Pick<Store, 'status' | 'view'>;
   readonly objects: Pick<OpenedParts['objects'], 'view'>;
-  readonly federation: Pick<OpenedParts['federation'], 'zones'>;
+  readonly federation: Pick<OpenedParts['federation'], 'zones' | 'open'>;
 }
 
 export const examinationDependencies = (
@@ -45,6 +50,17 @@ export const examinationDependencies = (
       clock.monotonicMs(),
       clock.wallMs(),
     ),
+  survival: () => survivalFindings({ store, objects, mesh, federation, clock }),
+  isOnlyCopy: ({ namespace, claim }) => {
+    const primary = primaryOf(store.view, namespace);
+    const isCopied =
+      replicatedClaim(primary, claim) !== undefined &&
+      (primary!.zone !== ownZone(store.view) ||
+        failoverOutlook(objects.view, store.view, namespace, primary!).copied.includes(claim));
+    return (
+      !isCopied && !isAuxiliaryClaim(objects.view.get('PersistentVolumeClaim', namespace, claim))
+    );
+  },
   rollbacks: () => pendingRollbacks(store.view),
   proxy: () => proxyReport(objects.view, store.view),
 });

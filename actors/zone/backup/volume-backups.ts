@@ -16,6 +16,7 @@ import {
 import type { BackupLabel, VolumeManifest } from './backup-file.ts';
 import type { BackupDestination } from './backup-destination.ts';
 import type { BackupSchedule } from './backup-schedule.ts';
+import { isAuxiliaryClaim } from '../../objects/storage/volume-moves.ts';
 
 export interface ClaimReading {
   readonly claim: Stored<'PersistentVolumeClaim'>;
@@ -69,7 +70,7 @@ export async function saveVolumes(backup: VolumeBackup): Promise<void> {
     const { namespace, name: claimName, deletionTimestamp } = claim.metadata;
     const file = volumeFile(name, namespace, claimName);
     const hasFiles = claim.status?.phase === 'Bound' && claim.spec?.volumeMode !== 'Block';
-    if (saved.has(file) || deletionTimestamp !== undefined) continue;
+    if (saved.has(file) || deletionTimestamp !== undefined || isAuxiliaryClaim(claim)) continue;
     if (isRestorePending(claim)) {
       // Report a failure. Otherwise this backup would count as complete, and retention would remove older backups that
       // have the claim's data.

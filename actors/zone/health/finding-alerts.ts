@@ -31,6 +31,7 @@ const AFTER_MS: Readonly<Record<string, number>> = {
   'single writers': 5 * MINUTE_MS,
   volumes: 5 * MINUTE_MS,
   replication: 5 * MINUTE_MS,
+  protection: 5 * MINUTE_MS,
   takeover: 0,
   webhooks: 5 * MINUTE_MS,
   'api services': 5 * MINUTE_MS,

@@ -39,6 +39,7 @@ import type { NodeView } from './cluster-view.ts';
 import type { PendingPod } from './demand.ts';
 import { matchesNodeSelector } from '../../kinds/pod/node-affinity.ts';
 import type { StorageView } from './storage-view.ts';
+import { moveRefusal } from '../../objects/storage/volume-moves.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
 type StorageVolume = Stored<'PersistentVolume'>;
@@ -172,6 +173,8 @@ export function createVolumeChoices(
     if (volume === undefined) {
       return 'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)';
     }
+    const moving = moveRefusal(volume, pod);
+    if (moving !== undefined) return moving;
     if (!isReachable(volume, node)) return CONFLICT;
     return isReplicated(volume) && isWrittenElsewhere(claim, node) ? ELSEWHERE : undefined;
   };

@@ -40,9 +40,12 @@ import {
   promisedStorage,
 } from '../../objects/storage/local-storage.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
-import { defaultClass, waitsForConsumer, wantsDefaultClass } from './storage-classes.ts';
+import { defaultClass, waitsForConsumer } from './storage-classes.ts';
 import { withStorage } from '../../kinds/apps/claim-growth.ts';
 import { enlargedSize, growthObstacle } from '../../objects/storage/set-claim-growth.ts';
+import { withClass } from '../../kinds/core/previous-classes.ts';
+import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
+import { goalClassOf, wantsDefaultClass } from '../../objects/storage/survival-goal.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
 
@@ -71,12 +74,19 @@ export function reconcileClaim(
   if (marked !== undefined) return update(marked);
   if (claim.status?.phase === 'Bound') return keepBound(view, claim, moment);
   if (claim.status?.phase === 'Lost') return NO_PLAN;
-  const usual = wantsDefaultClass(claim) ? defaultClass(view) : undefined;
-  if (usual !== undefined) {
-    const spec = { ...claim.spec, storageClassName: usual.metadata.name };
-    return update({ ...claim, spec });
-  }
+  const className = classFor(view, records, claim);
+  if (className !== undefined) return update(withClass(claim, className));
   return refusal === undefined ? bindClaim(view, claim, moment) : NO_PLAN;
+}
+
+/** The class that an unbound claim gets; undefined if it has it. A replicated claim has one class in all zones. */
+function classFor(view: ObjectView, records: StoreView, claim: Claim): string | undefined {
+  const { namespace, name } = claim.metadata;
+  const listed = replicatedClaim(primaryOf(records, namespace), name)?.className;
+  if (listed !== undefined) return listed === claim.spec?.storageClassName ? undefined : listed;
+  return wantsDefaultClass(claim)
+    ? (goalClassOf(view, claim) ?? defaultClass(view)?.metadata.name)
+    : undefined;
 }
 
 /**

@@ -5,7 +5,6 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { parseTimestamp } from '../../kinds/meta/meta.ts';
 
 const DEFAULT_MARK = 'storageclass.kubernetes.io/is-default-class';
-const OLD_CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
 /** The newest class that is marked as the default; among equals the first by name. */
 export function defaultClass(view: Pick<ObjectView, 'list'>): Stored<'StorageClass'> | undefined {
@@ -16,11 +15,6 @@ export function defaultClass(view: Pick<ObjectView, 'list'>): Stored<'StorageCla
     .filter(({ metadata }) => metadata.annotations?.[DEFAULT_MARK] === 'true')
     .sort((a, b) => madeAt(b) - madeAt(a))[0];
 }
-
-/** Whether a claim gets the default class. An empty name is a choice: no class. */
-export const wantsDefaultClass = ({ metadata, spec }: Stored<'PersistentVolumeClaim'>): boolean =>
-  spec?.storageClassName === undefined &&
-  metadata.annotations?.[OLD_CLASS_ANNOTATION] === undefined;
 
 export const waitsForConsumer = (storageClass: Stored<'StorageClass'> | undefined): boolean =>
   storageClass?.volumeBindingMode === 'WaitForFirstConsumer';

@@ -136,6 +136,8 @@ export interface Application {
   /** Their claims are among `claims`. */
   readonly folders?: readonly DataFolder[];
   readonly zones: readonly string[];
+  /** The loss that the project must survive. */
+  readonly survive?: 'machine' | 'zone' | undefined;
   /** The names of services that the file has, but this deployment leaves out. */
   readonly inactiveServices: readonly string[];
   /** The claims of all volumes in the file, including those of inactive services. */

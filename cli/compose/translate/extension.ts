@@ -1,4 +1,4 @@
-// The `x-skein` sections of a Compose file: host names, storage and zones.
+// The `x-skein` sections of a Compose file: host names, storage, zones and protection.
 
 import { posix } from 'node:path';
 import { z } from 'zod';
@@ -44,6 +44,7 @@ const mounts = z
 const SECTIONS = {
   project: z.strictObject({
     zones: listOf(name).optional(),
+    survive: z.enum(['machine', 'zone'], 'must be machine or zone').optional(),
     storage_class: name.optional(),
     context: name.optional(),
     namespace: name.optional(),

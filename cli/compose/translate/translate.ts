@@ -217,13 +217,13 @@ export function translateProject(input: TranslationInput): Application {
         `${JSON.stringify(driver)} is not supported: remove it to use the pod network`,
       );
   }
-  const { zones = [] } = extensionOf('project', model, reporter.error);
+  const { zones = [], survive } = extensionOf('project', model, reporter.error);
   const contexts = new Map(
     inStartOrder(model).map((key) => [key, contextOf(input, key, reporter)]),
   );
   const folders = dataFoldersOf(input, [...contexts.values()]);
   const services = servicesOf(contexts, folders);
-  for (const { key, workload } of zones.length > 1 ? services : []) {
+  for (const { key, workload } of zones.length > 1 || survive === 'zone' ? services : []) {
     if (workload.kind !== 'Job' && templateOf(workload).spec!.containers[0]!.ports === undefined)
       reporter.warn(
         ['services', key],
@@ -252,6 +252,7 @@ export function translateProject(input: TranslationInput): Application {
     claims: claims.map(([, claim]) => claim),
     folders,
     zones,
+    survive,
     inactiveServices: inactiveServices.map(objectName),
     declaredClaims: Object.keys(declaredVolumes).map((key) => claimNameOf(input.project, key)),
     warnings: [...warnings],
@@ -264,13 +265,21 @@ export function manifestsOf({
   project,
   namespace,
   zones,
+  survive,
   claims,
   services,
 }: Application): readonly KubeObject[] {
   const metadata = metadataOf({ project: { model: { name: project } }, namespace }, 'placement');
   const placement = { apiVersion: 'skein.dev/v1', kind: 'Placement', metadata, spec: { zones } };
   return [
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
+    {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: {
+        name: namespace,
+        ...(survive && { annotations: { 'skein.dev/survive': survive } }),
+      },
+    },
     ...(zones.length === 0 ? [] : [placement]),
     ...claims,
     ...services.flatMap(objectsOfService),

@@ -3,27 +3,42 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync } from 'node:fs';
+import { chownSync, existsSync, mkdtempSync, readdirSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { run } from '../../e2e/cluster.ts';
 
 const VERSIONS = '/usr/lib/postgresql';
-const NODE_PORT = 30432;
+export const NODE_PORT = 30432;
 const RETRY_MS = 200;
 /** Of a row. Each has a checksum of its number, too, so that a wrong one is seen. */
 const ROW_BYTES = 1_024;
 
 export const POSTGRESQL = { name: 'postgresql', holds: VERSIONS };
 
-const programs = (): string =>
+/** The directory of PostgreSQL's programs. */
+export const postgresPrograms = (): string =>
   readdirSync(VERSIONS)
     .map((version) => `${VERSIONS}/${version}/bin`)
     .findLast((place) => existsSync(`${place}/postgres`))!;
 
+export const postgresUser = (): string =>
+  execFileSync('id', ['-u', 'postgres'], { encoding: 'utf8' }).trim();
+
+/** Runs initdb on this machine's kernel, where it is many times faster. Pods copy the result, and the caller deletes it. */
+export function createEmptyDatabase(): string {
+  const path = mkdtempSync(join(tmpdir(), 'skein-initdb-'));
+  const uid = Number(postgresUser());
+  chownSync(path, uid, 0);
+  const flags = ['--auth=trust', '--data-checksums', '--no-locale', '--no-sync'];
+  execFileSync(`${postgresPrograms()}/initdb`, [...flags, path], { uid, cwd: path });
+  return path;
+}
+
 /** With the settings that PostgreSQL comes with: each commit is flushed. */
 export function databaseManifest(): string {
-  const user = execFileSync('id', ['-u', 'postgres'], { encoding: 'utf8' }).trim();
   return `
 apiVersion: apps/v1
 kind: StatefulSet
@@ -33,7 +48,7 @@ spec:
   template:
     metadata: { labels: { app: db } }
     spec:
-      securityContext: { runAsUser: ${user} }
+      securityContext: { runAsUser: ${postgresUser()} }
       containers:
         - name: postgres
           image: postgres
@@ -43,7 +58,7 @@ spec:
               cd "$SKEIN_ROOT/data"
               if [ ! -d db ]; then
                 rm -rf new
-                ${programs()}/initdb --auth=trust --data-checksums --no-locale --no-sync new
+                ${postgresPrograms()}/initdb --auth=trust --data-checksums --no-locale --no-sync new
                 sync -f new
                 mv new db
                 sync .
@@ -51,7 +66,7 @@ spec:
               chmod 700 db
               # Its number may be that of another process on this machine.
               rm -f db/postmaster.pid
-              exec ${programs()}/postgres -D db -h "$SKEIN_POD_IP" -p "$SKEIN_PORT_SQL" -k '' -c shared_buffers=16MB
+              exec ${postgresPrograms()}/postgres -D db -h "$SKEIN_POD_IP" -p "$SKEIN_PORT_SQL" -k '' -c shared_buffers=16MB
           ports: [{ name: sql, containerPort: 5432 }]
           readinessProbe: { tcpSocket: { port: sql }, periodSeconds: 1 }
           volumeMounts: [{ name: data, mountPath: /data }]
@@ -88,11 +103,12 @@ export function createCustomer(
   beside: readonly string[],
   address: string,
   isOver: AbortSignal,
+  { pauseMs = 0 }: { readonly pauseMs?: number } = {},
 ): Customer {
   const place = `host=${address} port=${NODE_PORT} user=postgres sslmode=disable connect_timeout=10`;
   const [program, ...words] = [
     ...beside,
-    `${programs()}/psql`,
+    `${postgresPrograms()}/psql`,
     '-XqAt',
     '-vON_ERROR_STOP=1',
     place,
@@ -125,7 +141,8 @@ export function createCustomer(
         acknowledged.push(Number(line));
         isWriting = true;
         resolve();
-        insert();
+        if (pauseMs === 0) insert();
+        else setTimeout(insert, pauseMs);
       });
       void closed.then(resolve);
     });

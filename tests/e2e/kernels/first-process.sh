@@ -38,6 +38,9 @@ fi
 data=$(grep -o "'--data=[^']*'" "$PLACE/command" | sed "s/'--data=//; s/'//")
 mkdir -p "./$data/copies"
 mount --bind ./disk "./$data/copies"
+# So do local volumes.
+mkdir -p ./disk/local ./var/lib/skein-volumes
+mount --bind ./disk/local ./var/lib/skein-volumes
 
 # This shell stays the parent of all whose own parent ends.
 exec chroot . /bin/sh -c 'sh "$PLACE/command" < "$PLACE/input" 2> "$PLACE/said" & while ! wait; do :; done; wait; busybox poweroff -f'

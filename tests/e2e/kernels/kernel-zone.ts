@@ -1,6 +1,7 @@
 // A zone of two whole peers on their own kernels, and a third on the host's kernel, which lacks those devices.
 
 import { dirname } from 'node:path';
+import type { Node } from 'kubernetes-types/core/v1.d.ts';
 import { createRelay } from '../../containerd/relay.ts';
 import { createSmallZone, type SmallZone } from '../small-zone.ts';
 import { BRIDGE_ADDRESS, openKernelNetwork } from './kernel-network.ts';
@@ -8,6 +9,8 @@ import { BRIDGE_ADDRESS, openKernelNetwork } from './kernel-network.ts';
 export const KERNEL_PEERS: readonly string[] = ['one', 'two'];
 /** This peer bootstraps the zone and never loses power. */
 export const THIRD_PEER = 'three';
+/** A test may start this peer on one more kernel, unless it uses `spare`. */
+export const FOURTH_PEER = 'four';
 
 const SPARE = 3;
 const MESH_PORT = 7460;
@@ -18,6 +21,8 @@ export interface KernelZone extends SmallZone {
   readonly beside: readonly string[];
   /** A command prefix that runs a program on one more kernel, at 10.91.0.3, with `--data=` in the zone's directory. */
   readonly spare: () => readonly string[];
+  /** The address of the third peer's node ports. */
+  readonly nodeAddress: () => Promise<string>;
   /** Resolves when the machine is off. `start` gives it power again. */
   readonly cutPower: (name: string) => Promise<void>;
 }
@@ -30,7 +35,7 @@ export async function startKernelZone(before: readonly string[] = []): Promise<K
   const network = await openKernelNetwork();
   const { beside } = network;
   const relay = createRelay({ inside: beside });
-  const numberOf = (name: string): number => KERNEL_PEERS.indexOf(name) + 1;
+  const numberOf = (name: string): number => [...KERNEL_PEERS, FOURTH_PEER].indexOf(name) + 1;
   const zone = createSmallZone((name) => {
     const isThird = name === THIRD_PEER;
     const address = isThird ? BRIDGE_ADDRESS : `10.91.0.${numberOf(name)}`;
@@ -61,5 +66,11 @@ export async function startKernelZone(before: readonly string[] = []): Promise<K
     network.cutPower(directory, numberOf(name));
     await zone.exited(name);
   };
-  return { ...zone, beside, spare: () => network.kernel(directory, SPARE), cutPower, end };
+  const nodeAddress = async (): Promise<string> => {
+    const path = `/api/v1/nodes/${THIRD_PEER}`;
+    const { status } = await zone.at(THIRD_PEER).json<Node>({ path });
+    return status!.addresses!.find(({ type }) => type === 'InternalIP')!.address;
+  };
+  const spare = (): readonly string[] => network.kernel(directory, SPARE);
+  return { ...zone, beside, spare, nodeAddress, cutPower, end };
 }

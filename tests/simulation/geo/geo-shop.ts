@@ -5,13 +5,18 @@ import { charterOf, type PrimaryRecord } from '../../../actors/objects/federatio
 import { protectionOf } from '../../../actors/objects/federation/writer-status.ts';
 import { primaryIn } from '../../../actors/objects/federation/primary-record.ts';
 import { GEO_CLASS } from '../../../actors/objects/storage/geo-volumes.ts';
-import { moveResource } from '../../../actors/resources/federation/move-resource.ts';
-import type { ExtraReply, ExtraRequest } from '../../../actors/api/extra-resources.ts';
+import { zoneChanges } from '../../../actors/resources/federation/zone-change-resource.ts';
+import type { ExtraReply, ExtraRequest, ExtraVerb } from '../../../actors/api/extra-resources.ts';
+import type { Diagnosis } from '../../../actors/node/health/diagnosis.ts';
+import type { CheckResult } from '../../../actors/objects/health/finding.ts';
 import type { Move } from '../../../cli/commands/move.ts';
 import { unwrap } from '../../../runtime/index.ts';
+import type { Member } from '../cluster.ts';
 import { APPS, claimSpec, PLACEMENTS, workload } from '../zones/shop.ts';
 import { openThreeZones, ZONES } from '../zones/three-zones.ts';
 import { checkWrites } from './write-checker.ts';
+
+export const UNCOPIED_CLAIM = 'data-uploads-0';
 
 export const geoClaim = (name: string) => ({
   metadata: { name },
@@ -21,7 +26,10 @@ export const geoClaim = (name: string) => ({
 /** It ignores the stop signal, so it writes until it is killed. */
 export function database(spec: object = {}) {
   const set = workload('db', undefined, { volumeClaimTemplates: [geoClaim('data')], ...spec });
-  const containers = [{ name: 'main', image: 'none', command: ['simulate', 'stubborn'] }];
+  const resources = { requests: { cpu: '200m' } };
+  const containers = [
+    { name: 'main', image: 'none', command: ['simulate', 'stubborn'], resources },
+  ];
   Object.assign(set.spec.template.spec, { containers, terminationGracePeriodSeconds: 3 });
   return set;
 }
@@ -46,15 +54,29 @@ export async function openEmptyShop(seed: number, spec: object, officePeers = 1)
   const protection = (zone = primary()?.zone ?? 'aws') =>
     protectionOf(view(zone), peer(zone).store.view, 'shop');
   /** Simulated peers have no HTTP server for their own resources, so this calls the handler. */
-  const ask = (zone: string, verb: 'get' | 'create', spec?: object) => {
-    const { host, peer: one } = zones.of(zone).up()[0]!.life;
-    const request = { verb, name: 'shop', body: { metadata: { name: 'shop' }, spec } };
-    return moveResource(one, host.clock).handler(request as unknown as ExtraRequest);
+  const handle = async (
+    zone: string,
+    plural: string,
+    verb: ExtraVerb,
+    name: string,
+    spec?: object,
+  ) => {
+    const resources = [...peer(zone).resources, zoneChanges(peer(zone))];
+    const request = { verb, name, body: { metadata: { name }, spec }, may: () => true };
+    return resources
+      .find((one) => one.plural === plural)!
+      .handler(request as unknown as ExtraRequest);
+  };
+  const ask = (zone: string, verb: 'get' | 'create', spec?: object) =>
+    handle(zone, 'moves', verb, 'shop', spec);
+  const statusOf = async <T>(zone: string, plural: string, name: string): Promise<T> => {
+    const { body } = unwrap(await settle(handle(zone, plural, 'get', name))) as ExtraReply;
+    return (body as { readonly status: T }).status;
   };
   await until('the class exists', () =>
     ZONES.every((zone) => shop.view(zone).get('StorageClass', '', GEO_CLASS) !== undefined),
   );
-  return {
+  const steps = {
     ...shop,
     checker,
     writers: primary,
@@ -62,8 +84,49 @@ export async function openEmptyShop(seed: number, spec: object, officePeers = 1)
     upZones,
     ask,
     /** The status that `skein move` shows in this zone. */
-    moveStatus: async (zone: string): Promise<Move['status']> =>
-      ((unwrap(await settle(ask(zone, 'get'))) as ExtraReply).body as Move).status,
+    moveStatus: (zone: string) => statusOf<Move['status']>(zone, 'moves', 'shop'),
+    handle,
+    statusOf,
+    /** The findings of `skein doctor` in this zone. */
+    doctor: async (zone: string): Promise<readonly CheckResult[]> =>
+      (await statusOf<Diagnosis>(zone, 'diagnoses', 'cluster')).findings.filter(
+        // Simulated peers have no membership records, so every machine with the only copy of a claim seems removed.
+        ({ sentence, peers }) =>
+          !sentence.includes('which was removed') ||
+          (sentence.includes('data-db-0') &&
+            !zones
+              .of(zone)
+              .up()
+              .some(({ name }) => peers.includes(name))),
+      ),
+    /** The machines of the zone that have a geo-replicated volume. */
+    holders: (zone: string): readonly Member[] =>
+      zones
+        .of(zone)
+        .members()
+        .filter(({ machine }) => machine.snapshots.volumes().length > 0),
+    /** Cordons all nodes of the zone. */
+    cordon: async (zone: string): Promise<void> => {
+      for (const { metadata } of view(zone).list('Node'))
+        await shop.send(
+          'PATCH',
+          `/api/v1/nodes/${metadata.name}`,
+          { spec: { unschedulable: true } },
+          zone,
+        );
+    },
+    /** Adds the StatefulSet `uploads`, whose claim's first transfer never ends. */
+    addUncopiedClaim: async (): Promise<void> => {
+      const { zone } = primary()!;
+      for (const { machine } of zones.of(zone).members())
+        machine.snapshots.faults.breaksFullSends = true;
+      const uploads = workload('uploads', undefined, { volumeClaimTemplates: [geoClaim('data')] });
+      await shop.send('POST', `${APPS}/statefulsets`, uploads);
+      await until(
+        'the uploads run on a listed claim',
+        () => shop.pods(zone, 'uploads').length === 1 && UNCOPIED_CLAIM in primary()!.claims,
+      );
+    },
     isolate: (zone: string) =>
       ZONES.filter((one) => one !== zone).forEach((one) => zones.cut(zone, one)),
     setPlacement: (change: object) =>
@@ -79,6 +142,22 @@ export async function openEmptyShop(seed: number, spec: object, officePeers = 1)
       until(`the protection is ${reason}`, () => protection()?.reason === reason, limitMs).catch(
         (error: Error) => assert.fail(`${error.message}, but ${protection()?.message}`),
       ),
+  };
+  return {
+    ...steps,
+    /** Resolves once the database writes in the zone and has a standby. */
+    startDatabase: async (wanted: {
+      readonly isAutomatic: boolean;
+      readonly primary: string;
+    }): Promise<void> => {
+      const reason = wanted.isAutomatic ? 'AutomaticFailover' : 'Replicated';
+      if (wanted.isAutomatic) await steps.setPlacement({ singleWriters: 'move' });
+      await shop.send('POST', `${APPS}/statefulsets`, database());
+      await steps.isProtected(reason);
+      if (wanted.primary !== 'aws') await steps.move(wanted.primary);
+      await steps.writesIn(wanted.primary);
+      await steps.isProtected(reason);
+    },
   };
 }
 

@@ -30,6 +30,7 @@ import { localVolumesOf } from '../../../objects/storage/local-claims.ts';
 import { setDeadline, uidOf, type FenceArgs, type ZoneDeadlines } from './writer-deadlines.ts';
 import { gracefulStopMs, killTimeOf } from './writer-lease.ts';
 import { phaseOf } from '../../../objects/federation/move-phases.ts';
+import { isAuxiliaryVolume } from '../../../objects/storage/volume-moves.ts';
 
 const RENEW_INTERVAL_MS = 3_000;
 /** While a lease is missing, as after a start of the peer. */
@@ -89,7 +90,8 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     ...new Set(
       objects.view
         .list('PersistentVolume')
-        .flatMap((one) => (nodeOfGeoVolume(one) === node && one.spec?.claimRef?.namespace) || []),
+        .filter((one) => nodeOfGeoVolume(one) === node && !isAuxiliaryVolume(objects.view, one))
+        .flatMap((one) => one.spec?.claimRef?.namespace ?? []),
     ),
   ];
   const podsIn = (namespace: string): readonly Pod[] =>

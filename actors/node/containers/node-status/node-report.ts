@@ -12,6 +12,7 @@ import {
 import type { HeldImage } from '../../../objects/images/image-store.ts';
 import type { Pressure } from '../pressure/signals.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { NODE_IMAGES_LIMIT } from '../../../objects/images/node-images.ts';
 
 /** Kubernetes' texts for each condition: the taint that keeps pods away, and the reasons with and without a shortage. */
 const PRESSURES: Readonly<
@@ -83,14 +84,13 @@ function pressureTaints(
   return [...remaining, ...added];
 }
 
-/** As in Kubernetes, the Node status lists only the largest images, and only some names of each. */
-const IMAGES_LIMIT = 50;
+/** As in Kubernetes, the Node status lists only some names of each image. */
 const NAMES_LIMIT = 5;
 
 export const reportedImages = (images: readonly HeldImage[]): ContainerImage[] =>
   images
     .toSorted((a, b) => b.sizeBytes - a.sizeBytes || (a.id < b.id ? -1 : 1))
-    .slice(0, IMAGES_LIMIT)
+    .slice(0, NODE_IMAGES_LIMIT)
     .map(({ digests, tags, sizeBytes }) => ({
       names: [...digests, ...tags].slice(0, NAMES_LIMIT),
       sizeBytes,

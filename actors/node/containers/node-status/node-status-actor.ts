@@ -23,11 +23,16 @@ type EngineStatusUpdate = Omit<NodeReport, 'pressures' | 'ingress'>;
 
 export type NodeStatusMessage =
   | { readonly type: 'shutdown' }
+  /** Images were pulled, and other peers wait to see them. */
+  | { readonly type: 'images' }
   | { readonly type: 'pressures'; readonly pressures: ReadonlySet<Pressure> }
   | { readonly type: 'ingress'; readonly ingress: IngressReadiness | undefined };
 
-/** Merges a change into the report, and has it written. */
-type Report = (change: Partial<NodeReport>) => void;
+interface Report {
+  /** Merges a change into the report, and has it written. */
+  readonly update: (change: Partial<NodeReport>) => void;
+  readonly pollEngine: () => void;
+}
 
 export const nodeStatusActor: Actor<NodeStatusMessage, Report, NodeStatusOptions> = {
   start: (options, { spawn }) => {
@@ -53,7 +58,7 @@ export const nodeStatusActor: Actor<NodeStatusMessage, Report, NodeStatusOptions
           clock.wallMs(),
         ),
     });
-    const update: Report = (change) => {
+    const update: Report['update'] = (change) => {
       report = { ...report, ...change };
       writer.wake();
     };
@@ -61,14 +66,16 @@ export const nodeStatusActor: Actor<NodeStatusMessage, Report, NodeStatusOptions
       update(await queryEngine(driver, report));
       return ENGINE_POLL_INTERVAL_MS;
     };
-    if (hasEngine) spawnLoop(spawn, 'engine', { step: pollEngine });
-    return update;
+    const engine = hasEngine ? spawnLoop(spawn, 'engine', { step: pollEngine }) : undefined;
+    return { update, pollEngine: () => engine?.wake() };
   },
-  receive: (update, message) => {
-    if (message.type === 'shutdown') update({ isShuttingDown: true });
+  receive: (report, message) => {
+    const { update, pollEngine } = report;
+    if (message.type === 'images') pollEngine();
+    else if (message.type === 'shutdown') update({ isShuttingDown: true });
     else if (message.type === 'pressures') update({ pressures: message.pressures });
     else update({ ingress: message });
-    return update;
+    return report;
   },
 };
 

@@ -86,3 +86,20 @@ export async function pullImage(
   }
   return { type: 'container-refused', name, reason: 'ErrImagePull', message: problem };
 }
+
+/** Pulls those of the images that this machine lacks. Resolves with the reason why one is still missing. */
+export async function ensureImages(
+  pulling: Pulling,
+  images: readonly string[],
+  clock: Pick<Clock, 'monotonicMs'>,
+): Promise<string | undefined> {
+  let problem: string | undefined;
+  for (const image of pulling.driver.images === undefined ? [] : images) {
+    const asking = { name: '', wanted: { image, policy: 'IfNotPresent' } } as const;
+    const found = await findImage(pulling, asking);
+    if (found.type === 'image-found' && found.image !== undefined) continue;
+    const pulled = await pullImage(pulling, asking, clock);
+    if (pulled.type === 'container-refused') problem ??= pulled.message;
+  }
+  return problem;
+}

@@ -5,6 +5,7 @@ import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.t
 import type { Stored } from '../../../kinds/kinds.ts';
 import { claimNameOf, isBoundTo } from '../../../objects/storage/volume-claims.ts';
 import type { VolumeDependencies } from './volume-file.ts';
+import { moveRefusal } from '../../../objects/storage/volume-moves.ts';
 
 export interface ClaimPlan {
   readonly type: 'claim';
@@ -44,7 +45,8 @@ export function boundClaim(
       `persistentvolume "${volumeName}" does not exist or is not bound to claim "${name}"`,
     );
   }
-  return ok({ claim, volume: found });
+  const refusal = moveRefusal(found, pod);
+  return refusal === undefined ? ok({ claim, volume: found }) : refuse('conflict', refusal);
 }
 
 /** A volume that is a directory of this machine already. Errors: unsupported. */

@@ -54,8 +54,8 @@ export interface NodeVolumes extends PodVolumes {
     readonly claim: string;
     readonly path: string;
   }[];
-  /** Whether a pod on this node may use the claim, or has used it and has not surely ended. */
-  readonly isClaimUsed: (namespace: string, name: string) => Promise<boolean>;
+  /** Whether a pod on this node may use the claim, or has used it and has not surely ended. `besides` is the uid of a pod to ignore. */
+  readonly isClaimUsed: (namespace: string, name: string, besides?: string) => Promise<boolean>;
   /** Where a pod's volume has its files on this machine; undefined for a device, and while it is not mounted. */
   readonly findPath: (podUid: string, volume: string) => Promise<string | undefined>;
   /** Stops following the store; pods keep their present files. */
@@ -230,10 +230,10 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
         ? ok([...new Set([...own.value, ...others.value])])
         : own;
     },
-    isClaimUsed: async (namespace, name) => {
+    isClaimUsed: async (namespace, name, besides) => {
       // If a leftover pod is no longer in the store, its claims are unknown. Static pods have no claims.
       const isUnsure = [...(await left)].some((uid) => !isStaticUid(uid));
-      return isUnsure || usersOf(namespace, name).length > 0;
+      return isUnsure || usersOf(namespace, name).some(({ metadata }) => metadata.uid !== besides);
     },
     claimsInUse: () =>
       [...held.values()].flatMap((one) =>

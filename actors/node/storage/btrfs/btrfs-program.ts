@@ -7,6 +7,7 @@ import { unwrap } from '../../../../runtime/index.ts';
 import { spawnUnprotected } from '../../../objects/containers/processes/peer-protection.ts';
 import { mayMount } from '../../containers/volumes/disk/mount-table.ts';
 import { runSystemTool, toolPath } from '../../containers/volumes/disk/system-tool.ts';
+import { moduleRemedyHere } from '../kernel-modules.ts';
 
 const COMMAND_TIMEOUT_MS = 100_000;
 const STDERR_LIMIT = 4_096;
@@ -34,7 +35,7 @@ export async function whyNoBtrfs(): Promise<string | undefined> {
   if (isLoaded || (await runSystemTool(COMMAND_TIMEOUT_MS, 'modprobe', ['-n', 'btrfs'])).ok) {
     return undefined;
   }
-  return 'the kernel has no Btrfs; use a kernel with the module btrfs';
+  return `the kernel has no Btrfs; ${moduleRemedyHere('btrfs')}`;
 }
 
 /** A running `btrfs send` or `btrfs receive`. */

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { moduleVersion } from './device.ts';
 import { run } from './replica-files.ts';
+import { moduleRemedyHere } from '../kernel-modules.ts';
 
 /** The longest handler path that the kernel accepts. */
 const HELPER_LIMIT = 79;
@@ -27,7 +28,7 @@ export async function missingForDrbd(address: string, helper: string): Promise<s
   const version = existsSync(STATE) ? moduleVersion(readFileSync(STATE, 'latin1')) : undefined;
   if (version === undefined) {
     const why = loaded.ok ? '' : ` (${loaded.error.message})`;
-    return `its kernel lacks the module drbd${why}: use a kernel that has it, such as Debian's linux-image-amd64`;
+    return `its kernel lacks the module drbd${why}: ${moduleRemedyHere('drbd')}`;
   }
   if (!version.startsWith('8.4.'))
     return `its kernel has DRBD ${version}, and volume replicas need 8.4`;

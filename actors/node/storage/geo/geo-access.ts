@@ -6,7 +6,9 @@ import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.t
 import { isMarkedSingleWriter, SINGLE_WRITER } from '../../../kinds/pod/single-writer.ts';
 import { charterOf, type ReplicatedClaim } from '../../../objects/federation/charter.ts';
 import {
+  EMPTY_ACCEPTED,
   failsOverAutomatically,
+  NO_SNAPSHOT,
   primaryOf,
   REPLACES_VOLUME,
   replicatedClaim,
@@ -14,9 +16,10 @@ import {
 } from '../../../objects/federation/primary-record.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { writesToMovableVolume } from '../../../objects/pod-admission/volume-writer.ts';
-import { termOf } from '../../../objects/storage/geo-protocol.ts';
+import { isReplicationSnapshot, termOf } from '../../../objects/storage/geo-protocol.ts';
 import type { SnapshotStore } from '../../../objects/storage/snapshot-store.ts';
 import type { RequestedVolume } from '../../../objects/storage/volume-attacher.ts';
+import { isAuxiliaryClaim } from '../../../objects/storage/volume-moves.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -28,7 +31,7 @@ export function mountRefusal(
 ): string | undefined {
   const { namespace = '', name = '' } = claim?.metadata ?? {};
   const primary = primaryOf(records, namespace);
-  if (primary === undefined) return undefined;
+  if (primary === undefined || isAuxiliaryClaim(claim)) return undefined;
   const about = `persistentvolumeclaim "${name}"`;
   const refusal = writeRefusal(records, primary);
   if (refusal !== undefined) return `${about} ${refusal}`;
@@ -59,7 +62,7 @@ export function hasCurrentCharter(
     : Math.max(...known) <= (charterOf(records)?.version ?? 0);
 }
 
-/** The term of the tree that pods write. It is never created empty, which would look like an empty database. */
+/** The term of the tree that pods write. It is created empty only if a person has accepted that. */
 export async function promote(
   volumes: SnapshotStore,
   id: string,
@@ -70,12 +73,16 @@ export async function promote(
   const { terms, snapshots } = stored.value;
   const term = promoted?.term ?? terms.at(-1);
   if (term !== undefined && terms.includes(term)) return ok(term);
+  const isAccepted = promoted?.snapshot === EMPTY_ACCEPTED;
+  const isSource = (one: string): boolean =>
+    isAccepted
+      ? isReplicationSnapshot(one)
+      : one >= promoted!.snapshot && termOf(one) === termOf(promoted!.snapshot);
   const snapshot =
-    promoted &&
-    snapshots.findLast(
-      (one) => one >= promoted.snapshot && termOf(one) === termOf(promoted.snapshot),
-    );
-  if (term === undefined || snapshot === undefined) {
+    promoted === undefined || promoted.snapshot === NO_SNAPSHOT
+      ? undefined
+      : snapshots.findLast(isSource);
+  if (term === undefined || (snapshot === undefined && !isAccepted)) {
     const why = `volume ${id} has no writable data on this node: it is a standby, or its file was lost; use skein move --failover or a backup`;
     return failed(new SkeinError('not-found', why));
   }

@@ -41,12 +41,12 @@ export function startGeoReplication(
   const track = (id: string): void => {
     const volume = view.get('PersistentVolume', '', id);
     const { namespace = '', name: claim = '' } = volume?.spec?.claimRef ?? {};
-    if (volume === undefined || nodeOfGeoVolume(volume) !== node || claim === '') {
-      loops.get(id)?.stop();
-      loops.delete(id);
-      return;
-    }
-    if (loops.has(id)) return loops.get(id)!.wake();
+    const isHere = volume !== undefined && nodeOfGeoVolume(volume) === node && claim !== '';
+    // A move gives a volume to another claim.
+    if (isHere && loops.get(id)?.claim === claim) return loops.get(id)!.wake();
+    loops.get(id)?.stop();
+    loops.delete(id);
+    if (!isHere) return;
     if (started === 0) onFirstVolume(statuses);
     loops.set(id, createVolumeLoop(deps, { id, namespace, claim }, `${id}-${++started}`));
   };

@@ -32,6 +32,7 @@ const RETRY_MS = 1_000;
 const BARRIER_TIMEOUT_MS = 3_000;
 
 export interface VolumeLoop extends Pick<ReconcileLoop, 'wake' | 'stop'> {
+  readonly claim: string;
   readonly serve: (zone: string, request: PullRequest, stream: Duplex) => Promise<void>;
   /** Undefined until the volume has been read. */
   readonly status: () => VolumeStatus | undefined;
@@ -138,6 +139,7 @@ export function createVolumeLoop(
   ];
 
   return {
+    claim: volume.claim,
     wake: () => loops.forEach((loop) => loop.wake()),
     stop: () => loops.forEach((loop) => loop.stop()),
     serve: async (zone, request, stream) => {

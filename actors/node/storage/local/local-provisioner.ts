@@ -7,7 +7,7 @@ import { atRevision, type Store } from '../../../../consensus/index.ts';
 import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts';
 import type { QueueDefinition, Random, Result } from '../../../../runtime/index.ts';
 import { recordEvent, type Occurrence } from '../../../objects/event-recording.ts';
-import type { KindId } from '../../../kinds/kinds.ts';
+import type { KindId, Stored } from '../../../kinds/kinds.ts';
 import { objectKey, storeKey } from '../../../objects/store/object-keys.ts';
 import type { ObjectChange, Objects, ObjectWrite } from '../../../objects/objects.ts';
 import {
@@ -79,8 +79,9 @@ export function localProvisioner(args: LocalProvisionerArgs): QueueDefinition {
 /** When a claim is deleted, its volume may be released. */
 function keysOf({ kind, key, object, previous }: ObjectChange): readonly Key[] {
   if (object !== undefined) return [keyOf(kind, key.namespace, key.name)];
-  const isClaim = kind === 'PersistentVolumeClaim' && previous !== undefined;
-  return isClaim ? [keyOf('PersistentVolume', '', localVolumeName(previous))] : [];
+  if (kind !== 'PersistentVolumeClaim' || previous === undefined) return [];
+  const { volumeName } = (previous as Stored<'PersistentVolumeClaim'>).spec ?? {};
+  return [keyOf('PersistentVolume', '', volumeName || localVolumeName(previous))];
 }
 
 function stepFor({ objects, nodeName, backend }: State, key: Key): LocalStep | undefined {
@@ -98,6 +99,10 @@ async function reconcile(state: State, key: Key, stamp: Moment): Promise<Result<
   if (key === SWEEP) return sweep(state);
   const step = stepFor(state, key);
   if (step === undefined) return ok(undefined);
+  if (step.type === 'vacate') {
+    state.reserved.delete(step.name);
+    return state.backend.remove(step.name, true);
+  }
   if (step.type === 'reserve') {
     const bytes = storageBytes(step.volume.spec?.capacity);
     const isDone = state.backend.reserve === undefined || state.reserved.get(step.name) === bytes;

@@ -18,7 +18,11 @@ import {
   storageClassOf,
   volumeStatus,
 } from '../../../objects/storage/volume-claims.ts';
-import { GEO_PROVISIONER, reservedGeoVolume } from '../../../objects/storage/geo-volumes.ts';
+import {
+  GEO_PROVISIONER,
+  reservedGeoVolume,
+  VACATED_NODE,
+} from '../../../objects/storage/geo-volumes.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -26,6 +30,8 @@ type StorageVolume = Stored<'PersistentVolume'>;
 
 export type LocalStep =
   | { readonly type: 'make'; readonly claim: Claim; readonly name: string }
+  /** A standby has gone to another node. */
+  | { readonly type: 'vacate'; readonly name: string }
   | { readonly type: 'reserve'; readonly volume: StorageVolume; readonly name: string }
   | {
       readonly type: 'remove';
@@ -66,6 +72,8 @@ export function stepForVolume(
   provisioner: string,
 ): LocalStep | undefined {
   if (volume.metadata.annotations?.[PROVISIONED_BY] !== provisioner) return undefined;
+  if (nodeOfLocalVolume(volume) !== node && volume.metadata.annotations?.[VACATED_NODE] === node)
+    return { type: 'vacate', name: volume.metadata.name };
   if (nodeOfLocalVolume(volume) !== node || !finalizersOf(volume).includes(LOCAL_FINALIZER)) {
     return undefined;
   }

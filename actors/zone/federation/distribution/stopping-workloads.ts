@@ -5,13 +5,22 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
-import { failoverCommand, movableWorkloads } from '../../../objects/federation/writer-status.ts';
-import { automaticFailoverOf, primaryOf } from '../../../objects/federation/primary-record.ts';
+import {
+  failoverOutlook,
+  keepsMajority,
+  movableWorkloads,
+} from '../../../objects/federation/writer-status.ts';
+import { failsOverAutomatically, primaryOf } from '../../../objects/federation/primary-record.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { distributionOf } from '../../../objects/federation/zone-records.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { hasFinished, RUN_ONCE_KINDS, type RunOnceKind } from './run-once-status.ts';
 import { lossOfAssigned } from '../jobs/job-explanation.ts';
+import { controllerOf } from '../../../kinds/meta/meta.ts';
+import { geoWorkloads } from '../../../objects/federation/writer-workloads.ts';
+import { samplePods } from '../../../objects/replication/sample-pods.ts';
+import { protectCommand } from '../../../objects/storage/survival-goal.ts';
+import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -23,12 +32,13 @@ export interface StoppingWorkload {
   readonly remedy: string;
   /** Set if an evacuation moves it, although it would stop if the zone were lost now. */
   readonly isMovable?: true;
+  /** Set if it will fail over once a transfer or a vote that is under way has ended. */
+  readonly isTemporary?: true;
 }
 
 const USE_DEPLOYMENT = 'run it as a Deployment';
 const REMEDIES: Readonly<Record<RunOnceKind, string>> = {
-  StatefulSet:
-    'use the storage class geo-replicated, or back up its volumes outside the zone; without data, run it as a Deployment',
+  StatefulSet: 'skein protect NAMESPACE --survive zone; without data, run it as a Deployment',
   Job: 'create it again if the zone is lost',
   CronJob: 'let it follow the home zone: skein spread NAMESPACE --jobs anywhere',
   ReplicaSet: USE_DEPLOYMENT,
@@ -47,7 +57,9 @@ function runOnceIn(view: ObjectView, records: Records, zone: string, namespace: 
         if (loss !== undefined) return [{ kind, namespace, name, ...loss }];
         if (runningZone(records, kind, workload) !== zone) return [];
         const why = 'it runs only in the zone that started it';
-        return [{ kind, namespace, name, why, remedy: REMEDIES[kind] }];
+        return [
+          { kind, namespace, name, why, remedy: REMEDIES[kind].replace('NAMESPACE', namespace) },
+        ];
       },
     ),
   );
@@ -62,12 +74,31 @@ function deploymentsIn(view: ObjectView, records: Records, zone: string, namespa
     const about = { kind: 'Deployment', namespace, name } as const;
     if (claims !== undefined) {
       const why = `the data of its claim ${Object.keys(claims).join(', ')} is in that zone`;
-      return [{ ...about, why, remedy: 'back up its volumes outside the zone' }];
+      return [{ ...about, why, remedy: protectCommand(namespace, 'zone') }];
     }
     if (Object.keys(copies).length > 1) return [];
     const remedy = `add a zone with skein spread ${namespace} --over ZONES`;
     return [{ ...about, why: 'its namespace has no other zone', remedy }];
   });
+}
+
+/** With automatic failover, writers in another zone stop when no majority can renew their leases. */
+function withoutLeases(
+  view: ObjectView,
+  records: Records,
+  zone: string,
+  namespace: string,
+): readonly StoppingWorkload[] {
+  const primary = primaryOf(records, namespace);
+  if (!failsOverAutomatically(primary) || primary.zone === zone || keepsMajority(records, zone))
+    return [];
+  return geoWorkloads(view, namespace, primary).map(({ kind, name }) => ({
+    kind,
+    namespace,
+    name,
+    why: 'the remaining zones have no majority of the votes, so they cannot renew its lease',
+    remedy: 'bring the lost voting zones back, or run skein zones lost ZONE',
+  }));
 }
 
 /** Workloads with a standby stop only if their failover is not automatic, or has not happened. */
@@ -78,24 +109,63 @@ function withStandbys(
   stopping: readonly StoppingWorkload[],
 ): readonly StoppingWorkload[] {
   const movable = movableWorkloads(view, records, zone, namespace);
-  const { standby = '' } = primaryOf(records, namespace) ?? {};
-  const automatic = automaticFailoverOf(primaryOf(records, namespace));
+  const primary = primaryOf(records, namespace);
+  if (primary === undefined || movable.length === 0) return stopping;
+  const { to, copied, obstacle } = failoverOutlook(view, records, namespace, primary);
   const isLost = isZoneLost(records, zone);
-  return stopping.flatMap((workload) => {
-    if (!movable.some(({ kind, name }) => kind === workload.kind && name === workload.name))
-      return workload;
-    if (automatic !== undefined && !isLost && !isZoneLost(records, standby)) return [];
-    const remedy = isLost
-      ? failoverCommand(namespace, standby)
-      : `skein spread ${namespace} --single-writers move`;
-    return {
-      ...workload,
-      why: `its standby in ${standby} does not take over by itself`,
-      remedy,
-      isMovable: true,
-    };
+  const pods = samplePods(view, namespace);
+  return stopping.flatMap((workload): readonly StoppingWorkload[] => {
+    const isSame = (other: { readonly kind: string; readonly name: string } | undefined): boolean =>
+      other?.kind === workload.kind && other.name === workload.name;
+    if (!movable.some(isSame)) return [workload];
+    const uncopied = pods
+      .filter((pod) => isSame(controllerOf(pod)))
+      .flatMap(claimNamesOf)
+      .find((name) => !copied.includes(name));
+    const stops = (
+      why: string,
+      remedy: string,
+      isTemporary = false,
+    ): readonly StoppingWorkload[] => [
+      { ...workload, why, remedy, isMovable: true, ...(isTemporary && { isTemporary }) },
+    ];
+    const manual = `its standby in ${to} does not take over by itself`;
+    if (isLost)
+      return stops(
+        to === undefined ? 'no other zone has its data' : manual,
+        `skein zones lost ${zone}`,
+      );
+    if (obstacle?.reason === 'Replicated') return stops(manual, protectCommand(namespace, 'zone'));
+    const details = `skein move ${namespace} shows the details`;
+    if (obstacle !== undefined) return stops(obstacle.message, details, obstacle.isTemporary);
+    if (uncopied !== undefined)
+      return stops(`its claim ${uncopied} has not been transferred to ${to} yet`, details, true);
+    return keepsMajority(records, zone)
+      ? []
+      : stops(
+          'the remaining zones have no majority of the votes',
+          'bring the lost voting zones back',
+        );
   });
 }
+
+export const stoppingIn = (
+  view: ObjectView,
+  records: Records,
+  zone: string,
+  namespace: string,
+): readonly StoppingWorkload[] => [
+  ...withStandbys(
+    view,
+    records,
+    [zone, namespace],
+    [
+      ...runOnceIn(view, records, zone, namespace),
+      ...deploymentsIn(view, records, zone, namespace),
+    ],
+  ),
+  ...withoutLeases(view, records, zone, namespace),
+];
 
 /** Covers the namespaces that this zone has. */
 export const stoppingWith = (
@@ -104,13 +174,5 @@ export const stoppingWith = (
   zone: string,
 ): readonly StoppingWorkload[] =>
   Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) =>
-    withStandbys(
-      view,
-      records,
-      [zone, namespace],
-      [
-        ...runOnceIn(view, records, zone, namespace),
-        ...deploymentsIn(view, records, zone, namespace),
-      ],
-    ),
+    stoppingIn(view, records, zone, namespace),
   );

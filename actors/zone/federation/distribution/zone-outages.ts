@@ -46,7 +46,7 @@ function causeOf({ name, isReachable, isRefused }: ZoneObservation, wasRemoved: 
     const remedy = `start the voters of ${name}; if they are lost, run skein recover on one of its peers`;
     return { title: `zone ${name} has no quorum`, remedy };
   }
-  const remedy = `check its machines and links with \`skein zones\`; if it will not return, run ${remove}`;
+  const remedy = `check its machines and links with \`skein zones\`; if it will not return, run \`skein zones lost ${name}\``;
   return { title: `zone ${name} is unreachable`, remedy };
 }
 

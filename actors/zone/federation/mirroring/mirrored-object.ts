@@ -13,6 +13,7 @@ import type { KindId, KubernetesObject, ObjectTypes } from '../../../kinds/kinds
 import type { ServedKind, ServedKinds } from '../../../kinds/served-kinds.ts';
 import { prepareCreateOf } from '../../../kinds/write-preparation.ts';
 import { mirrorModeOf } from '../../../objects/federation/mirrored-kinds.ts';
+import { PREVIOUS_CLASSES } from '../../../kinds/core/previous-classes.ts';
 
 /** The annotations that each zone's own controllers write, which are not mirrored. */
 const OWN_ANNOTATIONS = [
@@ -21,6 +22,7 @@ const OWN_ANNOTATIONS = [
   'volume.kubernetes.io/',
   'volume.beta.kubernetes.io/storage-provisioner',
   VIRTUAL_IP_ADDRESSES,
+  PREVIOUS_CLASSES,
 ];
 const isOwn = ([name]: readonly [string, string]): boolean =>
   OWN_ANNOTATIONS.some((prefix) => name.startsWith(prefix));
@@ -111,11 +113,11 @@ function homeOwnedSpec(
   }
   if (kind === 'PersistentVolumeClaim') {
     const { volumeName: _volume, ...fields } = (original as PersistentVolumeClaim).spec ?? {};
-    const volumeName = (here as PersistentVolumeClaim | undefined)?.spec?.volumeName;
-    return {
-      ...original,
-      spec: { ...fields, ...(volumeName === undefined ? {} : { volumeName }) },
-    };
+    // A claim keeps the class of its volume, which a move in this zone may have changed.
+    const { volumeName, storageClassName } =
+      (here as PersistentVolumeClaim | undefined)?.spec ?? {};
+    const own = { volumeName, ...(storageClassName !== undefined && { storageClassName }) };
+    return { ...original, spec: { ...fields, ...(volumeName !== undefined && own) } };
   }
   if (kind === 'Namespace') {
     const { spec: _theirs, ...fields } = original as Namespace;

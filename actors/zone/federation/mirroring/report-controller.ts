@@ -44,7 +44,7 @@ function localObjectsOf(view: ObjectView, records: StoreView, namespace: string)
     .ids.filter(mayStay)
     .flatMap((kind) => {
       const objects: readonly KubernetesObject[] = view.list(kind, namespace);
-      const staying = objects.filter((object) => staysHere(records, kind, object));
+      const staying = objects.filter((object) => staysHere(view, records, kind, object));
       const names = named(staying.map(({ metadata }) => metadata?.name ?? ''));
       return names === undefined ? [] : [[kind, names] as const];
     });

@@ -10,10 +10,8 @@ import { charterKey, charterOf, ownZone, spreadOf } from '../../../objects/feder
 import type { Charter, CharterClient, PrimaryRecord } from '../../../objects/federation/charter.ts';
 import { isQuorum } from '../../../objects/federation/quorum.ts';
 import { takeoverText, replicationReport } from '../../../objects/federation/writer-status.ts';
-import type { ReplicationReport } from '../../../objects/federation/writer-status.ts';
 import {
   standbysOf,
-  UNREPLICATED_FROM,
   withPrimary,
   primaryIn,
   primaryOf,
@@ -26,10 +24,23 @@ import type { Note } from '../../duties/controller.ts';
 import { lockCompare, type DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { NOT_FENCED } from '../charter/takeover-rule.ts';
-import { desiredPrimary, supportsReplication } from './primary-plan.ts';
-import { needsEvidence, nextPrimary, standbyReport } from './takeover-plan.ts';
+import { desiredPrimary, STANDBY_TIMEOUT_MS, supportsReplication } from './primary-plan.ts';
+import { needsEvidence, nextPrimary } from './takeover-plan.ts';
 import type { FenceEvidence, StandbyObservation } from './takeover-plan.ts';
-import { geoVolumesOf, nextObjectWrites, nodeForStandby } from './volume-plan.ts';
+import { geoVolumesOf, nextObjectWrites } from './volume-plan.ts';
+import { isNodeReady } from '../../../kinds/core/node-status.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { missingImages } from '../../../objects/images/node-images.ts';
+import type { TryPlacement } from '../../../objects/scheduling/trial-placement.ts';
+import { usesAnyOf } from '../../../objects/storage/claim-users.ts';
+import {
+  misplacedClaims,
+  nodesOfVolumes,
+  standbyObstacle,
+  writerPods,
+  type StandbySources,
+} from './standby-nodes.ts';
+import { zoneReportOf } from './zone-report.ts';
 
 export const WRITERS_DUTY = 'zone-writers';
 
@@ -39,6 +50,9 @@ const WATCH_INTERVAL_MS = 1_000;
 const MOVE_INTERVAL_MS = 200;
 /** A move is cancelled when its writers have been stopped for this long, and no evacuation repeats it for as long. */
 const STOP_TIMEOUT_MS = 300_000;
+/** The volumes go back if no pod has started this long after a move. Much later, the move is not the cause. */
+const START_TIMEOUT_MS = 60_000;
+const RETURN_LIMIT_MS = 300_000;
 
 export interface WritersDependencies {
   readonly system: Pick<ActorSystem, 'ask' | 'ref'>;
@@ -47,6 +61,7 @@ export interface WritersDependencies {
   readonly objects: Objects;
   readonly federation: Pick<FederationLinks, 'zones'>;
   readonly charter: Pick<CharterClient, 'change' | 'askWriterLease'>;
+  readonly tryPlacement: TryPlacement;
 }
 
 interface StepDependencies extends WritersDependencies {
@@ -60,14 +75,14 @@ interface StepDependencies extends WritersDependencies {
 const wallTimeOf = (clock: Clock, monotonicMs: number): number =>
   clock.wallMs() - (clock.monotonicMs() - monotonicMs);
 
-interface VolumeObservation extends Pick<StandbyObservation, 'volumes'> {
+interface VolumeObservation extends Pick<StandbyObservation, 'volumes' | 'present'> {
   readonly askedMonotonicMs: number;
 }
 
 export const inWallTime = (
   clock: Clock,
-  { volumes, askedMonotonicMs }: VolumeObservation,
-): StandbyObservation => ({ volumes, askedMs: wallTimeOf(clock, askedMonotonicMs) });
+  { volumes, present, askedMonotonicMs }: VolumeObservation,
+): StandbyObservation => ({ volumes, present, askedMs: wallTimeOf(clock, askedMonotonicMs) });
 
 /** Asks the nodes of this zone about their volumes of the namespace. */
 export async function observeVolumes(
@@ -81,8 +96,11 @@ export async function observeVolumes(
   const statuses = await Promise.all(
     nodes.map((node) => requestVolumeStatuses(system, mesh, node)),
   );
+  const isPresent = (volume: Stored<'PersistentVolume'>): boolean =>
+    isNodeReady(objects.view.get('Node', '', nodeOfGeoVolume(volume) ?? '') ?? {});
   return {
     askedMonotonicMs,
+    present: new Set(volumes.filter(isPresent).map(({ metadata }) => metadata.name)),
     volumes: new Map(statuses.flat().map((status) => [status.id, status])),
   };
 }
@@ -100,37 +118,30 @@ function collectFenceEvidence(deps: StepDependencies, charter: Charter, namespac
   });
 }
 
-function reportOf(
-  { store, objects: { view } }: StepDependencies,
+/** Why the workloads could not start in this zone at once; undefined if they could. A light peer pulls no image in advance. */
+export function startObstacle(
+  { store, objects: { view }, mesh, tryPlacement }: Omit<WritersDependencies, 'charter'>,
   namespace: string,
-  seen: VolumeObservation,
-) {
-  const primary = primaryOf(store.view, namespace);
-  const isCopying = (source: string): boolean => {
-    const [id = '', term] = source.split('/');
-    return (
-      seen.volumes.get(id)?.terms.includes(Number(term)) ??
-      view.get('PersistentVolume', '', id) !== undefined
-    );
-  };
-  const unreplicated = view.list('PersistentVolumeClaim', namespace).flatMap(({ metadata }) => {
-    const source = metadata.annotations?.[UNREPLICATED_FROM];
-    return source === undefined || isCopying(source) ? [] : metadata.name;
-  });
-  const lacksSpace = Object.values(primary?.claims ?? {}).some(
-    (claim) => !view.get('PersistentVolume', '', claim.id) && !nodeForStandby(view, claim),
+  primary: PrimaryRecord,
+): string | undefined {
+  const sources = { view, records: store.view, namespace, tryPlacement };
+  const [pulling] = writerPods(sources, primary).flatMap((pod) =>
+    nodesOfVolumes(view, primary, pod)
+      .filter((name) => mesh.memberNamed(name)?.facts.isLight !== true)
+      .flatMap((name) => view.get('Node', '', name) ?? [])
+      .flatMap((node) =>
+        missingImages(view, store.view, pod, node).map(
+          (image) => `${node.metadata.name} does not have the image ${image} yet`,
+        ),
+      ),
   );
-  const isStandby =
-    primary !== undefined && standbysOf(primary).includes(ownZone(store.view) ?? '');
-  const report: ReplicationReport = {
-    ...(isStandby && standbyReport(primary, seen)),
-    ...(isStandby &&
-      lacksSpace && { problem: 'none of its nodes supports Btrfs and has enough space' }),
-    ...(lacksSpace && { lacksSpace }),
-    ...(unreplicated.length > 0 && { unreplicated: unreplicated.slice(0, 16) }),
-  };
-  return Object.keys(report).length === 0 ? undefined : report;
+  return standbyObstacle(sources, primary) ?? pulling;
 }
+
+const hasStarted = ({ status }: Stored<'Pod'>): boolean =>
+  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
+    ({ containerID }) => containerID !== undefined,
+  );
 
 function takeoverNotes(
   { view }: Objects,
@@ -168,6 +179,37 @@ export function createNamespaceStep(
   /** After a move has timed out, no evacuation begins another before this time. */
   let pausedUntilMs: number | undefined;
   let failure = '';
+  /** The version of the last takeover after which a pod has started here. */
+  let startedAfter: number | undefined;
+  let misplacedSinceMs = new Map<string, number>();
+
+  function isStranded(primary: PrimaryRecord | undefined): boolean {
+    const { version, fencedMs = 0 } = primary?.takeover ?? {};
+    const ageMs = clock.wallMs() - fencedMs;
+    if (primary === undefined || version === startedAfter || ageMs > RETURN_LIMIT_MS) return false;
+    const { view } = objects;
+    if (
+      view
+        .list('Pod', namespace)
+        .filter(usesAnyOf(Object.keys(primary.claims)))
+        .some(hasStarted)
+    )
+      startedAfter = version;
+    return (
+      version !== startedAfter &&
+      ageMs >= START_TIMEOUT_MS &&
+      writerPods({ view, namespace }, primary).length > 0
+    );
+  }
+
+  function overdueClaims(sources: StandbySources, self: string): readonly string[] {
+    const primary = primaryOf(records, namespace);
+    const nowMs = clock.monotonicMs();
+    const names =
+      primary === undefined || primary.zone === self ? [] : misplacedClaims(sources, primary);
+    misplacedSinceMs = new Map(names.map((name) => [name, misplacedSinceMs.get(name) ?? nowMs]));
+    return names.filter((name) => nowMs - misplacedSinceMs.get(name)! >= STANDBY_TIMEOUT_MS);
+  }
 
   const write = async (writes: readonly ObjectWrite[], report: ReturnType<typeof updateRecord>) => {
     const compare = [lockCompare(deps.lock), unchangedKey(records, charterKey)];
@@ -201,7 +243,11 @@ export function createNamespaceStep(
     return changed;
   }
 
-  async function stepAsPrimary(charter: Charter, known: PrimaryRecord | undefined): Promise<void> {
+  async function stepAsPrimary(
+    charter: Charter,
+    known: PrimaryRecord | undefined,
+    { volumes }: VolumeObservation,
+  ): Promise<void> {
     const monotonicMs = clock.monotonicMs();
     const at = known?.move?.stoppedAt;
     if (at !== stopped?.at) stopped = at === undefined ? undefined : { at, sinceMs: monotonicMs };
@@ -216,6 +262,8 @@ export function createNamespaceStep(
       zones: federation.zones(),
       monotonicMs,
       isMoveStuck,
+      isStranded: isStranded(known),
+      volumes,
     };
     const next = desiredPrimary(facts, charter);
     if (!sameJson(next, known)) await propose(known, () => next);
@@ -242,7 +290,9 @@ export function createNamespaceStep(
       fencedMs: Math.ceil(wallTimeOf(clock, evidence.atMs)),
     };
     const observed = inWallTime(clock, seen);
-    const next = (base: Charter): PrimaryRecord => nextPrimary(base, known, self, observed, dated);
+    const isReady = known.move?.to === self && startObstacle(deps, namespace, known) === undefined;
+    const next = (base: Charter): PrimaryRecord =>
+      nextPrimary(base, known, self, observed, dated, isReady);
     if (next(charter) === known) return isWatching;
     const decided = await propose(known, next);
     const primary = primaryOf(records, namespace);
@@ -270,13 +320,19 @@ export function createNamespaceStep(
     const reachable = federation
       .zones()
       .flatMap(({ name, isReachable }) => (isReachable ? name : []));
-    const facts = { view: objects.view, records, namespace, volumes: seen.volumes, reachable };
+    const sources = { view: objects.view, records, namespace, tryPlacement: deps.tryPlacement };
+    const facts = {
+      ...sources,
+      volumes: seen.volumes,
+      reachable,
+      overdue: overdueClaims(sources, self),
+    };
     const writes = nextObjectWrites(facts, { nowMs: clock.wallMs(), random });
-    const content = spreadOf(records, namespace) && reportOf(deps, namespace, seen);
+    const content = spreadOf(records, namespace) && zoneReportOf(facts, seen.present);
     const report = updateRecord(records, replicationReport.key(self, namespace), content);
     if (writes.length + report.length > 0 && (await write(writes, report))) return 0;
     const known = primaryIn(charter, namespace);
-    if (known === undefined || known.zone === self) await stepAsPrimary(charter, known);
+    if (known === undefined || known.zone === self) await stepAsPrimary(charter, known, seen);
     else if (standbysOf(known).includes(self) && (await stepAsStandby(charter, known, seen)))
       return WATCH_INTERVAL_MS;
     return known?.move?.to === self ? MOVE_INTERVAL_MS : CHECK_INTERVAL_MS;

@@ -1,6 +1,6 @@
 // What the primary zone records in the charter: its volumes, their standby, automatic failover, and an evacuation. Pure.
 
-import { levelWith, type StoreView } from '../../../../consensus/index.ts';
+import { hasLevelFeature, levelWith, type StoreView } from '../../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { maxDataLossMs } from '../../../kinds/skein/placement-fields.ts';
@@ -20,16 +20,19 @@ import {
 } from '../../../objects/federation/writer-workloads.ts';
 import {
   automaticFailoverOf,
+  EMPTY_ACCEPTED,
   primaryIn,
   REPLACES_VOLUME,
 } from '../../../objects/federation/primary-record.ts';
 import { finalizersOf } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { geoVolumesOf, isReleased, isStandby, REPLICATION_FINALIZER } from './volume-plan.ts';
+import { geoVolumesOf, isReleased } from './volume-plan.ts';
 import { phaseOf, transition, type MoveEvent } from '../../../objects/federation/move-phases.ts';
+import { isStandby, REPLICATION_FINALIZER } from '../../../objects/storage/geo-volumes.ts';
+import { snapshotName, type VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
 
 /** A standby that is unreachable for this long is replaced. Until then, it can catch up by a delta. */
-const STANDBY_TIMEOUT_MS = 600_000;
+export const STANDBY_TIMEOUT_MS = 600_000;
 /** A planned move is cancelled when its target is unreachable for this long, so that the writers start again. */
 const TARGET_TIMEOUT_MS = 30_000;
 
@@ -41,6 +44,9 @@ export interface PrimaryFacts {
   readonly monotonicMs: number;
   /** Whether the writers have been stopped for too long, now or lately. */
   readonly isMoveStuck: boolean;
+  /** Whether no pod has started since the volumes moved here, although there was time enough. */
+  readonly isStranded?: boolean;
+  readonly volumes?: ReadonlyMap<string, VolumeStatus>;
 }
 
 /** A zone of an earlier release would neither keep the record nor respect it. */
@@ -57,22 +63,49 @@ const describe = ({ metadata, spec }: Stored<'PersistentVolume'>): ReplicatedCla
 
 /** A missing volume stays listed, since its standby may have the only data. Only a released volume is dropped. */
 function claimsOf(
-  { view, namespace }: PrimaryFacts,
+  { view, records, namespace, zones }: PrimaryFacts,
   listed: PrimaryRecord['claims'],
 ): PrimaryRecord['claims'] {
   const claims = new Map(Object.entries(listed));
+  const mayBeLeftBehind =
+    hasLevelFeature(records, 'partial-failover') &&
+    zones.every(({ report }) => (report?.level ?? 0) >= levelWith('partial-failover'));
+  const isAddition = (name: string): boolean =>
+    mayBeLeftBehind && Object.keys(listed).length > 0 && !Object.hasOwn(listed, name);
   const volumes = geoVolumesOf(view, namespace).filter((volume) => !isStandby(volume));
   for (const volume of volumes.toSorted((a, b) => Number(isReleased(b)) - Number(isReleased(a)))) {
     const name = volume.spec?.claimRef?.name ?? '';
     const { annotations } = view.get('PersistentVolumeClaim', namespace, name)?.metadata ?? {};
-    if (annotations?.[REPLACES_VOLUME] === claims.get(name)?.id) claims.delete(name);
+    const replaced = [annotations, volume.metadata.annotations].map(
+      (one) => one?.[REPLACES_VOLUME],
+    );
+    if (replaced.includes(claims.get(name)?.id)) claims.delete(name);
     const known = claims.get(name);
     if (known !== undefined && known.id !== volume.metadata.name) continue;
     if (isReleased(volume)) claims.delete(name);
     else if (finalizersOf(volume).includes(REPLICATION_FINALIZER))
-      claims.set(name, { ...known, ...describe(volume) });
+      claims.set(name, { ...known, ...describe(volume), ...(isAddition(name) && { isNew: true }) });
   }
   return Object.fromEntries(claims);
+}
+
+/** Ends the transitional states of a claim: until a standby has it, and until its empty volume exists. */
+function settled(
+  { records, namespace, volumes }: PrimaryFacts,
+  standby: string | undefined,
+  name: string,
+  claim: ReplicatedClaim,
+): ReplicatedClaim {
+  const { isNew: _isNew, ...older } = claim;
+  const { copied = [] } = replicationReport.read(records, standby ?? '', namespace) ?? {};
+  const { term = 0, snapshot } = claim.promoted ?? {};
+  // Otherwise a node that has lost the volume's file would create it empty again.
+  const isCreated =
+    snapshot === EMPTY_ACCEPTED && volumes?.get(claim.id)?.terms.includes(term) === true;
+  return {
+    ...(copied.includes(name) ? older : claim),
+    ...(isCreated && { promoted: { term, snapshot: snapshotName(term, 0), isLossless: false } }),
+  };
 }
 
 const unreachableMs = ({ zones, monotonicMs }: PrimaryFacts, zone: string): number => {
@@ -108,7 +141,7 @@ function standbyOf(facts: PrimaryFacts, charter: Charter, current: string | unde
   return allowed.find(isFit) ?? (isMember && charter.zones[current ?? ''] ? current : undefined);
 }
 
-/** The primary zone begins a move when it is evacuated, and cancels a move that cannot end. */
+/** The primary zone begins a move when it is evacuated or cannot start the pods, and cancels a move that cannot end. */
 function moveEventOf(
   facts: PrimaryFacts,
   charter: Charter,
@@ -125,6 +158,13 @@ function moveEventOf(
     const canEnd = allowed.includes(move!.to) && unreachableMs(facts, move!.to) < TARGET_TIMEOUT_MS;
     return canEnd ? undefined : { type: 'cancel' };
   }
+  const { from = '', type, isReturn } = primary.takeover ?? {};
+  const canReturn =
+    type === 'move' &&
+    isReturn !== true &&
+    allowed.includes(from) &&
+    unreachableMs(facts, from) === 0;
+  if (facts.isStranded === true && canReturn) return { type: 'move', to: from, isReturn: true };
   const isLeaving =
     charter.zones[zone]?.isDrained === true ||
     charter.namespaces[facts.namespace]?.leaving?.includes(zone) === true;
@@ -143,7 +183,12 @@ export function desiredPrimary(facts: PrimaryFacts, charter: Charter): PrimaryRe
     (known === undefined ? !zones.every(supportsReplication) : known.zone !== self)
   )
     return known;
-  const claims = claimsOf(facts, known?.claims ?? {});
+  const claims = Object.fromEntries(
+    Object.entries(claimsOf(facts, known?.claims ?? {})).map(([name, claim]) => [
+      name,
+      settled(facts, known?.standby, name, claim),
+    ]),
+  );
   const workloads = geoWorkloads(view, namespace, known);
   // A listed StatefulSet stays listed, or the home zone would start it beside its pods here.
   const statefulSets = view

@@ -7,7 +7,11 @@ import type {
   PrimaryRecord,
 } from '../../../objects/federation/charter.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
-import { automaticFailoverOf } from '../../../objects/federation/primary-record.ts';
+import {
+  automaticFailoverOf,
+  lacksData,
+  NO_SNAPSHOT,
+} from '../../../objects/federation/primary-record.ts';
 import {
   DETECTION_MS,
   protectionKey,
@@ -29,7 +33,11 @@ const LAG_LIMIT_MS = 60_000;
 export interface StandbyObservation {
   readonly volumes: ReadonlyMap<string, VolumeStatus>;
   readonly askedMs: number;
+  /** The ids of the volumes that are on a ready node here. Without a status, their state is unknown. */
+  readonly present: ReadonlySet<string>;
 }
+
+type Volumes = Pick<StandbyObservation, 'volumes' | 'present'>;
 
 /** A majority of voting zones had granted no writer lease, at these revisions, by this wall-clock time. */
 export interface FenceEvidence {
@@ -37,11 +45,30 @@ export interface FenceEvidence {
   readonly fencedMs: number;
 }
 
-const statusesOf = ({ claims }: PrimaryRecord, { volumes }: Pick<StandbyObservation, 'volumes'>) =>
-  Object.values(claims).map(({ id }) => volumes.get(id));
+/** Whether this zone certainly has no snapshot of the claim. */
+export const lacksSnapshot = ({ id }: ReplicatedClaim, { volumes, present }: Volumes): boolean =>
+  volumes.has(id) ? volumes.get(id)!.snapshot === undefined : !present.has(id);
+
+/** Only a person decides to go on without a claim that was replicated before. */
+const isLeftBehind = (primary: PrimaryRecord, claim: ReplicatedClaim, seen: Volumes): boolean =>
+  lacksData(claim) ||
+  (lacksSnapshot(claim, seen) && (claim.isNew === true || phaseOf(primary) === 'forced'));
+
+/** The statuses of the volumes that a failover needs. */
+const statusesOf = (primary: PrimaryRecord, seen: Volumes): readonly (VolumeStatus | undefined)[] =>
+  Object.values(primary.claims).flatMap((claim) =>
+    isLeftBehind(primary, claim, seen) ? [] : [seen.volumes.get(claim.id)],
+  );
+
+/** The statuses of all volumes that have data, which a planned move needs. */
+const allStatusesOf = (
+  { claims }: PrimaryRecord,
+  { volumes }: Volumes,
+): readonly (VolumeStatus | undefined)[] =>
+  Object.values(claims).flatMap((claim) => (lacksData(claim) ? [] : [volumes.get(claim.id)]));
 
 /**
- * All writes before this time are in the snapshots. Undefined if a volume has no snapshot. Only a pull in this run of the
+ * All writes before this time are in the snapshots. Undefined if a needed volume has none. Only a pull in this run of the
  * peer dates a snapshot: the time in its name is from the primary's clock, and a wall clock may have been set since.
  */
 export function replicatedUntilMs(
@@ -51,7 +78,11 @@ export function replicatedUntilMs(
   const statuses = statusesOf(primary, seen);
   if (statuses.some((status) => status?.snapshot === undefined)) return undefined;
   const ages = statuses.flatMap((status) => status?.synced?.ageMs ?? []);
-  if (ages.length < statuses.length) return UNKNOWN_SINCE_MS;
+  if (
+    ages.length < statuses.length ||
+    (ages.length === 0 && allStatusesOf(primary, seen).length > 0)
+  )
+    return UNKNOWN_SINCE_MS;
   return Math.floor(seen.askedMs - Math.max(0, ...ages));
 }
 
@@ -70,16 +101,16 @@ function hasCaughtUp(status: VolumeStatus | undefined): boolean {
 }
 
 /** Whether this zone would take over if the old writers turned out to be fenced. */
-export function needsEvidence(
-  primary: PrimaryRecord,
-  self: string,
-  seen: Pick<StandbyObservation, 'volumes'>,
-): boolean {
+export function needsEvidence(primary: PrimaryRecord, self: string, seen: Volumes): boolean {
   const statuses = statusesOf(primary, seen);
   if (phaseOf(primary) === 'forced') {
     // A primary that still sends is given time for its final snapshot, so that no more is lost than necessary.
+    const sending = [
+      ...statuses,
+      ...allStatusesOf(primary, seen).filter((one) => one !== undefined),
+    ];
     return (
-      primary.move!.to === self && statuses.every((one) => isFinal(one, primary) || isSilent(one))
+      primary.move!.to === self && sending.every((one) => isFinal(one, primary) || isSilent(one))
     );
   }
   const { standby } = primary;
@@ -100,24 +131,33 @@ interface StandbyFacts {
   readonly self: string;
   readonly seen: StandbyObservation;
   readonly evidence: FenceEvidence | undefined;
+  /** Whether the workloads could start here at once. */
+  readonly isReady: boolean;
 }
 
-/** Each volume must have a snapshot. */
 function promote(
   { primary, self, seen }: StandbyFacts,
   takeover: Omit<Takeover, 'version' | 'from'>,
 ): MoveEvent {
   const claims = Object.entries(primary.claims).map(([name, claim]): [string, ReplicatedClaim] => {
-    const status = seen.volumes.get(claim.id)!;
-    const snapshot = status.synced?.snapshot ?? status.snapshot!;
+    if (lacksData(claim)) return [name, claim];
+    const status = seen.volumes.get(claim.id);
+    const snapshot = status?.synced?.snapshot ?? status?.snapshot ?? NO_SNAPSHOT;
     // The term exceeds every earlier one, also that of a promoted tree which never sent a snapshot.
     const term = Math.max(claim.promoted?.term ?? 0, termOf(snapshot)) + 1;
-    return [name, { ...claim, promoted: { term, snapshot, isLossless: isFinal(status, primary) } }];
+    return [
+      name,
+      {
+        ...claim,
+        isNew: undefined,
+        promoted: { term, snapshot, isLossless: isFinal(status, primary) },
+      },
+    ];
   });
   return { type: 'promote', zone: self, claims: Object.fromEntries(claims), takeover };
 }
 
-/** A failover needs proof that the old writers have stopped, and a snapshot of every volume. */
+/** A failover needs proof that the old writers have stopped, and a snapshot of every needed volume. */
 function failOverIfFenced(facts: StandbyFacts): MoveEvent | undefined {
   const { primary, self, seen, evidence } = facts;
   const lostSinceMs = replicatedUntilMs(primary, seen);
@@ -135,9 +175,12 @@ function failOverIfFenced(facts: StandbyFacts): MoveEvent | undefined {
 function standbyEventOf(facts: StandbyFacts): MoveEvent | undefined {
   const { primary, self, seen } = facts;
   if (primary.move?.to !== self) return failOverIfFenced(facts);
-  const statuses = statusesOf(primary, seen);
+  const statuses = allStatusesOf(primary, seen);
   if (phaseOf(primary) === 'catching-up') {
-    const stop = statuses.every(hasCaughtUp) ? ({ type: 'stop-writers' } as const) : undefined;
+    const stop =
+      facts.isReady && statuses.every(hasCaughtUp)
+        ? ({ type: 'stop-writers' } as const)
+        : undefined;
     return failOverIfFenced(facts) ?? stop;
   }
   // The final snapshots prove that the writers have stopped, so this takeover needs no leases and loses nothing.
@@ -153,22 +196,27 @@ export function nextPrimary(
   self: string,
   seen: StandbyObservation,
   evidence: FenceEvidence | undefined,
+  isReady = true,
 ): PrimaryRecord {
-  const event = standbyEventOf({ primary, self, seen, evidence });
+  const event = standbyEventOf({ primary, self, seen, evidence, isReady });
   return event === undefined ? primary : transition(primary, event, charter.version + 1);
 }
 
 /** What a standby reports. The text has no changing numbers, so that the record is written only on a change. */
 export function standbyReport(
   primary: PrimaryRecord,
-  { volumes }: Pick<StandbyObservation, 'volumes'>,
-): Pick<ReplicationReport, 'protects' | 'problem'> {
+  seen: Volumes,
+): Pick<ReplicationReport, 'protects' | 'protectsOlder' | 'problem'> {
   const automatic = automaticFailoverOf(primary);
   const limitMs = automatic
     ? Math.max(2 * SILENT_MS, automatic.maxDataLossMs - DETECTION_MS)
     : LAG_LIMIT_MS;
-  for (const [name, { id }] of Object.entries(primary.claims)) {
-    const status = volumes.get(id);
+  const claims = Object.entries(primary.claims).filter(([, claim]) => !lacksData(claim));
+  const [first] =
+    claims.find(([, claim]) => claim.isNew === true && lacksSnapshot(claim, seen)) ?? [];
+  for (const [name, claim] of claims) {
+    if (claim.isNew === true && lacksSnapshot(claim, seen)) continue;
+    const status = seen.volumes.get(claim.id);
     if (status === undefined) return { problem: `no node has responded for the claim ${name}` };
     const { snapshot, synced, problem } = status;
     const cause = problem === undefined ? '' : ` (${problem})`;
@@ -183,5 +231,8 @@ export function standbyReport(
     if (automatic !== undefined && synced.fence !== automatic.version)
       return { problem: `the writers of ${name} have not confirmed that they can be fenced` };
   }
-  return { protects: protectionKey(primary) };
+  const key = protectionKey(primary);
+  return first === undefined
+    ? { protects: key }
+    : { protectsOlder: key, problem: `the claim ${first} has not been transferred yet` };
 }

@@ -1,7 +1,7 @@
 // The objects that a zone needs for its role: standby volumes, claims for unreplicated data, and no stray writers. Pure.
 
 import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
-import type { StoreView } from '../../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../../consensus/index.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import { isNodeReady } from '../../../kinds/core/node-status.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -13,6 +13,7 @@ import { charterOf, ownZone, spreadOf } from '../../../objects/federation/charte
 import type { ReplicatedClaim, PrimaryRecord } from '../../../objects/federation/charter.ts';
 import {
   isWritingZone,
+  lacksData,
   replicatedClaim,
   standbysOf,
   UNREPLICATED_FROM,
@@ -33,66 +34,53 @@ import type { VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
 import {
   geoVolume,
   isGeoVolume,
+  isStandby,
+  STANDBY_MARK,
   nodeOfGeoVolume,
-  reservedBytes,
+  REPLICATION_FINALIZER,
+  PREVIOUS_NODE,
+  VACATED_NODE,
 } from '../../../objects/storage/geo-volumes.ts';
-import { freeGeoBytes, promisedStorage } from '../../../objects/storage/local-storage.ts';
 import {
   claimNamesOf,
   LOCAL_CLASS,
   SELECTED_NODE,
-  storageBytes,
   volumeStatus,
 } from '../../../objects/storage/volume-claims.ts';
 import type { Moment } from '../../duties/controller.ts';
-
-/** Keeps a primary's PersistentVolume until the charter has dropped it, so that the standby learns of its deletion. */
-export const REPLICATION_FINALIZER = 'skein.dev/zone-replication';
-
-/** The annotation of a PersistentVolume in a zone that is not the primary zone. */
-const STANDBY_MARK = 'skein.dev/standby';
+import { isAuxiliaryVolume } from '../../../objects/storage/volume-moves.ts';
+import { replicationReport } from '../../../objects/federation/writer-status.ts';
+import { affinityTo } from '../../../objects/storage/replicated-volumes.ts';
+import { nodeForStandby, nodesWithSpace, type StandbySources } from './standby-nodes.ts';
 
 type Volume = Stored<'PersistentVolume'>;
 
-export interface VolumeFacts {
-  readonly view: ObjectView;
-  readonly records: Pick<StoreView, 'get'>;
-  readonly namespace: string;
+/** The annotation of a standby volume that names a lost node which may have unreplicated writes. */
+const UNREPLICATED_ON = 'skein.dev/unreplicated-on';
+
+export interface VolumeFacts extends StandbySources {
   readonly volumes: ReadonlyMap<string, VolumeStatus>;
   /** The other zones that this zone reaches now. */
   readonly reachable: readonly string[];
+  /** The claims whose volume has been on an unfit node for so long that it gets another. */
+  readonly overdue: readonly string[];
 }
 
 export const geoVolumesOf = (
-  view: Pick<ObjectView, 'list'>,
+  view: Pick<ObjectView, 'get' | 'list'>,
   namespace: string,
 ): readonly Volume[] =>
   view
     .list('PersistentVolume')
-    .filter((one) => isGeoVolume(one) && one.spec?.claimRef?.namespace === namespace);
-
-export const isStandby = ({ metadata }: Volume): boolean =>
-  metadata.annotations?.[STANDBY_MARK] === 'true';
+    .filter(
+      (one) =>
+        isGeoVolume(one) &&
+        one.spec?.claimRef?.namespace === namespace &&
+        !isAuxiliaryVolume(view, one),
+    );
 
 export const isReleased = (volume: Volume): boolean =>
   volume.status?.phase === 'Released' || (isEnding(volume) && volume.status?.phase !== 'Bound');
-
-/** The node with the most free space that can hold the volume. */
-export function nodeForStandby(view: ObjectView, { storage }: ReplicatedClaim): string | undefined {
-  const promised = promisedStorage(view);
-  const offers = view.list('Node').flatMap((node) => {
-    const { name } = node.metadata;
-    const leftBytes = freeGeoBytes(node, promised) ?? 0;
-    const isOpen = isNodeReady(node) && node.spec?.unschedulable !== true;
-    const fits = leftBytes >= reservedBytes(storageBytes({ storage }));
-    const isTainted =
-      node.spec?.taints?.some(({ effect }) => effect !== 'PreferNoSchedule') === true;
-    return isOpen && fits ? [{ name, leftBytes, isTainted }] : [];
-  });
-  return offers.sort(
-    (a, b) => Number(a.isTainted) - Number(b.isTainted) || b.leftBytes - a.leftBytes,
-  )[0]?.name;
-}
 
 function creation(
   kind: 'PersistentVolume' | 'PersistentVolumeClaim',
@@ -141,17 +129,84 @@ function removal(view: ObjectView, volume: Volume, { nowMs }: Moment): readonly 
   );
 }
 
-/** Whether a standby volume has no further use. While the primary zone is unreachable, it may be all the data there is. */
-function isObsoleteStandby(
-  { view, records, namespace, volumes, reachable }: VolumeFacts,
+/** Whether the primary's volumes are in reach. Otherwise a standby may be all the data there is. */
+function isPrimaryWell({ records, namespace, reachable }: VolumeFacts): boolean {
+  const { zone } = primaryOf(records, namespace) ?? {};
+  if (zone === undefined || zone === ownZone(records)) return true;
+  return (
+    reachable.includes(zone) &&
+    replicationReport.read(records, zone, namespace)?.lostNode === undefined
+  );
+}
+
+function onNode(
   volume: Volume,
-  isListed: boolean,
-): boolean {
+  node: string,
+  marks: Readonly<Record<string, string>>,
+): readonly ObjectWrite[] {
+  const {
+    [PREVIOUS_NODE]: _previous,
+    [VACATED_NODE]: _vacated,
+    ...others
+  } = volume.metadata.annotations ?? {};
+  if (others[UNREPLICATED_ON] === node) delete others[UNREPLICATED_ON];
+  const metadata = { ...volume.metadata, annotations: { ...others, ...marks } };
+  const object = {
+    ...volume,
+    metadata,
+    spec: { ...volume.spec, nodeAffinity: affinityTo([node]) },
+  };
+  return [{ type: 'update', kind: 'PersistentVolume', object }];
+}
+
+/** Gives a standby volume another node. The former node keeps its snapshot until the new one has its own. */
+function relocation(
+  facts: VolumeFacts,
+  primary: PrimaryRecord,
+  volume: Volume,
+): readonly ObjectWrite[] {
+  const { view, volumes, overdue } = facts;
+  const node = nodeOfGeoVolume(volume) ?? '';
+  const name = volume.spec?.claimRef?.name ?? '';
+  const previous = volume.metadata.annotations?.[PREVIOUS_NODE];
+  const status = volumes.get(volume.metadata.name);
+  if (previous !== undefined && status?.synced !== undefined)
+    return onNode(volume, node, { [VACATED_NODE]: previous });
+  const isReady = (one: string): boolean => isNodeReady(view.get('Node', '', one) ?? {});
+  if (!isPrimaryWell(facts)) {
+    const isOnlyCopy =
+      previous !== undefined && isReady(previous) && (status !== undefined || !isReady(node));
+    return isOnlyCopy ? onNode(volume, previous, {}) : [];
+  }
+  // A former primary first copies its unreplicated files into a claim.
+  const hasNoTree = (status?.terms.length ?? 0) === 0;
+  const unreplicatedOn = volume.metadata.annotations?.[UNREPLICATED_ON];
+  if (isStandby(volume) && hasNoTree && unreplicatedOn !== undefined && isReady(unreplicatedOn))
+    return onNode(volume, unreplicatedOn, { [PREVIOUS_NODE]: previous ?? node });
+  const isDue = isStandby(volume) ? overdue.includes(name) && hasNoTree : !isReady(node);
+  const next = isDue ? nodeForStandby(facts, primary, name, node) : undefined;
+  if (next === undefined) return [];
+  // A node that was lost as the primary's is never vacated. The volume returns to it, so that its writes are copied.
+  const { from, lostSinceMs } = primary.takeover ?? {};
+  const wasPrimary = from === ownZone(facts.records) && lostSinceMs !== undefined;
+  if (wasPrimary && status === undefined && (unreplicatedOn ?? previous) === undefined)
+    return onNode(volume, next, { [UNREPLICATED_ON]: node });
+  return onNode(volume, next, next === previous ? {} : { [PREVIOUS_NODE]: previous ?? node });
+}
+
+/** Whether a standby volume has no further use. */
+function isObsoleteStandby(facts: VolumeFacts, volume: Volume, isListed: boolean): boolean {
+  const { view, records, namespace, volumes } = facts;
   const self = ownZone(records) ?? '';
   const primary = primaryOf(records, namespace);
-  if (primary !== undefined && ![self, ...reachable].includes(primary.zone)) return false;
+  if (!isPrimaryWell(facts)) return false;
   if (hasLeftZone(view, records, nodeOfGeoVolume(volume) ?? '')) return true;
   if (isListed && standbysOf(primary!).includes(self)) return false;
+  // A former standby keeps its snapshot until its successor has one.
+  const { copied = [], protects } =
+    replicationReport.read(records, primary?.standby ?? '', namespace) ?? {};
+  const isSucceeded = protects !== undefined || copied.includes(volume.spec?.claimRef?.name ?? '');
+  if (isListed && primary!.standby !== undefined && !isSucceeded) return false;
   // A zone that has left the federation keeps its data, and so does a volume with unreplicated writes.
   const isFederated = Object.hasOwn(charterOf(records)?.zones ?? {}, self);
   return isFederated && volumes.get(volume.metadata.name)?.terms.length === 0;
@@ -176,13 +231,21 @@ function existingVolume(
         { type: 'update', kind: 'PersistentVolume', object: inRole(volume, claim, isPrimary) },
       ];
   }
-  if (isStandby(volume)) {
-    return isEnding(volume) || isObsoleteStandby(facts, volume, claim !== undefined)
-      ? removal(view, volume, moment)
-      : [];
-  }
+  if (
+    isStandby(volume) &&
+    (isEnding(volume) || isObsoleteStandby(facts, volume, claim !== undefined))
+  )
+    return removal(view, volume, moment);
+  const mayRelocate =
+    claim !== undefined &&
+    hasLevelFeature(records, 'partial-failover') &&
+    (isPrimary ? lacksData(claim) : standbysOf(primary!).includes(self));
+  const relocated = mayRelocate ? relocation(facts, primary!, volume) : [];
+  if (isStandby(volume) || relocated.length > 0) return relocated;
   const isSpread = spreadOf(records, namespace) !== undefined;
-  const isWanted = claim !== undefined || (isSpread && !isReleased(volume));
+  const hasClaim =
+    view.get('PersistentVolumeClaim', namespace, volume.spec?.claimRef?.name ?? '') !== undefined;
+  const isWanted = claim !== undefined || (isSpread && hasClaim && !isReleased(volume));
   if (finalizersOf(volume).includes(REPLICATION_FINALIZER))
     return isWanted ? [] : [withoutFinalizer('PersistentVolume', volume, REPLICATION_FINALIZER)];
   return isWanted && !isEnding(volume)
@@ -191,19 +254,27 @@ function existingVolume(
 }
 
 function forClaim(
-  { view, records, namespace, volumes }: VolumeFacts,
+  facts: VolumeFacts,
   primary: PrimaryRecord,
   [name, claim]: readonly [string, ReplicatedClaim],
   moment: Moment,
 ): readonly ObjectWrite[] {
+  const { view, records, namespace, volumes } = facts;
   const volume = view.get('PersistentVolume', '', claim.id);
   if (volume === undefined) {
+    const self = ownZone(records) ?? '';
+    const isPrimary = primary.zone === self;
+    const isWanted = isPrimary ? lacksData(claim) : standbysOf(primary).includes(self);
+    // A snapshot on a node that cannot run the pods is better than none.
     const node =
-      standbysOf(primary).includes(ownZone(records) ?? '') && nodeForStandby(view, claim);
+      isWanted && (nodeForStandby(facts, primary, name) ?? nodesWithSpace(view, claim)[0]);
     if (!node) return [];
     const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name };
-    const standby = inRole(geoVolume({ ...claim, node, claimRef }), claim, false);
-    return creation('PersistentVolume', standby, moment);
+    return creation(
+      'PersistentVolume',
+      inRole(geoVolume({ ...claim, node, claimRef }), claim, isPrimary),
+      moment,
+    );
   }
   return unreplicatedTerms(claim, volumes.get(claim.id)?.terms ?? []).flatMap((term) => {
     const rescue = unreplicatedClaimName(name, term);
@@ -238,6 +309,21 @@ const strayPods = (
     return isRunning && claimNamesOf(pod).some((name) => replicatedClaim(primary, name));
   });
 
+/** After a takeover, the pods that a lost node cannot delete. They could write only to a superseded tree. */
+const abandonedPods = (
+  { view, records, namespace }: VolumeFacts,
+  primary: PrimaryRecord,
+): readonly Stored<'Pod'>[] =>
+  primary.zone === ownZone(records)
+    ? []
+    : [...view.podsMarked('volume-claims', namespace)].filter(
+        (pod) =>
+          isEnding(pod) &&
+          finalizersOf(pod).length === 0 &&
+          claimNamesOf(pod).some((name) => replicatedClaim(primary, name)) &&
+          !isNodeReady(view.get('Node', '', pod.spec?.nodeName ?? '') ?? {}),
+      );
+
 /** The writes that are due next: a group for one volume or pod, since each changes the facts for the others. */
 export function nextObjectWrites(facts: VolumeFacts, moment: Moment): readonly ObjectWrite[] {
   const { view, records, namespace } = facts;
@@ -246,6 +332,9 @@ export function nextObjectWrites(facts: VolumeFacts, moment: Moment): readonly O
     primary === undefined || isWritingZone(records, primary) ? [] : strayPods(facts, primary);
   const groups = [
     stray.slice(0, 20).map((pod) => podDeletion(pod, moment.nowMs)),
+    (primary ? abandonedPods(facts, primary) : [])
+      .slice(0, 20)
+      .map((object): ObjectWrite => ({ type: 'delete', kind: 'Pod', object })),
     ...geoVolumesOf(view, namespace).map((volume) => existingVolume(facts, volume, moment)),
     ...Object.entries(primary?.claims ?? {}).map((entry) =>
       forClaim(facts, primary!, entry, moment),

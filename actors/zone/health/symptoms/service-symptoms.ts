@@ -65,6 +65,16 @@ function templatesIn(view: ObjectView, namespace: string): readonly Template[] {
 
 const labelsText = (labels: Labels): string => formatSelector(selectorOfLabels(labels) ?? []);
 
+const sortedLetters = (text: string): string => text.split('').sort().join('');
+
+/** A typing error keeps most letters of a value: `wbe` may mean `web`, but `web` does not mean `db`. */
+const hasSimilarValues = (selector: Labels, labels: Labels): boolean =>
+  Object.entries(selector).every(
+    ([key, value]) =>
+      !Object.hasOwn(labels, key) ||
+      closestTo(sortedLetters(value), [labels[key]!], sortedLetters) !== undefined,
+  );
+
 function selectorProblem(
   service: Service,
   selector: Selector,
@@ -111,14 +121,17 @@ function selectorProblem(
   }
   const wanted = service.spec?.selector ?? {};
   const meant =
-    closestTo(labelsText(wanted), templates, ({ labels }) =>
-      labelsText(
-        Object.fromEntries(
-          Object.entries(labels).filter(
-            ([key]) => Object.hasOwn(wanted, key) || Object.keys(labels).length === 1,
+    closestTo(
+      labelsText(wanted),
+      templates.filter(({ labels }) => hasSimilarValues(wanted, labels)),
+      ({ labels }) =>
+        labelsText(
+          Object.fromEntries(
+            Object.entries(labels).filter(
+              ([key]) => Object.hasOwn(wanted, key) || Object.keys(labels).length === 1,
+            ),
           ),
         ),
-      ),
     ) ?? templates.find(({ owner }) => owner.name === subject.name);
   // An operator's Service may be empty on purpose, such as one for read replicas.
   const isManaged = controllerOf(service) !== undefined;

@@ -155,7 +155,11 @@ const clusterViewerRules: PolicyRule[] = [
   rule(READ, 'apiextensions.k8s.io', 'customresourcedefinitions'),
   rule(READ, 'networking.k8s.io', 'ingressclasses'),
   rule(READ, 'storage.k8s.io', 'storageclasses'),
-  rule(READ, 'skein.dev', 'allocations diagnoses images networks peers peerstatuses zones'),
+  rule(
+    READ,
+    'skein.dev',
+    'allocations diagnoses images lossforecasts networks peers peerstatuses zones',
+  ),
 ];
 
 export const DEFAULT_ROLES: readonly ClusterRole[] = [
@@ -177,6 +181,12 @@ export const DEFAULT_ROLES: readonly ClusterRole[] = [
     ['admin', 'edit', 'view'],
   ),
   role('skein:pod-image-reader', [rule(['get'], 'skein.dev', 'podimages')], ['admin', 'edit']),
+  role(
+    'skein:volume-viewer',
+    [rule(['get', 'list'], 'skein.dev', 'survivalreports volumemoves volumereports')],
+    ['view'],
+  ),
+  role('skein:volume-mover', [rule(['create', 'delete'], 'skein.dev', 'volumemoves')], ['edit']),
   role('skein:image-viewer', [rule(['list'], 'skein.dev', 'namespaceimages')], ['view']),
   role(
     'skein:image-loader',

@@ -26,7 +26,7 @@ import {
   volumeStatus,
 } from '../../../objects/storage/volume-claims.ts';
 import { NO_PLAN, type Moment, type Plan } from '../../duties/controller.ts';
-import { replicaCandidates, freeStorage, obstacle } from './replica-placement.ts';
+import { replicaCandidates, freeStorage, obstacle, suitabilityFor } from './replica-placement.ts';
 import { initialData, type InitialData } from './data-source.ts';
 import { newRecord } from './new-record.ts';
 
@@ -57,7 +57,7 @@ export function provide(
   const data = initialData(view, records, claim);
   if (typeof data === 'string') return refuse(claim, data);
   const sizeBytes = storageBytes(claim.spec?.resources?.requests);
-  const chosen = nodesFor(view, records, node, sizeBytes, data);
+  const chosen = nodesFor(view, records, claim, node, data);
   if (typeof chosen === 'string') return refuse(claim, chosen);
   const also = newRecord(view, records, { name, sizeBytes, nodes: chosen, data }, random);
   if (typeof also === 'string') return refuse(claim, also);
@@ -91,10 +91,11 @@ export function provide(
 function nodesFor(
   view: ObjectView,
   records: StoreView,
+  { metadata, spec }: Claim,
   node: string,
-  sizeBytes: number,
   data: InitialData | undefined,
 ): readonly [string, string] | string {
+  const sizeBytes = storageBytes(spec?.resources?.requests);
   const freeOn = freeStorage(view, records);
   const whyNot = (name: string): string | undefined => {
     const machine = view.get('Node', '', name);
@@ -112,7 +113,13 @@ function nodesFor(
       ? `${data.nodes.join(' and ')}, where the source data is, cannot hold a volume replica: ${whyNot(data.nodes[0]!)}`
       : [first, node];
   }
-  const { nodes, others } = replicaCandidates(view, records, sizeBytes, node);
+  const { nodes, others } = replicaCandidates(
+    view,
+    records,
+    sizeBytes,
+    node,
+    suitabilityFor(view, metadata.namespace, metadata.name),
+  );
   const [other] = nodes;
   if (other !== undefined) return [node, other];
   const detail = others === '' ? 'there is no other machine' : others;

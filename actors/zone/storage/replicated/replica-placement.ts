@@ -6,10 +6,15 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { localCapacityBytes, promisedStorage } from '../../../objects/storage/local-storage.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
+  nodesWithReplicas,
   REPLICAS_MISSING_KEY,
   replicationAddress,
 } from '../../../objects/storage/replicated-volumes.ts';
 import { allVolumeReplicas } from '../../../objects/storage/volume-replicas.ts';
+import { allowsNode } from '../../../objects/scheduling/allowed-nodes.ts';
+import { expectedUsers, relatedClaims } from '../../../objects/storage/claim-users.ts';
+import { localVolumeName } from '../../../objects/storage/volume-claims.ts';
+import { NEW_VOLUME_OF } from '../../../objects/storage/volume-moves.ts';
 
 /** The label of machines that fail together, such as those of one rack or building. */
 const FAILURE_DOMAIN = 'topology.kubernetes.io/zone';
@@ -40,6 +45,26 @@ export function freeStorage(
   return (node) => (localCapacityBytes(node) ?? 0) - (promised.get(node.metadata.name) ?? 0);
 }
 
+/** How well a node suits a replica of the claim: its pods must be able to run there, with their other volumes. */
+export function suitabilityFor(
+  view: ObjectView,
+  namespace: string,
+  claim: string,
+): (node: Stored<'Node'>) => number {
+  const { annotations } = view.get('PersistentVolumeClaim', namespace, claim)?.metadata ?? {};
+  const pods = expectedUsers(view, namespace, [annotations?.[NEW_VOLUME_OF] ?? claim]);
+  const partners = relatedClaims(view, namespace, [claim], () => true)
+    .filter((name) => name !== claim)
+    .flatMap((name) => view.get('PersistentVolumeClaim', namespace, name) ?? [])
+    .flatMap(
+      (one) => view.get('PersistentVolume', '', one.spec?.volumeName ?? localVolumeName(one)) ?? [],
+    )
+    .flatMap(nodesWithReplicas);
+  return (node) =>
+    2 * Number(partners.includes(node.metadata.name)) +
+    Number(pods.every((pod) => allowsNode(pod, node)));
+}
+
 /**
  * Finds the nodes that can host a volume replica. `besides` is the node that has, or is about to get, the first
  * replica.
@@ -49,23 +74,32 @@ export function replicaCandidates(
   records: StoreView,
   sizeBytes: number,
   besides: string,
+  suitability: (node: Stored<'Node'>) => number = () => 0,
 ): ReplicaCandidates {
   const freeOn = freeStorage(view, records);
   const domainOf = (node: Stored<'Node'> | undefined): string | undefined =>
     node?.metadata.labels?.[FAILURE_DOMAIN];
   const first = domainOf(view.get('Node', '', besides));
-  const offers: { readonly name: string; readonly isApart: boolean; readonly leftBytes: number }[] =
-    [];
+  const offers: {
+    readonly name: string;
+    readonly suits: number;
+    readonly isApart: boolean;
+    readonly leftBytes: number;
+  }[] = [];
   const reasons: string[] = [];
   for (const node of view.list('Node')) {
     const name = node.metadata.name;
     if (name === besides) continue;
     const leftBytes = freeOn(node);
     const why = obstacle(node, leftBytes >= sizeBytes);
-    if (why === undefined) offers.push({ name, isApart: domainOf(node) !== first, leftBytes });
+    if (why === undefined)
+      offers.push({ name, suits: suitability(node), isApart: domainOf(node) !== first, leftBytes });
     else reasons.push(`${name}: ${why}`);
   }
-  offers.sort((a, b) => Number(b.isApart) - Number(a.isApart) || b.leftBytes - a.leftBytes);
+  offers.sort(
+    (a, b) =>
+      b.suits - a.suits || Number(b.isApart) - Number(a.isApart) || b.leftBytes - a.leftBytes,
+  );
   const more = reasons.length > NAMED_LIMIT ? [`and ${reasons.length - NAMED_LIMIT} more`] : [];
   return {
     nodes: offers.map(({ name }) => name),

@@ -15,8 +15,9 @@ import {
   type VolumeReplicas,
 } from '../../../objects/storage/volume-replicas.ts';
 import type { Moment, Plan } from '../../duties/controller.ts';
-import { replicaCandidates } from './replica-placement.ts';
+import { replicaCandidates, suitabilityFor } from './replica-placement.ts';
 import { replicaId } from './new-record.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 
 /**
  * How long a machine may be lost before its volume replica is replaced. Most machines return within this time, and then
@@ -36,11 +37,12 @@ export function replaceLost(
   records: StoreView,
   replicas: VolumeReplicas,
   { nowMs, random }: Moment,
+  claim?: Stored<'PersistentVolumeClaim'>,
 ): { readonly replicas: VolumeReplicas; readonly requeueAfterMs?: number } {
   const lost = lostReplica(view, records, replicas, nowMs);
   if (lost === undefined) return { replicas };
   if (lost.inMs > 0) return { replicas, requeueAfterMs: lost.inMs };
-  const moved = elsewhere(view, records, replicas, lost.node, random);
+  const moved = elsewhere(view, records, replicas, lost.node, random, claim);
   return moved === undefined ? { replicas, requeueAfterMs: RETRY_MS } : { replicas: moved };
 }
 
@@ -90,13 +92,19 @@ function elsewhere(
   before: VolumeReplicas,
   lost: string,
   random: Random,
+  claim: Stored<'PersistentVolumeClaim'> | undefined,
 ): VolumeReplicas | undefined {
   // The new replica has the size that all replicas have.
   const { writer, grown: _grown, full: _full, ...rest } = before;
   const survivor = before.copies.find(({ node }) => node !== lost)!;
-  const target = replicaCandidates(view, records, before.sizeBytes, survivor.node).nodes.find(
-    (node) => node !== lost,
-  );
+  const suitability = claim && suitabilityFor(view, claim.metadata.namespace, claim.metadata.name);
+  const target = replicaCandidates(
+    view,
+    records,
+    before.sizeBytes,
+    survivor.node,
+    suitability,
+  ).nodes.find((node) => node !== lost);
   if (target === undefined) return undefined;
   return {
     ...rest,

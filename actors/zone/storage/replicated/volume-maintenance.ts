@@ -55,7 +55,13 @@ export function maintainVolume(
       : releaseVolume(volume, keepsData ? undefined : read, moment);
   }
   if (read === undefined) return NO_PLAN;
-  const { replicas: placed, requeueAfterMs } = replaceLost(view, records, read.replicas, moment);
+  const { replicas: placed, requeueAfterMs } = replaceLost(
+    view,
+    records,
+    read.replicas,
+    moment,
+    claim,
+  );
   const before = { replicas: placed, volume };
   const grown = claim === undefined ? undefined : grow(view, { ...before, claim }, moment.nowMs);
   const { replicas } = grown ?? before;

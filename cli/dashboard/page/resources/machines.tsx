@@ -14,6 +14,7 @@ import { usePolled } from '../live.ts';
 import { Bar, Meter } from '../machines.tsx';
 import { Ago } from '../parts.tsx';
 import { isDraining, Maintenance } from './drain.tsx';
+import { LossForecast } from './forecast.tsx';
 import { Name, State, Table, type Column, type ListProps, type Selection } from './table.tsx';
 
 const EVERYTHING: Selection = { includes: () => true, isNarrowed: false };
@@ -174,6 +175,7 @@ export function MachineDetails({
       >
         <a href={logsLink(`node:${name}`)}>Their logs</a>
       </Table>
+      {machine.hasNode && !machine.isDown && <LossForecast type="machine" name={name} />}
     </>
   );
 }

@@ -4,6 +4,7 @@ import { deepEqual, equal } from 'node:assert/strict';
 import type { Charter, PrimaryRecord } from '../../../../../actors/objects/federation/charter.ts';
 import { UNKNOWN_SINCE_MS } from '../../../../../actors/objects/federation/writer-status.ts';
 import {
+  NO_SNAPSHOT,
   unreplicatedTerms,
   withPrimary,
 } from '../../../../../actors/objects/federation/primary-record.ts';
@@ -53,7 +54,11 @@ const next = (known: PrimaryRecord, ...statuses: readonly VolumeStatus[]): Prima
     charter,
     known,
     'b',
-    { askedMs: NOW_MS, volumes: new Map(statuses.map((one) => [one.id, one])) },
+    {
+      askedMs: NOW_MS,
+      present: new Set(['one', 'two']),
+      volumes: new Map(statuses.map((one) => [one.id, one])),
+    },
     evidence,
   );
 
@@ -72,6 +77,23 @@ describe('a standby whose primary is fenced', () => {
       [],
     ])
       equal(next(primary, status('one', 35_000), ...other), primary);
+  });
+
+  it('goes on without a claim only if that is new or a person decides, and if its node says that it has no snapshot', () => {
+    const snapshotsAfter = (known: PrimaryRecord, ...more: readonly VolumeStatus[]) =>
+      Object.values(next(known, status('one', 35_000), ...more).claims).map(
+        ({ promoted }) => promoted?.snapshot,
+      );
+    const bare: VolumeStatus = { id: 'two', terms: [], silentMs: 35_000 };
+    const added: PrimaryRecord = {
+      ...primary,
+      claims: { ...primary.claims, two: { ...claim('two'), isNew: true } },
+    };
+    const forced: PrimaryRecord = { ...primary, move: { to: 'b', stoppedAt: 8, isForced: true } };
+    deepEqual(snapshotsAfter(added, bare), [snapshot, NO_SNAPSHOT]);
+    deepEqual(snapshotsAfter(forced, bare), [snapshot, NO_SNAPSHOT]);
+    deepEqual(snapshotsAfter(primary, bare), [undefined, undefined]);
+    deepEqual(snapshotsAfter(added), [undefined, undefined]);
   });
 
   it('keeps as unreplicated only the volumes whose final snapshot is missing', () => {

@@ -3,8 +3,16 @@
 import { deepEqual } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import type { PrimaryRecord } from '../../../../../actors/objects/federation/charter.ts';
+import { replicationReport } from '../../../../../actors/objects/federation/writer-status.ts';
 import { nameKey } from '../../../../../actors/objects/node-member.ts';
-import { geoVolume } from '../../../../../actors/objects/storage/geo-volumes.ts';
+import type { ObjectWrite } from '../../../../../actors/objects/objects.ts';
+import type { VolumeStatus } from '../../../../../actors/objects/storage/geo-protocol.ts';
+import { levelKey } from '../../../../../consensus/index.ts';
+import {
+  geoVolume,
+  PREVIOUS_NODE,
+  VACATED_NODE,
+} from '../../../../../actors/objects/storage/geo-volumes.ts';
 import { nextObjectWrites } from '../../../../../actors/zone/federation/writers/volume-plan.ts';
 import { createSeededRandom } from '../../../../../runtime/index.ts';
 import { testCharter } from '../../../objects/stored-values.ts';
@@ -27,32 +35,45 @@ interface Situation {
   readonly isMember?: boolean;
   readonly reachable?: readonly string[];
   readonly terms?: readonly number[];
+  /** The claims of which zone c has a snapshot. */
+  readonly copied?: readonly string[];
+  readonly annotations?: Readonly<Record<string, string>>;
+  readonly status?: Partial<VolumeStatus>;
 }
 
-/** The kinds that zone b deletes. Its standby volume is on the node `one`. */
-function deleted(situation: Situation): readonly string[] {
+/** What zone b writes. Its standby volume is on the node `one`. */
+function writesIn(situation: Situation): readonly ObjectWrite[] {
   const { objects = [NODE], isMember = true, reachable = ['a', 'c'], terms = [] } = situation;
-  const annotations = { ...volume.metadata?.annotations, 'skein.dev/standby': 'true' };
+  const annotations = {
+    ...volume.metadata?.annotations,
+    ...situation.annotations,
+    'skein.dev/standby': 'true',
+  };
   const metadata = { ...volume.metadata, annotations };
   const shop = { home: 'a', term: 1, writers: { ...WRITERS, ...situation.writers } };
   const records = recordsOf({
     [ownZoneKey]: 'b',
+    [levelKey]: '4',
     [charterKey]: testCharter({
       voters: ['a'],
       zones: { a: {}, b: {}, c: {} },
       namespaces: { shop },
     }),
+    [replicationReport.key('c', 'shop')]: { copied: situation.copied ?? ['data'] },
     ...(isMember && { [nameKey('one')]: 'peer' }),
   });
   const view = viewOf([{ kind: 'PersistentVolume', object: { ...volume, metadata } }, ...objects]);
-  const volumes = new Map([['v', { id: 'v', terms }]]);
+  const volumes = new Map([['v', { id: 'v', terms, ...situation.status }]]);
   return nextObjectWrites(
-    { view, records, namespace: 'shop', volumes, reachable },
+    { view, records, namespace: 'shop', volumes, reachable, overdue: [], tryPlacement: () => [] },
     { nowMs: 0, random: createSeededRandom(1) },
-  ).flatMap(({ type, kind, object }) =>
-    type === 'delete' || object.metadata?.deletionTimestamp !== undefined ? kind : [],
   );
 }
+
+const deleted = (situation: Situation): readonly string[] =>
+  writesIn(situation).flatMap(({ type, kind, object }) =>
+    type === 'delete' || object.metadata?.deletionTimestamp !== undefined ? kind : [],
+  );
 
 describe('a standby volume', () => {
   it('stays when its Node is deleted, and goes once its peer is removed', () => {
@@ -60,10 +81,20 @@ describe('a standby volume', () => {
     deepEqual(deleted({ objects: [], isMember: false }), ['PersistentVolume']);
   });
 
-  it('goes once another zone is the standby, unless it has unreplicated writes', () => {
+  it('goes once another standby has a snapshot, unless it has unreplicated writes', () => {
     deepEqual(deleted({}), []);
     deepEqual(deleted({ writers: { standby: 'c' } }), ['PersistentVolume']);
+    deepEqual(deleted({ writers: { standby: 'c' }, copied: [] }), []);
     deepEqual(deleted({ writers: { standby: 'c' }, terms: [0] }), []);
+  });
+
+  it('vacates its former node only once the new one has a snapshot', () => {
+    const vacated = (status: Partial<VolumeStatus>) =>
+      writesIn({ annotations: { [PREVIOUS_NODE]: 'two' }, status }).map(
+        ({ object }) => object.metadata?.annotations?.[VACATED_NODE],
+      );
+    const synced = { snapshot: 's', isDelta: false, isLeaseHeld: false, tookMs: 1, ageMs: 1 };
+    deepEqual([vacated({}), vacated({ synced })], [[], ['two']]);
   });
 
   it('stays in any case while the primary zone is unreachable', () => {

@@ -1,0 +1,253 @@
+// Checks a request to move claims, and chooses their machine. Pure.
+
+import { z } from 'zod';
+import { hasLevelFeature } from '../../../consensus/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import { isNodeReady } from '../../kinds/core/node-status.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import { zoneRefusal } from '../../objects/federation/claim-zones.ts';
+import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
+import { isEphemeral } from '../../objects/federation/volume-reports.ts';
+import { ownZone } from '../../objects/federation/charter.ts';
+import { quotaRefusal } from '../../objects/pod-admission/quota.ts';
+import { trialObstacle, withoutClaims } from '../../objects/scheduling/trial-placement.ts';
+import {
+  claimUsers,
+  expectedUsers,
+  relatedClaims,
+  restartObstacle,
+} from '../../objects/storage/claim-users.ts';
+import { GEO_PROVISIONER } from '../../objects/storage/geo-volumes.ts';
+import { holderPod } from '../../objects/storage/holder-pod.ts';
+import { isRestorePending } from '../../objects/storage/pending-restore.ts';
+import { REPLICATED_PROVISIONER } from '../../objects/storage/replicated-volumes.ts';
+import { storageBytes, storageClassOf } from '../../objects/storage/volume-claims.ts';
+import {
+  hasEnded,
+  isAuxiliaryClaim,
+  moveRecords,
+  type VolumeMove,
+} from '../../objects/storage/volume-moves.ts';
+import { targetClaim } from '../../zone/storage/moves/move-objects.ts';
+import { replicaCandidates } from '../../zone/storage/replicated/replica-placement.ts';
+import { machinesOf, volumeOf } from './claim-protection.ts';
+import type { ForecastFacts } from './forecast-facts.ts';
+
+type Claim = Stored<'PersistentVolumeClaim'>;
+type Sources = Pick<ForecastFacts, 'view' | 'records' | 'tryPlacement'>;
+
+const CLAIMS_LIMIT = 16;
+
+export const moveSpec = z.object({
+  claims: z
+    .array(z.string())
+    .min(1)
+    .max(CLAIMS_LIMIT)
+    .describe('Claims that their pods use together with these follow them to another machine.'),
+  node: z
+    .string()
+    .optional()
+    .describe(
+      'Default: the same machine if the class changes and fits there, otherwise another one.',
+    ),
+  storageClassName: z.string().optional().describe('Default: the class that each claim has.'),
+});
+export type MoveSpec = z.infer<typeof moveSpec>;
+
+const invalid = (why: string): Result<never> => failed(new SkeinError('invalid', why));
+
+function claimObstacle(
+  { view, records }: Sources,
+  claim: Claim,
+  className: string,
+): string | undefined {
+  const { namespace, name, deletionTimestamp } = claim.metadata;
+  const { provisioner } = view.get('StorageClass', '', className) ?? {};
+  const primary = primaryOf(records, namespace);
+  const moving = [...moveRecords.list(records, `${namespace}/`).values()].find(
+    (move) => !hasEnded(move) && move.claims.some((one) => one.name === name),
+  );
+  const lost = machinesOf(view, volumeOf(view, claim)).filter(
+    (node) => !isNodeReady(view.get('Node', '', node) ?? {}),
+  );
+  const classes = view.list('StorageClass').map(({ metadata }) => metadata.name);
+  const obstacles: readonly (readonly [boolean, string])[] = [
+    [deletionTimestamp !== undefined, 'it is being deleted'],
+    [moving !== undefined, `it is moving to ${moving?.node} already`],
+    [
+      claim.status?.phase !== 'Bound',
+      'it has no volume yet. Delete it, and create it again with the class that you want',
+    ],
+    [isRestorePending(claim), 'its data has not been restored from the backup yet'],
+    [isAuxiliaryClaim(claim), 'a move has created it. Mount it in a pod to use its data'],
+    [isEphemeral(claim), 'it ends with its pod'],
+    [claim.spec?.volumeMode === 'Block', 'it is a block device, and only files can be copied'],
+    [
+      lost.length > 0 && lost.length === machinesOf(view, volumeOf(view, claim)).length,
+      `its data is on ${lost.join(' and ')}, which is not ready`,
+    ],
+    [
+      provisioner === undefined,
+      `there is no class "${className}": name one of ${classes.join(', ')}`,
+    ],
+    [
+      replicatedClaim(primary, name) !== undefined && provisioner !== GEO_PROVISIONER,
+      `it has a standby in another zone, which needs the class geo-replicated. End the spread first: skein spread ${namespace} --over ${ownZone(records)}`,
+    ],
+    [
+      provisioner === GEO_PROVISIONER && primary !== undefined && primary.zone !== ownZone(records),
+      `the geo-replicated volumes of its namespace are in zone ${primary?.zone}. Bring them here first: skein move ${namespace} --to ${ownZone(records)}`,
+    ],
+  ];
+  return zoneRefusal(view, records, claim) ?? obstacles.find(([applies]) => applies)?.[1];
+}
+
+/** The machine on which the pods could run with new volumes, or why there is none. */
+function chooseNode(
+  sources: Sources,
+  namespace: string,
+  move: Pick<VolumeMove, 'id' | 'claims'>,
+  isUsable: (node: string) => boolean,
+): Result<string> {
+  const { view, records, tryPlacement } = sources;
+  const names = move.claims.map(({ name }) => name);
+  const claims = move.claims.map(({ name, className }): Claim => {
+    const target = targetClaim(
+      move,
+      view.get('PersistentVolumeClaim', namespace, name)!,
+      className,
+      0,
+    );
+    return { ...target, metadata: { namespace, name, uid: `${move.id}-${name}` } };
+  });
+  const users = expectedUsers(view, namespace, names).filter(
+    ({ metadata }) => metadata.deletionTimestamp === undefined,
+  );
+  const holder = holderPod({
+    name: 'new',
+    namespace,
+    claim: names[0]!,
+    companions: names.slice(1),
+    isReadOnly: false,
+    node: undefined,
+    isFirstConsumer: true,
+  });
+  const pods =
+    users.length > 0
+      ? users
+      : [{ spec: holder.spec!, metadata: { namespace, name: 'new', uid: move.id } }];
+  // The scheduler knows no node for a volume that does not wait for its pod.
+  const isImmediate = (claim: Claim): boolean =>
+    view.get('StorageClass', '', storageClassOf(claim))?.volumeBindingMode !==
+    'WaitForFirstConsumer';
+  const outcomes = tryPlacement({
+    pods: claims.some(isImmediate) ? pods.map(withoutClaims) : pods,
+    without: claimUsers(view, namespace, names).filter((pod) => !pods.includes(pod)),
+    claims,
+    isUsable,
+  });
+  const node = outcomes[0]?.node;
+  const obstacle = trialObstacle(outcomes);
+  if (obstacle !== undefined || node === undefined) return invalid(obstacle ?? '');
+  const replicated = claims.filter(
+    (claim) =>
+      view.get('StorageClass', '', storageClassOf(claim))?.provisioner === REPLICATED_PROVISIONER,
+  );
+  const bytes = replicated.reduce(
+    (sum, { spec }) => sum + storageBytes(spec?.resources?.requests),
+    0,
+  );
+  const second =
+    replicated.length === 0 ? undefined : replicaCandidates(view, records, bytes, node);
+  return second?.nodes.length === 0
+    ? invalid(
+        `no machine besides ${node} can hold a replica: ${second.others || 'there is no other machine'}`,
+      )
+    : ok(node);
+}
+
+/** The move that does what the request asks for, unless something that can be known in advance would make it fail. */
+export function planRequest(
+  sources: Sources,
+  namespace: string,
+  spec: MoveSpec,
+  id: string,
+): Result<Pick<VolumeMove, 'id' | 'claims' | 'node'>> {
+  const { view, records } = sources;
+  if (!hasLevelFeature(records, 'volume-moves'))
+    return invalid('volumes can move once all peers are upgraded: run skein upgrade finish');
+  const get = (name: string): Claim | undefined =>
+    view.get('PersistentVolumeClaim', namespace, name);
+  const asked = [...new Set(spec.claims)];
+  const absent = asked.find((name) => get(name) === undefined);
+  if (absent !== undefined)
+    return failed(
+      new SkeinError(
+        'not-found',
+        `namespace ${namespace} has no claim "${absent}": skein volumes -n ${namespace} lists them`,
+      ),
+    );
+  if (spec.node !== undefined && view.get('Node', '', spec.node) === undefined)
+    return invalid(`this zone has no machine "${spec.node}": skein get nodes lists them`);
+  const machines = (name: string): readonly string[] => machinesOf(view, volumeOf(view, get(name)));
+  const here =
+    claimUsers(view, namespace, asked).find(({ spec: one }) => one?.nodeName)?.spec?.nodeName ??
+    machines(asked[0]!)[0];
+  const isSameClass = asked.every(
+    (name) => storageClassOf(get(name)!) === (spec.storageClassName ?? storageClassOf(get(name)!)),
+  );
+  if (
+    isSameClass &&
+    (spec.node === undefined
+      ? spec.storageClassName !== undefined
+      : machines(asked[0]!).includes(spec.node))
+  )
+    return invalid(
+      `the claim ${asked[0]} has the class ${storageClassOf(get(asked[0]!)!)}${spec.node === undefined ? '' : ` and its data on ${spec.node}`} already`,
+    );
+
+  const attempt = (
+    names: readonly string[],
+    isUsable: (node: string) => boolean,
+  ): ReturnType<typeof planRequest> => {
+    const claims = names.map((name) => ({
+      name,
+      volume: get(name)!.spec?.volumeName ?? '',
+      className:
+        (asked.includes(name) ? spec.storageClassName : undefined) ?? storageClassOf(get(name)!),
+    }));
+    for (const { name, className } of claims) {
+      const object = targetClaim({ id }, get(name)!, className, 0);
+      const why =
+        claimObstacle(sources, get(name)!, className) ??
+        restartObstacle(claimUsers(view, namespace, [name])) ??
+        quotaRefusal(view, namespace, { kind: 'PersistentVolumeClaim', object })?.message;
+      if (why !== undefined) return invalid(`cannot move the claim ${name}: ${why}`);
+    }
+    const apart = names.find(
+      (name) => machines(name).length > 0 && here !== undefined && !machines(name).includes(here),
+    );
+    if (apart !== undefined)
+      return invalid(
+        `the claims ${names[0]} and ${apart} are on different machines: move them one after the other`,
+      );
+    const node = chooseNode(sources, namespace, { id, claims }, isUsable);
+    return node.ok
+      ? ok({ id, claims, node: node.value })
+      : invalid(`cannot move ${names.join(', ')}: ${node.error.message}`);
+  };
+
+  const inPlace =
+    !isSameClass && (spec.node ?? here) === here
+      ? attempt(asked, (node) => node === (here ?? node))
+      : undefined;
+  if (inPlace !== undefined && (inPlace.ok || spec.node !== undefined)) return inPlace;
+  const follows = (name: string): boolean =>
+    machines(name).length > 0 &&
+    !machines(name).includes(spec.node ?? '') &&
+    !isEphemeral(get(name)!);
+  const elsewhere = attempt(relatedClaims(view, namespace, asked, follows), (node) =>
+    spec.node === undefined ? node !== here : node === spec.node,
+  );
+  return elsewhere.ok ? elsewhere : (inPlace ?? elsewhere);
+}

@@ -1,0 +1,152 @@
+// What a volume move knows, and the steps that its phases share. Pure.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import { randomUuid } from '../../../../runtime/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
+import { prepareCreate } from '../../../kinds/write-preparation.ts';
+import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
+import { deletionOf, isEnding } from '../../../objects/finalizers.ts';
+import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
+import type { TryPlacement } from '../../../objects/scheduling/trial-placement.ts';
+import {
+  auxiliaryClaimName,
+  holderName,
+  MOVING,
+  type MoveEnd,
+  type MoveProgress,
+  type VolumeMove,
+} from '../../../objects/storage/volume-moves.ts';
+import type { Moment } from '../../duties/controller.ts';
+import { withMoveMark, type BoundPair } from './move-objects.ts';
+
+type Pod = Stored<'Pod'>;
+
+export interface MoveSources {
+  readonly view: ObjectView;
+  readonly records: StoreView;
+  readonly tryPlacement: TryPlacement;
+}
+
+export interface MoveFacts extends MoveSources, Moment {
+  readonly namespace: string;
+  readonly move: VolumeMove;
+  readonly progress: MoveProgress | undefined;
+  readonly users: readonly Pod[];
+}
+
+/** The record and the objects after a step. Without a record, the move is forgotten. */
+export interface Step {
+  readonly move: VolumeMove | undefined;
+  readonly writes?: readonly ObjectWrite[];
+}
+
+export const isScheduled = ({ spec }: Pod): boolean => (spec?.nodeName ?? '') !== '';
+
+export const holderOf = ({ view, namespace, move }: MoveFacts, end: MoveEnd): Pod | undefined =>
+  view.get('Pod', namespace, holderName(move, end));
+
+export const holdersOf = (facts: MoveFacts): readonly Pod[] =>
+  (['source', 'target'] as const).flatMap((end) => holderOf(facts, end) ?? []);
+
+/** For each claim of the move, that claim or its auxiliary one. Undefined unless all are bound. */
+export function pairsOf(
+  { view, namespace, move }: MoveFacts,
+  role?: 'new' | 'old',
+): readonly BoundPair[] | undefined {
+  const pairs = move.claims.flatMap(({ name }) => {
+    const claim = view.get(
+      'PersistentVolumeClaim',
+      namespace,
+      role ? auxiliaryClaimName(move, name, role) : name,
+    );
+    const volume = view.get('PersistentVolume', '', claim?.spec?.volumeName ?? '');
+    return claim?.status?.phase === 'Bound' && !isEnding(claim) && volume ? { claim, volume } : [];
+  });
+  return pairs.length === move.claims.length ? pairs : undefined;
+}
+
+export const enter = (
+  { move, nowMs }: MoveFacts,
+  phase: VolumeMove['phase'],
+  more?: Partial<VolumeMove>,
+): VolumeMove => ({
+  ...move,
+  phase,
+  sinceMs: nowMs,
+  problem: undefined,
+  ...more,
+});
+
+/** A holder has nothing to save, so it is killed at once. Its node still unmounts the volumes before it is gone. */
+export function holderDeletions(facts: MoveFacts): readonly ObjectWrite[] {
+  const ending = { deletionTimestamp: timestamp(facts.nowMs), deletionGracePeriodSeconds: 0 };
+  return holdersOf(facts)
+    .filter((pod) => !isEnding(pod))
+    .map((pod) =>
+      isScheduled(pod)
+        ? {
+            type: 'update',
+            kind: 'Pod',
+            object: { ...pod, metadata: { ...pod.metadata, ...ending } },
+          }
+        : podDeletion(pod, facts.nowMs),
+    );
+}
+
+export const userDeletions = (
+  { users, nowMs }: MoveFacts,
+  isMeant: (pod: Pod) => boolean,
+): readonly ObjectWrite[] =>
+  users.filter((pod) => isMeant(pod) && !isEnding(pod)).map((pod) => podDeletion(pod, nowMs));
+
+export const failure = (facts: MoveFacts, why: string): VolumeMove =>
+  enter(facts, 'failed', { problem: { why, sinceMs: facts.nowMs } });
+
+/** Before the switch: discards the copies, and lets the pods run on the old volumes. */
+export function abandon(facts: MoveFacts, why: string): Step {
+  const { view, namespace, move, nowMs } = facts;
+  const copies = move.claims.flatMap(
+    ({ name }) =>
+      view.get('PersistentVolumeClaim', namespace, auxiliaryClaimName(move, name, 'new')) ?? [],
+  );
+  const marked = move.claims
+    .flatMap(({ volume }) => view.get('PersistentVolume', '', volume) ?? [])
+    .filter(({ metadata }) => metadata.annotations?.[MOVING] !== undefined);
+  return {
+    move: failure(facts, `${why}; the data is where it was`),
+    writes: [
+      ...holderDeletions(facts),
+      ...copies.map((claim) => deletionOf('PersistentVolumeClaim', claim, nowMs)),
+      ...marked.map((volume): ObjectWrite => ({
+        type: 'update',
+        kind: 'PersistentVolume',
+        object: withMoveMark(volume, false),
+      })),
+    ],
+  };
+}
+
+/** Waits for the problem to end, or just waits if there is none. */
+export function wait(facts: MoveFacts, why: string | undefined, timeoutMs: number): Step {
+  const { move, nowMs } = facts;
+  if (why === undefined) return { move: { ...move, problem: undefined } };
+  const { sinceMs = nowMs } = move.problem ?? {};
+  return nowMs - sinceMs >= timeoutMs
+    ? abandon(facts, why)
+    : { move: { ...move, problem: { why, sinceMs } } };
+}
+
+export function create(facts: MoveFacts, objects: readonly { readonly kind?: string }[]): Step {
+  const writes: ObjectWrite[] = [];
+  for (const given of objects) {
+    const kind = given.kind === 'Pod' ? 'Pod' : 'PersistentVolumeClaim';
+    const prepared = prepareCreate(kind, given, {
+      nowMs: facts.nowMs,
+      uid: randomUuid(facts.random),
+    });
+    if (!prepared.ok) return abandon(facts, prepared.message);
+    writes.push({ type: 'create', kind, object: prepared.object });
+  }
+  return { move: facts.move, writes };
+}

@@ -1,0 +1,77 @@
+// Applies `x-skein.survive` around a deployment, and says what each volume of a project would survive.
+
+import type { VolumeReport } from '../../../actors/index.ts';
+import { protect } from '../../commands/protect.ts';
+import { adoptGoal, refuseUnless, survivalOf } from '../../protection/protect-namespace.ts';
+import type { Invocation } from '../../shell/command.ts';
+import { EXIT, refused } from '../../shell/failure.ts';
+import { unlessUnavailable, volumeReports } from '../../storage/volume-reports.ts';
+import type { Application } from '../translate/context.ts';
+import type { ProjectObjects } from './project-objects.ts';
+
+/** The project may name another context than the command line. */
+const withClientOf = (invocation: Invocation, { client }: ProjectObjects): Invocation => ({
+  ...invocation,
+  session: async () => ({ ...(await invocation.session()), client }),
+});
+
+/** Before the rollout, so that new claims get the goal's class at once. Throws if the cluster cannot meet the goal. */
+export async function prepareProtection(
+  invocation: Invocation,
+  objects: ProjectObjects,
+  { namespace, survive, claims }: Application,
+): Promise<void> {
+  if (survive === undefined) return;
+  const goal = { namespace, survive };
+  const survival = await survivalOf(objects.client, goal);
+  refuseUnless(claims.length > 0 ? survival.forNewClaims : survival.prerequisites, goal);
+  await adoptGoal(withClientOf(invocation, objects), objects.client, goal, survival);
+}
+
+const SURVIVALS: Readonly<
+  Record<NonNullable<VolumeReport['status']['protection']>['survives'], string>
+> = {
+  nothing: 'would not survive the loss of its machine',
+  machine: 'survives the loss of a machine',
+  zone: 'survives the loss of a zone',
+  storage: 'depends on its storage system',
+};
+
+/** One line for all volumes with the same protection. */
+function survivalText(namespace: string, reports: readonly VolumeReport[]): string {
+  const lines = Object.entries(SURVIVALS).flatMap(([survives, text]) => {
+    const names = reports
+      .filter(({ status }) => status.protection?.survives === survives)
+      .map(({ metadata }) => metadata.name);
+    const remedy = survives === 'nothing' ? `: see skein protect ${namespace}` : '';
+    return names.length === 0
+      ? []
+      : `${names.length === 1 ? 'Volume' : 'Each of the volumes'} ${names.join(', ')} ${text}${remedy}\n`;
+  });
+  return lines.join('');
+}
+
+/** After the rollout: converts the claims that existed before the goal, and waits until it is met. */
+export async function finishProtection(
+  invocation: Invocation,
+  objects: ProjectObjects,
+  { namespace, survive, claims }: Application,
+  timeoutMs: number,
+): Promise<void> {
+  if (survive !== undefined) {
+    if (
+      (await protect(withClientOf(invocation, objects), { namespace, survive }, timeoutMs)) ===
+      EXIT.done
+    )
+      return;
+    throw refused(`The services run, but x-skein.survive is not met.`);
+  }
+  const reports =
+    claims.length === 0
+      ? []
+      : ((await unlessUnavailable(volumeReports(objects.client, namespace))) ?? []);
+  const own = reports.filter((report) =>
+    claims.some(({ metadata }) => metadata.name === report.metadata.name),
+  );
+  invocation.terminal.out(survivalText(namespace, own));
+}

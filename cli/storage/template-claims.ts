@@ -1,0 +1,50 @@
+// A backup may have the data of a StatefulSet's claim without its object, which exists only where the pod has run.
+
+import { existsSync, readdirSync } from 'node:fs';
+import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
+import type { ApiObject } from '../client/watch.ts';
+
+function claimsOfTemplates(
+  { metadata, spec }: StatefulSet,
+  files: readonly string[],
+): readonly ApiObject[] {
+  const { namespace = '', name: set } = metadata ?? {};
+  return (spec?.volumeClaimTemplates ?? []).flatMap((template) => {
+    const prefix = `${namespace}.${template.metadata?.name}-${set}-`;
+    const labels = { ...template.metadata?.labels, ...spec?.selector.matchLabels };
+    return files
+      .filter((file) => file.startsWith(prefix) && /^\d+$/.test(file.slice(prefix.length)))
+      .map(
+        (file) =>
+          ({
+            apiVersion: 'v1',
+            kind: 'PersistentVolumeClaim',
+            metadata: {
+              ...template.metadata,
+              namespace,
+              name: file.slice(namespace.length + 1),
+              labels,
+            },
+            spec: { ...template.spec },
+          }) as ApiObject,
+      );
+  });
+}
+
+/** The objects of a backup, with each such claim before its StatefulSet. */
+export function withTemplateClaims(
+  backup: string,
+  objects: readonly ApiObject[],
+): readonly ApiObject[] {
+  const files = existsSync(`${backup}.volumes`) ? readdirSync(`${backup}.volumes`) : [];
+  const isAbsent = ({ metadata }: ApiObject): boolean =>
+    !objects.some(
+      (one) => one.kind === 'PersistentVolumeClaim' && one.metadata?.name === metadata?.name,
+    );
+  return objects.flatMap((object) => [
+    ...(object.kind === 'StatefulSet'
+      ? claimsOfTemplates(object as object, files).filter(isAbsent)
+      : []),
+    object,
+  ]);
+}

@@ -1,0 +1,45 @@
+// Reads where claims have their data, and finds the zone in which a command must reach it.
+
+import type { VolumeReport } from '../../actors/index.ts';
+import type { Client } from '../client/client.ts';
+import type { Session } from '../client/session.ts';
+import { isForbidden, isNotFound } from '../shell/failure.ts';
+
+/** The path of a namespaced resource of skein.dev; of all namespaces for ''. */
+export const skeinPath = (namespace: string, plural: string): string =>
+  `/apis/skein.dev/v1/${namespace === '' ? '' : `namespaces/${encodeURIComponent(namespace)}/`}${plural}`;
+
+export async function volumeReports(
+  client: Client,
+  namespace: string,
+): Promise<readonly VolumeReport[]> {
+  const path = skeinPath(namespace, 'volumereports');
+  return (
+    await client.json<{ readonly items: readonly VolumeReport[] }>({ path, isOfOwnZone: true })
+  ).items;
+}
+
+/** Peers of earlier releases have no such resources, and roles that were written for them do not allow any. */
+export const unlessUnavailable = <T>(request: Promise<T>): Promise<T | undefined> =>
+  request.catch((error: unknown) =>
+    isNotFound(error) || isForbidden(error) ? undefined : Promise.reject(error as Error),
+  );
+
+/** The other zone in which pods use the claim; undefined if that is this one, or unknown. */
+export async function otherZoneOf(
+  client: Client,
+  namespace: string,
+  claim: string,
+): Promise<string | undefined> {
+  const reports = await unlessUnavailable(volumeReports(client, namespace));
+  return reports?.find(({ metadata }) => metadata.name === claim)?.status.otherZone;
+}
+
+export async function clientForClaim(
+  { client, inZone }: Session,
+  namespace: string,
+  claim: string,
+): Promise<Client> {
+  const zone = await otherZoneOf(client, namespace, claim);
+  return zone === undefined ? client : inZone(zone);
+}

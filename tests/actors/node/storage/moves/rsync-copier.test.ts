@@ -1,0 +1,97 @@
+// The copier with the real rsync, between two directories.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { duplexPair, type Duplex } from 'node:stream';
+import type {
+  CopyPass,
+  CopyRequest,
+} from '../../../../../actors/node/storage/moves/file-copier.ts';
+import { rsyncCopier } from '../../../../../actors/node/storage/moves/rsync-copier.ts';
+import { unwrap, type Result } from '../../../../../runtime/index.ts';
+import { skipBecause } from '../../../../skip-because.ts';
+
+const LISTING = `find . -printf '%p %y %m %U:%G %n %l\\n' | sort; find . -type f -printf '%p %T@ ' -exec sha256sum {} ';' | sort`;
+
+describe('the rsync copier', function () {
+  let root: string;
+  let source: string;
+  let target: string;
+  const shell = (script: string, cwd = source): string =>
+    execFileSync('sh', ['-ec', script], { cwd, encoding: 'latin1' });
+  const assertEqual = (): void => assert.equal(shell(LISTING, target), shell(LISTING));
+
+  function connect(request: CopyRequest): Promise<Duplex> {
+    const [near, far] = duplexPair();
+    near.once('close', () => far.destroy());
+    void rsyncCopier.serve(source, request, far);
+    return Promise.resolve(near);
+  }
+  const pull = (pass: Pick<CopyPass, 'type'> & Partial<CopyPass>): Promise<Result<number>> =>
+    rsyncCopier.pull(target, {
+      connect,
+      onProgress: () => undefined,
+      signal: new AbortController().signal,
+      ...pass,
+    });
+
+  before(async function () {
+    skipBecause(this, 'rsync', await rsyncCopier.whyUnsupported());
+  });
+  beforeEach(() => {
+    root = mkdtempSync(join(tmpdir(), 'skein-copier-'));
+    source = join(root, 'old volume\n[x]');
+    target = join(root, 'new');
+    for (const path of [source, target]) mkdirSync(path);
+    writeFileSync(join(source, 'large'), randomBytes(4 << 20));
+  });
+  afterEach(() => rmSync(root, { recursive: true, force: true }));
+
+  it('keeps modes, times, links, holes and unusual names, and follows no link out of the volume', async () => {
+    writeFileSync(join(root, 'secret'), 'of the machine');
+    shell(`chmod 2750 .; mkdir -m 700 empty; echo a > '-a b'; echo b > "$(printf 'line\\nbreak\\377')"; ln large twin
+      ln -s ../secret out; mkfifo pipe; truncate -s 64M holes`);
+    assert.equal(unwrap(await pull({ type: 'copy' })), 4);
+    assertEqual();
+    assert.equal(shell('du -k holes', target), '0\tholes\n');
+  });
+
+  it('sends only differences, and deletes what the old volume no longer has', async () => {
+    shell('mkdir gone; echo a > gone/file; echo a > renamed');
+    unwrap(await pull({ type: 'copy' }));
+    shell('rm -r gone; mv renamed gone');
+    assert.equal(unwrap(await pull({ type: 'copy' })), 1);
+    assertEqual();
+  });
+
+  for (const changedWithinMs of [undefined, 60_000])
+    it(`finds a change that kept the size and the time, among ${changedWithinMs ? 'recent' : 'all'} files`, async () => {
+      unwrap(await pull({ type: 'copy' }));
+      shell(
+        'touch -r large ../time; echo changed | dd of=large conv=notrunc 2>&1; touch -r ../time large',
+      );
+      assert.equal(unwrap(await pull({ type: 'copy' })), 0);
+      assert.equal(unwrap(await pull({ type: 'verify', changedWithinMs })), 1);
+      assert.equal(unwrap(await pull({ type: 'verify', changedWithinMs })), 0);
+      assertEqual();
+    });
+
+  it('fails if the connection breaks, and completes the copy at the next attempt', async () => {
+    const before = readFileSync(join(source, 'large'));
+    const breaking = async (request: CopyRequest): Promise<Duplex> => {
+      const stream = await connect(request);
+      let received = 0;
+      return stream
+        .pause()
+        .on('data', ({ length }: Buffer) => (received += length) > 1 << 20 && stream.destroy());
+    };
+    assert.equal((await pull({ type: 'copy', connect: breaking })).ok, false);
+    assert.deepEqual(readFileSync(join(source, 'large')), before);
+    unwrap(await pull({ type: 'copy' }));
+    assertEqual();
+  });
+});

@@ -1,0 +1,159 @@
+// When a volume move stops pods, switches volumes, goes back, and deletes its copy.
+
+import { deepEqual } from 'node:assert/strict';
+import {
+  moveRecords,
+  progressRecords,
+  type MoveProgress,
+  type VolumeMove,
+} from '../../../../actors/objects/storage/volume-moves.ts';
+import { planMove } from '../../../../actors/zone/storage/moves/move-plan.ts';
+import { moveHolder } from '../../../../actors/zone/storage/moves/move-objects.ts';
+import { createSeededRandom } from '../../../../runtime/index.ts';
+import type { TestObject } from '../../../stored-objects.ts';
+import { recordsOf, viewOf } from '../../objects/view-of.ts';
+
+const KEY = 'shop/data';
+const OWNER = {
+  apiVersion: 'apps/v1',
+  kind: 'StatefulSet',
+  name: 'db',
+  uid: 'db',
+  controller: true,
+};
+
+const pair = (name: string, volumeName: string): readonly TestObject[] => [
+  {
+    kind: 'PersistentVolumeClaim',
+    object: {
+      metadata: { namespace: 'shop', name },
+      spec: { volumeName },
+      status: { phase: 'Bound' },
+    },
+  },
+  {
+    kind: 'PersistentVolume',
+    object: { metadata: { name: volumeName }, spec: { capacity: { storage: '1Gi' } } },
+  },
+];
+
+const NODE: TestObject = {
+  kind: 'Node',
+  object: {
+    metadata: { name: 'one' },
+    status: { conditions: [{ type: 'Ready', status: 'True' }] },
+  },
+};
+
+interface Situation extends Partial<VolumeMove> {
+  readonly phase: VolumeMove['phase'];
+  readonly state?: MoveProgress['state'];
+  readonly pod?: 'running' | 'waiting' | 'bare';
+  readonly fits?: boolean;
+  readonly nowMs?: number;
+}
+
+/** The next phase, followed by what the step deletes and by the claims that it gives a volume. */
+function step({
+  state,
+  pod = 'running',
+  fits = true,
+  nowMs = 0,
+  ...given
+}: Situation): readonly string[] {
+  const claims = [{ name: 'data', volume: 'old', className: '' }];
+  const move: VolumeMove = {
+    id: 'm',
+    claims,
+    node: 'one',
+    sinceMs: 0,
+    stopped: { atMs: 0, readyPods: 1 },
+    ...given,
+  };
+  const user = {
+    metadata: { namespace: 'shop', name: 'db-0', ownerReferences: pod === 'bare' ? [] : [OWNER] },
+    spec: {
+      ...(pod !== 'waiting' && { nodeName: 'one' }),
+      containers: [],
+      volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
+    },
+  };
+  const holders = (['source', 'target'] as const)
+    .map((end) => moveHolder('shop', move, end))
+    .map((holder): TestObject => ({
+      kind: 'Pod',
+      object: { ...holder, spec: { ...holder.spec!, nodeName: 'one' } },
+    }));
+  const view = viewOf([
+    NODE,
+    { kind: 'Pod', object: user },
+    ...(move.phase === 'starting'
+      ? [...pair('data', 'new'), ...pair('data-old-m', 'old')]
+      : [...pair('data', 'old'), ...pair('data-new-m', 'new')]),
+    ...(['switching', 'starting'].includes(move.phase) ? [] : holders),
+  ]);
+  const records = recordsOf({
+    [moveRecords.at(KEY).key]: move,
+    [progressRecords.at(KEY).key]: { id: 'm', state },
+  });
+  const { writes, also } = planMove(
+    {
+      view,
+      records,
+      tryPlacement: ({ pods }) =>
+        pods.map((one) => (fits ? { pod: one, node: 'one' } : { pod: one, why: 'no CPU' })),
+    },
+    KEY,
+    { nowMs, random: createSeededRandom(1) },
+  );
+  const put = also?.success.find((operation) => operation.type === 'put');
+  const effects = writes.flatMap(({ type, kind, object }) => {
+    const { name = '', deletionTimestamp } = object.metadata ?? {};
+    const { volumeName } =
+      (object as { readonly spec?: { readonly volumeName?: string } }).spec ?? {};
+    if (name.startsWith('skein-move-') || kind === 'PersistentVolume') return [];
+    return type === 'delete' || deletionTimestamp !== undefined
+      ? `delete ${name}`
+      : `${name} gets ${volumeName}`;
+  });
+  return [((put && moveRecords.parse(put.value)) ?? move).phase, ...effects];
+}
+
+describe('a volume move', () => {
+  it('stops pods only after the copy, and if they would start again', () => {
+    deepEqual(step({ phase: 'copying', state: 'copied' }), ['stopping', 'delete db-0']);
+    deepEqual(step({ phase: 'copying', state: 'copying' }), ['copying']);
+    deepEqual(step({ phase: 'copying', state: 'copied', pod: 'bare' }), ['copying']);
+    deepEqual(step({ phase: 'copying', state: 'copied', fits: false }), ['copying']);
+  });
+
+  it('switches only when the pods have stopped and the copy is verified', () => {
+    deepEqual(step({ phase: 'stopping', state: 'copied' }), ['stopping', 'delete db-0']);
+    deepEqual(step({ phase: 'stopping', state: 'copied', pod: 'waiting' }), ['finishing']);
+    deepEqual(step({ phase: 'finishing', state: 'copied', pod: 'waiting' }), ['finishing']);
+    deepEqual(step({ phase: 'finishing', state: 'verified', pod: 'waiting' }), ['switching']);
+  });
+
+  it('keeps the old volume in another claim', () => {
+    deepEqual(step({ phase: 'switching', state: 'verified', pod: 'waiting' }), [
+      'starting',
+      'data gets new',
+      'data-old-m gets old',
+      'delete data-new-m',
+      'delete db-0',
+    ]);
+  });
+
+  it('goes back after a minute, but never once a pod may have written', () => {
+    const late = { phase: 'starting', pod: 'waiting', nowMs: 60_000 } as const;
+    deepEqual(step(late).slice(0, 2), ['failed', 'data gets old']);
+    deepEqual(step({ ...late, nowMs: 59_000 }), ['starting']);
+    deepEqual(step({ ...late, hasWriter: true }), ['starting']);
+    deepEqual(step({ ...late, pod: 'running' }), ['starting']);
+  });
+
+  it('deletes only its copy when it is cancelled, and cannot be cancelled after the switch', () => {
+    deepEqual(step({ phase: 'copying', isCancelled: true }), ['failed', 'delete data-new-m']);
+    deepEqual(step({ phase: 'starting', isCancelled: true }), ['starting']);
+  });
+});
