@@ -80,7 +80,7 @@ export const LEVELS = [
   },
   {
     level: 4,
-    commit: '00000000',
+    commit: '27f15c23',
     brings: {
       'volume-moves': 'A claim may move to another machine or class, and its pods wait meanwhile.',
       'survival-goals':
