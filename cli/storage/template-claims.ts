@@ -14,20 +14,17 @@ function claimsOfTemplates(
     const labels = { ...template.metadata?.labels, ...spec?.selector.matchLabels };
     return files
       .filter((file) => file.startsWith(prefix) && /^\d+$/.test(file.slice(prefix.length)))
-      .map(
-        (file) =>
-          ({
-            apiVersion: 'v1',
-            kind: 'PersistentVolumeClaim',
-            metadata: {
-              ...template.metadata,
-              namespace,
-              name: file.slice(namespace.length + 1),
-              labels,
-            },
-            spec: { ...template.spec },
-          }) as ApiObject,
-      );
+      .map((file) => ({
+        apiVersion: 'v1',
+        kind: 'PersistentVolumeClaim',
+        metadata: {
+          ...template.metadata,
+          namespace,
+          name: file.slice(namespace.length + 1),
+          labels,
+        },
+        spec: { ...template.spec },
+      }));
   });
 }
 

@@ -25,13 +25,13 @@ const rowsOf = ({ workloads, claims, keepsQuorum }: Forecast): readonly Row[] =>
     : [{ subject: 'The zone', health: 'attention', text: 'has no quorum' } as const]),
   ...workloads.map((one): Row => ({
     subject: `${one.kind} ${one.namespace}/${one.name}`,
-    health: one.outcome === 'stops' ? 'attention' : 'note',
+    health: one.outcome === 'stops' ? 'attention' : 'well',
     text: outcomeText(one),
     remedy: one.outcome === 'stops' ? one.remedy : undefined,
   })),
   ...claims.map((one): Row => ({
     subject: `Claim ${one.namespace}/${one.name}`,
-    health: one.loses === 'all' ? 'attention' : 'note',
+    health: one.loses === 'all' ? 'attention' : 'well',
     text: dataLossText(one),
     remedy: one.loses === 'all' ? one.remedy : undefined,
   })),
