@@ -28,6 +28,18 @@ export const isApplicationClaim = (claim: Claim): boolean =>
   !isAuxiliaryClaim(claim) &&
   !isEphemeral(claim);
 
+/** Of a claim that only another zone has, this zone knows just the name. Skein has named those that it sets aside. */
+export function isApplicationClaimNamed(
+  view: Pick<ObjectView, 'get'>,
+  namespace: string,
+  name: string,
+): boolean {
+  const claim = view.get('PersistentVolumeClaim', namespace, name);
+  return claim === undefined
+    ? !/-(unreplicated-\d+|(old|new)-[\da-f]{6})$/.test(name)
+    : isApplicationClaim(claim);
+}
+
 export const applicationClaims = (view: ObjectView, namespace: string): readonly Claim[] =>
   view.list('PersistentVolumeClaim', namespace).filter(isApplicationClaim);
 

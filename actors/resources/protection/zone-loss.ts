@@ -15,7 +15,7 @@ import { samplePods } from '../../objects/replication/sample-pods.ts';
 import { protectCommand } from '../../objects/storage/survival-goal.ts';
 import { stoppingIn } from '../../zone/federation/distribution/stopping-workloads.ts';
 import { moveOf } from '../../zone/federation/distribution/zone-loss-forecast.ts';
-import { applicationClaims } from './claim-protection.ts';
+import { applicationClaims, isApplicationClaimNamed } from './claim-protection.ts';
 import type { ForecastFacts } from './forecast-facts.ts';
 import type { ClaimForecast, Forecast, WorkloadForecast } from './forecast.ts';
 
@@ -152,7 +152,7 @@ function claimsOf(facts: ForecastFacts, zone: string, namespace: string): readon
           status?.phase === 'Bound' ? metadata.name : [],
         )
       : [...volumeReportsOf(records, zone, namespace)].flatMap(([name, { hasVolume }]) =>
-          hasVolume ? name : [],
+          hasVolume && isApplicationClaimNamed(view, namespace, name) ? name : [],
         );
   const others = names.filter((name) => replicatedClaim(primary, name) === undefined);
   return [
