@@ -94,6 +94,24 @@ describe('the protected database of the Compose tutorial', function () {
     });
   }
 
+  /** When each state of the database's replacement was first seen, until it is ready. */
+  async function timelineSince(cutMs: number): Promise<string> {
+    const seen = new Map<string, number>();
+    await until('the database is ready on another machine', async () => {
+      const { items } = await zone.at(THIRD_PEER).json<PodList>({ path: `${SHOP}/pods` });
+      const states = items
+        .filter(({ spec }) => spec?.nodeName !== lostMachine)
+        .flatMap(({ status }) => [
+          'created',
+          ...(status?.conditions ?? []).flatMap((one) => (one.status === 'True' ? one.type : [])),
+          status?.phase ?? '',
+        ]);
+      for (const state of states) if (!seen.has(state)) seen.set(state, performance.now() - cutMs);
+      return seen.has('Ready');
+    });
+    return [...seen].map(([state, ms]) => `${state} ${(ms / 1_000).toFixed(1)} s`).join(', ');
+  }
+
   before(async function () {
     skipBecause(this, 'kernels of their own', await kernelTrouble(POSTGRESQL, RSYNC));
     emptyDatabase = createEmptyDatabase();
@@ -131,11 +149,13 @@ describe('the protected database of the Compose tutorial', function () {
     lostMachine = pods.items.find((pod) => pod.metadata?.labels?.['app'] === 'db')!.spec!.nodeName!;
     const cutMs = performance.now();
     await zone.cutPower(lostMachine);
+    const timeline = timelineSince(cutMs);
     await customer.hangUp();
     const { length } = customer.acknowledged;
     await customer.write();
     outageMs = Math.round(performance.now() - cutMs);
     console.log(`      ${length} orders, then none for ${outageMs} ms; load ${loadavg()[0]}`);
+    console.log(`      ${await timeline}`);
     await customer.hangUp();
     assert.deepEqual(await customer.lost(), []);
     databaseLog = await skein('logs -n shop deployment/db');
