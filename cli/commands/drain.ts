@@ -99,7 +99,8 @@ async function evict(invocation: Invocation, pod: ApiObject, untilMs: number): P
   terminal.out(`pod/${name} evicted\n`);
 }
 
-async function drain(invocation: Invocation, node: string, timeoutMs: number): Promise<void> {
+/** Resolves with the deadline, which is postponed by the time that volumes took to move. */
+async function drain(invocation: Invocation, node: string, deadlineMs: number): Promise<number> {
   const { args, terminal } = invocation;
   const { client, resources } = await invocation.session();
   const known = await resources();
@@ -118,11 +119,13 @@ async function drain(invocation: Invocation, node: string, timeoutMs: number): P
     });
   let going = await evictable();
   const movesVolumes = args.isSet('move-volumes') === true;
+  let untilMs = deadlineMs;
   if (movesVolumes) {
+    const startMs = performance.now();
     await moveVolumesOff(client, node, terminal);
+    untilMs += performance.now() - startMs;
     going = await evictable();
   }
-  const untilMs = performance.now() + timeoutMs;
   const claims = await localClaims(client, known, node);
   if (claims !== '') {
     terminal.err(
@@ -132,6 +135,7 @@ async function drain(invocation: Invocation, node: string, timeoutMs: number): P
   for (const pod of going) terminal.out(`evicting pod ${label(pod)}\n`);
   await Promise.all(going.map((pod) => evict(invocation, pod, untilMs)));
   terminal.out(`node/${node} drained\n`);
+  return untilMs;
 }
 
 export const drainCommand: Command = {
@@ -149,7 +153,7 @@ export const drainCommand: Command = {
     'pod-selector': { value: 'SELECTOR', help: 'only pods with these labels' },
     timeout: {
       value: 'TIME',
-      help: `how long to try evictions on each node (default: ${DEFAULT_TIMEOUT_SECONDS}s)`,
+      help: `how long to try, apart from moves (default: ${DEFAULT_TIMEOUT_SECONDS}s)`,
     },
   },
   asksPeer: true,
@@ -161,7 +165,8 @@ export const drainCommand: Command = {
     if (seconds === undefined) {
       throw wrongUsage(`--timeout ${JSON.stringify(timeout)} is not a time such as 2m.`, 'drain');
     }
-    for (const name of names) await drain(invocation, name, seconds * 1_000);
+    let untilMs = performance.now() + seconds * 1_000;
+    for (const name of names) untilMs = await drain(invocation, name, untilMs);
     return EXIT.done;
   },
 };
