@@ -41,24 +41,28 @@ async function backup(invocation: Invocation): Promise<number> {
 
   const { cluster, createdAt, revision } = await readBackupLabel(path);
   terminal.err(`${name} holds cluster ${cluster} as of ${createdAt}, revision ${revision}.\n`);
-  const claims = await boundClaims(client);
-  const isAsked = args.isSet('volumes') === true;
-  const left = isAsked
-    ? await saveClaims(
-        invocation,
-        path,
-        [...claims, ...(await remoteClaims(client, claims))],
-        passphrase,
-      )
-    : claims;
-  terminal.err(whatIsMissing(left));
-  if (given === undefined) {
-    terminal.err(
-      'Only this passphrase opens the backup. It is not stored anywhere: keep it in a safe place.\n',
-    );
-    terminal.out(`${passphrase}\n`);
+  try {
+    const claims = await boundClaims(client);
+    const isAsked = args.isSet('volumes') === true;
+    const left = isAsked
+      ? await saveClaims(
+          invocation,
+          path,
+          [...claims, ...(await remoteClaims(client, claims))],
+          passphrase,
+        )
+      : claims;
+    terminal.err(whatIsMissing(left));
+    return isAsked && left.length > 0 ? EXIT.refused : EXIT.done;
+  } finally {
+    // The file has replaced any earlier backup, so its passphrase is needed whatever fails afterwards.
+    if (given === undefined) {
+      terminal.err(
+        'Only this passphrase opens the backup. It is not stored anywhere: keep it in a safe place.\n',
+      );
+      terminal.out(`${passphrase}\n`);
+    }
   }
-  return isAsked && left.length > 0 ? EXIT.refused : EXIT.done;
 }
 
 /** The file gets its final name only when it is complete. */
