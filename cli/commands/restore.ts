@@ -160,8 +160,12 @@ async function chosenObjects({ args, terminal, session }: Invocation): Promise<{
   const named = targetArgs.length === 0 ? undefined : namedIn(await resources(), targetArgs);
   const { objectsIn } = await import('../../actors/index.ts');
   const path = resolve(terminal.directory, file);
-  const wholeNamespace = async (): Promise<readonly ApiObject[]> =>
-    withTemplateClaims(path, await objectsIn(path, passphrase, { namespace, named: undefined }));
+  const wholeNamespace = async (claims?: readonly string[]): Promise<readonly ApiObject[]> =>
+    withTemplateClaims(
+      path,
+      await objectsIn(path, passphrase, { namespace, named: undefined }),
+      claims,
+    );
   let objects =
     named === undefined
       ? await wholeNamespace()
@@ -170,7 +174,7 @@ async function chosenObjects({ args, terminal, session }: Invocation): Promise<{
   const absent =
     named?.filter((one) => one.kind === 'PersistentVolumeClaim' && !isThere(one)) ?? [];
   if (absent.length > 0) {
-    const claims = (await wholeNamespace()).filter((object) =>
+    const claims = (await wholeNamespace(absent.map(({ name }) => name))).filter((object) =>
       absent.some((one) => isNamed(object, one)),
     );
     objects = [...claims, ...objects];

@@ -7,13 +7,20 @@ import type { ApiObject } from '../client/watch.ts';
 function claimsOfTemplates(
   { metadata, spec }: StatefulSet,
   files: readonly string[],
+  named: readonly string[],
 ): readonly ApiObject[] {
   const { namespace = '', name: set } = metadata ?? {};
+  const end = (spec?.ordinals?.start ?? 0) + Math.max(1, spec?.replicas ?? 1);
   return (spec?.volumeClaimTemplates ?? []).flatMap((template) => {
     const prefix = `${namespace}.${template.metadata?.name}-${set}-`;
     const labels = { ...template.metadata?.labels, ...spec?.selector.matchLabels };
     return files
       .filter((file) => file.startsWith(prefix) && /^\d+$/.test(file.slice(prefix.length)))
+      .filter(
+        (file) =>
+          Number(file.slice(prefix.length)) < end ||
+          named.includes(file.slice(namespace.length + 1)),
+      )
       .map((file) => ({
         apiVersion: 'v1',
         kind: 'PersistentVolumeClaim',
@@ -28,10 +35,14 @@ function claimsOfTemplates(
   });
 }
 
-/** The objects of a backup, with each such claim before its StatefulSet. */
+/**
+ * The objects of a backup, with each such claim before its StatefulSet. A file beyond the replicas may be left from an
+ * earlier backup, so it counts only if its claim is `named`.
+ */
 export function withTemplateClaims(
   backup: string,
   objects: readonly ApiObject[],
+  named: readonly string[] = [],
 ): readonly ApiObject[] {
   const files = existsSync(`${backup}.volumes`) ? readdirSync(`${backup}.volumes`) : [];
   const isAbsent = ({ metadata }: ApiObject): boolean =>
@@ -40,7 +51,7 @@ export function withTemplateClaims(
     );
   return objects.flatMap((object) => [
     ...(object.kind === 'StatefulSet'
-      ? claimsOfTemplates(object as object, files).filter(isAbsent)
+      ? claimsOfTemplates(object as object, files, named).filter(isAbsent)
       : []),
     object,
   ]);
