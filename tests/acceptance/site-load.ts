@@ -6,7 +6,8 @@ import { createInterface } from 'node:readline';
 import { SITE_NAME, type Site } from './site.ts';
 
 const VISITORS = 4;
-const PAUSE_MS = 50;
+/** Each visit makes PostgreSQL start a process, so a higher rate starves the machines of CPU. */
+const PAUSE_MS = 250;
 /** Longer than the proxy's connect timeout, after which it tries another pod, and than the stalls of a busy host. */
 const TIMEOUT_MS = 20_000;
 

@@ -15,9 +15,6 @@ import { findRejectedRules } from './rejected-rules.ts';
 
 /** How often to check that the table exists, since other programs may flush the machine's whole ruleset. */
 const CHECK_INTERVAL_MS = 5_000;
-/** The content of the tables is compared at most this often, and listing them takes at most this share of the time. */
-const COMPARE_INTERVAL_MS = 30_000;
-const COMPARE_TIME_SHARE = 0.005;
 /** How many rejected rules are logged at a time. */
 const LOGGED_LIMIT = 10;
 
@@ -151,10 +148,9 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
     if (ask === undefined || isClosed || !isLoaded || isWriting || beganMs < compareAtMs) return;
     compareAtMs = Infinity;
     const found = [];
-    for (const { command, read } of all.map((table) => table.check()))
-      found.push(read(await ask(command)));
-    compareAtMs =
-      beganMs + Math.max(COMPARE_INTERVAL_MS, (clock.monotonicMs() - beganMs) / COMPARE_TIME_SHARE);
+    const checks = all.map((table) => table.check());
+    for (const { command, read } of checks) found.push(read(await ask(command)));
+    compareAtMs = beganMs + Math.max(...checks.map(({ intervalMs }) => intervalMs));
     if (transactions !== before || isWriting || found.includes(undefined)) return;
     const drifted = found.flatMap((table) => table?.drifted ?? []);
     const checksum = found.map((table) => table?.checksum).join();

@@ -9,6 +9,10 @@ export type TableSizes = ReadonlyMap<string, number>;
 /** Listing elements is slow, so only the chains of a table with more than this are compared. */
 const ELEMENTS_LIMIT = 5_000;
 
+/** The time between two listings grows with the table, which keeps them at about 0.5 % of a core. */
+const INTERVAL_MS = 30_000;
+const INTERVAL_PER_ENTRY_MS = 6;
+
 /** Prints `KIND NAME SIZE` for each chain and set, and a checksum of all but the sets that the kernel fills. */
 const SUMMARISE = [
   '/^\\t(chain|set|map) / { name = ($1 == "chain" ? "chain " : "set ") $2; size = 0; listing = 0; dynamic = 0; next }',
@@ -23,6 +27,8 @@ const SUMMARISE = [
 
 export interface TableCheck {
   readonly command: string;
+  /** When the next check is due. It does not depend on how long this one takes, which a busy machine prolongs. */
+  readonly intervalMs: number;
   /** Takes the command's output. Undefined if the table could not be listed. */
   readonly read: (
     printed: string,
@@ -34,7 +40,9 @@ export function tableCheck(at: string, sizes: TableSizes): TableCheck {
   const isSet = (name: string): boolean => name.startsWith('set ');
   const elements = [...sizes].reduce((sum, [name, size]) => sum + (isSet(name) ? size : 0), 0);
   const isTerse = elements > ELEMENTS_LIMIT;
+  const listed = [...sizes.values()].reduce((sum, size) => sum + size, isTerse ? -elements : 0);
   return {
+    intervalMs: Math.max(INTERVAL_MS, listed * INTERVAL_PER_ENTRY_MS),
     command: `nft --stateless --numeric ${isTerse ? '--terse ' : ''}list table ${at} | awk '${SUMMARISE}'`,
     read: (printed) => {
       const found = new Map(

@@ -25,6 +25,12 @@ describe('drift of an nftables table', () => {
     assert.equal(check(2).read('Error: No such file or directory'), undefined);
   });
 
+  it('is checked every 30 s, and less often only if there is much to list', () => {
+    assert.equal(check(2).intervalMs, 30_000);
+    assert.equal(check(50_000).intervalMs, 30_000);
+    assert.equal(tableCheck('ip skein', new Map([['chain pass', 50_000]])).intervalMs, 300_000);
+  });
+
   it('leaves the elements of a large table out', () => {
     assert.match(check(50_000).command, /--terse/);
     assert.deepEqual(check(50_000).read('chain pass 3\nset services 0\n')?.drifted, []);
