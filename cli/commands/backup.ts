@@ -43,17 +43,14 @@ async function backup(invocation: Invocation): Promise<number> {
   terminal.err(`${name} holds cluster ${cluster} as of ${createdAt}, revision ${revision}.\n`);
   try {
     const claims = await boundClaims(client);
-    const isAsked = args.isSet('volumes') === true;
-    const left = isAsked
-      ? await saveClaims(
-          invocation,
-          path,
-          [...claims, ...(await remoteClaims(client, claims))],
-          passphrase,
-        )
-      : claims;
-    terminal.err(whatIsMissing(left));
-    return isAsked && left.length > 0 ? EXIT.refused : EXIT.done;
+    if (args.isSet('volumes') !== true) {
+      terminal.err(whatIsMissing(claims));
+      return EXIT.done;
+    }
+    const all = [...claims, ...(await remoteClaims(client, claims))];
+    const { failed, skipped } = await saveClaims(invocation, path, all, passphrase);
+    terminal.err(whatIsMissing([...failed, ...skipped]));
+    return failed.length > 0 ? EXIT.refused : EXIT.done;
   } finally {
     // The file has replaced any earlier backup, so its passphrase is needed whatever fails afterwards.
     if (given === undefined) {

@@ -75,19 +75,26 @@ export async function remoteClaims(
   );
 }
 
-/** Returns the claims that could not be saved. Each failure is reported, and does not hold up the other claims. */
+export interface UnsavedClaims {
+  readonly failed: readonly SavedClaim[];
+  /** Their data is in another zone, which must save them. */
+  readonly skipped: readonly SavedClaim[];
+}
+
+/** Each failure is reported, and does not hold up the other claims. */
 export async function saveClaims(
   invocation: Invocation,
   backup: string,
   claims: readonly SavedClaim[],
   passphrase: string,
-): Promise<readonly SavedClaim[]> {
+): Promise<UnsavedClaims> {
   const { terminal } = invocation;
   const { lockFor, readBackupLabel } = await load();
   const label = await readBackupLabel(backup);
   const lock = await lockFor(passphrase);
   await mkdir(`${backup}.volumes`, { recursive: true, mode: 0o700 });
-  const lost: SavedClaim[] = [];
+  const failed: SavedClaim[] = [];
+  const skipped: SavedClaim[] = [];
   for (const claim of claims) {
     const what = `${claim.namespace}/${claim.name}`;
     try {
@@ -108,17 +115,18 @@ export async function saveClaims(
         terminal.err(
           `Skipped claim ${what}: ${otherZone === undefined ? 'it is a standby, and another zone has its current data' : otherZoneText(otherZone)}.\n`,
         );
+        skipped.push(claim);
         continue;
       }
       terminal.err(`Saved the data of claim ${what}, ${how}.\n`);
       await recordBackup(there!, claim, label.createdAt);
     } catch (error) {
       if (terminal.interrupted.aborted) throw error;
-      lost.push(claim);
+      failed.push(claim);
       terminal.err(`Failed to save claim ${what}: ${asFailure(error).message}\n`);
     }
   }
-  return lost;
+  return { failed, skipped };
 }
 
 /** The claim as another zone has it; undefined if it has no volume there. */

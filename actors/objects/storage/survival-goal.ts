@@ -36,7 +36,7 @@ export const wantsDefaultClass = ({ metadata, spec }: Claim): boolean =>
   metadata?.annotations?.[OLD_CLASS_ANNOTATION] === undefined;
 
 /** Why the goal's class cannot serve the claim; undefined if it can. */
-export function goalClassRefusal(goal: SurvivalGoal, claim: Claim): string | undefined {
+function goalClassRefusal(goal: SurvivalGoal, claim: Claim): string | undefined {
   if (goal === 'machine')
     return replicatedRefusal({
       ...claim,
@@ -47,6 +47,20 @@ export function goalClassRefusal(goal: SurvivalGoal, claim: Claim): string | und
     return `class "${GEO_CLASS}" serves one machine at a time, not ${shared}`;
   const source = claim.spec?.volumeMode === 'Block' ? 'a block device' : dataSourceOf(claim);
   return source && `class "${GEO_CLASS}" provides only empty file systems, not ${source}`;
+}
+
+/** Why a claim that has its data already cannot move to the goal's class; undefined if it can. */
+export function conversionRefusal(goal: SurvivalGoal, claim: Claim): string | undefined {
+  const { dataSource: _source, dataSourceRef: _reference, ...spec } = claim.spec ?? {};
+  return goalClassRefusal(goal, { ...claim, spec });
+}
+
+/** What protects the data of a claim that has no copy. */
+export function claimRemedy(claim: Claim, goal: SurvivalGoal): string {
+  const refusal = conversionRefusal(goal, claim);
+  return refusal === undefined
+    ? protectCommand(claim.metadata?.namespace ?? '', goal)
+    : `keep backups with skein backup schedule, because it cannot be converted: ${refusal}`;
 }
 
 /** The class that a claim without one gets for the goal of its namespace. The data of an ephemeral claim needs none. */

@@ -19,7 +19,7 @@ import { MOVE_LABEL } from '../../objects/storage/volume-moves.ts';
 import { evictionPolicy } from '../../objects/replication/eviction-policy.ts';
 import type { TrialOutcome } from '../../objects/scheduling/trial-placement.ts';
 import { isReplicated, nodesWithReplicas } from '../../objects/storage/replicated-volumes.ts';
-import { goalOf, protectCommand } from '../../objects/storage/survival-goal.ts';
+import { claimRemedy, goalOf } from '../../objects/storage/survival-goal.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import { endsWrites, isForManyNodes } from '../../objects/storage/volume-holders.ts';
 import { UNREACHABLE } from '../../zone/replication/node-lifecycle/node-health.ts';
@@ -90,7 +90,7 @@ function claimFate(
     (node) => node !== machine && isNodeReady(view.get('Node', '', node) ?? {}),
   );
   if (!isReplicated(volume)) {
-    const remedy = protectCommand(namespace, goalOf(view, namespace) ?? 'machine');
+    const remedy = claimRemedy(claim, goalOf(view, namespace) ?? 'machine');
     return [{ namespace, name, loses: 'all', why: `its data is only on ${machine}`, remedy }];
   }
   if (other !== undefined)

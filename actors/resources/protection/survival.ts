@@ -17,7 +17,7 @@ import {
   replicationAddress,
 } from '../../objects/storage/replicated-volumes.ts';
 import {
-  goalClassRefusal,
+  conversionRefusal,
   goalOf,
   protectCommand,
   type SurvivalGoal,
@@ -73,10 +73,7 @@ function conversionsOf(
         : isReplicated(volume) ||
           machinesOf(view, volume).length === 0 ||
           replicatedClaim(primaryOf(records, namespace), claim.metadata.name) !== undefined;
-    const { dataSource: _source, dataSourceRef: _reference, ...spec } = claim.spec ?? {};
-    return isProtected || goalClassRefusal(goal, { ...claim, spec }) !== undefined
-      ? []
-      : claim.metadata.name;
+    return isProtected || conversionRefusal(goal, claim) !== undefined ? [] : claim.metadata.name;
   });
   const groups = names.map((name) =>
     relatedClaims(view, namespace, [name], (other) => names.includes(other)).toSorted(),

@@ -12,7 +12,7 @@ import { hasGeoClass } from '../../objects/federation/writer-workloads.ts';
 import { distributionOf } from '../../objects/federation/zone-records.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { samplePods } from '../../objects/replication/sample-pods.ts';
-import { protectCommand } from '../../objects/storage/survival-goal.ts';
+import { claimRemedy, protectCommand } from '../../objects/storage/survival-goal.ts';
 import { stoppingIn } from '../../zone/federation/distribution/stopping-workloads.ts';
 import { moveOf } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import { applicationClaims, isApplicationClaimNamed } from './claim-protection.ts';
@@ -168,7 +168,7 @@ function claimsOf(facts: ForecastFacts, zone: string, namespace: string): readon
         name,
         loses: 'all',
         why: 'its data is only in that zone',
-        remedy: protectCommand(namespace, 'zone'),
+        remedy: claim ? claimRemedy(claim, 'zone') : protectCommand(namespace, 'zone'),
         isTemporary,
       };
     }),

@@ -180,7 +180,11 @@ describe('the protected database of the Compose tutorial', function () {
       spec,
     };
     await skein('apply -n shop -f -', JSON.stringify(uploads));
-    assert.equal((await claim('uploads')).spec?.storageClassName, 'replicated');
+    const { spec: assigned } = await eventually(
+      () => claim('uploads'),
+      (one) => one.spec?.storageClassName !== undefined,
+    );
+    assert.equal(assigned?.storageClassName, 'replicated');
   });
 
   // Last, because a busy host fails it, and the first failure ends the suite.

@@ -5,6 +5,8 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { isPodCompleted } from '../../../kinds/pod/pod-completion.ts';
 import { isPodActive, isPodReady } from '../../../kinds/pod/pod-status.ts';
+import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
+import { CLAIM_ZONES } from '../../../objects/federation/claim-zones.ts';
 import { unreachableZoneOf, ZONE_UNREACHABLE } from '../../../objects/federation/run-once-zones.ts';
 import type { Impact, Remedy, Subject } from '../../../objects/health/finding.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -17,6 +19,7 @@ import {
   describeRemedy,
   editRemedy,
   patchRemedy,
+  runRemedy,
   targetOf,
 } from './remedies.ts';
 import {
@@ -186,24 +189,49 @@ function evictionProblem(
   };
 }
 
+/** How to start a workload whose zone was removed. A Deployment follows its claims. */
+function restartRemedies(
+  { kind, namespace }: Subject,
+  { spec }: Workload,
+  records: Observations['records'],
+): readonly Remedy[] {
+  const claims = (spec?.template?.spec?.volumes ?? []).flatMap(
+    ({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [],
+  );
+  if (kind !== 'Deployment' || claims.length === 0)
+    return [{ text: `Delete the ${kind} and apply it again, which starts it in another zone` }];
+  const zones = `${CLAIM_ZONES}=${ownZone(records)}`;
+  const text = 'Restore its claims from a backup, or start them empty in this zone';
+  return [runRemedy(text, namespace, 'annotate', 'pvc', ...claims, '--overwrite', zones)];
+}
+
 /** The symptom of a workload that lacks pods or is stuck, if no pod explains it. */
-function shortageProblem(owner: Subject, object: Workload, count: Count): Problem | undefined {
+function shortageProblem(
+  owner: Subject,
+  object: Workload,
+  count: Count,
+  { records }: Observations,
+): Problem | undefined {
   const { conditions } = (object as Stored<'Deployment'>).status ?? {};
   const zone = findCondition(conditions, ZONE_UNREACHABLE);
   const title = countText(owner, count);
   const base = { rule: 'too-few-pods', impact: 'outage', title } as const;
   if (zone?.status === 'True') {
     const name = unreachableZoneOf(zone);
+    const sinceMs = parseTimestamp(zone.lastTransitionTime);
+    if (charterOf(records)?.zones[name] === undefined) {
+      const why = `its pods ran only in zone ${name}, which was removed`;
+      return {
+        ...base,
+        why,
+        remedies: restartRemedies(owner, object, records),
+        sinceMs,
+        afterMs: 0,
+      };
+    }
     const causes = [{ kind: 'Zone', namespace: '', name }];
     // The alert about the lost zone names this workload.
-    return {
-      ...base,
-      why: zone.message,
-      remedies: [],
-      causes,
-      sinceMs: parseTimestamp(zone.lastTransitionTime),
-      afterMs: NEVER,
-    };
+    return { ...base, why: zone.message, remedies: [], causes, sinceMs, afterMs: NEVER };
   }
   const progress = findCondition(conditions, 'Progressing');
   const remedies = [describeRemedy('See its Events', owner)];
@@ -259,7 +287,7 @@ export function workloadProblems(
       : {};
   return [
     ...explained,
-    (!explained.some(isBlocking) && shortageProblem(owner, object, count)) || [],
+    (!explained.some(isBlocking) && shortageProblem(owner, object, count, seen)) || [],
     evictionProblem(owner, pods, seen) ?? [],
   ]
     .flat()
