@@ -22,6 +22,7 @@ export const PARTS: readonly Part[] = [
     patterns: [
       '*.long',
       // Each of these features has another system test.
+      'acceptance/database',
       'acceptance/install',
       'acceptance/safety',
       'acceptance/zones',
@@ -176,7 +177,7 @@ export const PARTS: readonly Part[] = [
     suite: 'system',
     name: 'acceptance',
     jobs: 3,
-    patterns: ['acceptance/database', 'acceptance/failover', 'acceptance/compose', 'acceptance/*'],
+    patterns: ['acceptance/compose', 'acceptance/failover', 'acceptance/*'],
   },
   {
     // These need no root, but would take `npm test` over its ten minutes. Each uses one thread.

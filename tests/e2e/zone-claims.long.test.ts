@@ -1,14 +1,17 @@
-// Claims of a protected namespace, seen from a zone that does not have them: backup, deletion, restore, and a lost zone.
+// Geo-replicated claims in three zones of whole peers: backup and restore elsewhere, a lost zone, and an upgrade.
 
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { whyNoBtrfs } from '../../actors/node/storage/btrfs/btrfs-program.ts';
+import { PROGRAM } from '../program.ts';
 import { skipBecause } from '../skip-because.ts';
 import { eventually } from '../until.ts';
 import { temporaryDirectory, type Ran } from './cluster.ts';
+import { releasedProgram } from './released-build.ts';
 import { createSmallZone, insist, type SmallZone } from './small-zone.ts';
 
+const ZONES = ['a', 'b', 'c'];
 const CONTAINERS = `terminationGracePeriodSeconds: 1
       containers:
         - { name: main, image: none, command: [sleep, "9999"], volumeMounts: [{ name: data, mountPath: /data }] }`;
@@ -45,31 +48,36 @@ spec:
       ${CONTAINERS}
 `;
 
+let peers: SmallZone;
+
+const attempt = (zone: string, command: string, input?: string): Promise<Ran> =>
+  peers.skein(zone, command.split(' '), input);
+const skein = (zone: string, command: string, input?: string): Promise<Ran> =>
+  insist(() => attempt(zone, command, input));
+const inDatabase = async (zone: string, script: string): Promise<string> => {
+  const words = ['exec', '-n', 'shop', 'db-0', '--', 'sh', '-ec'];
+  return (await insist(() => peers.skein(zone, [...words, `cd $SKEIN_ROOT/data; ${script}`]))).out;
+};
+
+async function federate(program?: string): Promise<void> {
+  peers = createSmallZone();
+  if (program !== undefined) for (const zone of ZONES) peers.install(zone, program);
+  await peers.start('a', ['--zone=a']);
+  for (const zone of ['b', 'c'])
+    await peers.start(zone, [], (await skein('a', `token create --new-zone ${zone}`)).out.trim());
+  await skein('a', 'create namespace shop');
+}
+
 describe('the claims of a namespace that is protected over the zones a, b and c', function () {
   this.bail(true);
-  let peers: SmallZone;
   const { path: directory, remove } = temporaryDirectory();
   const backup = join(directory, 'backup');
   const passphrase = `--passphrase-file=${join(directory, 'passphrase')}`;
 
-  const attempt = (zone: string, command: string, input?: string): Promise<Ran> =>
-    peers.skein(zone, command.split(' '), input);
-  const skein = (zone: string, command: string, input?: string): Promise<Ran> =>
-    insist(() => attempt(zone, command, input));
-  const inDatabase = async (zone: string, script: string): Promise<string> => {
-    const words = ['exec', '-n', 'shop', 'db-0', '--', 'sh', '-ec'];
-    return (await insist(() => peers.skein(zone, [...words, `cd $SKEIN_ROOT/data; ${script}`])))
-      .out;
-  };
-
   before(async function () {
     skipBecause(this, 'Btrfs', await whyNoBtrfs());
     writeFileSync(join(directory, 'passphrase'), 'a passphrase for tests');
-    peers = createSmallZone();
-    await peers.start('a', ['--zone=a']);
-    for (const zone of ['b', 'c'])
-      await peers.start(zone, [], (await skein('a', `token create --new-zone ${zone}`)).out.trim());
-    await skein('a', 'create namespace shop');
+    await federate();
     await skein('a', 'protect shop --survive zone');
     await skein('a', 'apply -n shop -f -', DATABASE);
     await inDatabase('a', 'echo saved > file');
@@ -120,5 +128,45 @@ describe('the claims of a namespace that is protected over the zones a, b and c'
     );
     await skein('b', remedy.exec(out)![1]!);
     await skein('b', 'rollout status -n shop deployment/files');
+  });
+});
+
+describe('a geo-replicated claim in zones of release 0.3.0', function () {
+  this.bail(true);
+
+  async function upgrade(zone: string): Promise<void> {
+    await peers.stop(zone);
+    peers.install(zone, PROGRAM);
+    await peers.start(zone, ['--stop-pods']);
+  }
+
+  before(async function () {
+    skipBecause(this, 'Btrfs', await whyNoBtrfs());
+    await federate(await releasedProgram('0.3.0'));
+    await skein('a', 'spread shop');
+    const manifest = DATABASE.replace(
+      'accessModes',
+      'storageClassName: geo-replicated, accessModes',
+    );
+    await skein('a', 'apply -n shop -f -', manifest);
+    await inDatabase('a', 'echo 1 > file');
+  });
+  after(() => peers?.end());
+
+  it('moves to an upgraded zone and back, and loses nothing', async () => {
+    await upgrade('b');
+    await skein('b', 'move shop --to b');
+    assert.equal(await inDatabase('b', 'echo 2 >> file; cat file'), '1\n2\n');
+    await skein('b', 'move shop --to a');
+    assert.equal(await inDatabase('a', 'echo 3 >> file; cat file'), '1\n2\n3\n');
+  });
+
+  it('is protected only once the upgrade is finished', async () => {
+    for (const zone of ['c', 'a']) await upgrade(zone);
+    const early = await attempt('a', 'protect shop --survive zone');
+    assert.match(early.out + early.err, /skein upgrade finish/);
+    for (const zone of ZONES) await skein(zone, 'upgrade finish');
+    await skein('a', 'protect shop --survive zone');
+    assert.equal(await inDatabase('a', 'cat file'), '1\n2\n3\n');
   });
 });
