@@ -93,8 +93,8 @@ describe('a protected shop in zones of 3, 1 and 1 machines', function () {
     await startResolver(site(), 'apps.example.org', ZONES.map(ip));
     await run(
       'paris',
-      `skein create namespace shop; skein cordon paris; skein apply -n shop -f examples/orders.yaml
-      skein rollout status -n shop sts/db; skein uncordon paris; skein spread shop`,
+      `skein create namespace shop; skein spread shop; skein cordon paris
+      skein apply -n shop -f examples/orders.yaml; skein rollout status -n shop sts/db; skein uncordon paris`,
     );
     customer = await startCustomer(site());
 

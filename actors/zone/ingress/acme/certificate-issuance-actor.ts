@@ -89,7 +89,10 @@ async function checkCertificates(state: AcmeState, ctx: StepContext): Promise<nu
     state.zones.canValidateByDns,
   );
   await reportOmissions(state, all, ctx);
-  const requests = all.filter((request) => state.zones.orderedBy(request) === undefined);
+  const requests = all
+    .filter((request) => state.zones.orderedBy(request) === undefined)
+    // A name under a delegated domain may resolve only once its namespace is spread, which therefore ends the backoff.
+    .map((one) => ({ ...one, trigger: `${one.trigger} ${state.zones.isMirrored(one.namespace)}` }));
   const keys = new Set(requests.map(keyOf));
   for (const [key, { heldUntilMs }] of records) {
     if (!keys.has(key) && heldUntilMs <= nowMs) records.delete(key);
