@@ -122,7 +122,10 @@ async function drain(invocation: Invocation, node: string, deadlineMs: number): 
   let untilMs = deadlineMs;
   if (movesVolumes) {
     const startMs = performance.now();
-    await moveVolumesOff(client, node, terminal);
+    await moveVolumesOff(client, node, terminal).catch((error: unknown) => {
+      terminal.err(`The node stays cordoned. To undo that, run: skein uncordon ${node}\n`);
+      throw error;
+    });
     untilMs += performance.now() - startMs;
     going = await evictable();
   }

@@ -1,6 +1,6 @@
 // `skein protect`: makes a namespace survive the loss of a machine or of a zone, and keeps it so.
 
-import { GOAL_CLASSES, GOALS, type VolumeMoveObject } from '../../actors/index.ts';
+import { GOAL_CLASSES, GOALS, USEFUL_LIMIT_MS, type VolumeMoveObject } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { binaryBytesText } from '../output/amounts.ts';
 import { dataLossText, outcomeText } from '../output/forecast-words.ts';
@@ -74,7 +74,7 @@ async function requireNamespace(client: Client, namespace: string): Promise<void
     .catch((error: unknown) => {
       if (isNotFound(error))
         throw refused(
-          `There is no namespace ${JSON.stringify(namespace)}. Deploy first, or run: skein create namespace ${namespace}`,
+          `This zone has no namespace ${JSON.stringify(namespace)}. If another zone has it, add --zone NAME. Otherwise deploy first, or run: skein create namespace ${namespace}`,
         );
       if (!isForbidden(error)) throw error;
     });
@@ -181,6 +181,11 @@ export const protectCommand: Command = {
     if (maxDataLoss !== undefined && (survive !== 'zone' || !parseSeconds(maxDataLoss)))
       throw wrongUsage(
         `--max-data-loss ${JSON.stringify(maxDataLoss)} needs --survive zone, and a time such as 90s.`,
+        NAME,
+      );
+    if (maxDataLoss !== undefined && parseSeconds(maxDataLoss)! * 1_000 < USEFUL_LIMIT_MS)
+      throw wrongUsage(
+        `--max-data-loss ${maxDataLoss} would rule out automatic failover. It limits the upper bound of the loss, which includes the time to notice a failure: give at least ${USEFUL_LIMIT_MS / 1_000}s.`,
         NAME,
       );
     const isDryRun = args.isSet('dry-run') === true;

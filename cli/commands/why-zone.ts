@@ -1,5 +1,6 @@
 // `skein why zone/NAME`: says what the loss of a zone would stop, and what to change.
 
+import type { Forecast } from '../../actors/index.ts';
 import { formatTable } from '../output/table.ts';
 import { priceText, replicasText, type Evacuation } from './evacuate.ts';
 
@@ -58,9 +59,19 @@ function notes(
   return lines.map((line) => `${line}\n`).join('');
 }
 
-export function zoneLossText({ metadata: { name: zone }, status }: Evacuation): string {
+export function zoneLossText(
+  { metadata: { name: zone }, status }: Evacuation,
+  claims: Forecast['claims'],
+): string {
   const stops = stopRows(status);
   const moves = moveRows(status);
+  const lost = claims
+    .filter(({ loses }) => loses === 'all')
+    .map(({ namespace, name, why = '', remedy = '' }) => [
+      `claim ${namespace}/${name}`,
+      why,
+      remedy,
+    ]);
   return [
     stops.length === 0
       ? `If zone ${zone} is lost, no workload stops until it returns.\n`
@@ -68,6 +79,7 @@ export function zoneLossText({ metadata: { name: zone }, status }: Evacuation): 
     moves.length === 0
       ? ''
       : formatTable([['FAILS OVER', 'COPIES', 'TO', 'FOR THE FIRST 30 S'], ...moves]),
+    lost.length === 0 ? '' : formatTable([['LOSES ALL DATA', 'WHY', 'WHAT TO CHANGE'], ...lost]),
     notes(zone, status),
   ]
     .filter((part) => part !== '')

@@ -166,8 +166,9 @@ export const whyCommand: Command = {
     if (target.resource.plural === 'zones') {
       const path = `${EVACUATIONS}/${encodeURIComponent(target.name)}`;
       const loss = await client.json<Evacuation>({ path });
-      terminal.out(isValue ? formatValue(loss, format) : zoneLossText(loss));
-      return;
+      if (isValue) return terminal.out(formatValue(loss, format));
+      const forecast = await unlessUnavailable(fetchForecast(client, 'zone', target.name));
+      return terminal.out(zoneLossText(loss, forecast?.claims ?? []));
     }
     const name = encodeURIComponent(`${target.resource.plural}.${target.name}`);
     const query = new URLSearchParams();

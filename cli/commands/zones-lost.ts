@@ -98,7 +98,8 @@ async function confirmLoss(
       (needsRecovery
         ? 'The other voting zones have no majority, so this zone continues with its own vote.\n'
         : '') +
-      `${zone} is removed from the federation. Make sure that its machines are off: a zone that is only cut off goes on by itself.\n`,
+      `Namespaces that are not spread to this zone are unknown here. Those that only ${zone} had are lost.\n` +
+      `${zone} will be removed from the federation. Make sure that its machines are off: a zone that is only cut off goes on by itself.\n`,
   );
   if (args.isSet('yes') === true) return;
   if (!terminal.isInteractive)

@@ -57,10 +57,14 @@ export async function startCountingWriter(zone: SmallZone, asked: string): Promi
       .map((line) => line.split(' '));
   const check = async (): Promise<string> => {
     const before = lines().length;
-    const all = await eventually(
-      () => Promise.resolve(lines()),
-      ({ length }) => length > before,
-    );
+    await eventually(
+      () => Promise.resolve(lines().length),
+      (length) => length > before,
+    ).catch(async () => {
+      const { out, err } = await zone.skein(asked, ['describe', 'pod/db-0', 'statefulset/db']);
+      assert.fail(`nothing is written after number ${before}:\n${out}${err}`);
+    });
+    const all = lines();
     const repeated = all.findIndex(
       ([number], index) => index > 0 && Number(number) <= Number(all[index - 1]![0]),
     );

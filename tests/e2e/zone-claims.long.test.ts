@@ -88,6 +88,18 @@ describe('the claims of a namespace that is protected over the zones a, b and c'
     remove();
   });
 
+  it('keep their automatic failover when a user asks for too small a loss', async () => {
+    const { code, err } = await attempt('a', 'protect shop --survive zone --max-data-loss 5s');
+    assert.equal(code, 2);
+    assert.match(err, /at least 45s/);
+    assert.equal((await attempt('a', 'protect shop')).code, 0);
+  });
+
+  it('are not vouched for by the machines of a zone that lacks them', async () => {
+    const { out } = await attempt('c', 'protect shop --survive machine --dry-run');
+    assert.doesNotMatch(out, /loses no data|is empty/);
+  });
+
   it('are missing from the backup of a zone without access, which says so', async () => {
     const { err } = await skein('c', `backup ${backup} --volumes ${passphrase}`);
     assert.match(err, /Not included: .* claims: shop\/data-db-0/);
@@ -112,6 +124,10 @@ describe('the claims of a namespace that is protected over the zones a, b and c'
   it('fail over when their zone is given up, and the doctor knows how to start an unprotected one', async () => {
     await skein('a', 'apply -n shop -f -', UNPROTECTED);
     await skein('a', 'rollout status -n shop deployment/files');
+    await eventually(
+      () => attempt('b', 'why zone/a'),
+      ({ out }) => /LOSES ALL DATA.*\nclaim shop\/files .* --survive zone/.test(out),
+    );
     await peers.stop('a');
     await eventually(
       () => attempt('b', 'zones lost a --yes'),

@@ -76,9 +76,13 @@ function failoverProblem(
       : asked === 'StorageClass'
         ? view.list(asked, within)
         : []) as ObjectView['list'];
-  const own = geoWorkloads({ get: view.get, list }, namespace, primary).filter(
-    (one) => one.name === name,
-  );
+  // A claim that is applied after its workload gets the default class.
+  const get = ((asked: KindId, within: string, named: string) =>
+    view.get(asked, within, named) ??
+    (asked === 'PersistentVolumeClaim' && kind === 'Deployment'
+      ? { metadata: { namespace: within, name: named } }
+      : undefined)) as ObjectView['get'];
+  const own = geoWorkloads({ get, list }, namespace, primary).filter((one) => one.name === name);
   return own.length === 0 ? undefined : failoverObstacle(own, charterOf(records)?.voters ?? []);
 }
 

@@ -7,6 +7,7 @@ import { PLACEMENT_NAME } from '../../kinds/skein/placement.ts';
 import { isActive } from '../../kinds/skein/placement-confirmation.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { ObjectView } from '../objects.ts';
+import { protectCommand } from '../storage/survival-goal.ts';
 import { charterOf, spreadOf, type Takeover, type PrimaryRecord } from './charter.ts';
 import { isZoneLost } from './failover-records.ts';
 import { namespaceReport, reportedName, type NamespaceReport } from './namespace-reports.ts';
@@ -58,7 +59,7 @@ export const protectionKey = ({ takeover, fence: automatic, claims }: PrimaryRec
 /** The part of the bound on the data loss that passes until a standby knows that the writers are fenced. */
 export const DETECTION_MS = WRITER_LEASE_MS + 3_000;
 /** With a lower `maxDataLoss`, the usual age of a snapshot may rule out a takeover. */
-const USEFUL_LIMIT_MS = DETECTION_MS + 12_000;
+export const USEFUL_LIMIT_MS = DETECTION_MS + 12_000;
 
 export const failoverCommand = (namespace: string, zone: string): string =>
   `skein move ${namespace} --to ${zone} --failover`;
@@ -241,6 +242,20 @@ function failoverMode(
   }
   const message = `${roles}; failover is automatic if at most ${automatic.maxDataLossMs / 1_000} s of writes are lost`;
   return { status: 'True', reason: 'AutomaticFailover', message };
+}
+
+/** What to do about the obstacle of an outlook. */
+export function obstacleRemedy(namespace: string, obstacle: FailoverOutlook['obstacle']): string {
+  if (obstacle === undefined || obstacle.isTemporary)
+    return `wait, and watch it with skein move ${namespace}`;
+  const remedies: Readonly<Record<string, string>> = {
+    NoStandby: 'add a zone with Btrfs, or free space in one',
+    StandbyUnreachable: 'bring that zone back; after ten minutes, another zone becomes the standby',
+    CannotRun: 'let the pods run there; a lost machine is replaced after ten minutes',
+    CannotMove: protectCommand(namespace, 'zone'),
+    ManualFailover: `automatic failover needs one claim for each workload, three voting zones, and a --max-data-loss of at least ${USEFUL_LIMIT_MS / 1_000}s`,
+  };
+  return remedies[obstacle.reason] ?? protectCommand(namespace, 'zone');
 }
 
 /** What the loss of the primary zone would lead to now, as the zones have reported it. */

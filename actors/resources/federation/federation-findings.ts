@@ -2,6 +2,7 @@
 
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../mesh/index.ts';
+import { timestamp } from '../../kinds/meta/meta.ts';
 import { inactiveValues } from '../../kinds/skein/placement-confirmation.ts';
 import type { FederationProblem } from '../../node/health/examination.ts';
 import { charterOf } from '../../objects/federation/charter.ts';
@@ -59,7 +60,8 @@ function replicationFindings(
   }
   if (takeover?.lostSinceMs !== undefined && wallMs - takeover.fencedMs < RECENT_TAKEOVER_MS) {
     const sentence = `in namespace ${namespace}, ${takeoverText(zone, takeover)}`;
-    found.push({ ...about, check: 'takeover', severity: 'fault', sentence });
+    const remedy = `check what the lost writes mean for the application; this finding ends at ${timestamp(takeover.fencedMs + RECENT_TAKEOVER_MS)}`;
+    found.push({ ...about, check: 'takeover', severity: 'fault', sentence, remedy });
   }
   return found;
 }

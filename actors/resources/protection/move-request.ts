@@ -8,7 +8,7 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { zoneRefusal } from '../../objects/federation/claim-zones.ts';
 import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
 import { isEphemeral } from '../../objects/federation/volume-reports.ts';
-import { ownZone } from '../../objects/federation/charter.ts';
+import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import { quotaRefusal } from '../../objects/pod-admission/quota.ts';
 import { trialObstacle, withoutClaims } from '../../objects/scheduling/trial-placement.ts';
 import {
@@ -188,7 +188,11 @@ export function planRequest(
       ),
     );
   if (spec.node !== undefined && view.get('Node', '', spec.node) === undefined)
-    return invalid(`this zone has no machine "${spec.node}": skein get nodes lists them`);
+    return invalid(
+      Object.hasOwn(charterOf(records)?.zones ?? {}, spec.node)
+        ? `${spec.node} is a zone. To take geo-replicated volumes there, run skein move ${namespace} --to ${spec.node}`
+        : `this zone has no machine "${spec.node}": skein get nodes lists them`,
+    );
   const machines = (name: string): readonly string[] => machinesOf(view, volumeOf(view, get(name)));
   const here =
     claimUsers(view, namespace, asked).find(({ spec: one }) => one?.nodeName)?.spec?.nodeName ??

@@ -144,11 +144,15 @@ function zonePrerequisites(
     applicationClaims(view, namespace).length > 0 ||
     primaryOf(records, namespace) !== undefined;
   const up = voters.filter((zone) => !isZoneLost(records, zone));
+  const lost = voters.find((zone) => !up.includes(zone));
   if (hasData && up.length - 1 <= voters.length / 2)
     return [
       {
         why: `volumes fail over by the vote of three zones, and ${up.length === 1 ? 'one votes' : `${up.length} vote`}`,
-        remedy: 'add a zone, which may be a witness: skein token create --new-zone NAME --witness',
+        remedy:
+          lost === undefined || voters.length < 3
+            ? 'add a zone, which may be a witness: skein token create --new-zone NAME --witness'
+            : `bring ${lost} back. If it will not return, run skein zones lost ${lost}, and add a zone`,
       },
     ];
   if (!needsClass) return [];

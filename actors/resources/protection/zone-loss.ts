@@ -7,6 +7,7 @@ import {
   failoverCommand,
   failoverOutlook,
   movableWorkloads,
+  obstacleRemedy,
 } from '../../objects/federation/writer-status.ts';
 import { hasGeoClass } from '../../objects/federation/writer-workloads.ts';
 import { distributionOf } from '../../objects/federation/zone-records.ts';
@@ -135,7 +136,7 @@ export function standbyFate(
     name,
     loses: 'all',
     why: obstacle?.message ?? `it has not been transferred to ${to} yet`,
-    remedy: `skein move ${namespace} shows the details`,
+    remedy: obstacleRemedy(namespace, obstacle),
     isTemporary,
   };
 }

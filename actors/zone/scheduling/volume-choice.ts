@@ -69,7 +69,7 @@ const isDriver = (provisioner: string): boolean =>
 const CONFLICT = 'node(s) had volume node affinity conflict';
 const NONE_FITS = "node(s) didn't find available persistent volumes to bind";
 const NO_SPACE = 'node(s) did not have enough free storage';
-const NO_REPLICAS = 'node(s) cannot hold replicas of replicated volumes';
+const NO_REPLICAS = 'node(s) lack DRBD for replicated volumes';
 const NO_GEO = 'node(s) cannot hold geo-replicated volumes';
 const ELSEWHERE = 'node(s) cannot write to a volume while a pod on another node does';
 

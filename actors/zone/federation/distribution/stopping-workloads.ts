@@ -9,6 +9,7 @@ import {
   failoverOutlook,
   keepsMajority,
   movableWorkloads,
+  obstacleRemedy,
 } from '../../../objects/federation/writer-status.ts';
 import { failsOverAutomatically, primaryOf } from '../../../objects/federation/primary-record.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
@@ -136,10 +137,10 @@ function withStandbys(
         `skein zones lost ${zone}`,
       );
     if (obstacle?.reason === 'Replicated') return stops(manual, protectCommand(namespace, 'zone'));
-    const details = `skein move ${namespace} shows the details`;
-    if (obstacle !== undefined) return stops(obstacle.message, details, obstacle.isTemporary);
+    const remedy = obstacleRemedy(namespace, obstacle);
+    if (obstacle !== undefined) return stops(obstacle.message, remedy, obstacle.isTemporary);
     if (uncopied !== undefined)
-      return stops(`its claim ${uncopied} has not been transferred to ${to} yet`, details, true);
+      return stops(`its claim ${uncopied} has not been transferred to ${to} yet`, remedy, true);
     return keepsMajority(records, zone)
       ? []
       : stops(

@@ -14,6 +14,7 @@ import {
 import { isEphemeral } from '../../../objects/federation/volume-reports.ts';
 import { hasGeoClass } from '../../../objects/federation/writer-workloads.ts';
 import { UNREPLICATED_FROM } from '../../../objects/federation/primary-record.ts';
+import { isAuxiliaryClaim } from '../../../objects/storage/volume-moves.ts';
 import { listed, named } from './mirror-conflict.ts';
 
 type Records = Pick<StoreView, 'get' | 'range'>;
@@ -68,7 +69,7 @@ export function volumeCondition(
 ): VolumeCondition | undefined {
   const claims = view
     .list('PersistentVolumeClaim', namespace)
-    .filter((one) => !isEphemeral(one) && !isReplicationClaim(view, one));
+    .filter((one) => !isEphemeral(one) && !isAuxiliaryClaim(one) && !isReplicationClaim(view, one));
   for (const claim of claims) {
     const problem = problemOf(records, claim);
     if (problem !== undefined) return problem;
