@@ -61,8 +61,11 @@ export async function startCountingWriter(zone: SmallZone, asked: string): Promi
       () => Promise.resolve(lines().length),
       (length) => length > before,
     ).catch(async () => {
-      const { out, err } = await zone.skein(asked, ['describe', 'pod/db-0', 'statefulset/db']);
-      assert.fail(`nothing is written after number ${before}:\n${out}${err}`);
+      const commands = ['describe statefulset/db pod/db-0', 'logs db-0', 'get events'];
+      const ran = await Promise.all(commands.map((one) => zone.skein(asked, one.split(' '))));
+      assert.fail(
+        `nothing is written after line ${before}:\n${ran.map(({ out, err }) => out + err).join('')}`,
+      );
     });
     const all = lines();
     const repeated = all.findIndex(

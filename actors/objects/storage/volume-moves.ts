@@ -35,8 +35,10 @@ const moveSchema = z.object({
   ]),
   /** When the phase began. */
   sinceMs: z.number(),
-  /** When the pods were told to stop, and how many of them were ready. */
-  stopped: z.object({ atMs: z.number(), readyPods: z.number() }).optional(),
+  /** When the pods were told to stop, whether any had a node, and how many were ready. */
+  stopped: z
+    .object({ atMs: z.number(), hadPods: z.boolean().optional(), readyPods: z.number() })
+    .optional(),
   /** Set once a pod has been bound to a node with the new volumes, and may have written to them. */
   hasWriter: z.boolean().optional(),
   /** What the move waits for, or why it has failed. */

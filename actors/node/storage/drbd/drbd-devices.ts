@@ -307,8 +307,8 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
           FORMAT_TIMEOUT_MS,
         );
       case 'mount':
+        await mkdir(mount, { recursive: true });
         return inOrder(
-          () => run('mkdir', '-p', mount),
           async () => {
             const args = ['-t', 'ext4', '-o', 'errors=remount-ro', device, mount];
             const done = await runStepCommand('mount', args, FORMAT_TIMEOUT_MS);

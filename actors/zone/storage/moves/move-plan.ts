@@ -124,7 +124,11 @@ function copy(facts: MoveFacts, old: readonly BoundPair[]): Step {
   if (obstacle !== undefined) return wait(facts, obstacle, RUNNING_TIMEOUT_MS);
   return {
     move: enter(facts, 'stopping', {
-      stopped: { atMs: nowMs, readyPods: users.filter(isPodReady).length },
+      stopped: {
+        atMs: nowMs,
+        hadPods: users.some(isScheduled),
+        readyPods: users.filter(isPodReady).length,
+      },
     }),
     writes: [
       ...old.map(({ volume }): ObjectWrite => ({
@@ -197,7 +201,8 @@ function switchOver(facts: MoveFacts, old: readonly BoundPair[]): Step {
 function start(facts: MoveFacts): Step {
   const { move, users, nowMs } = facts;
   const hasWriter = move.hasWriter === true || users.some(isScheduled);
-  if (users.filter(isPodReady).length >= (move.stopped?.readyPods ?? 0))
+  const { hadPods = false, readyPods = 0 } = move.stopped ?? {};
+  if ((hasWriter || !hadPods) && users.filter(isPodReady).length >= readyPods)
     return { move: enter(facts, 'done') };
   const current = pairsOf(facts);
   const old = pairsOf(facts, 'old');

@@ -152,6 +152,15 @@ describe('a volume move', () => {
     deepEqual(step({ ...late, pod: 'running' }), ['starting']);
   });
 
+  it('waits until a pod has a node, even if none was ready before', () => {
+    const unready = {
+      phase: 'starting',
+      stopped: { atMs: 0, hadPods: true, readyPods: 0 },
+    } as const;
+    deepEqual(step({ ...unready, pod: 'waiting' }), ['starting']);
+    deepEqual(step({ ...unready, pod: 'running' }), ['done']);
+  });
+
   it('deletes only its copy when it is cancelled, and cannot be cancelled after the switch', () => {
     deepEqual(step({ phase: 'copying', isCancelled: true }), ['failed', 'delete data-new-m']);
     deepEqual(step({ phase: 'starting', isCancelled: true }), ['starting']);
