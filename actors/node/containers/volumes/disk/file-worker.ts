@@ -4,7 +4,7 @@
 // are handled by a helper process, which is abandoned if it reports no progress for too long.
 
 import { join } from 'node:path';
-import { packageProgram, SkeinError } from '../../../../../runtime/index.ts';
+import { packageProgram, SkeinError, type Result } from '../../../../../runtime/index.ts';
 import { foreignMountOf } from './remote-mount.ts';
 import { doFileTask, type FileTask } from './file-task.ts';
 import { runSystemTool } from './system-tool.ts';
@@ -33,27 +33,45 @@ export function createFileWorker(
     if (now === 0) left.delete(mount);
     else left.set(mount, now);
   };
-  return async (task) => {
-    const path = task.type === 'sub-path' ? join(task.root, task.subPath) : task.path;
-    const mount = await foreignMountOf(path, home);
-    if (mount === undefined) return doFileTask(task);
+  /** Throws if the program hangs. */
+  const runAt = async (
+    mount: string,
+    program: string,
+    args: readonly string[],
+  ): Promise<Result<string>> => {
     // Another process would only block as well.
     if (left.has(mount)) throw timeoutError(mount);
     let hasEnded = false;
     let isLeft = false;
-    const args = [packageProgram(PROGRAM), JSON.stringify(task)];
     const onExit = (): void => {
       hasEnded = true;
       if (isLeft) count(mount, -1);
     };
-    const done = await run(timeoutMs, process.execPath, args, { onExit });
-    if (done.ok) return done.value;
-    if (done.error.code !== 'timeout') throw failureIn(done.error);
+    const done = await run(timeoutMs, program, args, { onExit });
+    if (done.ok || done.error.code !== 'timeout') return done;
     if (!hasEnded) {
       isLeft = true;
       count(mount, 1);
     }
     throw timeoutError(mount);
+  };
+  /** Most claims need no change. `stat` finds that out much sooner than Node starts, which shortens a failover. */
+  const isDone = async (mount: string, task: FileTask): Promise<boolean> => {
+    if (task.type !== 'claim' || task.group !== undefined) return false;
+    const owner = await runAt(mount, 'stat', ['-c', '%u', `${task.path}/.`]);
+    return owner.ok && (task.user === undefined || Number(owner.value) === task.user.uid);
+  };
+  return async (task) => {
+    const path = task.type === 'sub-path' ? join(task.root, task.subPath) : task.path;
+    const mount = await foreignMountOf(path, home);
+    if (mount === undefined) return doFileTask(task);
+    if (await isDone(mount, task)) return '';
+    const done = await runAt(mount, process.execPath, [
+      packageProgram(PROGRAM),
+      JSON.stringify(task),
+    ]);
+    if (done.ok) return done.value;
+    throw failureIn(done.error);
   };
 }
 

@@ -201,6 +201,23 @@ describe('volume mounts', () => {
     valueOf(await mounts.unmount('a'));
   });
 
+  it('need the helper process for a claim only if its owner changes', async () => {
+    const source = join(directory, 'source');
+    mkdirSync(source);
+    const path = valueOf(await mounts.mount({ id: 'a', type: 'none', source, options: ['bind'] }));
+    const programs: string[] = [];
+    const workIn = createFileWorker(directory, HANG_MS, (timeoutMs, program, ...rest) => {
+      programs.push(program);
+      return runSystemTool(timeoutMs, program, ...rest);
+    });
+    const task = { type: 'claim', path, depth: 'all', user: { uid: 4_242, gid: 4_242 } } as const;
+    await workIn(task);
+    await workIn(task);
+    assert.equal(statSync(path).uid, 4_242);
+    assert.deepEqual(programs, ['stat', process.execPath, 'stat']);
+    valueOf(await mounts.unmount('a'));
+  });
+
   it('are accessed by a helper process, which reports errors', async () => {
     const source = join(directory, 'source');
     mkdirSync(source);
