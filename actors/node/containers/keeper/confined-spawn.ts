@@ -10,7 +10,7 @@ import type { ProcessConfig, ProcessRights } from './keeper-protocol.ts';
 /** A program of util-linux that can set what Node's spawn cannot. */
 const SETPRIV = '/usr/bin/setpriv';
 
-/** `options` must give the child its own process group. Throws like `spawn` when the program cannot be started. */
+/** Throws like `spawn` when the program cannot be started. */
 export function spawnConfined(
   args: readonly string[],
   config: Pick<ProcessConfig, 'environment' | 'group' | 'oomScoreAdjust' | 'rights'>,
@@ -35,19 +35,20 @@ export function spawnConfined(
   if (group === undefined) return scored(start);
   makeContainerCgroup(group.path, group.resources);
   // If the program reached its memory limit while the keeper is still in the cgroup, the kernel would kill the keeper.
+  // Its group must not be stopped: Linux passes the SIGSTOP, but not the SIGCONT, to a child that is being forked.
   let child: ChildProcess | undefined;
-  const startStopped = (): ChildProcess => signalGroup((child = start()), 'SIGSTOP');
+  // A child that could not be started has no pid.
+  const send = (signal: NodeJS.Signals): unknown => child?.pid && process.kill(child.pid, signal);
+  const startStopped = (): ChildProcess => {
+    child = start();
+    send('SIGSTOP');
+    return child;
+  };
   try {
     return inCgroup(group.path, () => scored(startStopped));
   } finally {
-    if (child !== undefined) signalGroup(child, 'SIGCONT');
+    send('SIGCONT');
   }
-}
-
-/** The child leads its process group, and cannot have been reaped yet. It has no pid if it could not be started. */
-function signalGroup(child: ChildProcess, signal: NodeJS.Signals): ChildProcess {
-  if (child.pid !== undefined) process.kill(-child.pid, signal);
-  return child;
 }
 
 /** The arguments for setpriv; empty when Node's spawn is enough. */

@@ -1,8 +1,10 @@
 // Confinement of pod processes: their user, their memory limit, and the reporting of out-of-memory kills.
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
+import { mock } from 'node:test';
 import { describe, it, type Context } from 'mocha';
 import type {
   ContainerConfig,
@@ -14,6 +16,7 @@ import {
   deleteCgroup,
   isUnified,
 } from '../../../../actors/node/containers/keeper/cgroup.ts';
+import { spawnConfined } from '../../../../actors/node/containers/keeper/confined-spawn.ts';
 import { createLocalPodStreams } from '../../../../actors/node/containers/streams/local-pod-streams.ts';
 import { rightsOf } from '../../../../actors/node/containers/process/process-rights.ts';
 import { needsLinux, needsRoot, skipBecause } from '../../../skip-because.ts';
@@ -188,6 +191,23 @@ describe('a confined process', function () {
     const { output } = await run(script, { resources: { memoryLimitBytes: 64 * MIB } });
     deleteCgroup(TRIAL);
     assert.equal(output, `${64 * MIB}\n0\n${isUnified() ? '1\n' : ''}`);
+  });
+
+  it('is stopped at its start without its group, in which a child that is being forked would stay stopped', async function () {
+    makeTrial(this, 64 * MIB);
+    const group = { path: `${TRIAL}/forks`, resources: {} };
+    const kill = mock.method(process, 'kill');
+    const child = spawnConfined(['true'], { environment: {}, group }, { detached: true });
+    kill.mock.restore();
+    await once(child, 'exit');
+    deleteCgroup(TRIAL);
+    assert.deepEqual(
+      kill.mock.calls.map((call) => call.arguments),
+      [
+        [child.pid, 'SIGSTOP'],
+        [child.pid, 'SIGCONT'],
+      ],
+    );
   });
 
   it('reports OOMKilled when it exceeds its memory limit, and leaves no cgroup behind', async function () {
