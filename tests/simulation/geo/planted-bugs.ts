@@ -48,7 +48,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     edit: ['writer-lease-server.js', 'newestCharters(store.view).every(', '[].every('],
     episode: 'partial return',
     breaks: 'overlap',
-    seed: 3,
+    seed: 1,
   },
   {
     rule: 'confirmed',
