@@ -29,7 +29,7 @@ import { FOURTH_PEER, startKernelZone, THIRD_PEER, type KernelZone } from './ker
 const RSYNC = { name: 'rsync', holds: '/usr/bin/rsync' };
 const FILES = ['examples/compose/compose.yaml', 'tests/e2e/kernels/compose.override.yaml'];
 const SHOP = '/api/v1/namespaces/shop';
-/** The tutorial promises this. */
+/** The target in docs/reference/benchmarks.md. */
 const OUTAGE_LIMIT_MS = 30_000;
 const ORDERS = 30;
 
@@ -187,7 +187,7 @@ describe('the protected database of the Compose tutorial', function () {
     assert.equal(assigned?.storageClassName, 'replicated');
   });
 
-  // Last, because a busy host fails it, and the first failure ends the suite.
+  // Last, because a slow or busy host fails it, and the first failure ends the suite.
   it('took orders again within 30 s of the power cut', () => {
     assert.ok(outageMs <= OUTAGE_LIMIT_MS, `orders failed for ${outageMs} ms:\n${databaseLog}`);
   });
