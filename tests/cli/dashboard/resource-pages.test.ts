@@ -151,10 +151,20 @@ describe('the pages of machines, Services, storage, Jobs and alerts', function (
       },
       { ...counts, disruptionsAllowed: 0 },
     );
+    const lost = {
+      why: 'its data is only on peer-2',
+      remedy: 'skein protect shop --survive machine',
+    };
+    cluster.told.forecast = {
+      workloads: [{ kind: 'Deployment', namespace: 'shop', name: 'web', outcome: 'continues' }],
+      claims: [{ namespace: 'shop', name: 'data-db-0', loses: 'all', ...lost }],
+      keepsQuorum: true,
+    };
     const page = await open('#/machines');
     await row(page, /^peer-1 .*ready leader 8 CPU, 16 GiB/).waitFor();
     await assertLooksRight(page, 'machines');
     await page.getByRole('link', { name: 'peer-2' }).click();
+    await row(page, /Claim shop\/data-db-0 loses all its data.* skein protect shop/).waitFor();
     await button(page, 'Drain…').click();
     await page.getByText('debug has no controller').waitFor();
     await page.getByText('shop/uploads').waitFor();

@@ -7,6 +7,7 @@ import type { ExtraResource } from '../../../actors/api/extra-resources.ts';
 import type { PodStreams } from '../../../actors/objects/containers/pod-streams.ts';
 import type { FindingObject } from '../../../actors/objects/health/finding.ts';
 import type { LeafSource } from '../../../actors/promql/leaf.ts';
+import type { Forecast } from '../../../actors/resources/protection/forecast.ts';
 import { silenceRequest } from '../../../actors/zone/health/silences.ts';
 import type { Alert } from '../../../cli/dashboard/alerts.ts';
 import type { LogEnd, LogLine } from '../../../cli/dashboard/log-search.ts';
@@ -26,6 +27,8 @@ export interface Told {
   zones: readonly ZoneObject[];
   alerts: readonly Alert[];
   silences: readonly Body[];
+  /** For the loss of any machine. */
+  forecast: Forecast;
   /** What is in the logs of all peers, and how the answer to a search ends. */
   lines: readonly LogLine[];
   end: LogEnd;
@@ -110,6 +113,7 @@ export async function startShownCluster(
     zones: [],
     alerts: [],
     silences: [],
+    forecast: { workloads: [], claims: [], keepsQuorum: true },
     lines: [],
     end: { end: true },
   };
@@ -119,6 +123,12 @@ export async function startShownCluster(
     listed('Peer', false, () => told.peers),
     listed('Zone', false, () => told.zones),
     silences(told),
+    {
+      ...listed('LossForecast', false, () => []),
+      verbs: ['get'],
+      handler: async () =>
+        ok({ body: { kind: 'LossForecast', apiVersion, status: told.forecast } }),
+    },
     {
       plural: 'logs',
       singular: 'log',
