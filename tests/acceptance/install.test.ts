@@ -193,7 +193,9 @@ describe('the installation of Skein', function () {
     const output = await bare.run('skein uninstall; skein uninstall --purge --yes');
     assert.match(output, /The packages that it installed stay.*: .*containerd/);
     const state = await bare.run(`${MACHINE_STATE}; ctr -n k8s.io images list -q`);
-    const left = state.split('\n').filter((line) => /skein|kubelet|containerd-shim|sha256:/.test(line));
+    const left = state
+      .split('\n')
+      .filter((line) => /skein|kubelet|containerd-shim|sha256:/.test(line));
     assert.deepEqual(
       left.filter((line) => !/^\/(root|usr\/bin|usr\/share)\//.test(line)),
       [],
