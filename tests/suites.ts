@@ -22,11 +22,14 @@ export const PARTS: readonly Part[] = [
     patterns: [
       '*.long',
       // Each of these features has another system test.
+      'acceptance/addresses',
       'acceptance/database',
       'acceptance/install',
       'acceptance/safety',
       'acceptance/zones',
       'e2e/geo-volumes',
+      'e2e/peer-restart',
+      'e2e/kernel-services',
       'e2e/backup',
       'e2e/belonging',
       'e2e/probe',
