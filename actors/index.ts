@@ -80,3 +80,7 @@ export type { AlertRuleObject } from './api/prometheus/rule-groups.ts';
 export { readRuleText, RULE_TEXT_LIMIT, RULES_LABEL } from './promql/rules/rule-objects.ts';
 export { RECEIVER_SECRET_TYPE } from './zone/health/receivers/namespace-receivers.ts';
 export { RULE_NAMES } from './zone/health/rule-names.ts';
+export type { LocalUpgrade } from './node/upgrade/machine-maintenance.ts';
+export { fileDigest, UPGRADE_FILE } from './node/upgrade/system-maintenance.ts';
+export type { RebootObject, RolloutObject } from './resources/upgrade/maintenance-resources.ts';
+export { forgetCrashes } from './peer/host/crash-record.ts';

@@ -17,6 +17,8 @@ export const adapters: readonly string[] = [
   'runtime/system-trust.ts',
   'runtime/process-list.ts',
   'runtime/run-program.ts',
+  // The executable and the power of the machine.
+  'actors/node/upgrade/system-maintenance.ts',
   // Keys and files of the mesh.
   'mesh/datagram/datagram-cipher.ts',
   'mesh/datagram/udp-datagram-socket.ts',

@@ -64,6 +64,7 @@ import type { OpenedParts, PeerParts } from '../resources/peer-parts.ts';
 import type { ProbeMachine } from '../resources/health/probe/probe-machine.ts';
 import type { MemoryBudget } from '../node/containers/node-status/memory-reservation.ts';
 import type { BlockDevices } from '../node/containers/volumes/block-devices.ts';
+import type { MachineMaintenance } from '../node/upgrade/machine-maintenance.ts';
 import type { FileCopier } from '../node/storage/moves/file-copier.ts';
 
 export interface PeerPorts {
@@ -133,6 +134,8 @@ export interface MachinePorts {
   readonly sinceBootMs: () => number;
   /** Whether the machine is shutting down. Absent where that cannot be known. */
   readonly isShuttingDown?: () => Promise<boolean>;
+  /** Absent in most simulations. */
+  readonly maintenance?: MachineMaintenance;
   readonly measureLoad: () => Load;
   readonly measureProcess: ExpositionOptions['measureProcess'];
   readonly createReader: (driver: ContainerDriver) => ReadMachineState;

@@ -1,5 +1,7 @@
 // `skein upgrade`: shows the progress of an upgrade and the next step. `skein upgrade finish`: raises the format level.
 
+import type { RolloutObject } from '../../actors/index.ts';
+import { unlessUnavailable } from '../storage/volume-reports.ts';
 import type { Command } from '../shell/command.ts';
 import { EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
@@ -25,7 +27,9 @@ export interface Upgrade {
   };
 }
 
-const UPGRADES_PATH = '/apis/skein.dev/v1/upgrades';
+export const UPGRADES_PATH = '/apis/skein.dev/v1/upgrades';
+export const ROLLOUTS_PATH = '/apis/skein.dev/v1/upgraderollouts';
+export const ROLLOUT_PATH = `${ROLLOUTS_PATH}/current`;
 
 /** A release need not have a new format level, so the versions are compared too. */
 function remainingPeersText({ peers }: Upgrade['status']): string | undefined {
@@ -59,6 +63,30 @@ export function upgradeText({ status }: Upgrade): string {
   return `${table}\n${levels}\n${gains}${nextStep(status)}\n`;
 }
 
+/** What is left of an upgrade by `skein upgrade apply`; empty if nothing is. */
+export function rolloutText({
+  spec: { version },
+  status: { state, message, peers },
+}: RolloutObject): string {
+  if (state === 'stopped') return `The upgrade to ${version} has stopped. ${message}.\n`;
+  const named = (wanted: string): readonly string[] =>
+    peers.filter((peer) => peer.state === wanted).map(({ name }) => name);
+  const lines = [
+    ...(state === 'running'
+      ? [
+          `The upgrade to ${version} is running: ${named('done').length} of ${peers.length} peers are done${message === undefined ? '' : `, and it waits, because ${message}`}.`,
+        ]
+      : []),
+    ...(named('off').length === 0
+      ? []
+      : [`Off, and upgraded on their return: ${named('off').join(', ')}.`]),
+    ...peers
+      .filter((peer) => peer.state === 'skipped')
+      .map(({ name, why }) => `${name} was left out, because ${why}.`),
+  ];
+  return lines.map((line) => `${line}\n`).join('');
+}
+
 function explainOldPeer(error: unknown): never {
   if (!isNotFound(error)) throw error;
   throw refused(
@@ -86,6 +114,10 @@ export const upgradeCommand: Command = {
       .catch(explainOldPeer);
     const isValue = format === 'json' || format === 'yaml';
     terminal.out(isValue ? formatValue(upgrade, format) : upgradeText(upgrade));
+    const rollout = isValue
+      ? undefined
+      : await unlessUnavailable(client.json<RolloutObject>({ path: ROLLOUT_PATH }));
+    if (rollout !== undefined) terminal.out(rolloutText(rollout));
     return EXIT.done;
   },
 };

@@ -36,7 +36,7 @@ const COMMANDS: Readonly<Record<ZoneMode, readonly string[]>> = {
     'volumes import',
   ],
   merged: ['query'],
-  own: ['get'],
+  own: ['get', 'upgrade apply'],
   each: [
     'alerts',
     'alerts rules',

@@ -93,6 +93,7 @@ export const hostFlags: FlagDefinitions = {
   },
   taint: { value: 'K[=V]:EFFECT', repeatable: true, help: 'a taint of its node' },
   witness: { help: 'only vote, store the Raft log and serve the API: no node, no pods' },
+  'no-remote-maintenance': { help: 'the cluster may neither upgrade nor reboot this machine' },
   'no-controllers': { help: 'run no scheduler and no controllers here, for tests of your own' },
   driver: {
     value: 'DRIVER',
@@ -325,6 +326,7 @@ export async function hostOptions(
     ...when('metricsBudgetBytes', budgetOf(args, 'metrics-budget')),
     ...when('isWitness', witnessOf(args)),
     ...(args.isSet('no-controllers') === true && { hasControllers: false }),
+    ...(args.isSet('no-remote-maintenance') === true && { forbidsMaintenance: true }),
     ...when('drivers', driversOf(args)),
     ...when('criSocket', args.text('cri-socket')),
     ...when('network', networkOf(args)),

@@ -76,7 +76,7 @@ export function chooseKubeconfig(flag: string | undefined, surroundings: Surroun
   if (found !== undefined) return found;
   throw new CommandFailure(
     EXIT.unreachable,
-    'No kubeconfig was found, so no peer is known. Start a peer here with `skein up`, sign in with `skein login LINK`, or specify the ' +
+    'No kubeconfig was found, so no peer is known. Create a cluster with `skein machines add HOST` or `skein up`, sign in with `skein login LINK`, or specify the ' +
       'file that a peer wrote with --kubeconfig FILE or SKEIN_KUBECONFIG.',
   );
 }

@@ -137,6 +137,7 @@ export async function install(invocation: Invocation): Promise<void> {
   // Throws for a wrong --internal-ip.
   await describeAddresses(options);
   await prepareMachine(installation, invocation);
+  if (invocation.args.isSet('prepare') === true) return;
   const flags = lastingFlags(args, terminal.directory, dataDirectory);
   const whileStopped = (): Promise<void> => removeFormerPeer(installation);
   const { ready, aside } = await changeService({ options, flags, replacesData, whileStopped });

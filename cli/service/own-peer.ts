@@ -12,6 +12,7 @@ import type { ApiList } from '../client/watch.ts';
 
 /** The join token is short-lived, because it is printed unasked and may end up in a log. */
 const TOKEN_TTL_SECONDS = 3_600;
+const READY_TIMEOUT_MS = 5_000;
 
 async function withSession<T>(
   dataDirectory: string,
@@ -43,6 +44,16 @@ export const whyInUse = (dataDirectory: string, terminal: Terminal): Promise<str
     }
     return undefined;
   }).catch((error: unknown) => `its contents cannot be checked (${asFailure(error).message})`);
+
+/** Whether the peer serves its API, and its zone has a leader. */
+export const isReady = (dataDirectory: string, terminal: Terminal): Promise<boolean> =>
+  withSession(dataDirectory, terminal, async ({ client }) => {
+    const response = await client.answer(
+      { path: '/readyz', timeoutMs: READY_TIMEOUT_MS },
+      AbortSignal.timeout(READY_TIMEOUT_MS),
+    );
+    return response.resume().statusCode === 200;
+  }).catch(() => false);
 
 export const createJoinToken = (dataDirectory: string, terminal: Terminal): Promise<string> =>
   withSession(dataDirectory, terminal, async ({ client }) => {

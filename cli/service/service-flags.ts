@@ -18,6 +18,7 @@ export const installFlags: FlagDefinitions = {
     help: 'do not ask before --restore, or before replacing a peer without data',
   },
   'open-firewall': { help: 'open the peer’s ports in ufw or firewalld without asking' },
+  prepare: { help: 'only install the packages and the container engine, as for a machine image' },
   unset: { value: 'FLAG', repeatable: true, help: 'remove a flag that the service has' },
 };
 

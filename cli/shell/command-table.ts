@@ -49,6 +49,7 @@ import { peersCommand } from '../commands/peers.ts';
 import { peersRemoveCommand } from '../commands/peers-remove.ts';
 import { imagesCommand, imagesSetCommand } from '../commands/images.ts';
 import { imagesLoadCommand, imagesUnloadCommand } from '../commands/images-load.ts';
+import { machinesCommands } from '../commands/machines.ts';
 import { moveCommand } from '../commands/move.ts';
 import { networkCommand, networkSetCommand } from '../commands/network.ts';
 import { patchCommand } from '../commands/patch.ts';
@@ -68,6 +69,7 @@ import { queryCommand } from '../commands/query.ts';
 import { topCommand } from '../commands/top.ts';
 import { joinCommand, upCommand } from '../commands/up.ts';
 import { upgradeCommand, upgradeFinishCommand } from '../commands/upgrade.ts';
+import { upgradeApplyCommands } from '../commands/upgrade-apply.ts';
 import { userInviteCommand, userListCommand, userRemoveCommand } from '../commands/user.ts';
 import { userOidcCommand } from '../commands/user-oidc.ts';
 import { versionCommand } from '../commands/version.ts';
@@ -94,6 +96,7 @@ export const commandGroups: CommandGroups = [
     [
       upCommand,
       joinCommand,
+      ...machinesCommands,
       installCommand,
       uninstallCommand,
       tokenCreateCommand,
@@ -133,6 +136,7 @@ export const commandGroups: CommandGroups = [
       imagesUnloadCommand,
       authorityRotateCommand,
       upgradeCommand,
+      ...upgradeApplyCommands,
       upgradeFinishCommand,
     ],
   ],

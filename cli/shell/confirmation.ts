@@ -1,6 +1,7 @@
-// Asks the user to confirm what cannot be undone.
+// Asks the user to confirm what cannot be undone, or for a password.
 
 import { createInterface } from 'node:readline/promises';
+import { Writable } from 'node:stream';
 import { refused } from './failure.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -18,4 +19,18 @@ export async function agrees(terminal: Terminal, question: string): Promise<bool
 /** Throws unless the answer is `yes`. */
 export async function confirm(terminal: Terminal, question: string): Promise<void> {
   if (!(await agrees(terminal, question))) throw refused('Nothing was changed.');
+}
+
+/** The terminal does not show what the user types. */
+export async function askHidden(terminal: Terminal, question: string): Promise<string> {
+  const output = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const lines = createInterface({ input: terminal.input, output, terminal: true });
+  lines.on('SIGINT', () => process.kill(process.pid, 'SIGINT'));
+  terminal.err(question);
+  try {
+    return await lines.question('', { signal: terminal.interrupted });
+  } finally {
+    lines.close();
+    terminal.err('\n');
+  }
 }

@@ -54,7 +54,7 @@ Usage:  skein COMMAND [ARGUMENTS]
 /** In the order in which a newcomer needs them. */
 const FIRST_COMMANDS = [
   'demo',
-  'install',
+  'machines add',
   'deploy',
   'apply',
   'get',

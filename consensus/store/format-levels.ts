@@ -82,6 +82,7 @@ export const LEVELS = [
     level: 4,
     commit: '27f15c23',
     brings: {
+      maintenance: 'The zone upgrades and reboots its own machines.',
       'change-history': 'The zone records who changed the objects of each namespace.',
       'volume-moves': 'A claim may move to another machine or class, and its pods wait meanwhile.',
       'survival-goals':

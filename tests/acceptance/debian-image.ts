@@ -26,7 +26,7 @@ export const NODE_PACKAGES = [
   PROXY_PACKAGE,
   ...VOLUME_PACKAGES,
 ].map(({ name }) => name);
-const INSTALLED = ['systemd-sysv', 'dbus'];
+const INSTALLED = ['systemd-sysv', 'dbus', 'openssh-server', 'sudo'];
 /** With their dependencies. `apt-get` on a test machine finds no other package. */
 const AVAILABLE = [
   'btrfs-progs',

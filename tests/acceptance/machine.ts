@@ -110,6 +110,14 @@ export function createMachine(plan: MachinePlan): Machine {
       (await tryShell(`journalctl --directory=${root}/var/log/journal -u skein -o cat`)).output,
     boot: async () => {
       running = await start(plan, root);
+      const run = running;
+      // The kernel ends the first process of a namespace with SIGHUP when it asks for a reboot.
+      void run.exited.then(async (exit) => {
+        if (running !== run || (exit as readonly unknown[])[1] !== 'SIGHUP') return;
+        running = undefined;
+        await run.stop();
+        await machine.boot();
+      });
       await plan.plugIn(running.pid);
       await eventually(
         () => machine.tryRun('systemctl is-system-running --wait'),

@@ -24,6 +24,7 @@ import {
 } from './network-layouts.ts';
 import { serve } from './serve.ts';
 import { startNetwork, type SiteNetwork } from './site-network.ts';
+import { equipWithSsh, sshFiles, WITHOUT_SSH } from './site-ssh.ts';
 import { createSiteVms, type VmNames } from './site-vms.ts';
 import type { VirtualMachine } from './virtual-machine.ts';
 import { shell, tryShell, type CommandResult } from './shell.ts';
@@ -106,6 +107,8 @@ export interface SiteOptions {
   readonly isBare?: boolean;
   /** The machines are bare, but have these packages of Debian. */
   readonly packages?: readonly string[];
+  /** The machines run sshd, and the laptop can log in to them. */
+  readonly hasSsh?: boolean;
   /** The network layout of all machines, or of each by its name. The default is `flat`. */
   readonly layout?: Layout | Readonly<Record<string, Layout>>;
   /** The ports of LoadBalancer Services that the firewall of `two-interfaces` opens to the laptop. */
@@ -121,6 +124,7 @@ export async function startSite(
     virtualMachines = {},
     isBare = false,
     packages,
+    hasSsh = false,
     layout = 'flat',
     servicePorts,
   }: SiteOptions = {},
@@ -146,6 +150,7 @@ export async function startSite(
   };
   await shell(MAKE_CERTIFICATE, onLaptop);
   writeFileSync(join(laptopHome, 'hosts'), `${siteAddress} ${SITE_NAME} ${DASHBOARD_NAME}\n`);
+  if (hasSsh) await equipWithSsh(laptopHome, image, addresses);
   const servers = createServers(network, laptopHome, debian.repository, images);
 
   const adaptSystem = async (name: string, root: string): Promise<void> => {
@@ -166,7 +171,10 @@ export async function startSite(
       image,
       adaptSystem: async (root) => {
         await adaptSystem(name, root);
-        writeFiles(root, { '/usr/local/sbin/runc': RUNC_WITHOUT_OOM_SCORE });
+        writeFiles(root, {
+          '/usr/local/sbin/runc': RUNC_WITHOUT_OOM_SCORE,
+          ...(hasSsh ? sshFiles(laptopHome) : WITHOUT_SSH),
+        });
       },
       plugIn: (pid) => network.plugIn(addresses.get(name)!, pid),
     });

@@ -46,8 +46,9 @@ export async function requestBlob(
   peer: string,
   asked: BlobRequest,
   clock: Pick<Clock, 'setTimer'>,
+  protocol: string = BLOB_PROTOCOL,
 ): Promise<Result<OpenBlob>> {
-  const opened = await mesh.openStream(peer, BLOB_PROTOCOL, asked);
+  const opened = await mesh.openStream(peer, protocol, asked);
   if (!opened.ok) return opened;
   const stream = opened.value;
   try {

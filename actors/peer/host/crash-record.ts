@@ -5,6 +5,7 @@
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { untraced, type Clock, type Processing, type Timer } from '../../../runtime/index.ts';
 import { nextRun, safeModeOf, type RunRecord, type SafeMode } from '../crash-history.ts';
+import { dataPaths } from './host-data.ts';
 
 const STABLE_AFTER_MS = 60_000;
 const TEXT_LIMIT = 400;
@@ -36,6 +37,10 @@ function attempt<T>(work: () => T): T | undefined {
 
 /** The file that says why the last run failed. `path` is that of the crash record. */
 export const errorPathOf = (path: string): string => `${path}.error`;
+
+/** Call it only while no peer runs. */
+export const forgetCrashes = (dataDirectory: string): void =>
+  rmSync(dataPaths(dataDirectory).run, { force: true });
 
 export function openCrashRecord(path: string, clock: Clock): CrashRecord {
   const tracePath = `${path}.trace`;

@@ -1,13 +1,43 @@
-// The upgrade feature: shows which format level each peer supports, and raises the zone's level.
+// The upgrade feature: rolling upgrades and reboots of machines, and the zone's format level.
 
-import type { Feature } from '../feature.ts';
+import { spawnLoop } from '../../../runtime/index.ts';
+import type { MachineMaintenance } from '../../node/upgrade/machine-maintenance.ts';
+import { ownRebootLoop, ownUpgradeLoop, serveReleases } from '../../node/upgrade/own-upgrade.ts';
 import { membersIn } from '../../resources/health/doctor-dependencies.ts';
+import { maintenanceResources } from '../../resources/upgrade/maintenance-resources.ts';
 import { upgrades } from '../../resources/upgrade/upgrade-resource.ts';
 import { levelRule } from '../../resources/upgrade/upgrade.ts';
+import { maintenanceRules, rolloutDuty } from '../../zone/upgrade/rollout-duty.ts';
+import type { Feature, RunningPeer, StartedFeature } from '../feature.ts';
+
+function startMaintenance(
+  { parts, ports: { clock, random }, authorization }: RunningPeer,
+  machine: MachineMaintenance,
+): StartedFeature {
+  const deps = { ...parts, machine, clock };
+  const { boot: id, rebootRefusal: refusal, blobs } = machine;
+  parts.mesh.setFacts({ boot: { id, ...(refusal !== undefined && { refusal }) } });
+  spawnLoop(parts.system.spawn, 'own-upgrade', ownUpgradeLoop(deps));
+  spawnLoop(parts.system.spawn, 'own-reboot', ownRebootLoop(deps));
+  return {
+    resources: maintenanceResources({
+      ...parts,
+      blobs,
+      clock,
+      random,
+      isAdministrator: authorization.mayAll,
+    }),
+    prepareStop: serveReleases(deps),
+  };
+}
 
 export const upgradeFeature: Feature = {
-  recordRules: () => [levelRule],
-  start: ({ parts }) => ({
-    resources: [upgrades({ ...parts, members: () => membersIn(parts.store) })],
-  }),
+  duties: ({ parts }) => [rolloutDuty(parts)],
+  recordRules: ({ authorization }) => [levelRule, ...maintenanceRules(authorization.mayAll)],
+  start: (peer) => {
+    const { parts, ports } = peer;
+    const started = ports.machine.maintenance && startMaintenance(peer, ports.machine.maintenance);
+    const level = upgrades({ ...parts, members: () => membersIn(parts.store) });
+    return { ...started, resources: [level, ...(started?.resources ?? [])] };
+  },
 };

@@ -1,0 +1,29 @@
+// The port through which a peer replaces its own executable, and reboots its machine.
+
+import type { Result } from '../../../runtime/index.ts';
+import type { PlannedRelease } from '../../objects/upgrade/maintenance.ts';
+import type { LoadedBlobs } from '../images/loaded-blobs.ts';
+
+/** The last upgrade of this machine, as its supervisor has recorded it. */
+export interface LocalUpgrade {
+  readonly id: string;
+  readonly state: 'installing' | 'done' | 'failed';
+  readonly why?: string | undefined;
+}
+
+export interface MachineMaintenance {
+  /** Why the zone may not reboot this machine. */
+  readonly rebootRefusal: string | undefined;
+  /** Why the zone may not replace the executable. */
+  readonly upgradeRefusal: string | undefined;
+  readonly architecture: string;
+  /** Differs after each boot. */
+  readonly boot: string;
+  readonly blobs: Omit<LoadedBlobs, 'sentBy'>;
+  /** The executable that runs, and when it was installed. */
+  readonly executable: () => Promise<{ readonly digest: string; readonly installedAtMs: number }>;
+  readonly lastUpgrade: () => Promise<LocalUpgrade | undefined>;
+  /** Verifies the executable in the blob, and starts a supervisor that installs it and outlives this peer. */
+  readonly install: (id: string, release: PlannedRelease) => Promise<Result<unknown>>;
+  readonly reboot: () => Promise<Result<unknown>>;
+}

@@ -1,0 +1,279 @@
+// The API resources of maintenance: the upload of a release, the rolling upgrade, and reboots.
+
+import { z } from 'zod';
+import { hasLevelFeature } from '../../../consensus/index.ts';
+import { randomHex, type Clock, type Random } from '../../../runtime/index.ts';
+import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import type { User } from '../../api/request/api-request.ts';
+import type { MachineMaintenance } from '../../node/upgrade/machine-maintenance.ts';
+import {
+  bootOf,
+  planRecord,
+  rebootRecord,
+  REBOOTS,
+  ROLLOUTS,
+  rolloutSpec,
+  type RolloutPlan,
+  type UpgradeReport,
+} from '../../objects/upgrade/maintenance.ts';
+import {
+  maintainedPeers,
+  progressOf,
+  type RolloutSources,
+} from '../../zone/upgrade/rollout-duty.ts';
+import {
+  inTurn,
+  isFinished,
+  quorumObstacle,
+  waitingPeers,
+} from '../../zone/upgrade/rollout-steps.ts';
+import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
+import { parseSpec, writeRecords } from '../zone-settings.ts';
+
+const CURRENT = 'current';
+/** Several times the size of a release. */
+const BLOB_LIMIT_BYTES = 512 << 20;
+
+export interface MaintenanceDependencies extends RolloutSources {
+  readonly blobs: MachineMaintenance['blobs'];
+  readonly isAdministrator: (user: User) => boolean;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** An object of kind UpgradeRollout in skein.dev/v1. */
+export interface RolloutObject {
+  readonly spec: { readonly version: string };
+  readonly status: {
+    readonly id: string;
+    readonly by: string;
+    /** `done` also while machines that are off have yet to catch up. */
+    readonly state: 'running' | 'done' | 'stopped';
+    /** Why it has stopped, or what it waits for. */
+    readonly message?: string | undefined;
+    readonly peers: readonly {
+      readonly name: string;
+      readonly state: UpgradeReport['state'] | 'off';
+      readonly why?: string | undefined;
+    }[];
+  };
+}
+
+/** An object of kind Reboot in skein.dev/v1. */
+export interface RebootObject {
+  readonly metadata: { readonly name: string };
+  readonly status: {
+    readonly isAlive: boolean;
+    /** Changes with each boot. */
+    readonly boot?: string | undefined;
+    /** Why the machine may not be rebooted now. */
+    readonly obstacle?: string | undefined;
+  };
+}
+
+/** Undefined if the user may start maintenance. */
+function refusalFor({ store, isAdministrator }: MaintenanceDependencies, { user }: ExtraRequest) {
+  if (!isAdministrator(user))
+    return refuse(
+      'forbidden',
+      `only a cluster administrator may upgrade or reboot machines, and ${user.name} is none`,
+    );
+  return hasLevelFeature(store.view, 'maintenance')
+    ? undefined
+    : refuse(
+        'invalid',
+        'peers of an earlier release cannot upgrade or reboot themselves: upgrade them over SSH, and run `skein upgrade finish`',
+      );
+}
+
+const chunkSpec = z.strictObject({
+  blob: rolloutSpec.shape.releases.element.shape.blob,
+  offset: z.int().min(0).max(BLOB_LIMIT_BYTES).optional(),
+  data: z.string().optional(),
+  isLast: z.boolean().optional(),
+});
+
+const uploads = (deps: MaintenanceDependencies): ExtraResource => ({
+  plural: 'releaseuploads',
+  singular: 'releaseupload',
+  kind: 'ReleaseUpload',
+  description:
+    'Appends `spec.data`, in base64, to the compressed executable that this peer stores under the hash `spec.blob`. Without data it only says how much has arrived. See `skein upgrade apply`.',
+  spec: chunkSpec,
+  verbs: ['create'],
+  handler: async (request) => {
+    const spec = parseSpec(chunkSpec, request);
+    const refusal = refusalFor(deps, request);
+    if (refusal !== undefined) return refusal;
+    if (!spec.ok) return spec;
+    const { blobs } = deps;
+    const { blob, offset = 0, data, isLast = false } = spec.value;
+    const added =
+      data === undefined ? undefined : await blobs.add(blob, offset, Buffer.from(data, 'base64'));
+    if (added?.ok === false) return added;
+    const finished = isLast ? await blobs.finish(blob) : undefined;
+    if (finished?.ok === false) return finished;
+    const size = await blobs.size(blob);
+    const status = {
+      isComplete: size !== undefined,
+      receivedBytes: size ?? (await blobs.begun(blob)),
+    };
+    return reply({ kind: 'ReleaseUpload', apiVersion, metadata: {}, status });
+  },
+});
+
+function rolloutOf(deps: MaintenanceDependencies, plan: RolloutPlan): RolloutObject {
+  const { id, by, version, releases, startedAtMs } = plan;
+  const { batch, stopped } = progressOf(deps, plan);
+  const peers = maintainedPeers(deps, plan);
+  const [next] = waitingPeers(peers);
+  const isBusy = batch.length > 0 || peers.some((peer) => peer.isAlive && !isFinished(peer));
+  const object = {
+    kind: 'UpgradeRollout',
+    apiVersion,
+    metadata: { name: CURRENT, creationTimestamp: timeText(startedAtMs) },
+    spec: { version, releases },
+    status: {
+      id,
+      by,
+      state: stopped !== undefined ? 'stopped' : isBusy ? 'running' : 'done',
+      message:
+        stopped ??
+        (batch.length === 0 && next !== undefined ? quorumObstacle(next, peers) : undefined),
+      peers: inTurn(peers).map(({ id: peer, name, isAlive, report }) => ({
+        name,
+        state:
+          isAlive || report?.state === 'done'
+            ? (report?.state ?? 'waiting')
+            : batch.includes(peer)
+              ? 'installing'
+              : 'off',
+        why: report?.why,
+      })),
+    },
+  } as const;
+  return object;
+}
+
+async function startRollout(deps: MaintenanceDependencies, request: ExtraRequest) {
+  const { store, mesh, blobs, clock, random } = deps;
+  const spec = parseSpec(rolloutSpec, request);
+  if (!spec.ok) return spec;
+  const before = planRecord.read(store.view);
+  const earlier = before && rolloutOf(deps, before);
+  if (before !== undefined && earlier?.status.state === 'running') {
+    const digestsOf = ({ releases }: typeof spec.value): string =>
+      releases
+        .map(({ digest }) => digest)
+        .toSorted()
+        .join();
+    if (digestsOf(before) === digestsOf(spec.value)) return reply(earlier);
+    return refuse(
+      'conflict',
+      `the upgrade to ${before.version} is still running: wait for it, or run \`skein upgrade cancel\``,
+    );
+  }
+  for (const { blob } of spec.value.releases)
+    if ((await blobs.size(blob)) === undefined)
+      return refuse('invalid', `this peer does not have ${blob}: upload it first`);
+  const plan = {
+    ...spec.value,
+    id: randomHex(random, 8),
+    by: request.user.name,
+    startedAtMs: clock.wallMs(),
+    holder: mesh.self,
+  };
+  const written = await writeRecords(store, [planRecord.put(plan)], request.behalf, 'the upgrade');
+  return written.ok ? reply(rolloutOf(deps, plan)) : written;
+}
+
+const rollouts = (deps: MaintenanceDependencies): ExtraResource => ({
+  plural: ROLLOUTS,
+  singular: 'upgraderollout',
+  kind: 'UpgradeRollout',
+  description: `The rolling upgrade of the zone's peers, whose only name is \`${CURRENT}\`. Its blobs must have been uploaded to the peer that creates it. A delete cancels it, and peers that are installing finish.`,
+  spec: rolloutSpec,
+  verbs: ['get', 'create', 'delete'],
+  handler: async (request) => {
+    const refusal = request.verb === 'get' ? undefined : refusalFor(deps, request);
+    if (refusal !== undefined) return refusal;
+    if (request.verb === 'create') return startRollout(deps, request);
+    const plan = planRecord.read(deps.store.view);
+    if (plan === undefined || request.name !== CURRENT)
+      return refuse('not-found', 'no upgrade has been started with `skein upgrade apply`');
+    const object = rolloutOf(deps, plan);
+    if (request.verb === 'get') return reply(object);
+    const written = await writeRecords(
+      deps.store,
+      [{ type: 'delete', key: planRecord.key }],
+      request.behalf,
+      'the upgrade',
+    );
+    return written.ok ? reply(object) : written;
+  },
+});
+
+/** In the order in which they are best rebooted. */
+function rebootObjects(
+  deps: MaintenanceDependencies,
+): readonly (RebootObject & { readonly id: string })[] {
+  const { store, mesh } = deps;
+  const last = rebootRecord.read(store.view);
+  const isRebooting = (id: string): boolean =>
+    last?.peer === id && bootOf(mesh.member(id))?.id === last.boot;
+  const peers = maintainedPeers(deps).map((peer) => ({
+    ...peer,
+    isAlive: peer.isAlive && !isRebooting(peer.id),
+  }));
+  const plan = planRecord.read(store.view);
+  const isUpgrading = plan !== undefined && rolloutOf(deps, plan).status.state === 'running';
+  return inTurn(peers).map((peer) => {
+    const { id, name, isAlive } = peer;
+    const boot = bootOf(mesh.member(id));
+    const obstacle = !isAlive
+      ? 'it is unreachable, or is rebooting'
+      : isUpgrading
+        ? 'an upgrade is running'
+        : boot === undefined
+          ? 'its peer cannot reboot it'
+          : (boot.refusal ?? quorumObstacle(peer, peers));
+    return { id, metadata: { name }, status: { isAlive, boot: boot?.id, obstacle } };
+  });
+}
+
+const reboots = (deps: MaintenanceDependencies): ExtraResource => ({
+  plural: REBOOTS,
+  singular: 'reboot',
+  kind: 'Reboot',
+  description:
+    'A list says for each peer whether its machine may be rebooted now. A create reboots the machine `metadata.name` at once, unless the zone would lose its quorum. `skein machines reboot` also moves the pods first.',
+  verbs: ['list', 'create'],
+  handler: async (request) => {
+    const refusal = refusalFor(deps, request);
+    if (refusal !== undefined) return refusal;
+    const all = rebootObjects(deps);
+    const shown = ({ metadata, status }: RebootObject): object => ({
+      kind: 'Reboot',
+      apiVersion,
+      metadata,
+      status,
+    });
+    if (request.verb === 'list')
+      return reply({ kind: 'RebootList', apiVersion, metadata: {}, items: all.map(shown) });
+    const { name } = Object(request.body['metadata']) as { readonly name?: unknown };
+    const found = all.find(({ metadata }) => metadata.name === name);
+    if (found === undefined) return refuse('not-found', `no peer is named ${JSON.stringify(name)}`);
+    const { obstacle, boot } = found.status;
+    if (obstacle !== undefined)
+      return refuse('conflict', `${found.metadata.name} cannot be rebooted: ${obstacle}`);
+    const put = rebootRecord.put({ peer: found.id, boot: boot!, by: request.user.name });
+    const written = await writeRecords(deps.store, [put], request.behalf, 'the reboot');
+    return written.ok ? reply(shown(found)) : written;
+  },
+});
+
+export const maintenanceResources = (deps: MaintenanceDependencies): readonly ExtraResource[] => [
+  uploads(deps),
+  rollouts(deps),
+  reboots(deps),
+];

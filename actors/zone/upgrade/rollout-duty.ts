@@ -1,0 +1,123 @@
+// The duty that gives peers their turns in a rolling upgrade, and the rules for who may write the records of maintenance.
+
+import type { Store } from '../../../consensus/index.ts';
+import type { Mesh } from '../../../mesh/index.ts';
+import type { LoopDefinition } from '../../../runtime/index.ts';
+import type { Requester } from '../../kinds/kind-definition.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import type { RecordRule } from '../../objects/store/proposed-writes.ts';
+import {
+  planRecord,
+  progressRecord,
+  rebootRecord,
+  REBOOTS,
+  reportOf,
+  ROLLOUTS,
+  type RolloutPlan,
+  type RolloutProgress,
+} from '../../objects/upgrade/maintenance.ts';
+import { lockCompare, loopWork, type DutyDefinition, type DutyLock } from '../duties/duty.ts';
+import { storedPeers } from '../pki/records.ts';
+import { nextProgress, TURN_TIMEOUT_MS, type MaintainedPeer } from './rollout-steps.ts';
+
+const DUTY = 'upgrade-rollout';
+const SETTLE_MS = 500;
+const RETRY_MS = 2_000;
+
+export interface RolloutSources {
+  readonly store: Pick<Store, 'view' | 'status' | 'transact' | 'watch'>;
+  readonly mesh: Pick<Mesh, 'self' | 'member' | 'onMember'>;
+}
+
+export function maintainedPeers(
+  { store, mesh }: RolloutSources,
+  plan?: RolloutPlan,
+): readonly MaintainedPeer[] {
+  const { leader, voters } = store.status();
+  return storedPeers(store.view)
+    .filter(({ endedAtMs }) => endedAtMs === undefined)
+    .map(({ peer: id, name }) => {
+      const member = mesh.member(id);
+      // A peer that has announced its restart still counts as alive in gossip.
+      const isAlive = member?.status === 'alive' && member.facts.returnsWithinMs === undefined;
+      const role = id === leader ? 'leader' : voters.includes(id) ? 'voter' : 'other';
+      return { id, name, isAlive, role, report: plan && reportOf(member, plan) };
+    });
+}
+
+export function progressOf(
+  { store }: Pick<RolloutSources, 'store'>,
+  { id, startedAtMs }: RolloutPlan,
+): RolloutProgress {
+  const stored = progressRecord.read(store.view);
+  return stored?.id === id ? stored : { id, batch: [], sinceMs: startedAtMs, width: 0 };
+}
+
+const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition => ({
+  watch: ({ debounce }) => [
+    planRecord.watch(sources.store, () => debounce(SETTLE_MS)),
+    sources.mesh.onMember((event) => {
+      const matters =
+        event.type === 'status' ||
+        event.keys.includes('upgrade') ||
+        event.keys.includes('returnsWithinMs');
+      if (matters) debounce(SETTLE_MS);
+    }),
+  ],
+  step: async ({ clock }) => {
+    const { store } = sources;
+    const plan = planRecord.read(store.view);
+    if (plan === undefined) return undefined;
+    const before = progressOf(sources, plan);
+    const next = nextProgress(before, maintainedPeers(sources, plan), clock.wallMs());
+    if (next !== before) {
+      const { compare, success } = progressRecord.swap(store.view, next);
+      const written = await store.transact(
+        { compare: [...compare, lockCompare(lock)], success },
+        inNameOf({ type: 'duty', duty: DUTY }),
+      );
+      if (!written.ok || !written.value.succeeded) return RETRY_MS;
+    }
+    const isTimed = next.batch.length > 0 && next.stopped === undefined;
+    return isTimed
+      ? Math.max(RETRY_MS, next.sinceMs + TURN_TIMEOUT_MS - clock.wallMs())
+      : undefined;
+  },
+});
+
+export const rolloutDuty = (sources: RolloutSources): DutyDefinition => ({
+  name: DUTY,
+  writes: {},
+  levelFeature: 'maintenance',
+  isForWitnesses: true,
+  need: {
+    exists: () => planRecord.read(sources.store.view) !== undefined,
+    watch: (changed) => planRecord.watch(sources.store, changed),
+  },
+  spawn: loopWork(DUTY, (lock) => rolloutLoop(sources, lock)),
+});
+
+/** Whoever chooses the executable is root on every machine, so a role for the resource alone is not enough. */
+export const maintenanceRules = (
+  isAdministrator: (user: Requester) => boolean,
+): readonly RecordRule[] => [
+  ...(
+    [
+      [planRecord.key, ROLLOUTS],
+      [rebootRecord.key, REBOOTS],
+    ] as const
+  ).map(([prefix, resource]): RecordRule => ({
+    prefix,
+    refuse: (_record, { behalf }) =>
+      behalf?.type === 'user' && behalf.action.resource === resource && isAdministrator(behalf.user)
+        ? undefined
+        : 'only a cluster administrator may upgrade or reboot machines',
+  })),
+  {
+    prefix: progressRecord.key,
+    refuse: (_record, { behalf }) =>
+      behalf?.type === 'duty' && behalf.duty === DUTY
+        ? undefined
+        : `only the duty ${DUTY} gives peers their turns`,
+  },
+];

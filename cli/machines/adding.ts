@@ -1,0 +1,223 @@
+// Adds machines over SSH. Every step starts from what the machines report, so a second run finishes what is left.
+//
+//   each: connect, inspect --> send, install packages --> the first creates a zone, if there is none --> the others join
+
+import { lookup } from 'node:dns/promises';
+import { existsSync } from 'node:fs';
+import { hostname, userInfo } from 'node:os';
+import { resolve } from 'node:path';
+import { mapConcurrently } from '../../runtime/index.ts';
+import type { Session } from '../client/session.ts';
+import { loginCommand } from '../commands/login.ts';
+import { STATUS_PATH, type PeerStatus } from '../commands/status.ts';
+import { knownZones } from '../federation/zone-choice.ts';
+import { kubeconfigPaths } from '../kubeconfig/kubeconfig.ts';
+import { parseArguments } from '../shell/arguments.ts';
+import type { Invocation } from '../shell/command.ts';
+import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
+import { addressText, checkNames, isTranslated, joinCandidates, loginNameOf } from './add-plan.ts';
+import { OWN_SKEIN, removeUpload, sendRelease, type Inspected } from './inspection.ts';
+import { CONCURRENCY, inspectAll, progressOf } from './machine-list.ts';
+import { readArchives, releaseFinder } from './releases.ts';
+import { apiSponsor, peerIdOf, sshSponsor, type Sponsor } from './sponsor.ts';
+import { quote, type Connections } from './ssh.ts';
+
+/** The lines of `skein install` that only repeat a success, advise root, or hold a token. */
+const UNSHOWN = /^(ok |`systemctl status|`skein token create|To add a machine)|--token /;
+
+/** Where the machines go. */
+interface Target {
+  /** Undefined if the first machine creates the zone. */
+  readonly sponsor: Sponsor | undefined;
+  /** A zone with which a new zone is federated. */
+  readonly federation?: Sponsor;
+}
+
+/** Undefined if this computer knows no cluster, or --kubeconfig names a new file. */
+async function currentCluster({
+  args,
+  terminal,
+  session,
+}: Invocation): Promise<Session | undefined> {
+  const named = args.text('kubeconfig') ?? (terminal.environment['SKEIN_KUBECONFIG'] || undefined);
+  const paths =
+    named === undefined ? kubeconfigPaths(terminal) : [resolve(terminal.directory, named)];
+  const path = paths.find((one) => existsSync(one));
+  if (path === undefined) return undefined;
+  try {
+    const opened = await session();
+    await opened.client.json({ path: STATUS_PATH });
+    return opened;
+  } catch (error) {
+    const { exitCode, message } = asFailure(error);
+    const remedy =
+      'To create another cluster, name a new file for its login with --kubeconfig FILE.';
+    throw new CommandFailure(
+      exitCode,
+      `Machines are added to the cluster of ${path}, which cannot be used: ${message}\n${remedy}`,
+    );
+  }
+}
+
+/** A machine of the list that is a member already is preferred, because its root needs no rights in other zones. */
+async function findTarget(
+  current: Session | undefined,
+  zone: string | undefined,
+  machines: readonly Inspected[],
+): Promise<Target> {
+  const member = machines.find(
+    ({ peer }) => peer !== undefined && (zone ?? peer.zone) === peer.zone,
+  );
+  if (current === undefined) return { sponsor: member && sshSponsor(member.remote) };
+  const { status } = await current.client.json<PeerStatus>({ path: STATUS_PATH });
+  if (zone === undefined || zone === status.zone) return { sponsor: apiSponsor(current.client) };
+  const exists = (await knownZones(current.client)).some(({ metadata }) => metadata.name === zone);
+  if (!exists) return { sponsor: undefined, federation: apiSponsor(current.client) };
+  return {
+    sponsor:
+      member === undefined ? apiSponsor(await current.inZone(zone)) : sshSponsor(member.remote),
+  };
+}
+
+/** The first address of a live member that the machine can connect to. */
+async function joinAddress({ remote }: Inspected, sponsor: Sponsor): Promise<string> {
+  const alive = (await sponsor.members()).filter(({ status }) => status?.state === 'alive');
+  const candidates = joinCandidates(
+    alive.flatMap(({ spec }) => (spec?.['addresses'] ?? []) as readonly string[]),
+  );
+  for (const { host, port } of candidates) {
+    const probe = `timeout 3 bash -c ${quote(`: <> /dev/tcp/${host}/${port}`)} 2> /dev/null && echo open || true`;
+    if (/^open$/m.test(await remote.run(probe))) return addressText({ host, port });
+  }
+  throw refused(
+    `It reaches no peer at ${candidates.map(addressText).join(', ') || 'any address'}. Open the ports of docs/guides/cluster.md between the machines; for ufw or firewalld, add \`-- --open-firewall\`.`,
+  );
+}
+
+async function natFlags(
+  { remote: { host, localAddress } }: Inspected,
+  given: readonly string[],
+): Promise<readonly string[]> {
+  if (host === undefined || given.some((flag) => /^--(public-ip|witness)\b/.test(flag))) return [];
+  const reachedAt = await lookup(host, { family: localAddress.includes(':') ? 6 : 4 }).catch(
+    () => undefined,
+  );
+  return reachedAt !== undefined && isTranslated(reachedAt.address, localAddress)
+    ? [`--public-ip=${reachedAt.address}`]
+    : [];
+}
+
+async function signIn(invocation: Invocation, { remote }: Inspected): Promise<void> {
+  const { args, terminal } = invocation;
+  const name = loginNameOf(userInfo().username, hostname());
+  const [link] =
+    /^https:\S+$/m.exec(
+      await remote.run(`${OWN_SKEIN} user invite ${quote(name)} --role admin --ttl 15m`),
+    ) ?? [];
+  const file = args.text('kubeconfig') ?? (terminal.environment['SKEIN_KUBECONFIG'] || undefined);
+  const words = [link ?? '', ...(file === undefined ? [] : [`--kubeconfig=${file}`])];
+  await loginCommand
+    .run({ ...invocation, command: loginCommand, args: parseArguments(loginCommand, words) })
+    .catch((error: unknown) => {
+      const { exitCode, message } = asFailure(error);
+      throw new CommandFailure(
+        exitCode,
+        `The cluster runs, but this computer is not signed in: ${message}\nOpen the port 6443 for it, and run this command again.`,
+      );
+    });
+}
+
+export async function addMachines(invocation: Invocation, connections: Connections): Promise<void> {
+  const { args, terminal, report, hasFailed } = invocation;
+  const zone = args.text('zone');
+  const findRelease = releaseFinder(await readArchives(args.texts('archive'), terminal), terminal);
+  const current = await currentCluster(invocation);
+  const machines = await inspectAll(args.positionals, connections, terminal);
+  const target = await findTarget(current, zone, machines);
+  const members = (await target.sponsor?.members()) ?? [];
+  if (!args.rest.some((flag) => flag.startsWith('--name')))
+    checkNames(machines, new Map(members.map((one) => [one.metadata?.name ?? '', peerIdOf(one)])));
+  const isMember = ({ peer }: Inspected): boolean =>
+    members.some((one) => peerIdOf(one) === peer?.peer);
+  const newcomers = machines.filter((machine) => !isMember(machine));
+  await Promise.all(newcomers.map(({ architecture }) => findRelease(architecture)));
+  for (const machine of machines.filter(isMember))
+    progressOf(machine, terminal)(`is the peer ${machine.peer!.name} already`);
+
+  const programs = new Map<Inspected, string>();
+  const install = async (
+    machine: Inspected,
+    flags: readonly string[],
+    token = '',
+  ): Promise<void> => {
+    const words = [
+      programs.get(machine)!,
+      'install',
+      ...flags,
+      ...(await natFlags(machine, args.rest)),
+      ...args.rest,
+    ];
+    const onLine = (line: string): void =>
+      void (UNSHOWN.test(line) || progressOf(machine, terminal)(line));
+    await machine.remote.run(words.map(quote).join(' '), { input: token, onLine });
+  };
+  const prepare = async (machine: Inspected): Promise<void> => {
+    programs.set(
+      machine,
+      await sendRelease(
+        machine,
+        await findRelease(machine.architecture),
+        progressOf(machine, terminal),
+      ),
+    );
+    if (!machine.hasService) await install(machine, ['--prepare']);
+  };
+  const join = async (machine: Inspected, sponsor: Sponsor, newZone?: string): Promise<void> =>
+    install(
+      machine,
+      [await joinAddress(machine, sponsor), '--token=-'],
+      await sponsor.createToken(newZone),
+    );
+  /** Resolves with the machines for which the step has succeeded. */
+  const each = async (
+    some: readonly Inspected[],
+    step: (machine: Inspected) => Promise<void>,
+  ): Promise<readonly Inspected[]> => {
+    const attempt = (machine: Inspected): Promise<readonly Inspected[]> =>
+      step(machine).then(
+        () => [machine],
+        (error: unknown) => (
+          terminal.err(`${machine.remote.destination}: failed: ${asFailure(error).message}\n`),
+          []
+        ),
+      );
+    return (await mapConcurrently(some, CONCURRENCY, attempt)).flat();
+  };
+
+  const prepared = await each(newcomers, prepare);
+  const { federation } = target;
+  const founders = await each(target.sponsor === undefined ? prepared.slice(0, 1) : [], (first) =>
+    federation === undefined
+      ? install(first, zone === undefined ? [] : [`--zone=${zone}`])
+      : join(first, federation, zone),
+  );
+  const sponsor = target.sponsor ?? (founders[0] && sshSponsor(founders[0].remote));
+  const others = sponsor === undefined ? [] : prepared.filter((one) => !founders.includes(one));
+  const added = [...founders, ...(await each(others, (machine) => join(machine, sponsor!)))];
+  await Promise.all(newcomers.map(removeUpload));
+
+  const entry = founders[0] ?? machines.find(isMember);
+  if (current === undefined && entry !== undefined) await signIn(invocation, entry).catch(report);
+  const missing = newcomers
+    .filter((one) => !added.includes(one))
+    .map(({ remote }) => remote.destination);
+  if (missing.length > 0)
+    throw refused(`Not added: ${missing.join(', ')}. Fix the cause, and run this command again.`);
+  if (!hasFailed())
+    terminal.out(
+      `The zone has the machines ${(await sponsor!.members())
+        .map(({ metadata }) => metadata?.name)
+        .toSorted((a = '', b = '') => a.localeCompare(b))
+        .join(', ')}.\n`,
+    );
+}

@@ -1,0 +1,95 @@
+// Finds out over SSH what a machine is and which peer it has, and sends it an executable.
+
+import type { PeerStatus } from '../commands/status.ts';
+import { PROGRAM } from '../service/service-program.ts';
+import { UNIT_FILE } from '../service/systemd.ts';
+import { refused } from '../shell/failure.ts';
+import type { Release } from './releases.ts';
+import type { Remote } from './ssh.ts';
+
+/** Beside the program, because temporary directories are often mounted with noexec. */
+const UPLOAD = `${PROGRAM}.upload`;
+/** For the executable, and the packages that it installs. */
+const FREE_KIB_LIMIT = 1 << 20;
+
+const ARCHITECTURES: ReadonlyMap<string, string> = new Map([
+  ['x86_64', 'x64'],
+  ['aarch64', 'arm64'],
+]);
+
+/** Runs `skein` with the kubeconfig of the machine's own peer, whatever root has signed in to. */
+export const OWN_SKEIN = `SKEIN_KUBECONFIG=$(sed -n 's/^ExecStart=.*--data=\\([^ ]*\\).*/\\1/p' ${UNIT_FILE} | grep . || echo /var/lib/skein)/kubeconfig skein`;
+
+const INSPECT = [
+  'echo "system=$(uname -s)"',
+  'echo "processor=$(uname -m)"',
+  'echo "hostname=$(uname -n)"',
+  'test ! -d /run/systemd/system || echo systemd=yes',
+  '! getconf GNU_LIBC_VERSION > /dev/null 2>&1 || echo glibc=yes',
+  `echo "free=$(df -Pk /usr/local/bin | tail -n 1 | tr -s ' ' | cut -d ' ' -f 4)"`,
+  `test ! -f ${PROGRAM} || echo "digest=sha256:$(sha256sum < ${PROGRAM} | cut -c 1-64)"`,
+  `test ! -f ${UNIT_FILE} || { echo service=yes; echo "status=$(${OWN_SKEIN} status -o json 2> /dev/null | tr -d '\\n')"; }`,
+].join('; ');
+
+export interface Inspected {
+  readonly remote: Remote;
+  readonly hostname: string;
+  readonly architecture: string;
+  /** Of the installed executable. */
+  readonly digest: string | undefined;
+  readonly hasService: boolean;
+  /** Undefined unless a peer runs there and responds. */
+  readonly peer: PeerStatus['status'] | undefined;
+}
+
+/** Throws for a machine that cannot run the service. */
+export function parseInspection(output: string): Omit<Inspected, 'remote'> {
+  const facts = new Map(
+    [...output.matchAll(/^(\w+)=(.*)$/gm)].map(([, name, value]) => [name!, value!]),
+  );
+  const [system, processor = '', status = ''] = ['system', 'processor', 'status'].map((name) =>
+    facts.get(name),
+  );
+  const architecture = ARCHITECTURES.get(processor);
+  const hasService = facts.has('service');
+  if (system !== 'Linux' || architecture === undefined)
+    throw refused(`It is ${system} on ${processor}, but Skein needs Linux on x86_64 or aarch64.`);
+  if (!facts.has('systemd') || !facts.has('glibc'))
+    throw refused(
+      `It has no ${facts.has('glibc') ? 'systemd' : 'glibc'}, which the service needs. Use a system such as Debian.`,
+    );
+  if (!hasService && Number(facts.get('free')) < FREE_KIB_LIMIT)
+    throw refused(
+      `It has ${Math.floor(Number(facts.get('free')) / 1_024)} MiB free in /usr/local/bin, and needs 1 GiB.`,
+    );
+  return {
+    hostname: facts.get('hostname') ?? '',
+    architecture,
+    digest: facts.get('digest'),
+    hasService,
+    peer: status.startsWith('{') ? (JSON.parse(status) as PeerStatus).status : undefined,
+  };
+}
+
+export const inspect = async (remote: Remote): Promise<Inspected> => ({
+  remote,
+  ...parseInspection(await remote.run(INSPECT)),
+});
+
+/** Resolves with the path of the release's executable on the machine. It is sent unless it is installed. */
+export async function sendRelease(
+  { remote, digest }: Inspected,
+  release: Release,
+  progress: (text: string) => void,
+): Promise<string> {
+  if (digest === release.digest) return PROGRAM;
+  progress(`sending Skein ${release.version} for ${release.architecture}`);
+  const check = `echo '${release.digest.replace('sha256:', '')}  ${UPLOAD}' | sha256sum --check --quiet >&2`;
+  await remote.run(`rm -f ${UPLOAD}; gzip -d > ${UPLOAD}; ${check}; chmod 755 ${UPLOAD}`, {
+    input: release.compressed,
+  });
+  return UPLOAD;
+}
+
+export const removeUpload = ({ remote }: Inspected): Promise<unknown> =>
+  remote.run(`rm -f ${UPLOAD}`).catch(() => undefined);

@@ -1,0 +1,45 @@
+// Connects to several machines, and inspects them before anything is changed.
+
+import { mapConcurrently } from '../../runtime/index.ts';
+import { asFailure, CommandFailure } from '../shell/failure.ts';
+import type { Terminal } from '../shell/terminal.ts';
+import { inspect, type Inspected } from './inspection.ts';
+import type { Connections } from './ssh.ts';
+
+/** A jump host's sshd accepts ten new connections at a time by default. */
+export const CONCURRENCY = 8;
+
+export const progressOf =
+  ({ remote }: Inspected, terminal: Terminal) =>
+  (text: string): void =>
+    terminal.err(`${remote.destination}: ${text}\n`);
+
+/** Throws with the problem of each machine, unless all can be used. */
+export async function inspectAll(
+  destinations: readonly string[],
+  { connect }: Connections,
+  terminal: Terminal,
+): Promise<readonly Inspected[]> {
+  const failures: CommandFailure[] = [];
+  const noting =
+    (destination: string) =>
+    (error: unknown): readonly never[] => {
+      const { exitCode, message } = asFailure(error);
+      failures.push(new CommandFailure(exitCode, `${destination}: ${message}`));
+      return [];
+    };
+  // The prompts of several connections would mix.
+  const remotes = await mapConcurrently(
+    destinations,
+    terminal.isInteractive ? 1 : CONCURRENCY,
+    (one) => connect(one).then((remote) => [remote], noting(one)),
+  );
+  const machines = await mapConcurrently(remotes.flat(), CONCURRENCY, (remote) =>
+    inspect(remote).then((machine) => [machine], noting(remote.destination)),
+  );
+  if (failures.length === 0) return machines.flat();
+  throw new CommandFailure(
+    failures[0]!.exitCode,
+    ['Nothing was changed.', ...failures.map(({ message }) => message)].join('\n'),
+  );
+}

@@ -1,0 +1,172 @@
+// Runs scripts as root on a machine, through the system's `ssh`. The user's configuration, agent and known hosts apply.
+
+import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { askHidden } from '../shell/confirmation.ts';
+import { refused, unreachablePeer, wrongUsage } from '../shell/failure.ts';
+import type { Terminal } from '../shell/terminal.ts';
+
+/** The exit code with which `ssh` reports an error of its own. */
+const SSH_FAILED = 255;
+/** sudo and non-login shells may lack some of these. */
+const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const ERROR_LINES = 6;
+
+export interface RunOptions {
+  /** Unlike an argument, it is hidden from other users. */
+  readonly input?: string | Buffer;
+  /** Gets each line of the standard output as it arrives. */
+  readonly onLine?: (line: string) => void;
+}
+
+export interface Remote {
+  /** As the user wrote it. */
+  readonly destination: string;
+  /** The host that `ssh` connects to; undefined if it goes through another one. */
+  readonly host: string | undefined;
+  /** The machine's own address on that connection. */
+  readonly localAddress: string;
+  /** Resolves with the standard output. Throws the end of the error output if the script fails. */
+  readonly run: (script: string, options?: RunOptions) => Promise<string>;
+}
+
+export interface Connections {
+  /** Call it for one machine at a time if a person may have to answer prompts. */
+  readonly connect: (destination: string) => Promise<Remote>;
+  readonly close: () => Promise<void>;
+}
+
+export const quote = (word: string): string =>
+  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`;
+
+/** A destination that begins with a dash would be an option of `ssh`. */
+export function checkDestinations(destinations: readonly string[], command: string): void {
+  if (destinations.length === 0)
+    throw wrongUsage('Name a machine as for ssh, such as root@m1.', command);
+  const wrong = destinations.find(
+    (one, at) => !/^[^\s-]\S*$/.test(one) || destinations.indexOf(one) < at,
+  );
+  if (wrong !== undefined)
+    throw wrongUsage(`${JSON.stringify(wrong)} is repeated, or is not [USER@]HOST.`, command);
+}
+
+interface Exit {
+  readonly code: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+function ssh(
+  args: readonly string[],
+  terminal: Terminal,
+  { input = '', onLine }: RunOptions = {},
+): Promise<Exit> {
+  return new Promise((resolve, reject) => {
+    // Prompts for passwords and host keys use the controlling terminal, not these pipes.
+    const child = spawn('ssh', args, { env: terminal.environment, signal: terminal.interrupted });
+    const texts = { stdout: '', stderr: '' };
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (texts.stderr += text));
+    createInterface({ input: child.stdout }).on('line', (line) => {
+      texts.stdout += `${line}\n`;
+      onLine?.(line);
+    });
+    // A script that fails early does not read its input, and its exit code says why.
+    child.stdin.on('error', () => undefined).end(input);
+    child.on('error', (error: NodeJS.ErrnoException) =>
+      reject(
+        error.code === 'ENOENT'
+          ? refused('There is no program `ssh`: install the client of OpenSSH.')
+          : error,
+      ),
+    );
+    child.on('close', (code) => resolve({ ...texts, code: code ?? SSH_FAILED }));
+  });
+}
+
+function outputOf({ code, stdout, stderr }: Exit): string {
+  if (code === 0) return stdout;
+  const said = stderr
+    .trim()
+    .split(/\r?\n/)
+    .slice(-ERROR_LINES)
+    .join('\n')
+    .replace(/^skein: /m, '');
+  throw code === SSH_FAILED
+    ? unreachablePeer(said || 'The connection was lost.')
+    : refused(said || `A command exited with ${code}.`);
+}
+
+export function openConnections(terminal: Terminal): Connections {
+  // The path of a socket may have about 100 characters, and the temporary directory of macOS takes half of that.
+  const sockets = mkdtempSync('/tmp/skein-ssh-');
+  const options = [
+    'ControlMaster=auto',
+    `ControlPath=${sockets}/%C`,
+    'ControlPersist=600',
+    'ServerAliveInterval=15',
+    'RemoteCommand=none',
+    'ClearAllForwardings=yes',
+  ].flatMap((option) => ['-o', option]);
+  const connected: string[] = [];
+  /** Machines often share a password, so the last one is tried first. */
+  let password: string | undefined;
+
+  const connect = async (destination: string): Promise<Remote> => {
+    const send = (command: string, more?: RunOptions): Promise<Exit> =>
+      ssh([...options, '-T', '--', destination, command], terminal, more);
+    const settings = outputOf(await ssh(['-G', '--', destination], terminal));
+    // The login shell may be any, and its start-up files may print.
+    const login = outputOf(await send(`sh -c 'echo "skein-login $(id -u) $SSH_CONNECTION"'`));
+    connected.push(destination);
+    const [, uid, localAddress = ''] = /^skein-login (\d+) (?:\S+ \S+ (\S+))?/m.exec(login) ?? [];
+    if (uid === undefined) throw refused(`The login ran no command, but printed: ${login.trim()}`);
+    const sudo = uid === '0' ? { words: '', input: '' } : await sudoOn(destination, send);
+    const isProxied = /^proxy(jump|command) (?!none$)/m.test(settings);
+    return {
+      destination,
+      host: isProxied ? undefined : /^hostname (\S+)$/m.exec(settings)?.[1],
+      localAddress,
+      run: async (script, { input = '', ...rest } = {}) => {
+        const command = `${sudo.words}sh -ec ${quote(`export PATH=${PATH}; cd /; ${script}`)}`;
+        return outputOf(
+          await send(command, {
+            ...rest,
+            input: Buffer.concat([Buffer.from(sudo.input), Buffer.from(input)]),
+          }),
+        );
+      },
+    };
+  };
+
+  /** With -k, sudo reads the password each time, so it never reaches the script. */
+  async function sudoOn(
+    destination: string,
+    send: (command: string, more?: RunOptions) => Promise<Exit>,
+  ): Promise<{ readonly words: string; readonly input: string }> {
+    const plain = await send('sudo -k -n true');
+    if (plain.code === 0) return { words: 'sudo -n ', input: '' };
+    const words = `sudo -k -S -p '' `;
+    const works = async (): Promise<boolean> =>
+      password !== undefined && (await send(`${words}true`, { input: `${password}\n` })).code === 0;
+    const asksPassword = plain.code === 1 && terminal.isInteractive;
+    if (asksPassword && !(await works()))
+      password = await askHidden(terminal, `Password for sudo on ${destination}: `);
+    if (asksPassword && (await works())) return { words, input: `${password}\n` };
+    const why = asksPassword ? 'it refuses the password' : plain.stderr.trim();
+    throw refused(
+      `The user is not root, and sudo does not work (${why}). Log in as root, or allow sudo without a password.`,
+    );
+  }
+
+  return {
+    connect,
+    close: async () => {
+      const quiet = { ...terminal, interrupted: new AbortController().signal };
+      await Promise.allSettled(
+        connected.map((one) => ssh([...options, '-O', 'exit', '--', one], quiet)),
+      );
+      rmSync(sockets, { recursive: true, force: true });
+    },
+  };
+}
