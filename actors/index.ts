@@ -84,3 +84,5 @@ export type { LocalUpgrade } from './node/upgrade/machine-maintenance.ts';
 export { fileDigest, UPGRADE_FILE } from './node/upgrade/system-maintenance.ts';
 export type { RebootObject, RolloutObject } from './resources/upgrade/maintenance-resources.ts';
 export { forgetCrashes } from './peer/host/crash-record.ts';
+export { EPHEMERAL_LABEL, type Growth } from './objects/scheduling/zone-growth.ts';
+export { quantityMillis, quantityUnits } from './values/quantity.ts';

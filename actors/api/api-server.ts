@@ -29,6 +29,7 @@ import { warningHeaders, type Exchange } from './exchange.ts';
 import { answerExtra, isExtraRoute } from './extra-requests.ts';
 import { answerKind } from './kind-requests.ts';
 import { inAskedForm } from './content-negotiation.ts';
+import { EXECUTABLE_PATH } from './machines/executable-download.ts';
 import { createEncodedCache } from './protobuf/encoded-cache.ts';
 import { createKindFinder } from './kind-finder.ts';
 import { createFlowControl } from './flow/flow-control.ts';
@@ -218,6 +219,8 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
       refuseForeignSite(request, options.store.view);
       return options.signIn(request);
     }
+    if (request.path === EXECUTABLE_PATH && options.executable !== undefined)
+      return options.executable(request);
     const { user, route, asked } = await admit(request, entry);
     const seat = order.placeOf(user, asked, request.query.get('limit') ?? '');
     entry.headers = seat.headers;

@@ -51,6 +51,8 @@ export interface ApiOptions {
   readonly oidc?: OidcAuthenticators | undefined;
   /** Serves /sign-in to anybody. */
   readonly signIn?: (request: ApiRequest) => Promise<ApiResponse>;
+  /** Sends the executable to a new machine. It checks the request's credential itself. */
+  readonly executable?: ((request: ApiRequest) => Promise<ApiResponse>) | undefined;
   /** Whether this peer has the keys to decrypt Secrets. Default: yes. */
   readonly canOpenSecrets?: () => boolean;
   readonly accountTokens: AccountTokens;

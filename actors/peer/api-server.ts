@@ -8,6 +8,7 @@ import type { ExtraResources } from '../api/extra-resources.ts';
 import type { ApiOptions } from '../api/options.ts';
 import type { RunningPeer } from './feature.ts';
 import { reviewAtFullPeer, withFullPeer } from '../light-peers/api-forwarding.ts';
+import { executableDownload } from './machines/feature.ts';
 import { userAuthentication } from './users/feature.ts';
 
 export function createPeerApi(
@@ -28,6 +29,7 @@ export function createPeerApi(
     reviewToken: ports.api.reviewToken,
     hasEnded: ports.api.hasEnded,
     ...userAuthentication(peer),
+    executable: executableDownload(peer),
     canOpenSecrets: () => secretKeys?.isReady() ?? true,
     accountTokens: ports.api.accountTokens,
     ...(fullPeer !== undefined && { reviewAccountToken: reviewAtFullPeer(fullPeer) }),

@@ -12,6 +12,7 @@ import { imagesFeature } from './images/feature.ts';
 import { ingressFeature } from './ingress/feature.ts';
 import { lightPeersFeature } from './light-peers/feature.ts';
 import { logsFeature } from './logs/feature.ts';
+import { machinesFeature } from './machines/feature.ts';
 import { metricsFeature } from './metrics/feature.ts';
 import { pkiFeature } from './pki/feature.ts';
 import { protectionFeature } from './protection/feature.ts';
@@ -41,6 +42,7 @@ export const FEATURES: readonly Feature[] = [
   aggregationFeature,
   backupFeature,
   upgradeFeature,
+  machinesFeature,
   lightPeersFeature,
   healthFeature,
   historyFeature,

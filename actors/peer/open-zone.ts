@@ -23,6 +23,7 @@ import type { CallService } from '../objects/routing/services/service-client.ts'
 import { parsedObjectsWithin } from '../objects/store/object-cache.ts';
 import { loadObjects } from '../objects/store/object-store.ts';
 import { createSealingStore, openedTransaction } from '../objects/store/sealing/sealing-store.ts';
+import { readPeer } from '../zone/pki/records.ts';
 import type { SecretKeyring } from '../zone/pki/secret-key-distribution.ts';
 import { admitWrites } from './admitted-writes.ts';
 import { withFirstReleaseGuard } from './containers/first-release-streams.ts';
@@ -212,7 +213,11 @@ function openRaftLog(
       if (proposal instanceof SkeinError) return proposal;
       return known.writeGuard(openedProposal(proposal, known.secretKeys));
     },
-    roles: { peers: () => peerTraits(mesh, options.zone), onReleased: role.change },
+    roles: {
+      peers: () => peerTraits(mesh, options.zone),
+      isAlwaysLight: (view, peer) => readPeer(view, peer)?.isEphemeral === true,
+      onReleased: role.change,
+    },
     joinThrough: () => othersInZone(mesh, options.zone),
   });
 }

@@ -16,6 +16,8 @@ export interface PeerOptions extends NodeSettings {
   readonly isFounder: boolean;
   /** A witness votes and stores the log. It has no Node, runs no pods and serves no Services. */
   readonly isWitness?: boolean;
+  /** Whether pods are kept from the cloud's metadata service. */
+  readonly blocksMetadata?: boolean | undefined;
   /** If false, the peer takes only the duties that the API itself needs. */
   readonly hasControllers?: boolean;
   /** Whether Nodes that no peer has registered are left as they are. By default they count as lost. */

@@ -5,6 +5,7 @@ import { parseArguments } from '../shell/arguments.ts';
 import { peerFlags, type Command, type Invocation } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import { installCommand } from './install.ts';
+import { cloudInitCommand } from './machines-cloud-init.ts';
 
 /** `skein machines add` sets these itself. */
 const OWN_FLAGS = ['join', 'token', 'token-file', 'zone', 'restore', 'prepare'];
@@ -97,4 +98,4 @@ const reboot: Command = {
   },
 };
 
-export const machinesCommands: readonly Command[] = [add, remove, reboot];
+export const machinesCommands: readonly Command[] = [add, remove, reboot, cloudInitCommand];

@@ -15,6 +15,7 @@ export interface ZoneObject extends ApiObject {
     readonly peers?: string;
     readonly freeCpuMillis?: number;
     readonly price?: string;
+    readonly spending?: number;
     readonly writable?: boolean;
     readonly votes?: boolean;
     readonly homeOf?: readonly string[];
@@ -60,8 +61,14 @@ const row = (zone: ZoneObject, nowMs: number): readonly string[] => {
   ].map(cellText);
 };
 
-export const zonesTable = (zones: readonly ZoneObject[], nowMs = Date.now()): string =>
-  formatTable([HEADER, ...zones.map((zone) => row(zone, nowMs))]);
+export function zonesTable(zones: readonly ZoneObject[], nowMs = Date.now()): string {
+  const spends = zones.some(({ status }) => status?.spending !== undefined);
+  const rows = zones.map((zone) => [
+    ...row(zone, nowMs),
+    ...(spends ? [String(zone.status?.spending ?? '-')] : []),
+  ]);
+  return formatTable([[...HEADER, ...(spends ? ['SPENDING/H'] : [])], ...rows]);
+}
 
 /** Advice on how the zones can reach the next level of fault tolerance. */
 export function zonesAdvice(zones: readonly ZoneObject[]): string {

@@ -14,6 +14,7 @@ export interface ZoneObject extends AnyObject {
     readonly homeOf?: readonly string[];
     readonly votes?: boolean;
     readonly price?: string;
+    readonly spending?: number;
     readonly roundTripMs?: number;
   };
 }
@@ -31,6 +32,8 @@ export interface ShownZone {
   readonly homeOf: readonly string[];
   /** Whether the zone votes on the membership of the federation. */
   readonly votes: boolean;
+  /** The hourly price of all its live machines. */
+  readonly spending?: number | undefined;
   /** The hourly price of its cheapest machine with free capacity. */
   readonly price: string | undefined;
   readonly roundTripMs: number | undefined;
@@ -76,6 +79,7 @@ export const shownZones = (zones: readonly ZoneObject[]): readonly ShownZone[] =
       homeOf,
       votes,
       price,
+      ...(zone.status?.spending !== undefined && { spending: zone.status.spending }),
       roundTripMs: since === undefined ? roundTripMs : undefined,
     };
   });

@@ -94,6 +94,7 @@ export const hostFlags: FlagDefinitions = {
   taint: { value: 'K[=V]:EFFECT', repeatable: true, help: 'a taint of its node' },
   witness: { help: 'only vote, store the Raft log and serve the API: no node, no pods' },
   'no-remote-maintenance': { help: 'the cluster may neither upgrade nor reboot this machine' },
+  'block-metadata': { help: 'keep pods from the cloud’s metadata addresses' },
   'no-controllers': { help: 'run no scheduler and no controllers here, for tests of your own' },
   driver: {
     value: 'DRIVER',
@@ -216,13 +217,13 @@ function networkOf(args: Arguments): HostOptions['network'] {
   );
 }
 
-function priceOf(args: Arguments): string | undefined {
+export function priceOf(args: Arguments): string | undefined {
   const price = args.text('price');
   if (price === undefined || /^\d{1,9}(\.\d{1,9})?$/.test(price)) return price;
   throw wrongUsage(`--price ${JSON.stringify(price)} is not an amount such as 0.12.`, 'up');
 }
 
-function providerIdOf(args: Arguments): string | undefined {
+export function providerIdOf(args: Pick<Arguments, 'text'>): string | undefined {
   const id = args.text('provider-id');
   // A trailing slash is what an empty variable in a start script leaves.
   if (id === undefined || id === 'none' || /^[A-Za-z][\w+.-]*:\/\/\S{0,1000}[^\s/]$/.test(id))
@@ -327,6 +328,7 @@ export async function hostOptions(
     ...when('isWitness', witnessOf(args)),
     ...(args.isSet('no-controllers') === true && { hasControllers: false }),
     ...(args.isSet('no-remote-maintenance') === true && { forbidsMaintenance: true }),
+    ...(args.isSet('block-metadata') === true && { blocksMetadata: true }),
     ...when('drivers', driversOf(args)),
     ...when('criSocket', args.text('cri-socket')),
     ...when('network', networkOf(args)),

@@ -1,6 +1,7 @@
 // All commands, in the order of the help.
 
 import { composeCommands } from '../commands/compose.ts';
+import { zonesGrowCommand } from '../commands/zones-grow.ts';
 import type { Command } from './command.ts';
 import { alertsCommand } from '../commands/alerts.ts';
 import { alertsSilenceCommand, alertsUnsilenceCommand } from '../commands/alerts-silence.ts';
@@ -160,6 +161,7 @@ export const commandGroups: CommandGroups = [
       zonesCommand,
       zonesJoinCommand,
       zonesAllowCommand,
+      zonesGrowCommand,
       spreadCommand,
       evacuateCommand,
       moveCommand,

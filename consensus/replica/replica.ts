@@ -1,7 +1,7 @@
 // The state of the replica actor.
 
 import type { DiskFullTable } from './disk-full-table.ts';
-import type { StoreStatus, Transaction } from '../store/store.ts';
+import type { StoreStatus, Transaction, StoreView } from '../store/store.ts';
 import type { ActorRef, Context, Result, SkeinError } from '../../runtime/index.ts';
 import type { Raft } from '../raft/raft.ts';
 import type { ConfState, Entry, HardState, ReplicaId, SnapshotMeta } from '../raft/types.ts';
@@ -163,6 +163,8 @@ export interface Roster extends Pick<StoreStatus, 'learners' | 'voters' | 'witne
 export interface RoleDependencies {
   /** The peers of the zone, as gossip describes them. */
   readonly peers: () => readonly PeerTraits[];
+  /** Whether the zone's records forbid this peer to hold a replica, whatever it says about itself. */
+  readonly isAlwaysLight?: (view: StoreView, peer: string) => boolean;
   /** Called once when this peer is to become a light peer. It should then leave the log and restart. */
   readonly onReleased: () => void;
 }

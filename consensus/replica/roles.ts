@@ -30,6 +30,9 @@ export const createRoleWatch = (): RoleWatch => ({
 const hasRoles = ({ roles, machine }: Replica): boolean =>
   roles !== undefined && hasLevelFeature(machine.view, 'light-peers');
 
+const isAlwaysLight = ({ roles, machine }: Replica, peer: string): boolean =>
+  roles?.isAlwaysLight?.(machine.view, peer) === true;
+
 function zoneRoles(replica: Replica, peers: readonly PeerTraits[]): ZoneRoles {
   const { machine, raft, health, self, roleWatch } = replica;
   const { voters } = raft.status().conf;
@@ -41,7 +44,8 @@ function zoneRoles(replica: Replica, peers: readonly PeerTraits[]): ZoneRoles {
     return {
       peer,
       domain,
-      maxStateBytes: sizes.get(peer) ?? Infinity,
+      // No state fits such a peer, so it is never promoted.
+      maxStateBytes: isAlwaysLight(replica, peer) ? 0 : (sizes.get(peer) ?? Infinity),
       alive: isLeader || health.isAlive(peer),
       deadForMs: isLeader ? 0 : health.deadForMs(peer),
       isVoter: voters.includes(records.get(peer)?.replica ?? 0),
@@ -97,6 +101,10 @@ export function admitReplica(
   { from, isWitness, maxStateBytes = Infinity }: Extract<RemoteMessage, { type: 'join' }>,
   nowMs: number,
 ): boolean {
+  if (isAlwaysLight(replica, from.peer)) {
+    tellRole(replica, from.peer, true);
+    return false;
+  }
   if (isWitness === true || !hasRoles(replica)) return true;
   const { expected } = replica.roleWatch;
   if (admitsReplica(zoneRoles(replica, replica.roles!.peers()), from.peer, maxStateBytes)) {

@@ -82,6 +82,9 @@ export const LEVELS = [
     level: 4,
     commit: '27f15c23',
     brings: {
+      'ephemeral-machines':
+        'A token may admit machines that never vote, and are removed when they are gone.',
+      'zone-growth': 'The zone may offer machines that an autoscaler would create.',
       maintenance: 'The zone upgrades and reboots its own machines.',
       'change-history': 'The zone records who changed the objects of each namespace.',
       'volume-moves': 'A claim may move to another machine or class, and its pods wait meanwhile.',

@@ -54,6 +54,8 @@ export interface ZoneStatusReport {
   readonly freeCpuMillis: number;
   /** The hourly price of the zone's cheapest machine with free capacity; absent if no price is set. */
   readonly price?: string | undefined;
+  /** The hourly price of all its live machines; absent if no price is set. */
+  readonly spending?: number | undefined;
   /** The `host:port` addresses at which the zone's voters can be dialled. */
   readonly addresses: readonly string[];
   /** Absent if the zone has none, or is below format level 3. */

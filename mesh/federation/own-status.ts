@@ -23,8 +23,10 @@ export function ownZoneReport(members: readonly Member[], state: OwnState): Zone
   const rooms = living.filter(({ facts }) => facts.isCordoned !== true && facts.isWitness !== true);
   const prices = rooms.flatMap(({ facts }) => (facts.price === undefined ? [] : [facts.price]));
   const cheapest = prices.sort((a, b) => Number(a) - Number(b))[0];
+  const spending = living.reduce((sum, { facts }) => sum + (Number(facts.price) || 0), 0);
   return {
     ...told,
+    ...(spending > 0 && { spending: Number(spending.toPrecision(6)) }),
     alivePeers: living.length,
     peers: members.filter(({ status }) => status !== 'left').length,
     freeCpuMillis: rounded(rooms.reduce((sum, { facts }) => sum + freeCpuMillis(facts), 0)),

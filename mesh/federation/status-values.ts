@@ -22,6 +22,7 @@ export const zoneReportSchema = z.object({
   peers: count,
   freeCpuMillis: count,
   price: text.optional(),
+  spending: count.optional(),
   addresses: z.array(text).max(REPORTS_LIMIT),
   endpoints: z
     .array(z.object({ node: text, addresses: z.array(text).max(PUBLIC_ADDRESSES_LIMIT) }))

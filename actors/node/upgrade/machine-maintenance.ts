@@ -1,5 +1,6 @@
 // The port through which a peer replaces its own executable, and reboots its machine.
 
+import type { Readable } from 'node:stream';
 import type { Result } from '../../../runtime/index.ts';
 import type { PlannedRelease } from '../../objects/upgrade/maintenance.ts';
 import type { LoadedBlobs } from '../images/loaded-blobs.ts';
@@ -22,6 +23,8 @@ export interface MachineMaintenance {
   readonly blobs: Omit<LoadedBlobs, 'sentBy'>;
   /** The executable that runs, and when it was installed. */
   readonly executable: () => Promise<{ readonly digest: string; readonly installedAtMs: number }>;
+  /** Undefined unless the peer runs the single executable. */
+  readonly readExecutable: () => Readable | undefined;
   readonly lastUpgrade: () => Promise<LocalUpgrade | undefined>;
   /** Verifies the executable in the blob, and starts a supervisor that installs it and outlives this peer. */
   readonly install: (id: string, release: PlannedRelease) => Promise<Result<unknown>>;

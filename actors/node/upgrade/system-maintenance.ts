@@ -57,6 +57,7 @@ export function createSystemMaintenance({
       digest: await (digest ??= fileDigest('/proc/self/exe')),
       installedAtMs: (await stat('/proc/self/exe')).mtimeMs,
     }),
+    readExecutable: () => (isSea() ? createReadStream('/proc/self/exe') : undefined),
     lastUpgrade: () =>
       readFile(join(dataDirectory, UPGRADE_FILE), 'utf8')
         .then((text) => JSON.parse(text) as LocalUpgrade)

@@ -30,6 +30,10 @@ export const offer = z.object({
   runs: z.array(tranche).max(100_000),
   /** Whether any price is set in the offering zone. If not, all prices are 0. */
   isPriced: z.boolean(),
+  /** How many more replicas would fit on machines that the zone can still get, and how long they wait for one. */
+  grows: tranche.extend({ waitMs: z.number().nonnegative() }).optional(),
+  /** How many of the scheduled replicas are on ephemeral machines, which cost nothing once they are empty. */
+  onEphemeral: z.int().nonnegative().optional(),
 });
 export type Offer = z.infer<typeof offer>;
 

@@ -53,6 +53,10 @@ const replicaDistributionSchema = z.object({
   claims: z.record(z.string(), z.string()).exactOptional(),
   /** When rebalancing last moved a replica, in milliseconds since the Unix epoch. */
   movedMs: z.number().exactOptional(),
+  /** By zone: since when replicas wait there for a new machine, and how many were running then. */
+  waits: z
+    .record(z.string(), z.object({ sinceMs: z.number(), running: z.number() }))
+    .exactOptional(),
 });
 export type ReplicaDistribution = RecordValue<typeof replicaDistributionSchema>;
 

@@ -75,6 +75,8 @@ export interface HostOptions extends NodeSettings {
   readonly isWitness?: boolean;
   /** The zone may neither replace this peer's executable nor reboot its machine. */
   readonly forbidsMaintenance?: boolean;
+  /** Whether pods are kept from the cloud's metadata service. */
+  readonly blocksMetadata?: boolean;
   /** False: this peer runs no scheduler and no controllers, so that tests find objects as they left them. */
   readonly hasControllers?: boolean;
   /** True: Nodes that no peer has registered do not count as lost, so that benchmarks can preload Nodes. */

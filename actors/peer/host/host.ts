@@ -166,6 +166,7 @@ function peerOptions(prepared: Prepared, { admission, twin, end }: Member): Peer
     isFounder: credentials.founding !== undefined,
     isWitness: credentials.isWitness === true,
     hasControllers: options.hasControllers !== false,
+    blocksMetadata: options.blocksMetadata,
     sparesForeignNodes: options.sparesForeignNodes ?? options.hasControllers === false,
     crashesBefore: crashRecord.crashesBefore,
     safeMode: crashRecord.safeMode,

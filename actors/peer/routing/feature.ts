@@ -1,6 +1,7 @@
 // The routing feature: Service addresses, DNS, the pod network and network policies.
 
 import { podRangeRule } from '../../node/containers/node-status/pod-range.ts';
+import { blockMetadata } from '../../node/routing/nftables/metadata-rules.ts';
 import { aliasesRule } from '../../objects/federation/pod-aliases.ts';
 import { createRemoteAddresses } from '../../objects/global-dns/public-addresses.ts';
 import { addedRangesRule } from '../../objects/routing/added-ranges.ts';
@@ -56,6 +57,7 @@ export const routingFeature: Feature = {
     const { nftables, podNetwork, serviceRangeProblem, podRangeProblem } = node;
     // Until the zone has answered, this peer's replica may be stale, so the kernel keeps its old rules.
     void node.registered.then(nftables?.rules.expect('the zone'));
+    if (options.blocksMetadata === true && nftables !== undefined) blockMetadata(nftables.rules);
     const routing = spawnRouting(options, ports, parts, node);
     spawnPodNetwork(options, parts, node);
     return {

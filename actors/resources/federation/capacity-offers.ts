@@ -5,6 +5,7 @@ import { isPodActive } from '../../kinds/pod/pod-status.ts';
 import { selectorOf } from '../../kinds/values/label-selectors.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
 import type { Offer, OfferRequest } from '../../objects/federation/capacity-offers.ts';
+import { growthRecord } from '../../objects/scheduling/zone-growth.ts';
 import type { ClusterView } from '../../zone/scheduling/cluster-view.ts';
 import { offerFor } from '../../zone/scheduling/capacity-offer.ts';
 import {
@@ -35,6 +36,12 @@ export function createOffers(deps: SnapshotDependencies): (request: OfferRequest
     const running = view
       .listSelected('Pod', namespace, selector)
       .filter((one) => isPodActive(one) && (one.spec?.nodeName ?? '') !== '');
-    return offerFor(picture(), { pod, handler: runtimeHandlerOf(pod, view), count, running });
+    return offerFor(picture(), {
+      pod,
+      handler: runtimeHandlerOf(pod, view),
+      count,
+      running,
+      growth: growthRecord.read(deps.store.view),
+    });
   };
 }

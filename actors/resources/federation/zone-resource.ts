@@ -131,6 +131,7 @@ function zoneObject(
         peers: `${status.alivePeers}/${status.peers}`,
         freeCpuMillis: status.freeCpuMillis,
         price: status.price,
+        spending: status.spending,
         writable: status.hasQuorum,
         ...(status.endpoints !== undefined && { publicEndpoints: status.endpoints }),
       }),

@@ -15,12 +15,14 @@ import { credentialHandler } from '../users/credential-resources.ts';
 export interface TokenDependencies {
   /** The default zone for peers that join with the token. */
   readonly zone: string;
+  readonly admitsEphemeral: () => boolean;
   readonly createToken: (request: {
     readonly ttlMs: number;
     readonly uses: number;
     readonly zone: string;
     readonly rights: MemberRights;
     readonly newZone?: { readonly isWitness: boolean };
+    readonly machineLimit?: number;
     readonly createdBy: string;
     readonly behalf: Behalf;
   }) => Promise<Result<{ readonly token: string; readonly expiresAtMs: number }>>;
@@ -37,6 +39,8 @@ export interface TokenDependencies {
 
 const DEFAULT_TTL_SECONDS = 24 * 3600;
 const TTL_LIMIT_SECONDS = 30 * 24 * 3600;
+/** The token of an instance template is used for as long as the template. */
+const EPHEMERAL_TTL_LIMIT_SECONDS = 400 * 24 * 3600;
 const USES_LIMIT = 10_000;
 /** A token that was made with a token remembers this many of its ancestors, from the oldest on. */
 const PARENTS_LIMIT = 8;
@@ -48,7 +52,7 @@ export function joinTokens(ports: TokenDependencies): ExtraResource {
     kind: 'JoinToken',
     description:
       'Tokens with which machines or zones join. A create takes `ttlSeconds`, `uses`, `zone`, ' +
-      '`admin`, `newZone` and `witness` in `spec`, and is the only response that contains ' +
+      '`admin`, `newZone`, `witness` and `ephemeralMachines` in `spec`, and is the only response that contains ' +
       '`status.token`. A delete revokes the token.',
     verbs: ['create', 'get', 'list', 'delete'],
     columns: [
@@ -81,8 +85,27 @@ async function createToken(ports: TokenDependencies, { body, user, behalf }: Ext
     admin = false,
     newZone,
     witness = false,
+    ephemeralMachines: machineLimit,
   } = spec;
-  if (!isCount(ttlSeconds, TTL_LIMIT_SECONDS)) return wrongTtl(ttlSeconds);
+  const ttlLimit = machineLimit === undefined ? TTL_LIMIT_SECONDS : EPHEMERAL_TTL_LIMIT_SECONDS;
+  if (!isCount(ttlSeconds, ttlLimit)) return wrongTtl(ttlSeconds, ttlLimit);
+  if (machineLimit !== undefined) {
+    if (!isCount(machineLimit, USES_LIMIT))
+      return refuse(
+        'invalid',
+        `spec.ephemeralMachines must be 1 to ${USES_LIMIT}, not ${JSON.stringify(machineLimit)}`,
+      );
+    if (admin !== false || newZone !== undefined)
+      return refuse(
+        'invalid',
+        'ephemeral machines can neither be administrators nor create a zone',
+      );
+    if (!ports.admitsEphemeral())
+      return refuse(
+        'invalid',
+        'peers of an earlier release would let ephemeral machines vote: finish the upgrade first, with `skein upgrade finish`',
+      );
+  }
   if (!isCount(uses, USES_LIMIT)) {
     return refuse('invalid', `spec.uses must be 1 to ${USES_LIMIT}, not ${JSON.stringify(uses)}`);
   }
@@ -100,6 +123,7 @@ async function createToken(ports: TokenDependencies, { body, user, behalf }: Ext
     zone: newZone ?? zone,
     ...(newZone !== undefined && { newZone: { isWitness: witness === true } }),
     rights: admin ? 'administrator' : 'node',
+    ...(machineLimit !== undefined && { machineLimit }),
     createdBy: user.name,
     behalf,
   });
@@ -135,6 +159,7 @@ const tokenObject = (token: TokenSummary): unknown => ({
     uses: token.uses,
     zone: token.zone,
     admin: rightsOf(token) === 'administrator',
+    ephemeralMachines: token.machineLimit,
     ...(token.newZone !== undefined && { newZone: token.zone }),
   },
   status: {
@@ -188,11 +213,8 @@ export function bearerTokens(
   };
 }
 
-const wrongTtl = (ttlSeconds: unknown): Promise<Result<never>> =>
-  refuse(
-    'invalid',
-    `spec.ttlSeconds must be 1 to ${TTL_LIMIT_SECONDS}, not ${JSON.stringify(ttlSeconds)}`,
-  );
+const wrongTtl = (ttlSeconds: unknown, limit = TTL_LIMIT_SECONDS): Promise<Result<never>> =>
+  refuse('invalid', `spec.ttlSeconds must be 1 to ${limit}, not ${JSON.stringify(ttlSeconds)}`);
 
 const isZoneName = (value: unknown): value is string =>
   typeof value === 'string' && /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(value);

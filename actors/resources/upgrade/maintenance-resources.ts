@@ -2,7 +2,14 @@
 
 import { z } from 'zod';
 import { hasLevelFeature } from '../../../consensus/index.ts';
-import { randomHex, type Clock, type Random } from '../../../runtime/index.ts';
+import {
+  failed,
+  randomHex,
+  SkeinError,
+  type Clock,
+  type Random,
+  type Result,
+} from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import type { User } from '../../api/request/api-request.ts';
 import type { MachineMaintenance } from '../../node/upgrade/machine-maintenance.ts';
@@ -86,6 +93,8 @@ function refusalFor({ store, isAdministrator }: MaintenanceDependencies, { user 
       );
 }
 
+const conflict = (message: string): Result<never> => failed(new SkeinError('conflict', message));
+
 const chunkSpec = z.strictObject({
   blob: rolloutSpec.shape.releases.element.shape.blob,
   offset: z.int().min(0).max(BLOB_LIMIT_BYTES).optional(),
@@ -140,16 +149,18 @@ function rolloutOf(deps: MaintenanceDependencies, plan: RolloutPlan): RolloutObj
       message:
         stopped ??
         (batch.length === 0 && next !== undefined ? quorumObstacle(next, peers) : undefined),
-      peers: inTurn(peers).map(({ id: peer, name, isAlive, report }) => ({
-        name,
-        state:
-          isAlive || report?.state === 'done'
-            ? (report?.state ?? 'waiting')
-            : batch.includes(peer)
-              ? 'installing'
-              : 'off',
-        why: report?.why,
-      })),
+      peers: inTurn(peers).map(
+        ({ id: peer, name, isAlive, report }): RolloutObject['status']['peers'][number] => ({
+          name,
+          state:
+            isAlive || report?.state === 'done'
+              ? (report?.state ?? 'waiting')
+              : batch.includes(peer)
+                ? 'installing'
+                : 'off',
+          why: report?.why,
+        }),
+      ),
     },
   } as const;
   return object;
@@ -168,8 +179,7 @@ async function startRollout(deps: MaintenanceDependencies, request: ExtraRequest
         .toSorted()
         .join();
     if (digestsOf(before) === digestsOf(spec.value)) return reply(earlier);
-    return refuse(
-      'conflict',
+    return conflict(
       `the upgrade to ${before.version} is still running: wait for it, or run \`skein upgrade cancel\``,
     );
   }
@@ -265,7 +275,7 @@ const reboots = (deps: MaintenanceDependencies): ExtraResource => ({
     if (found === undefined) return refuse('not-found', `no peer is named ${JSON.stringify(name)}`);
     const { obstacle, boot } = found.status;
     if (obstacle !== undefined)
-      return refuse('conflict', `${found.metadata.name} cannot be rebooted: ${obstacle}`);
+      return conflict(`${found.metadata.name} cannot be rebooted: ${obstacle}`);
     const put = rebootRecord.put({ peer: found.id, boot: boot!, by: request.user.name });
     const written = await writeRecords(deps.store, [put], request.behalf, 'the reboot');
     return written.ok ? reply(shown(found)) : written;

@@ -32,6 +32,8 @@ export interface TokenRequest {
   readonly rights: MemberRights;
   /** Set if the token admits a new zone named `zone`, and no machines. */
   readonly newZone?: { readonly isWitness: boolean };
+  /** Set if the token admits only ephemeral machines, this many at a time. */
+  readonly machineLimit?: number;
   /** The user who creates the token. */
   readonly createdBy: string;
   /** On whose behalf the token is written, for the leader's write guard. */
@@ -70,6 +72,7 @@ export async function createJoinToken(
     ...(newZone !== undefined && {
       newZone: { ...(newZone.isWitness && { isWitness: true }), tied: [] },
     }),
+    ...(request.machineLimit !== undefined && { machineLimit: request.machineLimit }),
     uses,
     usesLeft: uses,
     createdBy,

@@ -30,6 +30,7 @@ import {
   peerKey,
   peersEnd,
   peersPrefix,
+  storedPeers,
   tokenKey,
 } from './records.ts';
 import { decideRedemption, type ProofCheck } from './token-redemption.ts';
@@ -112,6 +113,10 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
           peer: store.view.get(peerKey(request.peer)),
           name: store.view.get(nameKey(request.name)),
           level: levelOf(store.view),
+          countMembers: () =>
+            storedPeers(store.view).filter(
+              ({ token, endedAtMs }) => token === request.tokenId && endedAtMs === undefined,
+            ).length,
         },
         options.checkProof,
         clock.wallMs(),

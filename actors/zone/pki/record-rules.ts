@@ -104,12 +104,13 @@ const stepRule: RecordRule = {
 /** A member has the rights that its token grants, whichever peer admitted it. */
 function hasMore({ key, value }: ProposedRecord, records: readonly ProposedRecord[]): boolean {
   if (!key.startsWith(peersPrefix) || value === undefined) return false;
-  const { rights, token = '' } = peerRecords.decode({ key, value });
+  const { rights, isEphemeral, token = '' } = peerRecords.decode({ key, value });
   const used = records.find((one) => one.key === tokenKey(token))?.value;
+  if (used === undefined) return false;
+  const granted = tokenRecords.decode({ key: tokenKey(token), value: used });
   return (
-    rights === 'administrator' &&
-    used !== undefined &&
-    tokenRecords.decode({ key: tokenKey(token), value: used }).rights === 'node'
+    (rights === 'administrator' && granted.rights === 'node') ||
+    (isEphemeral !== true && granted.machineLimit !== undefined)
   );
 }
 
@@ -131,7 +132,7 @@ export const pkiRules = (
     refuse: (record, { behalf, records }) => {
       if (behalf?.type === 'authority' && isOfAdmission) {
         return hasMore(record, records)
-          ? "the member's token does not grant administrator rights"
+          ? "the member's token does not grant these rights"
           : undefined;
       }
       if (behalf?.type !== 'user')

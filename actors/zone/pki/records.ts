@@ -63,6 +63,8 @@ const tokenSchema = z.object({
       tied: z.array(z.string()),
     })
     .exactOptional(),
+  /** Set if the token admits only ephemeral machines: this many at a time, whatever `uses` says. */
+  machineLimit: z.number().exactOptional(),
   uses: z.number(),
   usesLeft: z.number(),
   /** The user who created the token. */
@@ -92,6 +94,8 @@ const peerSchema = z.object({
   rights: memberRightsSchema.exactOptional(),
   /** The id of the token with which the peer joined; absent for the peer that bootstrapped the zone. */
   token: z.string().exactOptional(),
+  /** It never holds a replica of the log or a signing key, and is removed when it is gone. */
+  isEphemeral: z.literal(true).exactOptional(),
   /** Set when the membership ended. The record is kept, so that it stays ended. */
   endedAtMs: z.number().exactOptional(),
   /** Whether the peer left itself or was removed. */

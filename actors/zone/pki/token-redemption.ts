@@ -15,6 +15,8 @@ export interface RedemptionRecords {
   readonly name: KeyValue | undefined;
   /** The zone's format level. It may rise meanwhile, and then the Raft log refuses peers below it. */
   readonly level: number;
+  /** Counts the present members that have joined with the token. */
+  readonly countMembers?: () => number;
 }
 
 /** Verifies a proof with a token's public key. It is passed in, because this file has no access to cryptography. */
@@ -45,6 +47,11 @@ export function decideRedemption(
   if (!token.ok) return token;
   const refusal = refusalOf(request, found, token.value, before);
   if (refusal !== undefined) return failed(refusal);
+  const { machineLimit } = token.value;
+  if (machineLimit !== undefined && !isRepeated && (found.countMembers?.() ?? 0) >= machineLimit) {
+    const sentence = `the token ${request.tokenId} admits ${machineLimit} machines at a time, and they are present: wait until one is removed, or print new user data with a higher --machines`;
+    return failed(new SkeinError('forbidden', sentence));
+  }
   const record: PeerRecord = {
     peer: request.peer,
     name: request.name,
@@ -56,6 +63,7 @@ export function decideRedemption(
     admittedAtMs: Math.max(nowMs, (before?.endedAtMs ?? 0) + 1),
     ...(token.value.rights !== undefined && { rights: token.value.rights }),
     token: request.tokenId,
+    ...(machineLimit !== undefined && { isEphemeral: true }),
     ...(before?.goneIncarnation !== undefined && { goneIncarnation: before.goneIncarnation }),
   };
   return ok({
@@ -164,10 +172,14 @@ function refusalOf(
 const isNewer = (token: KeyValue | undefined, ended: KeyValue | undefined): boolean =>
   (token?.createRevision ?? 0) > (ended?.modRevision ?? 0);
 
+/** A token for ephemeral machines is written unchanged, so that concurrent joins conflict and none exceeds its limit. */
 const used = (id: string, token: TokenRecord): Operation => ({
   type: 'put',
   key: tokenKey(id),
-  value: JSON.stringify({ ...token, usesLeft: token.usesLeft - 1 } satisfies TokenRecord),
+  value: JSON.stringify({
+    ...token,
+    usesLeft: token.usesLeft - Number(token.machineLimit === undefined),
+  } satisfies TokenRecord),
 });
 
 /** A former member may have lost its name to another peer. */

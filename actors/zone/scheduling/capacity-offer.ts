@@ -5,8 +5,10 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { createSeededRandom } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { Offer } from '../../objects/federation/capacity-offers.ts';
+import { isEphemeralNode, type Growth } from '../../objects/scheduling/zone-growth.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { pendingPod } from './demand.ts';
+import { growthOffer } from './growth-offer.ts';
 import { pricesOf, tranchesOf } from './prices.ts';
 import { schedule } from './schedule.ts';
 
@@ -18,9 +20,13 @@ export interface OfferInput {
   readonly count: number;
   /** Pods of the workload that have a node already. */
   readonly running: readonly Stored<'Pod'>[];
+  readonly growth?: Growth | undefined;
 }
 
-export function offerFor(view: ClusterView, { pod, handler, count, running }: OfferInput): Offer {
+export function offerFor(
+  view: ClusterView,
+  { pod, handler, count, running, growth }: OfferInput,
+): Offer {
   const wanted = Array.from({ length: count }, (_, at) => {
     const name = `${pod.metadata?.name}-${at}`;
     const metadata = { namespace: '', ...pod.metadata, name, uid: name };
@@ -35,7 +41,14 @@ export function offerFor(view: ClusterView, { pod, handler, count, running }: Of
     wanted,
     createSeededRandom(0),
   );
+  const ephemeral = new Set(
+    view.nodes.filter(({ node }) => isEphemeralNode(node)).map(({ traits }) => traits.name),
+  );
+  const grows = growthOffer(growth, ephemeral.size, wanted[0]!.demand.allocation);
+  const onEphemeral = running.filter(({ spec }) => ephemeral.has(spec?.nodeName ?? '')).length;
   return {
+    ...(grows !== undefined && { grows }),
+    ...(onEphemeral > 0 && { onEphemeral }),
     fits: tranchesOf(
       decisions.flatMap((decision) =>
         decision.type === 'placed' ? [prices.ofPod(decision.pending.demand, decision.node)] : [],

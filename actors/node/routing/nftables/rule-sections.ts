@@ -5,9 +5,11 @@ import { podNetworkRuleSection } from '../pod-network/pod-network-rules.ts';
 import { policyRuleSection } from '../policies/base-rules.ts';
 import { serviceRuleSection } from '../services/base-rules.ts';
 import { firewallRuleSection } from './firewall-openings.ts';
+import { metadataRuleSection } from './metadata-rules.ts';
 import type { RuleSection } from './ruleset.ts';
 
 export const ruleSections: readonly RuleSection[] = [
+  metadataRuleSection,
   firewallRuleSection,
   dnsRuleSection,
   serviceRuleSection,

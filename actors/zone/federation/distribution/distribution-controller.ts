@@ -28,6 +28,7 @@ import {
 import type { SpreadName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { waitsAfter, withoutFailedGrowth } from './growth-waits.ts';
 import { offerRequestFor, type OfferCache } from './offer-cache.ts';
 import type { PriceWatch } from './price-watch.ts';
 import { afterMove, bestMove, mayMove, type ReplicaMove } from './zone-rebalancing.ts';
@@ -164,19 +165,24 @@ function reconcile(
     known === undefined || !sameValue(known.claims, pin?.claims) || isUnsettled(known, request);
   const isMovable = !isNew && isRebalanced && mayMove(view, records, deployment, known, nowMs);
   const prices = market.prices.version();
-  const isDue = isNew || isMovable || prices !== (market.priced.get(key) ?? '');
+  const isDue =
+    isNew || isMovable || known.waits !== undefined || prices !== (market.priced.get(key) ?? '');
   if (!isDue && !isStuck(deployment, nowMs)) return { writes: [], requeueAfterMs };
   const { asked, zones } = request.market;
   const offers = market.offerCache.read(offerRequestFor(deployment, asked), zones, prices);
   if (offers === undefined) return NO_PLAN;
-  const offered = { ...request, market: { ...request.market, offers } };
+  const offered = {
+    ...request,
+    market: { ...request.market, offers: withoutFailedGrowth(offers, known?.waits, nowMs) },
+  };
   const move = isMovable ? bestMove(known.copies, offered) : undefined;
   const before = known ?? { copies: { [spread.self]: here } };
   const moved = move === undefined ? before : { ...before, copies: afterMove(before.copies, move) };
   const { unpaid, ...division } = decide(view, records, deployment, moved, offered, pin);
   const movedMs = move === undefined ? known?.movedMs : nowMs;
+  const waits = waitsAfter(known?.waits, division.copies, offers, nowMs);
   const distributionFor = (generation: number): string =>
-    JSON.stringify({ generation, ...division, movedMs });
+    JSON.stringify({ generation, ...division, movedMs, waits });
   if (known !== undefined && distributionFor(known.generation) === JSON.stringify(known)) {
     if (offers.size < zones.length) return { writes: [], requeueAfterMs: OFFER_RETRY_MS };
     market.priced.set(key, prices);

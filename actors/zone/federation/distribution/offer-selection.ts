@@ -28,7 +28,7 @@ export function capacityIn({ offers, asked }: CapacityOffers, zone: string, rese
 /** The hourly price of the next replica in the zone; undefined if unknown. */
 export function priceIn({ offers }: CapacityOffers, zone: string): number | undefined {
   const offer = offers?.get(zone);
-  return offer?.fits[0]?.price ?? offer?.runs.at(-1)?.price;
+  return offer?.fits[0]?.price ?? offer?.grows?.price ?? offer?.runs.at(-1)?.price;
 }
 
 /** Whether to distribute evenly. Without any prices, no zone is cheaper than another. */
@@ -63,7 +63,7 @@ function slotsIn(
   return slots.filter(({ count }) => count > 0);
 }
 
-/** Adds as many replicas as the zones have capacity for. Their reserves are used only when everything else is full. */
+/** Adds as many replicas as the zones have capacity for. Their reserves are used only when everything else is full, and new machines after that. */
 export function addReplicas(
   replicas: ReplicaCounts,
   count: number,
@@ -96,13 +96,42 @@ export function addReplicas(
       left -= more;
     }
   }
+  const growing = zones.flatMap((zone) => {
+    const grows = market.offers?.get(zone)?.grows;
+    return grows === undefined ? [] : { zone, ...grows };
+  });
+  if (prefer !== 'order') growing.sort((a, b) => a.price - b.price);
+  for (const { zone, count: size } of growing) {
+    const more = Math.min(left, size);
+    next[zone] = (next[zone] ?? 0) + more;
+    left -= more;
+  }
   return next;
 }
 
 const compare = (one: number, other: number): number => (one === other ? 0 : one - other);
 
-/** Removes the most expensive replicas, but keeps replicas in at least `having` zones. */
+/** Removes replicas on ephemeral machines, and then the most expensive. Keeps replicas in at least `having` zones. */
 export function removeReplicas(
+  replicas: ReplicaCounts,
+  count: number,
+  market: CapacityOffers,
+  having: number,
+): ReplicaCounts {
+  const next: Record<string, number> = { ...replicas };
+  const priceOf = (zone: string): number => market.offers?.get(zone)?.runs.at(-1)?.price ?? 0;
+  let left = count;
+  for (const zone of Object.keys(replicas).sort((a, b) => priceOf(b) - priceOf(a))) {
+    const others = Object.keys(next).filter((other) => other !== zone && next[other]! > 0).length;
+    const spare = next[zone]! - Number(others < having);
+    const less = Math.max(0, Math.min(left, spare, market.offers?.get(zone)?.onEphemeral ?? 0));
+    next[zone]! -= less;
+    left -= less;
+  }
+  return removeByPrice(next, left, market, having);
+}
+
+function removeByPrice(
   replicas: ReplicaCounts,
   count: number,
   market: CapacityOffers,

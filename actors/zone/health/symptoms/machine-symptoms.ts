@@ -4,11 +4,14 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ZoneOutage } from '../../../objects/federation/failover-records.ts';
+import { isEphemeralNode } from '../../../objects/scheduling/zone-growth.ts';
 import { describeRemedy, runRemedy } from './remedies.ts';
 import { MINUTE_MS, NEVER, subjectOf, type Problem } from './symptom.ts';
 
 /** A machine counts as lost after this time. A peer restart or a brief outage takes less. */
 const LOST_AFTER_MS = MINUTE_MS;
+/** An ephemeral machine has been removed by then, unless it stores volumes. */
+const EPHEMERAL_LOST_AFTER_MS = 10 * MINUTE_MS;
 const SHORT_AFTER_MS = 5 * MINUTE_MS;
 
 export const MACHINE_LOST = 'machine-lost';
@@ -46,7 +49,7 @@ export function machineProblems(node: Stored<'Node'>): readonly Problem[] {
           : [describeRemedy('Check its conditions', subject)],
         machines: [name],
         sinceMs: parseTimestamp(ready.lastTransitionTime),
-        afterMs: LOST_AFTER_MS,
+        afterMs: isAway && isEphemeralNode(node) ? EPHEMERAL_LOST_AFTER_MS : LOST_AFTER_MS,
       },
     ];
   }

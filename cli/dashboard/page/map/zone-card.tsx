@@ -132,7 +132,7 @@ function Cell({ machine, isLinked, drawing }: MachineProps): VNode {
 
 function Header({ zone, nowMs }: { zone: MapZone; nowMs: number }): VNode {
   const { name, status, quorum, machines, isHere, isDown, hasDetails } = zone;
-  const price = sumOf(machines.map((one) => one.price));
+  const price = sumOf(machines.map((one) => one.price)) ?? status?.spending;
   const cheapest = status?.price === undefined ? '' : `from ${priceText(Number(status.price))}`;
   const facts = [
     status !== undefined && isHere && 'this zone',
