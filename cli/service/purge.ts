@@ -23,6 +23,7 @@ import { ENGINE_PACKAGE } from './needed-packages.ts';
 import { hasPrivateEngine, PRIVATE_ENGINE_UNIT, removePrivateEngine } from './private-engine.ts';
 import { DEVICE_DRIVERS } from './service-flags.ts';
 import { PROGRAM } from './service-program.ts';
+import { removeUpgrade } from './supervised-upgrade.ts';
 import { removeSystemFiles } from './system-files.ts';
 import { readUnit, removeUnit, systemctl, UNIT } from './systemd.ts';
 
@@ -117,6 +118,7 @@ export async function purge(
   if (hasPrivateEngine()) await systemctl('start', PRIVATE_ENGINE_UNIT).catch(() => undefined);
   const own = [...new Set([stored?.id, record.peer?.id])].filter((id) => id !== undefined);
   const peers = [...new Set([...own, ...(await peersOnMachine(scope))])];
+  await removeUpgrade();
   if (readUnit() !== undefined) await systemctl('disable', '--now', UNIT);
   await removePeerWork(peers, scope);
   // Earlier releases left their proxies in the service's cgroup.

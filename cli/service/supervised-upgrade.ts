@@ -24,7 +24,7 @@ import { refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { isReady } from './own-peer.ts';
 import { PROGRAM } from './service-program.ts';
-import { isActive, readUnit, systemctl, UNIT, UNIT_FILE, unitFile } from './systemd.ts';
+import { isActive, readUnit, removeUnit, systemctl, UNIT, UNIT_FILE, unitFile } from './systemd.ts';
 
 const SUPERVISOR_UNIT = 'skein-upgrade.service';
 const [NEXT, PREVIOUS, SUPERVISOR] = ['next', 'rollback', 'supervisor'].map(
@@ -52,6 +52,13 @@ RestartSec=5
 [Install]
 WantedBy=multi-user.target
 `;
+
+/** Stops an upgrade that is running, and removes what upgrades and uploads leave beside the program. */
+export async function removeUpgrade(): Promise<void> {
+  if (existsSync(unitFile(SUPERVISOR_UNIT))) await removeUnit(SUPERVISOR_UNIT);
+  for (const path of [NEXT, PREVIOUS, SUPERVISOR, `${PROGRAM}.upload`])
+    rmSync(path, { force: true });
+}
 
 interface UpgradeRecord extends LocalUpgrade {
   /** The text of the peer's unit before the upgrade. */

@@ -54,6 +54,13 @@ done
 exec /usr/sbin/runc "$@"
 `;
 
+/** cloud-init runs only when a test calls it, and reads only local files: it never looks for a metadata service. */
+const LOCAL_CLOUD_INIT: Readonly<Record<string, string>> = {
+  '/etc/cloud/cloud-init.disabled': '',
+  '/etc/cloud/cloud.cfg.d/99-site.cfg':
+    'datasource_list: [NoCloud]\nnetwork: {config: disabled}\npreserve_hostname: true\ncloud_config_modules: [runcmd]\n',
+};
+
 const packageSourceAt = (laptop: string): string =>
   `deb [trusted=yes] http://${asHost(laptop)}/ ./`;
 const CA_FILE = '/etc/ssl/certs/site.pem';
@@ -173,6 +180,7 @@ export async function startSite(
         await adaptSystem(name, root);
         writeFiles(root, {
           '/usr/local/sbin/runc': RUNC_WITHOUT_OOM_SCORE,
+          ...(packages?.includes('cloud-init') === true && LOCAL_CLOUD_INIT),
           ...(hasSsh ? sshFiles(laptopHome) : WITHOUT_SSH),
         });
       },

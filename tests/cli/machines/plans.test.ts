@@ -1,0 +1,77 @@
+// The decisions of `skein machines add` and `skein machines reboot`.
+
+import assert from 'node:assert/strict';
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { isTranslated, joinCandidates, loginNameOf } from '../../../cli/machines/add-plan.ts';
+import { parseInspection } from '../../../cli/machines/inspection.ts';
+import { hasRecovered, podsToMove } from '../../../cli/machines/reboot-plan.ts';
+import { checkDestinations } from '../../../cli/machines/ssh.ts';
+
+describe('adding machines', () => {
+  it('tries private addresses first, and never local ones', () => {
+    const multiaddrs = ['203.0.113.1', '127.0.0.1', '10.0.0.1'].map(
+      (host) => `/ip4/${host}/tcp/7460`,
+    );
+    assert.deepEqual(
+      joinCandidates(multiaddrs).map(({ host }) => host),
+      ['10.0.0.1', '203.0.113.1'],
+    );
+  });
+
+  it('recognises a public address that is translated', () => {
+    assert.equal(isTranslated('203.0.113.1', '10.0.0.1'), true);
+    assert.equal(isTranslated('203.0.113.1', '203.0.113.1'), false);
+    assert.equal(isTranslated('192.168.1.2', '10.0.0.1'), false);
+  });
+
+  it('makes a valid user name of any account', () => {
+    assert.equal(loginNameOf('_Anna Müller', 'Annas-MacBook.local'), 'anna-m-ller@annas-macbook');
+  });
+
+  it('never lets a destination become an option of ssh', () => {
+    assert.throws(
+      () => checkDestinations(['-oProxyCommand=x'], 'machines add'),
+      /is not \[USER@\]HOST/,
+    );
+  });
+
+  it('says why a machine cannot be used', () => {
+    const facts = 'system=Linux\nprocessor=aarch64\nsystemd=yes\nglibc=yes\nfree=9999999\n';
+    assert.equal(parseInspection(`Welcome!\n${facts}`).architecture, 'arm64');
+    assert.throws(() => parseInspection(facts.replace('aarch64', 'armv7l')), /Linux on armv7l/);
+    assert.throws(() => parseInspection(facts.replace('glibc=yes', '')), /no glibc/);
+    assert.throws(() => parseInspection(facts.replace('9999999', '2048')), /2 MiB free/);
+  });
+});
+
+describe('rebooting machines', () => {
+  const podOf = (kind: string, name: string, ready = 'True'): Pod => ({
+    metadata: {
+      namespace: 'shop',
+      labels: { 'pod-template-hash': 'abc' },
+      ownerReferences: [{ apiVersion: 'apps/v1', uid: '1', kind, name, controller: true }],
+    },
+    spec: { nodeName: 'm1', containers: [] },
+    status: { conditions: [{ type: 'Ready', status: ready }] },
+  });
+
+  it('moves the pods that a controller replaces elsewhere', () => {
+    const pods = [
+      podOf('ReplicaSet', 'web-abc'),
+      podOf('DaemonSet', 'agent'),
+      podOf('StatefulSet', 'db'),
+    ];
+    assert.deepEqual(
+      [...podsToMove(pods, 'm1').keys()],
+      ['shop/Deployment/web', 'shop/StatefulSet/db'],
+    );
+    assert.equal(podsToMove(pods, 'm2').size, 0);
+  });
+
+  it('waits for a replacement, but not for replicas that were scaled away', () => {
+    const ready = podOf('ReplicaSet', 'web-abc');
+    assert.equal(hasRecovered([ready], 2, false), false);
+    assert.equal(hasRecovered([ready, podOf('ReplicaSet', 'web-abc', 'False')], 2, true), false);
+    assert.equal(hasRecovered([ready], 2, true), true);
+  });
+});
