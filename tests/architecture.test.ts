@@ -70,6 +70,9 @@ const BUILT_ON: Readonly<Record<string, string>> = {
   'node/global-dns': 'node/routing',
   'node/ingress': 'node/routing',
   'node/storage': 'node/containers',
+  'node/upgrade': 'node/images',
+  'zone/machines': 'zone/pki',
+  'zone/upgrade': 'zone/pki',
 };
 const isIndex = (path: string): boolean => /^[a-z]+\/index\.ts$/.test(path);
 

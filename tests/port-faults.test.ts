@@ -449,6 +449,7 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/node/storage/iscsi/node-iscsi-disks.ts': iscsi,
   'actors/node/storage/kernel-modules.ts': 'it only reads the name of the system for a message',
   'actors/node/storage/moves/rsync-copier.ts': 'actors/node/storage/moves/rsync-copier.test.ts',
+  'actors/node/upgrade/system-maintenance.ts': 'acceptance/machines.long.test.ts',
   'actors/node/storage/csi/csi-socket.ts': 'actors/node/storage/csi/driver-volumes.test.ts',
   'actors/node/storage/csi/shared-directories.ts': 'actors/node/storage/csi/driver-volumes.test.ts',
   'actors/node/containers/process/': pods,

@@ -24,6 +24,7 @@ export const PARTS: readonly Part[] = [
       // Each of these features has another system test.
       'acceptance/addresses',
       'acceptance/database',
+      'acceptance/diagnosis',
       'acceptance/install',
       'acceptance/safety',
       'acceptance/zones',

@@ -34,7 +34,8 @@ function installFlags(args: Arguments): readonly string[] {
   const own = OWN_FLAGS.find((flag) => passed.isSet(flag) !== undefined) ?? passed.positionals[0];
   if (own !== undefined)
     throw wrongUsage(`After --, give only flags for the service, not ${own}.`, NAME);
-  const [id, price] = [args.text('provider-id'), priceOf(args)];
+  const id = args.text('provider-id');
+  const price = priceOf(args);
   if (id === undefined || (id !== 'none' && !id.includes('{{')))
     throw wrongUsage(
       "Each machine needs its own ID, or an autoscaler deletes it: give one such as --provider-id 'hcloud://{{ v1.instance_id }}', or none.",

@@ -26,6 +26,10 @@ const add: Command = {
   usage: '[USER@]HOST… [-- FLAGS OF INSTALL]',
   flags: {
     zone: { value: 'ZONE', help: 'the zone of the machines, which is created if it is new' },
+    acme: {
+      value: 'CA',
+      help: 'get certificates from letsencrypt or this ACME directory, and accept its terms',
+    },
     archive: {
       value: 'FILE',
       repeatable: true,
@@ -50,6 +54,11 @@ const add: Command = {
     const own = OWN_FLAGS.find((flag) => passed.isSet(flag) !== undefined) ?? passed.positionals[0];
     if (own !== undefined)
       throw wrongUsage(`After --, give only flags for the service, not ${own}.`, add.name);
+    if (!/^(letsencrypt(-staging)?|https:\/\/\S+)$/.test(args.text('acme') ?? 'letsencrypt'))
+      throw wrongUsage(
+        `--acme ${args.text('acme')} is neither letsencrypt nor the https URL of an ACME directory.`,
+        add.name,
+      );
     if (passed.text('name') !== undefined && args.positionals.length > 1)
       throw wrongUsage('--name is for one machine.', add.name);
     const [{ addMachines }, { openSession }] = await Promise.all([

@@ -15,10 +15,10 @@ export interface MeshAddress {
   readonly port: string;
 }
 
-/** From the multiaddrs of peers. Private ones come first, because a machine uses the network by which it joined. */
-export function joinCandidates(multiaddrs: readonly string[]): readonly MeshAddress[] {
-  const all = [...new Set(multiaddrs)].flatMap((text) => {
-    const [, host, port] = /^\/(?:ip[46]|dns[46]?)\/([\w.:-]+)\/tcp\/(\d+)/.exec(text) ?? [];
+/** From the mesh addresses of peers. Private ones come first, because a machine uses the network by which it joined. */
+export function joinCandidates(addresses: readonly string[]): readonly MeshAddress[] {
+  const all = [...new Set(addresses)].flatMap((text) => {
+    const [, host, port] = /^\[?([\w.:-]+)\]?:(\d+)$/.exec(text) ?? [];
     return host === undefined || LOCAL.test(host) ? [] : { host, port: port! };
   });
   const [inside, outside] = [true, false].map((wanted) =>

@@ -23,7 +23,7 @@ import { apiSponsor, peerIdOf, sshSponsor, type Sponsor } from './sponsor.ts';
 import { quote, type Connections } from './ssh.ts';
 
 /** The lines of `skein install` that only repeat a success, advise root, or hold a token. */
-const UNSHOWN = /^(ok |`systemctl status|`skein token create|To add a machine)|--token /;
+const UNSHOWN = /^(ok |skip |`systemctl status|`skein token create|To add a machine)|--token /;
 
 /** Where the machines go. */
 interface Target {
@@ -145,6 +145,7 @@ export async function addMachines(invocation: Invocation, connections: Connectio
     progressOf(machine, terminal)(`is the peer ${machine.peer!.name} already`);
 
   const programs = new Map<Inspected, string>();
+  const shown = new Set<string>();
   const install = async (
     machine: Inspected,
     flags: readonly string[],
@@ -157,8 +158,12 @@ export async function addMachines(invocation: Invocation, connections: Connectio
       ...(await natFlags(machine, args.rest)),
       ...args.rest,
     ];
-    const onLine = (line: string): void =>
-      void (UNSHOWN.test(line) || progressOf(machine, terminal)(line));
+    const onLine = (line: string): void => {
+      // The preparation and the installation print the same notes.
+      const text = `${machine.remote.destination}: ${line}\n`;
+      if (!UNSHOWN.test(line) && !shown.has(text)) terminal.err(text);
+      shown.add(text);
+    };
     await machine.remote.run(words.map(quote).join(' '), { input: token, onLine });
   };
   const prepare = async (machine: Inspected): Promise<void> => {
@@ -208,6 +213,11 @@ export async function addMachines(invocation: Invocation, connections: Connectio
 
   const entry = founders[0] ?? machines.find(isMember);
   if (current === undefined && entry !== undefined) await signIn(invocation, entry).catch(report);
+  const acme = args.text('acme');
+  if (acme !== undefined)
+    await (entry ?? added[0])?.remote.run(
+      `${OWN_SKEIN} annotate --overwrite ingressclass skein ${quote(`acme.skein.dev/server=${acme}`)} acme.skein.dev/terms=agreed`,
+    );
   const missing = newcomers
     .filter((one) => !added.includes(one))
     .map(({ remote }) => remote.destination);

@@ -75,7 +75,10 @@ describe('the tutorial of a Compose project', function () {
     await followTutorial('compose', site(), {
       'set up the cluster and the laptop': async () => {
         await prepareComposeSite(site());
-        await runOnLaptop(site(), 'cp -r bin/examples/compose/. .');
+        const [link] = /^https:\S+$/m.exec(
+          await site().machine('m1').run('skein user invite dev --role admin'),
+        )!;
+        await runOnLaptop(site(), `skein login '${link}'; cp -r bin/examples/compose/. .`);
       },
       'start the load': async () => (load = await startLoad(site(), addressOf(0))),
       'check that no request failed': checkRequests,

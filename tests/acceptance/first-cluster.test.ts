@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { eventually } from '../until.ts';
+import { writeChangedRelease } from './changed-releases.ts';
 import { followFirstTutorial, MACHINES } from './first-tutorial.ts';
 import { addressOf, DASHBOARD_NAME } from './site.ts';
 import { useSite } from './site-fixture.ts';
@@ -13,7 +14,7 @@ const commandsOf = (page: string): readonly string[] =>
   stepsOf(page).flatMap((step) => ('command' in step ? step.command : []));
 
 describe('the tutorial of a first cluster', function () {
-  const site = useSite(this, MACHINES, { isBare: true, release: 'debian-13' });
+  const site = useSite(this, MACHINES, { isBare: true, hasSsh: true, release: 'debian-13' });
 
   async function onLaptop(script: string): Promise<string> {
     const { code, output } = await site().onLaptop(script);
@@ -21,19 +22,33 @@ describe('the tutorial of a first cluster', function () {
     return output;
   }
 
-  it('reaches the site with at most eight distinct commands, which are those of the README', () => {
-    const commands = commandsOf(readTutorial('first-cluster').split('## Invite')[0]!);
-    assert.ok(new Set(commands).size <= 8, commands.join('\n'));
-    assert.deepEqual(commandsOf(readFileSync('README.md', 'utf8')), commands);
+  it('reaches the site with two commands, which are those of the README', () => {
+    const commands = commandsOf(readTutorial('first-cluster'));
+    assert.deepEqual(commandsOf(readFileSync('README.md', 'utf8')), commands.slice(0, 2));
+    assert.match(commands[2]!, /^curl /);
   });
 
   it('works as written, and ends with a cluster that passes its probe', () =>
     followFirstTutorial(site()));
 
+  it('can be upgraded from the laptop', async () => {
+    await writeChangedRelease(site().laptopHome, 'sound');
+    await onLaptop('skein upgrade apply sound.tar.gz');
+    const [hash] = (await onLaptop('tar -xzOf sound.tar.gz | sha256sum')).split(' ');
+    for (const name of MACHINES)
+      await site().machine(name).run(`echo '${hash}  /usr/local/bin/skein' | sha256sum --check`);
+  });
+
+  it('can reboot a machine from the laptop', async () => {
+    await site().machine('m3').run('touch /run/first-boot');
+    await onLaptop('skein machines reboot m3');
+    await site().machine('m3').run('test ! -e /run/first-boot');
+  });
+
   it('can then publish the dashboard, under a name that invitations use', async () => {
     const m2 = site().machine('m2');
     const taken = await m2.tryRun('skein dashboard publish shop.example.org');
-    assert.match(taken.output, /The Ingress default\/web serves shop.example.org/);
+    assert.match(taken.output, /The Ingress hello\/\S+ serves shop.example.org/);
     await m2.run(`skein dashboard publish ${DASHBOARD_NAME}`);
     const url = `https://${DASHBOARD_NAME}`;
     const curl = (words: string): Promise<string> =>
@@ -52,7 +67,7 @@ describe('the tutorial of a first cluster', function () {
       onLaptop(`echo ${addressOf(0)} ${DASHBOARD_NAME} > own-hosts
         NODE_EXTRA_CA_CERTS=acme.crt unshare --mount sh -ec 'mount --bind own-hosts /etc/hosts; ${script}'`);
     const login = async (): Promise<string> => {
-      const { output } = await m2.tryRun('skein user invite ben --role edit -n default');
+      const { output } = await m2.tryRun('skein user invite ben --role edit -n hello');
       const [link = ''] = /^https:\S+$/m.exec(output) ?? [];
       assert.ok(link.startsWith(`${url}/ui/#invite=`), output);
       return asUser(`rm .skein/kubeconfig; skein login ${link}; cat .skein/kubeconfig`);
@@ -64,7 +79,7 @@ describe('the tutorial of a first cluster', function () {
     );
     assert.match(await login(), new RegExp(`server: ${url}\n[^]*token: skein-login`));
     assert.equal(
-      await asUser('skein exec deploy/web -- echo through the proxy'),
+      await asUser('skein exec -n hello deploy/web -- echo through the proxy'),
       'through the proxy\n',
     );
   });

@@ -98,4 +98,12 @@ describe('zones that grow', function () {
     await awaitOutput('skein why', /No problem found/);
     await awaitOutput('skein zones', /^paris .* 1$/m);
   });
+
+  it("admits another machine then, which leaves at once in the provider's interruption hook", async () => {
+    await site().machine('e2').reinstall();
+    await create('e2', 'paris');
+    await awaitOutput('skein get node e2', / Ready/);
+    await site().machine('e2').run('env -i /usr/local/bin/skein leave');
+    assert.equal(await run('skein get nodes -o name'), 'node/paris\n');
+  });
 });

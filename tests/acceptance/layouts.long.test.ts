@@ -17,7 +17,7 @@ const LAYOUTS: readonly Layout[] = [
 
 for (const layout of LAYOUTS) {
   describe(`the layout ${layout}`, function () {
-    const site = useSite(this, MACHINES, { isBare: true, layout });
+    const site = useSite(this, MACHINES, { isBare: true, hasSsh: true, layout });
 
     it('passes and drops packets as such a network does', () => checkLayout(site(), layout));
 

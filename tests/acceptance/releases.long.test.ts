@@ -16,13 +16,13 @@ for name in guarded friend stranger; do skein run $name --image nginx; done
 skein expose pod guarded --port 80`;
 
 describe('Debian 12', function () {
-  const site = useSite(this, MACHINES, { isBare: true, release: 'debian-12' });
+  const site = useSite(this, MACHINES, { isBare: true, hasSsh: true, release: 'debian-12' });
 
   it('runs the first tutorial', () => followFirstTutorial(site()));
 });
 
 describe('the newest containerd, runc, nftables and HAProxy of Debian unstable', function () {
-  const site = useSite(this, MACHINES, { isBare: true, release: 'unstable' });
+  const site = useSite(this, MACHINES, { isBare: true, hasSsh: true, release: 'unstable' });
 
   it('run the first tutorial', async () => {
     await followFirstTutorial(site());

@@ -15,7 +15,7 @@ import {
 import { shell } from './shell.ts';
 
 /** What the provider's firewall lets the laptop reach: Ingress, the API and the range of node ports. */
-const OPEN_PORTS = ['80', '443', '6443', '30000-32767'];
+const OPEN_PORTS = ['22', '80', '443', '6443', '30000-32767'];
 
 const LAPTOP_SETUP = `ip link add site address 02:00:00:00:00:01 type bridge; ip link set site up
   ip address add ${LAPTOP}/24 dev site; echo 0 > /proc/sys/net/ipv4/ip_forward`;

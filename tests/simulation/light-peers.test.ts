@@ -4,6 +4,9 @@ import assert from 'node:assert/strict';
 import { isPodReady } from '../../actors/kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../actors/objects/objects.ts';
 import { signWrite } from '../../actors/light-peers/signed-writes.ts';
+import { inNameOf } from '../../actors/objects/store/object-store.ts';
+import { peerKey } from '../../actors/zone/pki/records.ts';
+import { peerText } from '../actors/objects/stored-values.ts';
 import { call } from './api-client.ts';
 import { watchLines } from './checkers.ts';
 import type { ClusterOptions, UpMember } from './cluster.ts';
@@ -84,6 +87,27 @@ describe('light peers in a simulated zone', () => {
     await zone.pass(40_000);
     assert.equal(zone.cluster.up()[0]!.life.peer.store.status().voters.length, 5);
     assert.deepEqual(zone.wrongs, []);
+  });
+
+  it('stay light if they are ephemeral, although the zone lacks full peers', async () => {
+    const zone = await raiseZone({ size: 2 });
+    const [first] = zone.cluster.up();
+    const member = zone.cluster.add();
+    const value = peerText({ peer: member.name, name: member.name, isEphemeral: true });
+    const written = await zone.settled(first!, () =>
+      first!.life.peer.store.transact(
+        { compare: [], success: [{ type: 'put', key: peerKey(member.name), value }] },
+        inNameOf({ type: 'authority' }),
+      ),
+    );
+    assert.ok(written.ok, JSON.stringify(written));
+    zone.cluster.start(member);
+    await zone.untilRoles(2, 1);
+    await zone.pass(120_000);
+    assert.deepEqual(
+      zone.cluster.lightPeers().map(({ name }) => name),
+      [member.name],
+    );
   });
 
   it('join as light peers, run pods, answer the API, and leave', async () => {

@@ -2,7 +2,7 @@
 //
 // The header skein-token has a join token's id and public key. That proves possession without revealing the secret.
 
-import { timingSafeEqual } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { text, type ApiRequest, type ApiResponse } from '../request/api-request.ts';
 
@@ -10,6 +10,9 @@ export const EXECUTABLE_PATH = '/executable';
 const CONCURRENCY_LIMIT = 8;
 /** As `uname -m` names them, by Node's names. */
 const PROCESSORS: Readonly<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
+
+/** The time that a comparison of hashes takes says nothing about the key. */
+const hashOf = (key: string): string => createHash('sha256').update(key).digest('hex');
 
 export interface ExecutableSource {
   readonly architecture: string;
@@ -28,8 +31,8 @@ export function createExecutableDownload({
   return async ({ method, headers, query }) => {
     if (method !== 'GET') return text('Only GET is allowed.\n', 405);
     const [id = '', key = ''] = (headers['skein-token'] ?? '').split('.');
-    const [given, wanted] = [Buffer.from(key), Buffer.from(keyOf(id) ?? '')];
-    if (wanted.length === 0 || given.length !== wanted.length || !timingSafeEqual(given, wanted))
+    const wanted = keyOf(id);
+    if (wanted === undefined || hashOf(key) !== hashOf(wanted))
       return text('The token is unknown, revoked or expired: print new user data.\n', 401);
     if (query.get('processor') !== PROCESSORS[architecture])
       return text(`This peer has only the executable for ${PROCESSORS[architecture]}.\n`, 404);

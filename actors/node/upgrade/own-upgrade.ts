@@ -65,7 +65,8 @@ async function download(
   let count = 0;
   const flush = async (): Promise<void> => {
     offset = unwrap(await blobs.add(digest, offset, Buffer.concat(parts)));
-    [parts, count] = [[], 0];
+    parts = [];
+    count = 0;
   };
   for await (const part of bytes) {
     parts.push(part);

@@ -132,7 +132,7 @@ export const pkiRules = (
     refuse: (record, { behalf, records }) => {
       if (behalf?.type === 'authority' && isOfAdmission) {
         return hasMore(record, records)
-          ? "the member's token does not grant these rights"
+          ? "the member's token does not grant administrator rights, or admits only ephemeral machines"
           : undefined;
       }
       if (behalf?.type !== 'user')

@@ -9,12 +9,10 @@ import { checkDestinations } from '../../../cli/machines/ssh.ts';
 
 describe('adding machines', () => {
   it('tries private addresses first, and never local ones', () => {
-    const multiaddrs = ['203.0.113.1', '127.0.0.1', '10.0.0.1'].map(
-      (host) => `/ip4/${host}/tcp/7460`,
-    );
+    const addresses = ['203.0.113.1:7460', '127.0.0.1:7460', '[fd00::1]:7460', '10.0.0.1:7460'];
     assert.deepEqual(
-      joinCandidates(multiaddrs).map(({ host }) => host),
-      ['10.0.0.1', '203.0.113.1'],
+      joinCandidates(addresses).map(({ host }) => host),
+      ['fd00::1', '10.0.0.1', '203.0.113.1'],
     );
   });
 

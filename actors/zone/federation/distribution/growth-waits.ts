@@ -43,7 +43,8 @@ export function waitsAfter(
 ): Waits | undefined {
   const next: Record<string, Waits[string]> = {};
   for (const zone of Object.keys(replicas)) {
-    const [offer, wait] = [offers.get(zone), before?.[zone]];
+    const offer = offers.get(zone);
+    const wait = before?.[zone];
     if (wait !== undefined && (offer === undefined || hasGivenUp(wait, offer, nowMs)))
       next[zone] = wait;
     else if (

@@ -64,4 +64,15 @@ describe('the leader', () => {
     assert.equal(admitted('administrator', 'administrator'), undefined);
     assert.match(admitted('administrator', 'node')!, /does not grant administrator rights/);
   });
+
+  it('admits only ephemeral members with a token for such machines', () => {
+    const admitted = (more: object) =>
+      refusalOf(
+        { type: 'authority' },
+        created(tokenKey('t'), { rights: 'node', machineLimit: 2 }),
+        created(peerKey('p'), { peer: 'p', token: 't', rights: 'node', ...more }),
+      );
+    assert.equal(admitted({ isEphemeral: true }), undefined);
+    assert.match(admitted({})!, /only ephemeral machines/);
+  });
 });

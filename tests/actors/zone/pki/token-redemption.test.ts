@@ -121,6 +121,18 @@ describe('redeeming a join token', () => {
     );
   });
 
+  it('admits ephemeral machines up to the limit of their token, which is never used up', () => {
+    const withMembers = (count: number) =>
+      decide({ token: token({ machineLimit: 2 }), countMembers: () => count });
+    const decided = withMembers(1);
+    assert.ok(decided.ok);
+    const [used, member] = decided.value.success;
+    assert.ok(used?.type === 'put' && member?.type === 'put');
+    assert.equal((JSON.parse(used.value) as TokenRecord).usesLeft, 2);
+    assert.equal((JSON.parse(member.value) as PeerRecord).isEphemeral, true);
+    assert.equal(code(withMembers(2)), 'forbidden');
+  });
+
   it('refuses a name that another peer has', () => {
     assert.equal(code(decide({ name: kv('peer-2') })), 'conflict');
     assert.equal(code(decide({ name: kv('peer-1') })), 'admitted');
