@@ -17,7 +17,11 @@ async function overSsh(
   const { checkDestinations, openConnections } = await import('../machines/ssh.ts');
   checkDestinations(invocation.args.positionals, invocation.command.name);
   const connections = openConnections(invocation.terminal);
-  await work(invocation, connections).finally(connections.close);
+  try {
+    await work(invocation, connections);
+  } finally {
+    await connections.close();
+  }
 }
 
 const add: Command = {

@@ -69,6 +69,7 @@ export function rolloutText({
   status: { state, message, peers },
 }: RolloutObject): string {
   if (state === 'stopped') return `The upgrade to ${version} has stopped. ${message}.\n`;
+  if (state === 'queued') return `The upgrade to ${version} has not begun, because ${message}.\n`;
   const named = (wanted: string): readonly string[] =>
     peers.filter((peer) => peer.state === wanted).map(({ name }) => name);
   const lines = [

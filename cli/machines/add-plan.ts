@@ -69,3 +69,11 @@ export const loginNameOf = (user: string, host: string): string =>
     .replace(/^[^a-z0-9]+/, '')
     .slice(0, 60)
     .replace(/[^a-z0-9]+$/, '');
+
+/** Throws if the zone runs only other versions, as after an upgrade that left this computer's program behind. */
+export function checkVersion(version: string, ofMembers: readonly string[]): void {
+  if (ofMembers.length > 0 && !ofMembers.includes(version))
+    throw refused(
+      `The zone runs Skein ${ofMembers[0]}, and this program is ${version}. Name the release for the new machines with --archive.`,
+    );
+}

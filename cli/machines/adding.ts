@@ -15,7 +15,14 @@ import { kubeconfigPaths } from '../kubeconfig/kubeconfig.ts';
 import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
 import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
-import { addressText, checkNames, isTranslated, joinCandidates, loginNameOf } from './add-plan.ts';
+import {
+  addressText,
+  checkNames,
+  checkVersion,
+  isTranslated,
+  joinCandidates,
+  loginNameOf,
+} from './add-plan.ts';
 import { OWN_SKEIN, removeUpload, sendRelease, type Inspected } from './inspection.ts';
 import { CONCURRENCY, inspectAll, progressOf } from './machine-list.ts';
 import { readArchives, releaseFinder } from './releases.ts';
@@ -30,7 +37,7 @@ interface Target {
   /** Undefined if the first machine creates the zone. */
   readonly sponsor: Sponsor | undefined;
   /** A zone with which a new zone is federated. */
-  readonly federation?: Sponsor;
+  readonly federation?: { readonly zone: string; readonly sponsor: Sponsor };
 }
 
 /** Undefined if this computer knows no cluster, or --kubeconfig names a new file. */
@@ -72,7 +79,11 @@ async function findTarget(
   const { status } = await current.client.json<PeerStatus>({ path: STATUS_PATH });
   if (zone === undefined || zone === status.zone) return { sponsor: apiSponsor(current.client) };
   const exists = (await knownZones(current.client)).some(({ metadata }) => metadata.name === zone);
-  if (!exists) return { sponsor: undefined, federation: apiSponsor(current.client) };
+  if (!exists)
+    return {
+      sponsor: undefined,
+      federation: { zone: status.zone, sponsor: apiSponsor(current.client) },
+    };
   return {
     sponsor:
       member === undefined ? apiSponsor(await current.inZone(zone)) : sshSponsor(member.remote),
@@ -140,7 +151,14 @@ export async function addMachines(invocation: Invocation, connections: Connectio
   const isMember = ({ peer }: Inspected): boolean =>
     members.some((one) => peerIdOf(one) === peer?.peer);
   const newcomers = machines.filter((machine) => !isMember(machine));
-  await Promise.all(newcomers.map(({ architecture }) => findRelease(architecture)));
+  const releases = await Promise.all(
+    newcomers.map(({ architecture }) => findRelease(architecture)),
+  );
+  if (releases.length > 0 && args.texts('archive').length === 0)
+    checkVersion(
+      releases[0]!.version,
+      members.flatMap(({ status }) => status?.version ?? []),
+    );
   for (const machine of machines.filter(isMember))
     progressOf(machine, terminal)(`is the peer ${machine.peer!.name} already`);
 
@@ -201,11 +219,17 @@ export async function addMachines(invocation: Invocation, connections: Connectio
 
   const prepared = await each(newcomers, prepare);
   const { federation } = target;
-  const founders = await each(target.sponsor === undefined ? prepared.slice(0, 1) : [], (first) =>
-    federation === undefined
-      ? install(first, zone === undefined ? [] : [`--zone=${zone}`])
-      : join(first, federation, zone),
-  );
+  const found = async (first: Inspected): Promise<void> => {
+    if (federation === undefined)
+      return install(first, zone === undefined ? [] : [`--zone=${zone}`]);
+    await join(first, federation.sponsor, zone);
+    await first.remote.run(`${OWN_SKEIN} zones allow ${quote(federation.zone)} --admin`);
+    progressOf(
+      first,
+      terminal,
+    )(`the administrators of zone ${federation.zone} also administer ${zone}`);
+  };
+  const founders = await each(target.sponsor === undefined ? prepared.slice(0, 1) : [], found);
   const sponsor = target.sponsor ?? (founders[0] && sshSponsor(founders[0].remote));
   const others = sponsor === undefined ? [] : prepared.filter((one) => !founders.includes(one));
   const added = [...founders, ...(await each(others, (machine) => join(machine, sponsor!)))];

@@ -1,8 +1,8 @@
-// Upgrades zones: uploads the releases and follows the zone's own rollout, or goes from machine to machine over SSH.
+// Upgrades zones: uploads the releases, and follows the rollout that each zone carries out itself.
 
-import type { RolloutObject } from '../../actors/index.ts';
+import type { CheckResult, RolloutObject } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
-import type { PeerObject } from '../commands/peers.ts';
+import { DIAGNOSIS_PATH } from '../commands/doctor.ts';
 import {
   ROLLOUT_PATH,
   ROLLOUTS_PATH,
@@ -12,19 +12,24 @@ import {
   type Upgrade,
 } from '../commands/upgrade.ts';
 import type { Invocation } from '../shell/command.ts';
-import { asFailure, CommandFailure, isNotFound, refused } from '../shell/failure.ts';
+import { CommandFailure, isNotFound, refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import { removeUpload, sendRelease } from './inspection.ts';
-import { inspectAll, progressOf } from './machine-list.ts';
+import { upgradeOverSsh } from './upgrading-over-ssh.ts';
 import { pollUntil } from './polling.ts';
 import { digestOf, readArchives, type Release } from './releases.ts';
-import { apiSponsor, peerIdOf } from './sponsor.ts';
-import { openConnections } from './ssh.ts';
 
 const CHUNK_BYTES = 2 << 20;
 /** From this format level on, peers upgrade themselves. */
 const MAINTENANCE_LEVEL = 4;
-const RETURN_TIMEOUT_MS = 300_000;
+const DIAGNOSIS_TIMEOUT_MS = 15_000;
+
+interface ZoneClient {
+  readonly zone: string;
+  readonly client: Client;
+}
+
+const readUpgrade = (client: Client): Promise<Upgrade> =>
+  client.json({ path: `${UPGRADES_PATH}/self` });
 
 async function upload(client: Client, { compressed }: Release, blob: string): Promise<void> {
   const send = async (
@@ -79,17 +84,19 @@ async function followRollout(
       if (peer.state === 'installing' || peer.state === 'done') say(peer.name, peer.state);
       else if (peer.state === 'waiting' && peer.why !== undefined) say(peer.name, peer.why);
     }
-    if (state === 'running' && message !== undefined) say('waiting', message);
-    return state === 'running' ? 'the upgrade' : undefined;
+    if (state !== 'stopped' && message !== undefined) say('waiting', message);
+    return state === 'running' || state === 'queued' ? 'the upgrade' : undefined;
   });
   return rollout;
 }
 
-async function upgradeByZone(
+/** Resolves with the id of the upgrade. */
+async function startRollout(
   client: Client,
   releases: readonly Release[],
+  after: { readonly zone: string; readonly id: string } | undefined,
   terminal: Terminal,
-): Promise<void> {
+): Promise<string> {
   const spec = {
     version: releases[0]!.version,
     releases: releases.map(({ architecture, digest, compressed }) => ({
@@ -97,136 +104,92 @@ async function upgradeByZone(
       digest,
       blob: digestOf(compressed),
     })),
+    after,
   };
   for (const [at, release] of releases.entries()) {
     terminal.err(`Uploading Skein ${release.version} for ${release.architecture}\n`);
     await upload(client, release, spec.releases[at]!.blob);
   }
   const body = { apiVersion: 'skein.dev/v1', kind: 'UpgradeRollout', spec };
-  const { status } = await client.json<RolloutObject>({
-    method: 'POST',
-    path: ROLLOUTS_PATH,
-    body,
-  });
-  terminal.err(
-    'The zone continues even if you end this command. `skein upgrade` shows its progress.\n',
-  );
-  const rollout = await followRollout(client, status.id, terminal);
-  const isIncomplete =
-    rollout.status.state === 'stopped' ||
-    rollout.status.peers.some(({ state }) => state === 'skipped');
-  if (isIncomplete) throw refused(rolloutText(rollout).trimEnd());
-  terminal.out(rolloutText(rollout));
+  return (await client.json<RolloutObject>({ method: 'POST', path: ROLLOUTS_PATH, body })).status
+    .id;
 }
 
-function destinationOf(pattern: string, { metadata, status }: PeerObject): string {
-  const { publicApi, api = '' } = status as { readonly publicApi?: string; readonly api?: string };
-  const address = URL.canParse(publicApi ?? api)
-    ? new URL(publicApi ?? api).hostname.replaceAll(/[[\]]/g, '')
-    : '';
-  return pattern.replaceAll('{name}', metadata?.name ?? '').replaceAll('{address}', address);
-}
-
-/** One machine at a time, and the leader last. All must be up, so that no restart costs the quorum. */
-async function upgradeOverSsh(
-  client: Client,
+/** Each zone gets its plan now, and waits for the zone before it. */
+async function upgradeByRollouts(
+  zones: readonly ZoneClient[],
   releases: readonly Release[],
-  pattern: string,
-  terminal: Terminal,
+  { terminal, report }: Invocation,
 ): Promise<void> {
-  const { members } = apiSponsor(client);
-  const absent = async (): Promise<string | undefined> => {
-    const names = (await members())
-      .filter(({ status }) => status?.state !== 'alive')
-      .map(({ metadata }) => metadata?.name);
-    return names.length === 0
-      ? undefined
-      : `${names.join(', ')} must be alive: start it, or run \`skein peers remove\`.`;
-  };
-  const obstacle = await absent();
-  if (obstacle !== undefined) throw refused(obstacle);
-  const peers = (await members()).toSorted(
-    (a, b) => Number(a.status?.role === 'leader') - Number(b.status?.role === 'leader'),
+  const started: { readonly zone: string; readonly id: string }[] = [];
+  for (const { zone, client } of zones)
+    started.push({ zone, id: await startRollout(client, releases, started.at(-1), terminal) });
+  terminal.err(
+    'The upgrade continues even if you end this command. `skein upgrade` shows its progress.\n',
   );
-  const connections = openConnections(terminal);
-  try {
-    const machines = await inspectAll(
-      peers.map((peer) => destinationOf(pattern, peer)),
-      connections,
-      terminal,
-    ).catch((error: unknown) => {
-      const { exitCode, message } = asFailure(error);
-      throw new CommandFailure(
-        exitCode,
-        `${message}\nThese peers are upgraded over SSH. Choose the destination with a flag such as --ssh 'admin@{name}'.`,
+  for (const [at, { zone, client }] of zones.entries()) {
+    if (zones.length > 1) terminal.err(`Zone ${zone}\n`);
+    const rollout = await followRollout(client, started[at]!.id, terminal);
+    const text = rolloutText(rollout);
+    if (rollout.status.state === 'stopped') {
+      const later = zones.slice(at + 1);
+      await Promise.allSettled(
+        later.map((one) => one.client.json({ method: 'DELETE', path: ROLLOUT_PATH })),
       );
-    });
-    const steps = machines.map((machine, at) => {
-      const release = releases.find(({ architecture }) => architecture === machine.architecture);
-      const { destination } = machine.remote;
-      if (machine.peer?.peer !== peerIdOf(peers[at]!))
-        throw refused(
-          `${destination} does not run the peer ${peers[at]!.metadata?.name} as a service. Nothing was changed.`,
-        );
-      if (release === undefined)
-        throw refused(
-          `${destination} needs the archive for ${machine.architecture}. Nothing was changed.`,
-        );
-      return { machine, release };
-    });
-    for (const { machine, release } of steps.filter(
-      (step) => step.machine.digest !== step.release.digest,
-    )) {
-      const progress = progressOf(machine, terminal);
-      const program = await sendRelease(machine, release, progress);
-      progress('installing');
-      await machine.remote
-        .run(`${program} upgrade local ${program}`)
-        .catch((error: unknown) =>
-          Promise.reject(
-            refused(
-              `The upgrade has stopped. ${machine.remote.destination}: ${asFailure(error).message}`,
-            ),
-          ),
-        )
-        .finally(() => removeUpload(machine));
-      await pollUntil(terminal, RETURN_TIMEOUT_MS, absent);
-      progress('done');
+      throw refused(text.trimEnd());
     }
-  } finally {
-    await connections.close();
+    terminal.out(upgradeText(await readUpgrade(client)));
+    if (rollout.status.peers.some(({ state }) => state === 'skipped'))
+      report(refused(text.trimEnd()));
+    else terminal.out(text);
   }
 }
 
-async function upgradeZone(
-  { args, terminal }: Invocation,
-  client: Client,
-  releases: readonly Release[],
-): Promise<void> {
-  const read = (): Promise<Upgrade> => client.json<Upgrade>({ path: `${UPGRADES_PATH}/self` });
-  const level = await read().then(
-    ({ status }) => status.level,
-    (error: unknown) => (isNotFound(error) ? 1 : Promise.reject(error as Error)),
+/** A doctor that cannot be asked must not prevent the upgrade that repairs it. */
+async function warnOfTunnels(client: Client, terminal: Terminal): Promise<void> {
+  const diagnosis = await client
+    .json<{ readonly status: { readonly findings: readonly CheckResult[] } }>({
+      path: DIAGNOSIS_PATH,
+      timeoutMs: DIAGNOSIS_TIMEOUT_MS,
+    })
+    .catch(() => undefined);
+  const names = new Set(
+    diagnosis?.status.findings
+      .filter(({ check }) => check === 'pod ways')
+      .flatMap(({ peers }) => peers),
   );
-  const pattern = args.text('ssh') ?? (level < MAINTENANCE_LEVEL ? 'root@{address}' : undefined);
-  await (pattern === undefined
-    ? upgradeByZone(client, releases, terminal)
-    : upgradeOverSsh(client, releases, pattern, terminal));
-  terminal.out(upgradeText(await read()));
+  if (names.size > 0)
+    terminal.err(
+      `Warning: pod traffic of ${[...names].toSorted().join(', ')} needs their peers, so requests can fail while each one restarts. \`skein doctor\` says how to avoid that.\n`,
+    );
 }
+
+const upgradesItself = (client: Client): Promise<boolean> =>
+  readUpgrade(client).then(
+    ({ status }) => status.level >= MAINTENANCE_LEVEL,
+    (error: unknown) => !isNotFound(error) && Promise.reject(error as Error),
+  );
 
 export async function applyUpgrade(invocation: Invocation): Promise<void> {
   const { args, terminal, session } = invocation;
   const releases = await readArchives(args.positionals, terminal);
-  const { client, parts } = await session();
-  if (parts === undefined) return upgradeZone(invocation, client, releases);
+  const opened = await session();
   // No zone is changed unless all can be reached.
-  const zones = parts.map(({ zone, client: its }) => {
-    if (its instanceof CommandFailure) throw its;
-    return { zone, its };
-  });
-  for (const { zone, its } of zones) {
-    terminal.err(`Zone ${zone}\n`);
-    await upgradeZone(invocation, its, releases);
+  const zones = (opened.parts ?? [{ zone: '', client: opened.client }]).map(
+    ({ zone, client }): ZoneClient => {
+      if (client instanceof CommandFailure) throw client;
+      return { zone, client };
+    },
+  );
+  const byRollout: ZoneClient[] = [];
+  for (const one of zones) {
+    await warnOfTunnels(one.client, terminal);
+    if (args.text('ssh') === undefined && (await upgradesItself(one.client))) byRollout.push(one);
   }
+  for (const { zone, client } of zones.filter((one) => !byRollout.includes(one))) {
+    if (zones.length > 1) terminal.err(`Zone ${zone}\n`);
+    await upgradeOverSsh(client, releases, args.text('ssh') ?? 'root@{address}', terminal);
+    terminal.out(upgradeText(await readUpgrade(client)));
+  }
+  if (byRollout.length > 0) await upgradeByRollouts(byRollout, releases, invocation);
 }

@@ -56,6 +56,8 @@ export interface ZoneStatusReport {
   readonly price?: string | undefined;
   /** The hourly price of all its live machines; absent if no price is set. */
   readonly spending?: number | undefined;
+  /** The id of the zone's last rolling upgrade, once that is complete. */
+  readonly upgraded?: string | undefined;
   /** The `host:port` addresses at which the zone's voters can be dialled. */
   readonly addresses: readonly string[];
   /** Absent if the zone has none, or is below format level 3. */

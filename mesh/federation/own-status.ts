@@ -13,6 +13,7 @@ export interface OwnState {
   readonly level: number;
   readonly hasQuorum: boolean;
   readonly voters: readonly string[];
+  readonly upgraded?: string;
   readonly publishesEndpoints?: boolean;
 }
 

@@ -23,6 +23,7 @@ export const zoneReportSchema = z.object({
   freeCpuMillis: count,
   price: text.optional(),
   spending: count.optional(),
+  upgraded: text.optional(),
   addresses: z.array(text).max(REPORTS_LIMIT),
   endpoints: z
     .array(z.object({ node: text, addresses: z.array(text).max(PUBLIC_ADDRESSES_LIMIT) }))

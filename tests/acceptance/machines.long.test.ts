@@ -37,7 +37,7 @@ const VISITORS = `: > visiting; : > visits; while [ -e visiting ]; do
   done; sleep 0.3; done`;
 
 describe('machines that are operated from the laptop', function () {
-  const site = useSite(this, MACHINES, { hasSsh: true });
+  const site = useSite(this, MACHINES, { hasSsh: true, hasWireGuard: true });
   const { run, refused } = laptopOf(site);
   const hashes = (): Promise<readonly string[]> =>
     Promise.all(MACHINES.map((name) => site().machine(name).run('sha256sum /usr/local/bin/skein')));
@@ -48,11 +48,12 @@ describe('machines that are operated from the laptop', function () {
   /** Fails unless every request that a machine accepted meanwhile succeeded. */
   const underLoad = async (work: () => Promise<unknown>): Promise<void> => {
     const visitors = site().onLaptop(VISITORS);
-    await work().finally(() =>
-      site()
-        .onLaptop('rm visiting')
-        .then(() => visitors),
-    );
+    try {
+      await work();
+    } finally {
+      await site().onLaptop('rm visiting');
+      await visitors;
+    }
     const visits = (await site().onLaptop('cat visits')).output.trim().split('\n');
     process.stdout.write(`      ${visits.length} requests\n`);
     assert.ok(visits.length > 20);
@@ -108,6 +109,10 @@ describe('machines that are operated from the laptop', function () {
       skein expose deployment web; skein create ingress web --rule '${SITE_NAME}/*=web:80'
       echo '{"apiVersion":"policy/v1","kind":"PodDisruptionBudget","metadata":{"name":"web"},"spec":{"maxUnavailable":1,"selector":{"matchLabels":{"app":"web"}}}}' | skein apply -f -
       skein rollout status deploy/web; skein rollout status deploy/single`);
+    await eventually(
+      () => site().onLaptop('skein doctor'),
+      ({ output }) => !output.includes('tunnelled'),
+    );
     for (const at of MACHINES.keys())
       await eventually(
         () => site().onLaptop(`curl -fs -H 'Host: ${SITE_NAME}' http://${addressOf(at)}/`),
@@ -155,7 +160,7 @@ describe('machines that are operated from the laptop', function () {
     );
     await site().machine('m5').shutDown();
     await run(
-      `mkfifo progress; skein upgrade apply ${await currentArchive()} 2> progress & grep -m 1 'The zone continues' progress; kill $!`,
+      `mkfifo progress; skein upgrade apply ${await currentArchive()} 2> progress & grep -m 1 'The upgrade continues' progress; kill $!`,
     );
     const awaitText = (text: RegExp): Promise<unknown> =>
       eventually(
@@ -182,6 +187,26 @@ describe('machines that are operated from the laptop', function () {
   it('adds a zone', async () => {
     await run('skein machines add --zone london root@m5');
     assert.match(await run('skein zones'), /^london +open/m);
+  });
+
+  it('upgrades all zones in turn, also without the laptop', async () => {
+    await run('skein machines remove root@m4 --yes');
+    await run(
+      `skein upgrade apply sound.tar.gz --zone all 2> progress & grep -m 1 'The upgrade continues' progress; kill $!`,
+    );
+    assert.match(
+      await run('skein upgrade --zone london'),
+      /has not begun, because zone default goes first/,
+    );
+    const hashOn = (name: string): Promise<string> =>
+      site().machine(name).run('sha256sum /usr/local/bin/skein');
+    const [sound] = (await run('tar -xzOf sound.tar.gz | sha256sum')).split(' ');
+    await eventually(
+      () => hashOn('m5'),
+      (hash) => hash.startsWith(sound!),
+      900_000,
+    );
+    for (const name of MACHINES.slice(0, 3)) assert.ok((await hashOn(name)).startsWith(sound!));
   });
 });
 

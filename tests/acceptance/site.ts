@@ -61,6 +61,17 @@ const LOCAL_CLOUD_INIT: Readonly<Record<string, string>> = {
     'datasource_list: [NoCloud]\nnetwork: {config: disabled}\npreserve_hostname: true\ncloud_config_modules: [runcmd]\n',
 };
 
+/** The link that a kernel with WireGuard would give the peer. */
+const USERSPACE_WIREGUARD: Readonly<Record<string, string>> = {
+  '/etc/systemd/system/wireguard.service': `[Service]
+ExecStartPre=sh -c 'mkdir /dev/net; mknod /dev/net/tun c 10 200'
+ExecStart=/root/wireguard-go --foreground skein-wire
+ExecStartPost=sh -c 'until wg show skein-wire; do sleep 0.1; done'
+`,
+  '/etc/systemd/system/skein.service.d/wireguard.conf':
+    '[Unit]\nWants=wireguard.service\nAfter=wireguard.service\n',
+};
+
 const packageSourceAt = (laptop: string): string =>
   `deb [trusted=yes] http://${asHost(laptop)}/ ./`;
 const CA_FILE = '/etc/ssl/certs/site.pem';
@@ -116,6 +127,8 @@ export interface SiteOptions {
   readonly packages?: readonly string[];
   /** The machines run sshd, and the laptop can log in to them. */
   readonly hasSsh?: boolean;
+  /** Pod traffic uses WireGuard, by wireguard-go. It needs the packages that `skein install` installs. */
+  readonly hasWireGuard?: boolean;
   /** The network layout of all machines, or of each by its name. The default is `flat`. */
   readonly layout?: Layout | Readonly<Record<string, Layout>>;
   /** The ports of LoadBalancer Services that the firewall of `two-interfaces` opens to the laptop. */
@@ -132,6 +145,7 @@ export async function startSite(
     isBare = false,
     packages,
     hasSsh = false,
+    hasWireGuard = false,
     layout = 'flat',
     servicePorts,
   }: SiteOptions = {},
@@ -162,7 +176,7 @@ export async function startSite(
 
   const adaptSystem = async (name: string, root: string): Promise<void> => {
     writeFiles(root, adaptations(name, laptopAddressFor(addresses.get(name)!)));
-    const copy = `install -D -m 644 server.crt "$TO${CA_FILE}"; mkdir -p "$TO/root"; cp ${files.join(' ')} "$TO/root"`;
+    const copy = `install -D -m 644 server.crt "$TO${CA_FILE}"; mkdir -p "$TO/root"; cp ${files.join(' ')} ${hasWireGuard ? '/usr/bin/wireguard-go' : ''} "$TO/root"`;
     await shell(copy, { cwd: laptopHome, env: { TO: root } });
   };
   const { vms, nested } = await createSiteVms(virtualMachines, {
@@ -181,6 +195,7 @@ export async function startSite(
         writeFiles(root, {
           '/usr/local/sbin/runc': RUNC_WITHOUT_OOM_SCORE,
           ...(packages?.includes('cloud-init') === true && LOCAL_CLOUD_INIT),
+          ...(hasWireGuard && USERSPACE_WIREGUARD),
           ...(hasSsh ? sshFiles(laptopHome) : WITHOUT_SSH),
         });
       },

@@ -97,7 +97,7 @@ describe('light peers in a simulated zone', () => {
     const written = await zone.settled(first!, () =>
       first!.life.peer.store.transact(
         { compare: [], success: [{ type: 'put', key: peerKey(member.name), value }] },
-        inNameOf({ type: 'authority' }),
+        inNameOf({ type: 'leader' }),
       ),
     );
     assert.ok(written.ok, JSON.stringify(written));

@@ -21,6 +21,6 @@ export interface HttpProxy {
   readonly traffic?: () => Promise<TrafficTotals>;
   /** Calls back when the proxy exits unexpectedly. Returns a function that unsubscribes. */
   readonly onEnd: (ended: () => void) => () => void;
-  /** Stops the proxy if it is running. Requests in flight are completed. */
-  readonly end: () => Promise<Result<void>>;
+  /** Stops the proxy if it is running. Requests in flight are completed, and awaited for `drainTimeoutMs`. */
+  readonly end: (drainTimeoutMs?: number) => Promise<Result<void>>;
 }

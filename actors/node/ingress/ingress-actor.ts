@@ -37,6 +37,8 @@ const QUICK_RETRIES_LIMIT = 5;
 const QUICK_RETRY_MS = 1_000;
 /** This machine's addresses may change without notification, so they are polled. */
 const ADDRESS_POLL_INTERVAL_MS = 60_000;
+/** How long a shutdown waits for the requests in progress. */
+const DRAIN_TIMEOUT_MS = 10_000;
 const RESOLVE_INTERVAL_MS = 30_000;
 
 export interface IngressOptions
@@ -53,6 +55,8 @@ export type IngressMessage =
   | { readonly type: 'ended' }
   /** The peer stops. `done` is called when the proxy has only servers that it reaches without the peer. */
   | { readonly type: 'depart'; readonly done: () => void }
+  /** The machine shuts down. `done` is called when the proxy has closed its ports and finished its requests. */
+  | { readonly type: 'close'; readonly done: () => void }
   | { readonly type: 'resolve' }
   | { readonly type: 'resolved'; readonly outcome: Result<HostAddresses> }
   | { readonly type: 'served'; readonly outcome: Result<void> };
@@ -91,6 +95,7 @@ interface IngressState extends IngressOptions {
   failures: number;
   /** When the proxy last exited unexpectedly, on the monotonic clock. */
   endedAtMs: number;
+  isClosed: boolean;
   /** Set once the peer stops. */
   departed: (() => void) | undefined;
 }
@@ -130,6 +135,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       mayRun: true,
       failures: 0,
       endedAtMs: -Infinity,
+      isClosed: false,
       departed: undefined,
     };
     noted();
@@ -158,6 +164,11 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
         state.departed = message.done;
         state.endpointHealth.depart(state.podPaths);
         state.changes.ofServers = true;
+        reconcile(state, ctx);
+        break;
+      case 'close':
+        state.departed = message.done;
+        state.isClosed = true;
         reconcile(state, ctx);
         break;
       case 'resolve':
@@ -222,7 +233,7 @@ function serve(state: IngressState, ctx: Ctx): void {
   Object.assign(changes, { ofRoutes: false, ofServers: false });
   changes.services.clear();
   state.isStale = false;
-  if (state.routes.doors.length === 0) return stopProxy(state, ctx);
+  if (state.routes.doors.length === 0 || state.isClosed) return stopProxy(state, ctx);
   const responses = withProbeResponse(state, challengeResponses(view, state.routes));
   const rejections: Rejection[] = [];
   state.refused = new Set([...state.taken.keys()].map(portMark));
@@ -281,7 +292,7 @@ function stopProxy(state: IngressState, ctx: Ctx): void {
   state.mayRun = false;
   state.isServing = true;
   ctx.run(
-    () => state.proxy.end(),
+    () => state.proxy.end(state.isClosed ? DRAIN_TIMEOUT_MS : 0),
     (outcome) => ({ type: 'served', outcome }),
   );
 }

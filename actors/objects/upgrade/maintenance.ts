@@ -24,6 +24,8 @@ export const rolloutSpec = z.object({
     )
     .min(1)
     .max(2),
+  /** The upgrade begins when this upgrade of another zone is complete. */
+  after: z.object({ zone: z.string().max(253), id: z.string().max(64) }).optional(),
 });
 
 const planSchema = rolloutSpec.extend({
@@ -49,6 +51,8 @@ const progressSchema = z.object({
   width: z.number(),
   /** Why no further peer is upgraded. */
   stopped: z.string().optional(),
+  /** Set once every live peer has had its turn. */
+  isComplete: z.literal(true).optional(),
 });
 export type RolloutProgress = RecordValue<typeof progressSchema>;
 

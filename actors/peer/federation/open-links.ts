@@ -10,6 +10,7 @@ import type {
   ZoneStatusReport,
 } from '../../../mesh/index.ts';
 import { charterKey, charterOf, ownZone, ownZoneKey } from '../../objects/federation/charter.ts';
+import { progressRecord } from '../../objects/upgrade/maintenance.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 
 /** A leader that has not heard from a quorum for this long counts as having none. */
@@ -61,12 +62,14 @@ export function openFederationLinks(
 function ownState(store: Store, name: string): OwnState {
   const { view } = store;
   const { leader, voters, staleMs } = store.status();
+  const upgrade = progressRecord.read(view);
   return {
     zone: ownZone(view) ?? name,
     charter: charterOf(view)?.version ?? 0,
     level: levelOf(view),
     hasQuorum: leader !== undefined && staleMs < QUORUM_AGE_MS,
     voters,
+    ...(upgrade?.isComplete === true && { upgraded: upgrade.id }),
     publishesEndpoints: hasLevelFeature(view, 'global-dns'),
   };
 }

@@ -57,6 +57,7 @@ export const ingressFeature: Feature = {
     return {
       resources: [ingressSettings(parts.store)],
       ...(ingress !== undefined && {
+        shutDown: () => new Promise((done) => ingress.tell({ type: 'close', done })),
         depart: () => new Promise((done) => ingress.tell({ type: 'depart', done })),
       }),
       stop: ({ endPods }) => (endPods ? node?.proxy?.end() : undefined),

@@ -24,6 +24,7 @@ import {
   type UpgradeReport,
 } from '../../objects/upgrade/maintenance.ts';
 import {
+  awaitedZone,
   maintainedPeers,
   progressOf,
   type RolloutSources,
@@ -33,6 +34,7 @@ import {
   isFinished,
   quorumObstacle,
   waitingPeers,
+  type MaintainedPeer,
 } from '../../zone/upgrade/rollout-steps.ts';
 import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
 import { parseSpec, writeRecords } from '../zone-settings.ts';
@@ -54,8 +56,8 @@ export interface RolloutObject {
   readonly status: {
     readonly id: string;
     readonly by: string;
-    /** `done` also while machines that are off have yet to catch up. */
-    readonly state: 'running' | 'done' | 'stopped';
+    /** `queued` behind another zone. `done` also while machines that are off have yet to catch up. */
+    readonly state: 'queued' | 'running' | 'done' | 'stopped';
     /** Why it has stopped, or what it waits for. */
     readonly message?: string | undefined;
     readonly peers: readonly {
@@ -133,10 +135,14 @@ const uploads = (deps: MaintenanceDependencies): ExtraResource => ({
 
 function rolloutOf(deps: MaintenanceDependencies, plan: RolloutPlan): RolloutObject {
   const { id, by, version, releases, startedAtMs } = plan;
-  const { batch, stopped } = progressOf(deps, plan);
+  const { batch, stopped, isComplete } = progressOf(deps, plan);
   const peers = maintainedPeers(deps, plan);
   const [next] = waitingPeers(peers);
-  const isBusy = batch.length > 0 || peers.some((peer) => peer.isAlive && !isFinished(peer));
+  // A peer that has just started has not reported yet, which does not reopen a complete upgrade.
+  const isDue = (peer: MaintainedPeer): boolean =>
+    peer.isAlive && !isFinished(peer) && (peer.report !== undefined || isComplete !== true);
+  const isBusy = batch.length > 0 || peers.some(isDue);
+  const awaited = awaitedZone(deps, plan);
   const object = {
     kind: 'UpgradeRollout',
     apiVersion,
@@ -145,8 +151,16 @@ function rolloutOf(deps: MaintenanceDependencies, plan: RolloutPlan): RolloutObj
     status: {
       id,
       by,
-      state: stopped !== undefined ? 'stopped' : isBusy ? 'running' : 'done',
+      state:
+        awaited !== undefined
+          ? 'queued'
+          : stopped !== undefined
+            ? 'stopped'
+            : isBusy
+              ? 'running'
+              : 'done',
       message:
+        (awaited && `zone ${awaited} goes first`) ??
         stopped ??
         (batch.length === 0 && next !== undefined ? quorumObstacle(next, peers) : undefined),
       peers: inTurn(peers).map(

@@ -1,7 +1,7 @@
 // The duty that gives peers their turns in a rolling upgrade, and the rules for who may write the records of maintenance.
 
 import type { Store } from '../../../consensus/index.ts';
-import type { Mesh } from '../../../mesh/index.ts';
+import type { FederationLinks, Mesh } from '../../../mesh/index.ts';
 import type { LoopDefinition } from '../../../runtime/index.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
@@ -27,6 +27,7 @@ const RETRY_MS = 2_000;
 export interface RolloutSources {
   readonly store: Pick<Store, 'view' | 'status' | 'transact' | 'watch'>;
   readonly mesh: Pick<Mesh, 'self' | 'member' | 'onMember'>;
+  readonly federation: Pick<FederationLinks, 'zones' | 'onZones'>;
 }
 
 export function maintainedPeers(
@@ -53,9 +54,20 @@ export function progressOf(
   return stored?.id === id ? stored : { id, batch: [], sinceMs: startedAtMs, width: 0 };
 }
 
+/** The zone whose upgrade must be complete before this one begins. */
+export function awaitedZone(
+  { store, federation }: RolloutSources,
+  { id, after }: RolloutPlan,
+): string | undefined {
+  if (after === undefined || progressRecord.read(store.view)?.id === id) return undefined;
+  const earlier = federation.zones().find(({ name }) => name === after.zone);
+  return earlier?.report?.upgraded === after.id ? undefined : after.zone;
+}
+
 const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition => ({
   watch: ({ debounce }) => [
     planRecord.watch(sources.store, () => debounce(SETTLE_MS)),
+    sources.federation.onZones(() => debounce(SETTLE_MS)),
     sources.mesh.onMember((event) => {
       const matters =
         event.type === 'status' ||
@@ -67,7 +79,7 @@ const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition =>
   step: async ({ clock }) => {
     const { store } = sources;
     const plan = planRecord.read(store.view);
-    if (plan === undefined) return undefined;
+    if (plan === undefined || awaitedZone(sources, plan) !== undefined) return undefined;
     const before = progressOf(sources, plan);
     const next = nextProgress(before, maintainedPeers(sources, plan), clock.wallMs());
     if (next !== before) {

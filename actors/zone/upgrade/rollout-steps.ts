@@ -68,6 +68,8 @@ export function nextProgress(
       ? { ...progress, stopped: `${busy.name}: ${why}, after ${TURN_TIMEOUT_MS / 60_000} minutes` }
       : progress;
   }
+  if (progress.isComplete !== true && peers.every((peer) => !peer.isAlive || isFinished(peer)))
+    return { ...progress, batch: [], sinceMs: nowMs, isComplete: true };
   const waiting = waitingPeers(peers);
   const [first] = waiting;
   // A voter that has yet to report would otherwise be passed over, and the order would depend on gossip.

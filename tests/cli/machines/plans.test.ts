@@ -2,7 +2,12 @@
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { isTranslated, joinCandidates, loginNameOf } from '../../../cli/machines/add-plan.ts';
+import {
+  checkVersion,
+  isTranslated,
+  joinCandidates,
+  loginNameOf,
+} from '../../../cli/machines/add-plan.ts';
 import { parseInspection } from '../../../cli/machines/inspection.ts';
 import { hasRecovered, podsToMove } from '../../../cli/machines/reboot-plan.ts';
 import { checkDestinations } from '../../../cli/machines/ssh.ts';
@@ -20,6 +25,12 @@ describe('adding machines', () => {
     assert.equal(isTranslated('203.0.113.1', '10.0.0.1'), true);
     assert.equal(isTranslated('203.0.113.1', '203.0.113.1'), false);
     assert.equal(isTranslated('192.168.1.2', '10.0.0.1'), false);
+  });
+
+  it('installs no version that the zone does not run, unless it is named', () => {
+    checkVersion('0.4.0', []);
+    checkVersion('0.4.0', ['0.5.0', '0.4.0']);
+    assert.throws(() => checkVersion('0.4.0', ['0.5.0']), /--archive/);
   });
 
   it('makes a valid user name of any account', () => {
