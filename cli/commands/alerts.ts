@@ -1,5 +1,6 @@
 // `skein alerts`: lists firing alerts, since when they fire, and which receivers were notified.
 
+import { isAllowed } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
 import { listEverywhere } from '../client/own-namespaces.ts';
 import { requireNamespace } from '../objects/bare-names.ts';
@@ -113,16 +114,8 @@ export async function scopeOf(
 ): Promise<string | undefined> {
   const { client, namespace } = await session();
   if (args.text('namespace') !== undefined) return namespace;
-  const { status } = await client.json<{ readonly status: { readonly allowed: boolean } }>({
-    method: 'POST',
-    path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
-    body: {
-      apiVersion: 'authorization.k8s.io/v1',
-      kind: 'SelfSubjectAccessReview',
-      spec: { resourceAttributes: { group: 'skein.dev', resource: zoneResource, verb } },
-    },
-  });
-  return status.allowed ? undefined : namespace;
+  const attributes = { group: 'skein.dev', resource: zoneResource, verb };
+  return (await isAllowed(client, attributes)) ? undefined : namespace;
 }
 
 /** The number of a resource's objects; undefined if the user may not list them, or the peer does not have them. */

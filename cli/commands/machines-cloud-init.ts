@@ -35,7 +35,7 @@ function installFlags(args: Arguments): readonly string[] {
   if (own !== undefined)
     throw wrongUsage(`After --, give only flags for the service, not ${own}.`, NAME);
   const id = args.text('provider-id');
-  const price = priceOf(args);
+  const price = priceOf(args, NAME);
   if (id === undefined || (id !== 'none' && !id.includes('{{')))
     throw wrongUsage(
       "Each machine needs its own ID, or an autoscaler deletes it: give one such as --provider-id 'hcloud://{{ v1.instance_id }}', or none.",

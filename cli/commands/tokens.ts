@@ -54,12 +54,14 @@ function idIn(text: string): string {
 const HEADER = ['ID', 'STATE', 'USES', 'ZONE', 'EXPIRES', 'MADE BY'];
 
 function row({ metadata, spec = {}, status = {} }: TokenObject): readonly string[] {
-  const { uses } = spec;
+  const { uses, ephemeralMachines } = spec;
   const used = typeof uses === 'number' ? uses - (status.usesLeft ?? 0) : 0;
   return [
     metadata?.name,
     status.state,
-    `${used}/${String(uses)}`,
+    typeof ephemeralMachines === 'number'
+      ? `${ephemeralMachines} at a time`
+      : `${used}/${String(uses)}`,
     spec['zone'],
     status.expiresAt,
     status.createdBy,

@@ -47,7 +47,8 @@ function nextStep(status: Upgrade['status']): string {
 }
 
 /** Formats the state of an upgrade for people. */
-export function upgradeText({ status }: Upgrade): string {
+/** `step` replaces the next step of an upgrade by hand. */
+export function upgradeText({ status }: Upgrade, step = `${nextStep(status)}\n`): string {
   const { level, newest, peers, brings } = status;
   const rows = [...peers]
     .sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -60,7 +61,7 @@ export function upgradeText({ status }: Upgrade): string {
       ? `The cluster is at format level ${level}.`
       : `The cluster is at format level ${level} and can be raised to ${newest}, which adds:`;
   const gains = brings.map((gain) => `- ${gain}\n`).join('');
-  return `${table}\n${levels}\n${gains}${nextStep(status)}\n`;
+  return `${table}\n${levels}\n${gains}${step}`;
 }
 
 /** What is left of an upgrade by `skein upgrade apply`; empty if nothing is. */
@@ -68,7 +69,8 @@ export function rolloutText({
   spec: { version },
   status: { state, message, peers },
 }: RolloutObject): string {
-  if (state === 'stopped') return `The upgrade to ${version} has stopped. ${message}.\n`;
+  if (state === 'stopped')
+    return `The upgrade to ${version} has stopped. ${message}.\n\`journalctl -u skein\` there has the log of the attempt. Run \`skein upgrade apply\` again once the cause is fixed.\n`;
   if (state === 'queued') return `The upgrade to ${version} has not begun, because ${message}.\n`;
   const named = (wanted: string): readonly string[] =>
     peers.filter((peer) => peer.state === wanted).map(({ name }) => name);
@@ -114,11 +116,14 @@ export const upgradeCommand: Command = {
       .json<Upgrade>({ path: `${UPGRADES_PATH}/self` })
       .catch(explainOldPeer);
     const isValue = format === 'json' || format === 'yaml';
-    terminal.out(isValue ? formatValue(upgrade, format) : upgradeText(upgrade));
-    const rollout = isValue
-      ? undefined
-      : await unlessUnavailable(client.json<RolloutObject>({ path: ROLLOUT_PATH }));
-    if (rollout !== undefined) terminal.out(rolloutText(rollout));
+    if (isValue) {
+      terminal.out(formatValue(upgrade, format));
+      return EXIT.done;
+    }
+    const rollout = await unlessUnavailable(client.json<RolloutObject>({ path: ROLLOUT_PATH }));
+    const left = rollout === undefined ? '' : rolloutText(rollout);
+    const isUnfinished = rollout !== undefined && rollout.status.state !== 'done';
+    terminal.out(isUnfinished ? upgradeText(upgrade, left) : upgradeText(upgrade) + left);
     return EXIT.done;
   },
 };
@@ -137,6 +142,13 @@ export const upgradeFinishCommand: Command = {
       );
     }
     const { client } = await session();
+    const rollout = await unlessUnavailable(client.json<RolloutObject>({ path: ROLLOUT_PATH }));
+    // A machine that is trying the release may still roll back.
+    if (
+      rollout?.status.peers.some(({ state }) => state === 'installing') === true &&
+      rollout.status.state === 'running'
+    )
+      throw refused(`${rolloutText(rollout)}Finish it afterwards.`);
     const { status } = await client
       .json<Upgrade>({
         method: 'POST',

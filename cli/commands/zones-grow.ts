@@ -23,6 +23,10 @@ interface GrowthSettings {
   readonly status: { readonly machines: number };
 }
 
+/** Catches a wrong unit, such as 512m for memory. */
+const within = (value: number | undefined, least: number, most: number): number | undefined =>
+  value !== undefined && value >= least && value <= most ? value : undefined;
+
 /** A flag that is not given keeps its value. */
 function changed(before: Partial<Growth>, args: Arguments): Growth {
   const machines = args.count('machines') ?? before.machines;
@@ -37,14 +41,18 @@ function changed(before: Partial<Growth>, args: Arguments): Growth {
     const value = text === undefined ? old : parse(text) || undefined;
     if (value !== undefined) return value;
     const problem =
-      text === undefined ? 'is missing' : `${JSON.stringify(text)} is not a positive amount`;
+      text === undefined
+        ? 'is missing'
+        : `${JSON.stringify(text)} is out of range, or has an unknown unit`;
     throw wrongUsage(`--${flag} ${problem}. For example: ${zonesGrowCommand.examples![0]}`, NAME);
   };
   return {
     machines: amount('machines', machines, Number),
-    price: amount('price', kept.price, () => Number(priceOf(args))),
-    cpuMillis: amount('cpu', kept.cpuMillis, quantityMillis),
-    memoryBytes: amount('memory', kept.memoryBytes, quantityUnits),
+    price: amount('price', kept.price, () => Number(priceOf(args, NAME))),
+    cpuMillis: amount('cpu', kept.cpuMillis, (text) => within(quantityMillis(text), 10, 4_096_000)),
+    memoryBytes: amount('memory', kept.memoryBytes, (text) =>
+      within(quantityUnits(text), 2 ** 24, 2 ** 46),
+    ),
     waitSeconds: amount('wait', kept.waitSeconds ?? DEFAULT_WAIT_SECONDS, parseSeconds),
   };
 }

@@ -77,7 +77,7 @@ export function zonesAdvice(zones: readonly ZoneObject[]): string {
     return 'The other zones no longer accept this zone: it was removed from the federation, or they were reinstalled. skein doctor says how to join again or continue alone.\n';
   }
   if (zones.length === 1) {
-    return 'One zone. To federate another: run skein token create --new-zone NAME here, then skein join ADDRESS --token TOKEN there\n';
+    return 'One zone. To federate another: run skein machines add --zone NAME USER@HOST; or skein token create --new-zone NAME here, then skein join ADDRESS --token TOKEN there\n';
   }
   const lost = zones.find(
     ({ spec, status }) =>

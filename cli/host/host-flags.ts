@@ -217,10 +217,10 @@ function networkOf(args: Arguments): HostOptions['network'] {
   );
 }
 
-export function priceOf(args: Arguments): string | undefined {
+export function priceOf(args: Arguments, command = 'up'): string | undefined {
   const price = args.text('price');
   if (price === undefined || /^\d{1,9}(\.\d{1,9})?$/.test(price)) return price;
-  throw wrongUsage(`--price ${JSON.stringify(price)} is not an amount such as 0.12.`, 'up');
+  throw wrongUsage(`--price ${JSON.stringify(price)} is not an amount such as 0.12.`, command);
 }
 
 export function providerIdOf(args: Pick<Arguments, 'text'>): string | undefined {

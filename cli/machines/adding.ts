@@ -7,6 +7,7 @@ import { existsSync } from 'node:fs';
 import { hostname, userInfo } from 'node:os';
 import { resolve } from 'node:path';
 import { mapConcurrently } from '../../runtime/index.ts';
+import { assertAdministrator } from '../client/access-review.ts';
 import type { Session } from '../client/session.ts';
 import { loginCommand } from '../commands/login.ts';
 import { STATUS_PATH, type PeerStatus } from '../commands/status.ts';
@@ -143,6 +144,7 @@ export async function addMachines(invocation: Invocation, connections: Connectio
   const zone = args.text('zone');
   const findRelease = releaseFinder(await readArchives(args.texts('archive'), terminal), terminal);
   const current = await currentCluster(invocation);
+  if (current !== undefined) await assertAdministrator(current.client, 'add machines');
   const machines = await inspectAll(args.positionals, connections, terminal);
   const target = await findTarget(current, zone, machines);
   const members = (await target.sponsor?.members()) ?? [];
@@ -160,7 +162,12 @@ export async function addMachines(invocation: Invocation, connections: Connectio
       members.flatMap(({ status }) => status?.version ?? []),
     );
   for (const machine of machines.filter(isMember))
-    progressOf(machine, terminal)(`is the peer ${machine.peer!.name} already`);
+    progressOf(
+      machine,
+      terminal,
+    )(
+      `is the peer ${machine.peer!.name} already${args.rest.length === 0 ? '' : ', and keeps its flags: run `skein install` with new ones there'}`,
+    );
 
   const programs = new Map<Inspected, string>();
   const shown = new Set<string>();
@@ -182,7 +189,10 @@ export async function addMachines(invocation: Invocation, connections: Connectio
       if (!UNSHOWN.test(line) && !shown.has(text)) terminal.err(text);
       shown.add(text);
     };
-    await machine.remote.run(words.map(quote).join(' '), { input: token, onLine });
+    const output = await machine.remote.run(words.map(quote).join(' '), { input: token, onLine });
+    // The first machine of a zone creates a token for the others, which nobody has seen.
+    const [, unused] = /--token (\w+)\./.exec(output) ?? [];
+    if (unused !== undefined) await machine.remote.run(`${OWN_SKEIN} token revoke ${unused}`);
   };
   const prepare = async (machine: Inspected): Promise<void> => {
     programs.set(
@@ -214,7 +224,9 @@ export async function addMachines(invocation: Invocation, connections: Connectio
           []
         ),
       );
-    return (await mapConcurrently(some, CONCURRENCY, attempt)).flat();
+    const succeeded = await mapConcurrently(some, CONCURRENCY, attempt);
+    terminal.interrupted.throwIfAborted();
+    return succeeded.flat();
   };
 
   const prepared = await each(newcomers, prepare);

@@ -5,6 +5,7 @@
 import type { Deployment } from 'kubernetes-types/apps/v1.d.ts';
 import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { RebootObject } from '../../actors/index.ts';
+import { assertAdministrator } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
 import type { Invocation } from '../shell/command.ts';
 import { parseSeconds } from '../shell/durations.ts';
@@ -224,12 +225,15 @@ export async function rebootMachines({
       command.name,
     );
   const { client } = await session();
+  await assertAdministrator(client, 'reboot machines');
   const all = await items<RebootObject>(client, REBOOTS_PATH);
   const unknown = args.positionals.find(
     (name) => !all.some(({ metadata }) => metadata.name === name),
   );
   if (unknown !== undefined)
-    throw refused(`There is no peer ${JSON.stringify(unknown)}. \`skein peers\` lists them.`);
+    throw refused(
+      `There is no peer ${JSON.stringify(unknown)}. Give a name from \`skein peers\`, not a destination of SSH.`,
+    );
   const chosen = all.filter(
     ({ metadata }) => args.positionals.length === 0 || args.positionals.includes(metadata.name),
   );
@@ -242,7 +246,7 @@ export async function rebootMachines({
           ({ metadata, status }) =>
             `${metadata.name} cannot be rebooted, because ${status.obstacle}.`,
         ),
-        'Name the machines that can.',
+        ...(blocked.length < chosen.length ? ['Name the machines that can.'] : []),
       ].join('\n'),
     );
   // After Ctrl-C, cordons and taints are still taken back.

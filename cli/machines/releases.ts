@@ -1,7 +1,7 @@
 // Reads the executables that are sent to machines: from release archives, or this program itself.
 
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { isSea } from 'node:sea';
 import { promisify } from 'node:util';
@@ -44,6 +44,7 @@ export async function readArchive(path: string): Promise<Release> {
   const notRelease = (why: string): Error =>
     refused(`${path} is not a release archive such as skein-${VERSION}-linux-x64.tar.gz: ${why}.`);
   if (!existsSync(path)) throw refused(`${path} does not exist.`);
+  if (statSync(path).isDirectory()) throw notRelease('it is a folder');
   const tar = await promisify(gunzip)(readFileSync(path)).catch((error: Error) =>
     Promise.reject(notRelease(error.message)),
   );

@@ -1,10 +1,13 @@
 // Removes machines over SSH, one after the other: drain with their volumes, leave, purge.
 
+import { assertAdministrator } from '../client/access-review.ts';
+import type { Client } from '../client/client.ts';
 import { drainCommand } from '../commands/drain.ts';
 import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
 import { confirm } from '../shell/confirmation.ts';
 import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
+import { volumeReports } from '../storage/volume-reports.ts';
 import { OWN_SKEIN, type Inspected } from './inspection.ts';
 import { inspectAll, progressOf } from './machine-list.ts';
 import { apiSponsor, peerIdOf } from './sponsor.ts';
@@ -26,8 +29,19 @@ async function checkRemovable(machine: Inspected, memberIds: readonly string[]):
     );
 }
 
+/** A move leaves a claim for the old volume. After the purge, it would look like a copy of the data. */
+async function deleteOldClaims(client: Client, node: string): Promise<void> {
+  for (const { metadata, status } of await volumeReports(client, '')) {
+    if (status.oldVolumeOf === undefined || status.machines.join() !== node) continue;
+    await client.json({
+      method: 'DELETE',
+      path: `/api/v1/namespaces/${metadata.namespace}/persistentvolumeclaims/${metadata.name}`,
+    });
+  }
+}
+
 async function remove(invocation: Invocation, machine: Inspected): Promise<void> {
-  const { args, terminal } = invocation;
+  const { args, terminal, session } = invocation;
   const { remote, peer, hasService } = machine;
   const progress = progressOf(machine, terminal);
   if (!hasService) return progress('has no Skein service');
@@ -44,6 +58,7 @@ async function remove(invocation: Invocation, machine: Inspected): Promise<void>
         command: drainCommand,
         args: parseArguments(drainCommand, [peer.name, ...flags]),
       });
+    await deleteOldClaims((await session()).client, peer.name);
     await remote.run(`${OWN_SKEIN} leave`, { onLine: progress });
   }
   await remote.run('skein uninstall --purge --yes', { onLine: progress });
@@ -55,7 +70,9 @@ export async function removeMachines(
   connections: Connections,
 ): Promise<void> {
   const { args, terminal, session } = invocation;
-  const memberIds = (await apiSponsor((await session()).client).members()).map(peerIdOf);
+  const { client } = await session();
+  await assertAdministrator(client, 'remove machines');
+  const memberIds = (await apiSponsor(client).members()).map(peerIdOf);
   const machines = await inspectAll(args.positionals, connections, terminal).catch(
     (error: unknown) => {
       const { exitCode, message } = asFailure(error);

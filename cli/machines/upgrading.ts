@@ -1,6 +1,7 @@
 // Upgrades zones: uploads the releases, and follows the rollout that each zone carries out itself.
 
 import type { CheckResult, RolloutObject } from '../../actors/index.ts';
+import { assertAdministrator } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
 import { DIAGNOSIS_PATH } from '../commands/doctor.ts';
 import {
@@ -183,6 +184,10 @@ export async function applyUpgrade(invocation: Invocation): Promise<void> {
   );
   const byRollout: ZoneClient[] = [];
   for (const one of zones) {
+    await assertAdministrator(
+      one.client,
+      `upgrade ${zones.length > 1 ? `zone ${one.zone}` : 'machines'}`,
+    );
     await warnOfTunnels(one.client, terminal);
     if (args.text('ssh') === undefined && (await upgradesItself(one.client))) byRollout.push(one);
   }

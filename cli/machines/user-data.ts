@@ -25,9 +25,10 @@ const scriptOf = ({ peers, flags }: UserDataInput): string => `#!/bin/sh
 cd ${FOLDER}
 program=/usr/local/bin/skein.upload
 join() {
-  curl --silent --show-error --fail --noproxy '*' --connect-timeout 5 --max-time 600 --cacert ca.crt \\
+  curl --silent --show-error --noproxy '*' --connect-timeout 5 --max-time 600 --cacert ca.crt \\
     --header @header --dump-header response --output $program "$1/executable?processor=$(uname -m)" &&
     digest=$(sed -n 's/^skein-digest: sha256:\\([0-9a-f]*\\).*/\\1/p' response) &&
+    { [ -n "$digest" ] || { echo "$1: $(head -c 300 $program)" >&2; false; }; } &&
     echo "$digest  $program" | sha256sum --check --quiet &&
     chmod 755 $program &&
     $program install "$2" --token-file token ${flags.map(quote).join(' ')}

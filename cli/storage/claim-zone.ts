@@ -1,6 +1,7 @@
 // Lets a backup or a restore reach a claim whose volume is in another zone.
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { isAllowed } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
 import type { ZoneObject } from '../commands/zones.ts';
 import type { Invocation } from '../shell/command.ts';
@@ -28,16 +29,7 @@ export async function invocationIn(
     group: 'skein.dev',
     resource: 'volumedata',
   };
-  const { status } = await client.json<{ readonly status: { readonly allowed: boolean } }>({
-    method: 'POST',
-    path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
-    body: {
-      apiVersion: 'authorization.k8s.io/v1',
-      kind: 'SelfSubjectAccessReview',
-      spec: { resourceAttributes },
-    },
-  });
-  return status.allowed
+  return (await isAllowed(client, resourceAttributes))
     ? { ...invocation, session: () => Promise.resolve({ ...session, client }) }
     : undefined;
 }

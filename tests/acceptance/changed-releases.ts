@@ -10,6 +10,8 @@ const COMMENT = readFileSync('scripts/single-file.cjs', 'utf8').split('\n')[0]!;
 
 export const STATEMENTS = {
   sound: '/* The next release. */',
+  later: '/* The release after the next. */',
+  last: '/* The last release. */',
   crashing: "if (process.argv[2] === 'up') process.abort();",
   hanging:
     "if (process.argv[2] === 'up') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);",

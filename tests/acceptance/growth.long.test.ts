@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { eventually } from '../until.ts';
+import { writeChangedRelease } from './changed-releases.ts';
 import { equipWithSkein } from './first-tutorial.ts';
 import { useSite } from './site-fixture.ts';
 
@@ -82,6 +83,14 @@ describe('zones that grow', function () {
       );
     assert.notEqual(code, 0);
     assert.match(output, /admits 1 machines at a time/);
+  });
+
+  it('upgrades an ephemeral machine with its zone', async () => {
+    await writeChangedRelease(site().laptopHome, 'sound');
+    assert.match(
+      await run('skein upgrade apply sound.tar.gz --zone all'),
+      /^london: done$[^]*^paris: done$[^]*^e1: done$/m,
+    );
   });
 
   it('keeps a live peer whose Node is deleted', async () => {

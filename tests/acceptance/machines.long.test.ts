@@ -36,6 +36,40 @@ const VISITORS = `: > visiting; : > visits; while [ -e visiting ]; do
     [ "$status" = '000 0' ] || echo "$status $code $address" >> visits
   done; sleep 0.3; done`;
 
+const STORED_APPLICATION = {
+  apiVersion: 'v1',
+  kind: 'List',
+  items: [
+    {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: 'data' },
+      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+    },
+    {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'store' },
+      spec: {
+        selector: { matchLabels: { app: 'store' } },
+        template: {
+          metadata: { labels: { app: 'store' } },
+          spec: {
+            containers: [
+              {
+                name: 'main',
+                image: 'nginx',
+                volumeMounts: [{ name: 'data', mountPath: '/data' }],
+              },
+            ],
+            volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
+          },
+        },
+      },
+    },
+  ],
+};
+
 describe('machines that are operated from the laptop', function () {
   const site = useSite(this, MACHINES, { hasSsh: true, hasWireGuard: true });
   const { run, refused } = laptopOf(site);
@@ -148,11 +182,15 @@ describe('machines that are operated from the laptop', function () {
     await underLoad(async () =>
       assert.equal((await run('skein machines reboot --all')).match(/^m\d rebooted$/gm)?.length, 5),
     );
-    assert.doesNotMatch(await run('skein get nodes -o yaml'), /reboot-pending|unschedulable: true/);
+    assert.doesNotMatch(
+      await run("skein get nodes -o 'jsonpath={.items[*].spec}'"),
+      /reboot-pending|unschedulable/,
+    );
   });
 
   it('continues without the laptop, catches up a machine that was off, and leaves out one that forbids it', async () => {
-    const [sound] = await hashes();
+    await writeChangedRelease(site().laptopHome, 'later');
+    const before = await hashes();
     await site().machine('m4').run('skein install --no-remote-maintenance');
     assert.match(
       await refused('skein machines reboot m4'),
@@ -160,7 +198,7 @@ describe('machines that are operated from the laptop', function () {
     );
     await site().machine('m5').shutDown();
     await run(
-      `mkfifo progress; skein upgrade apply ${await currentArchive()} 2> progress & grep -m 1 'The upgrade continues' progress; kill $!`,
+      `mkfifo progress; skein upgrade apply later.tar.gz 2> progress & grep -m 1 'The upgrade continues' progress; kill $!`,
     );
     const awaitText = (text: RegExp): Promise<unknown> =>
       eventually(
@@ -172,16 +210,37 @@ describe('machines that are operated from the laptop', function () {
     await site().machine('m5').boot();
     await awaitText(/Nothing to do\.\nm4 was left out/);
     assert.deepEqual(
-      (await hashes()).map((hash) => hash === sound),
+      (await hashes()).map((hash, at) => hash === before[at]),
       [false, false, false, true, false],
     );
   });
 
-  it('removes a machine, after it has asked', async () => {
+  it('lets only administrators operate machines', async () => {
+    await run('skein login $(skein user invite anna --role view | grep ^https) --kubeconfig anna');
+    for (const command of [
+      'machines add root@m1',
+      'machines remove root@m1 --yes',
+      'machines reboot m1',
+      `upgrade apply ${await currentArchive()}`,
+    ])
+      assert.match(
+        await refused(`skein ${command} --kubeconfig anna`),
+        /Only a cluster administrator/,
+      );
+    assert.doesNotMatch(await run('skein token list'), /usable/);
+  });
+
+  it('removes a machine after it has asked, and moves its volume', async () => {
+    await run(`for m in m1 m2 m3 m4; do skein cordon $m; done; echo '${JSON.stringify(STORED_APPLICATION)}' | skein apply -f -
+      skein rollout status deploy/store; for m in m1 m2 m3 m4; do skein uncordon $m; done
+      skein exec deploy/store -- sh -c 'echo kept > /data/file'`);
     assert.match(await refused('skein machines remove root@m5'), /add --yes/);
     await run('skein machines remove root@m5 --yes');
     await site().machine('m5').run('test ! -e /usr/local/bin/skein && test ! -e /var/lib/skein');
     assert.match(await run('skein machines remove root@m5 --yes'), /has no Skein service/);
+    await run('skein rollout status deploy/store');
+    assert.equal(await run('skein exec deploy/store -- cat /data/file'), 'kept\n');
+    assert.equal(await run('skein get pvc -o name'), 'persistentvolumeclaim/data\n');
   });
 
   it('adds a zone', async () => {
@@ -190,9 +249,10 @@ describe('machines that are operated from the laptop', function () {
   });
 
   it('upgrades all zones in turn, also without the laptop', async () => {
+    await writeChangedRelease(site().laptopHome, 'last');
     await run('skein machines remove root@m4 --yes');
     await run(
-      `skein upgrade apply sound.tar.gz --zone all 2> progress & grep -m 1 'The upgrade continues' progress; kill $!`,
+      `skein upgrade apply last.tar.gz --zone all 2> progress & grep -m 1 'The upgrade continues' progress; kill $!`,
     );
     assert.match(
       await run('skein upgrade --zone london'),
@@ -200,13 +260,13 @@ describe('machines that are operated from the laptop', function () {
     );
     const hashOn = (name: string): Promise<string> =>
       site().machine(name).run('sha256sum /usr/local/bin/skein');
-    const [sound] = (await run('tar -xzOf sound.tar.gz | sha256sum')).split(' ');
+    const [last] = (await run('tar -xzOf last.tar.gz | sha256sum')).split(' ');
     await eventually(
       () => hashOn('m5'),
-      (hash) => hash.startsWith(sound!),
+      (hash) => hash.startsWith(last!),
       900_000,
     );
-    for (const name of MACHINES.slice(0, 3)) assert.ok((await hashOn(name)).startsWith(sound!));
+    for (const name of MACHINES.slice(0, 3)) assert.ok((await hashOn(name)).startsWith(last!));
   });
 });
 

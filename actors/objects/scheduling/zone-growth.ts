@@ -9,6 +9,11 @@ export const EPHEMERAL_LABEL = 'skein.dev/ephemeral';
 export const isEphemeralNode = ({ metadata }: Stored<'Node'>): boolean =>
   metadata.labels?.[EPHEMERAL_LABEL] === 'true';
 
+/** Whether Cluster Autoscaler has emptied this ephemeral machine in order to delete it. */
+export const isScaledDown = (node: Stored<'Node'>): boolean =>
+  isEphemeralNode(node) &&
+  node.spec?.taints?.some(({ key }) => key === 'ToBeDeletedByClusterAutoscaler') === true;
+
 export const growthSchema = z.strictObject({
   /** The most ephemeral machines; 0 if the zone does not grow. */
   machines: z.int().min(0).max(10_000),

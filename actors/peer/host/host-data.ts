@@ -3,6 +3,7 @@
 import { basename, join } from 'node:path';
 import { nodeDisk } from '../../../consensus/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
+import { UPGRADE_FILE } from '../../node/upgrade/system-maintenance.ts';
 
 /** The paths of the parts of a data directory. */
 export const dataPaths = (directory: string) => ({
@@ -36,6 +37,9 @@ export const dataPaths = (directory: string) => ({
   probe: join(directory, 'probe.json'),
   /** The state of the current run, from which the next start detects a crash loop. */
   run: join(directory, 'run.json'),
+  /** The releases of a rolling upgrade, and the record of this machine's part in it. */
+  releases: join(directory, 'releases'),
+  upgrade: join(directory, UPGRADE_FILE),
   kubeconfig: join(directory, 'kubeconfig'),
 });
 

@@ -34,7 +34,6 @@ import {
   isFinished,
   quorumObstacle,
   waitingPeers,
-  type MaintainedPeer,
 } from '../../zone/upgrade/rollout-steps.ts';
 import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
 import { parseSpec, writeRecords } from '../zone-settings.ts';
@@ -135,13 +134,10 @@ const uploads = (deps: MaintenanceDependencies): ExtraResource => ({
 
 function rolloutOf(deps: MaintenanceDependencies, plan: RolloutPlan): RolloutObject {
   const { id, by, version, releases, startedAtMs } = plan;
-  const { batch, stopped, isComplete } = progressOf(deps, plan);
+  const { batch, stopped } = progressOf(deps, plan);
   const peers = maintainedPeers(deps, plan);
   const [next] = waitingPeers(peers);
-  // A peer that has just started has not reported yet, which does not reopen a complete upgrade.
-  const isDue = (peer: MaintainedPeer): boolean =>
-    peer.isAlive && !isFinished(peer) && (peer.report !== undefined || isComplete !== true);
-  const isBusy = batch.length > 0 || peers.some(isDue);
+  const isBusy = batch.length > 0 || peers.some((peer) => peer.isAlive && !isFinished(peer));
   const awaited = awaitedZone(deps, plan);
   const object = {
     kind: 'UpgradeRollout',
@@ -250,7 +246,9 @@ function rebootObjects(
     isAlive: peer.isAlive && !isRebooting(peer.id),
   }));
   const plan = planRecord.read(store.view);
-  const isUpgrading = plan !== undefined && rolloutOf(deps, plan).status.state === 'running';
+  const progress = plan && progressOf(deps, plan);
+  const isUpgrading =
+    progress !== undefined && progress.stopped === undefined && progress.batch.length > 0;
   return inTurn(peers).map((peer) => {
     const { id, name, isAlive } = peer;
     const boot = bootOf(mesh.member(id));

@@ -1,9 +1,10 @@
 // Removes the peers of ephemeral machines that are gone, at the leader.
 //
-//   dead --for five minutes, or briefly once its Node was deleted--> removed --a day--> record deleted
+//   dead --for five minutes, or briefly once it is unwanted--> removed --a day--> record deleted
 
 import type { Mesh } from '../../../mesh/index.ts';
 import type { LoopDefinition } from '../../../runtime/index.ts';
+import { isScaledDown } from '../../objects/scheduling/zone-growth.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import { removePeer, type RemovalDependencies } from '../pki/peer-removal.ts';
 import { peerRecords, storedPeers } from '../pki/records.ts';
@@ -18,15 +19,16 @@ const RETRY_MS = 10_000;
 
 export interface AbsentMachine {
   readonly deadForMs: number;
-  readonly hasNode: boolean;
+  /** False once its Node is deleted, or the autoscaler has announced its removal. */
+  readonly isWanted: boolean;
   readonly storesVolumes: boolean;
 }
 
 /** How long to wait before the peer is removed. Only a person gives up a machine with data. */
-export const removalDelayMs = ({ deadForMs, hasNode, storesVolumes }: AbsentMachine): number =>
+export const removalDelayMs = ({ deadForMs, isWanted, storesVolumes }: AbsentMachine): number =>
   storesVolumes
     ? Infinity
-    : Math.max(0, (hasNode ? GONE_AFTER_MS : UNREGISTERED_AFTER_MS) - deadForMs);
+    : Math.max(0, (isWanted ? GONE_AFTER_MS : UNREGISTERED_AFTER_MS) - deadForMs);
 
 export function goneMachines(
   deps: RemovalDependencies & { readonly mesh: Pick<Mesh, 'onMember'> },
@@ -57,9 +59,10 @@ export function goneMachines(
       const storing = dead.length === 0 ? new Set() : machinesWithVolumes(objects.view);
       const waits: number[] = [];
       for (const { peer, name } of dead) {
+        const node = objects.view.get('Node', '', name);
         const leftMs = removalDelayMs({
           deadForMs: nowMs - deadSinceMs.get(peer)!,
-          hasNode: objects.view.get('Node', '', name) !== undefined,
+          isWanted: node !== undefined && !isScaledDown(node),
           storesVolumes: storing.has(name),
         });
         if (leftMs > 0) waits.push(leftMs);

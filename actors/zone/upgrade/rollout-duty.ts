@@ -27,7 +27,7 @@ const RETRY_MS = 2_000;
 export interface RolloutSources {
   readonly store: Pick<Store, 'view' | 'status' | 'transact' | 'watch'>;
   readonly mesh: Pick<Mesh, 'self' | 'member' | 'onMember'>;
-  readonly federation: Pick<FederationLinks, 'zones' | 'onZones'>;
+  readonly federation: Pick<FederationLinks, 'zones'>;
 }
 
 export function maintainedPeers(
@@ -67,7 +67,6 @@ export function awaitedZone(
 const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition => ({
   watch: ({ debounce }) => [
     planRecord.watch(sources.store, () => debounce(SETTLE_MS)),
-    sources.federation.onZones(() => debounce(SETTLE_MS)),
     sources.mesh.onMember((event) => {
       const matters =
         event.type === 'status' ||
@@ -79,7 +78,9 @@ const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition =>
   step: async ({ clock }) => {
     const { store } = sources;
     const plan = planRecord.read(store.view);
-    if (plan === undefined || awaitedZone(sources, plan) !== undefined) return undefined;
+    if (plan === undefined) return undefined;
+    // A new report of another zone causes no event.
+    if (awaitedZone(sources, plan) !== undefined) return RETRY_MS;
     const before = progressOf(sources, plan);
     const next = nextProgress(before, maintainedPeers(sources, plan), clock.wallMs());
     if (next !== before) {

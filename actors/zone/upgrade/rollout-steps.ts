@@ -29,7 +29,7 @@ export function quorumObstacle(
   const remaining = voters.length - absent.length - 1;
   if (peer.role === 'other' || absent.length === 0 || remaining > voters.length / 2)
     return undefined;
-  return `without ${peer.name} the zone would have no quorum, because ${absent.map(({ name }) => name).join(', ')} is unreachable`;
+  return `the quorum needs ${peer.name} while ${absent.map(({ name }) => name).join(', ')} is unreachable`;
 }
 
 const ORDER: readonly MaintainedPeer['role'][] = ['voter', 'leader', 'other'];

@@ -4,7 +4,7 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ZoneOutage } from '../../../objects/federation/failover-records.ts';
-import { isEphemeralNode } from '../../../objects/scheduling/zone-growth.ts';
+import { isEphemeralNode, isScaledDown } from '../../../objects/scheduling/zone-growth.ts';
 import { describeRemedy, runRemedy } from './remedies.ts';
 import { MINUTE_MS, NEVER, subjectOf, type Problem } from './symptom.ts';
 
@@ -29,6 +29,7 @@ export function machineProblems(node: Stored<'Node'>): readonly Problem[] {
   const ready = findCondition(conditions, 'Ready');
   if (ready !== undefined && ready.status !== 'True') {
     const isAway = ready.status === 'Unknown';
+    if (isScaledDown(node)) return [];
     return [
       {
         rule: MACHINE_LOST,
@@ -37,7 +38,11 @@ export function machineProblems(node: Stored<'Node'>): readonly Problem[] {
         why: ready.message,
         remedies: isAway
           ? [
-              { text: 'Start the machine or its peer' },
+              {
+                text: isEphemeralNode(node)
+                  ? 'Wait: an ephemeral machine is removed after five minutes, unless it stores volumes'
+                  : 'Start the machine or its peer',
+              },
               runRemedy(
                 'If it is permanently gone, with its data, remove it',
                 '',

@@ -35,6 +35,7 @@ function startScene() {
     next: ok(undefined) as Result<void>,
     told: [] as (boolean | undefined)[],
     message: '',
+    drains: [] as number[],
     rejects: false,
     changed: (): void => undefined,
   };
@@ -48,7 +49,7 @@ function startScene() {
       scene.end = ended;
       return () => undefined;
     },
-    end: async () => ok(undefined),
+    end: async (drainTimeoutMs = 0) => ok(void scene.drains.push(drainTimeoutMs)),
   };
   const view = viewOf([
     {
@@ -85,7 +86,7 @@ function startScene() {
     await simulation.run({ untilMs: simulation.nowMs() + ms });
     return scene.starts - before;
   };
-  return { scene, startsWithin };
+  return { scene, startsWithin, ingress };
 }
 
 describe('a proxy that has exited', () => {
@@ -97,6 +98,18 @@ describe('a proxy that has exited', () => {
     scene.end();
     assert.equal(await startsWithin(1_000), 0);
     assert.equal(await startsWithin(10_000), 1);
+  });
+});
+
+describe('a proxy whose machine shuts down', () => {
+  it('finishes its requests first, and is not started again', async () => {
+    const { scene, startsWithin, ingress } = startScene();
+    await startsWithin(1_000);
+    let drained: readonly number[] = [];
+    ingress.tell({ type: 'close', done: () => (drained = [...scene.drains]) });
+    scene.changed();
+    assert.equal(await startsWithin(120_000), 0);
+    assert.deepEqual(drained, [10_000]);
   });
 });
 

@@ -45,10 +45,13 @@ describe('the download of the executable', () => {
 
 describe('a dead ephemeral machine', () => {
   it('is removed after five minutes, sooner without its Node, and never with a volume', () => {
-    const machine = { deadForMs: 60_000, hasNode: true, storesVolumes: false };
+    const machine = { deadForMs: 60_000, isWanted: true, storesVolumes: false };
     assert.equal(removalDelayMs(machine), 240_000);
-    assert.equal(removalDelayMs({ ...machine, hasNode: false }), 0);
-    assert.equal(removalDelayMs({ deadForMs: 1e9, hasNode: false, storesVolumes: true }), Infinity);
+    assert.equal(removalDelayMs({ ...machine, isWanted: false }), 0);
+    assert.equal(
+      removalDelayMs({ deadForMs: 1e9, isWanted: false, storesVolumes: true }),
+      Infinity,
+    );
   });
 });
 

@@ -74,7 +74,15 @@ describe('a rolling upgrade', () => {
       assert.equal(nextProgress(first, changed(zoneOf(3), ['p01'], change), 1_000), first);
   });
 
-  it('stops for good at a rollback, and when a peer does not come back', () => {
+  it('is complete when every live peer has had its turn, and still takes one that returns', () => {
+    const upgraded = changed(zoneOf(4), ['p00', 'p01', 'p02'], reporting('done'));
+    assert.equal(nextProgress(START, upgraded, 0).isComplete, undefined);
+    const complete = nextProgress(START, changed(upgraded, ['p03'], { isAlive: false }), 0);
+    assert.equal(complete.isComplete, true);
+    assert.deepEqual(nextProgress(complete, upgraded, 0).batch, ['p03']);
+  });
+
+  it('stops permanently at a rollback, and when a peer does not come back', () => {
     const first = nextProgress(START, zoneOf(3), 0);
     const stopped = nextProgress(
       first,

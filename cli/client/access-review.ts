@@ -1,0 +1,29 @@
+// Asks the API what the user may do, with a SelfSubjectAccessReview.
+
+import type { ResourceAttributes } from 'kubernetes-types/authorization/v1.d.ts';
+import { refused } from '../shell/failure.ts';
+import type { Client } from './client.ts';
+
+export async function isAllowed(
+  client: Client,
+  resourceAttributes: ResourceAttributes,
+): Promise<boolean> {
+  const { status } = await client.json<{ readonly status: { readonly allowed: boolean } }>({
+    method: 'POST',
+    path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
+    body: {
+      apiVersion: 'authorization.k8s.io/v1',
+      kind: 'SelfSubjectAccessReview',
+      spec: { resourceAttributes },
+    },
+  });
+  return status.allowed;
+}
+
+/** For a command that would otherwise be refused halfway. `action` completes "Only a cluster administrator may". */
+export async function assertAdministrator(client: Client, action: string): Promise<void> {
+  if (!(await isAllowed(client, { verb: '*', group: '*', resource: '*' })))
+    throw refused(
+      `Only a cluster administrator may ${action}. For a zone other than your own, see \`skein zones allow --admin\`.`,
+    );
+}
