@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { currentArchive, releasedArchive } from '../e2e/released-build.ts';
+import { PROGRAM } from '../program.ts';
 import { eventually } from '../until.ts';
 import { writeChangedRelease } from './changed-releases.ts';
 import { equipWithSkein } from './first-tutorial.ts';
@@ -79,6 +80,10 @@ describe('machines that are operated from the laptop', function () {
     site()
       .onLaptop("skein get pods -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'")
       .then(({ output }) => output);
+  /** Ends the command once the cluster has taken over. */
+  const startUpgrade = (words: string): Promise<string> =>
+    run(`rm -f progress; mkfifo progress
+      skein upgrade apply ${words} 2> progress & grep -m 1 'The upgrade continues' progress; kill $!`);
   /** Fails unless every request that a machine accepted meanwhile succeeded. */
   const underLoad = async (work: () => Promise<unknown>): Promise<void> => {
     const visitors = site().onLaptop(VISITORS);
@@ -135,8 +140,10 @@ describe('machines that are operated from the laptop', function () {
     assert.doesNotMatch(first + second, /--token|invite=/);
   });
 
-  it('adds machines to the current cluster, with flags for their service', async () => {
-    await run('skein machines add root@m4 root@m5 -- --label disk=ssd');
+  it('adds machines to the current cluster with the npm package, and with flags for their service', async () => {
+    await run(
+      `${process.execPath} ${PROGRAM} machines add root@m4 root@m5 --archive ${await currentArchive()} -- --label disk=ssd`,
+    );
     assert.equal(await run('skein get nodes -l disk=ssd -o name'), 'node/m4\nnode/m5\n');
     await run(`skein create deployment web --image nginx --replicas 3 --port 80
       skein create deployment single --image nginx --port 80
@@ -197,9 +204,7 @@ describe('machines that are operated from the laptop', function () {
       /it has the flag --no-remote-maintenance/,
     );
     await site().machine('m5').shutDown();
-    await run(
-      `mkfifo progress; skein upgrade apply later.tar.gz 2> progress & grep -m 1 'The upgrade continues' progress; kill $!`,
-    );
+    await startUpgrade('later.tar.gz');
     const awaitText = (text: RegExp): Promise<unknown> =>
       eventually(
         () => site().onLaptop('skein upgrade'),
@@ -251,9 +256,7 @@ describe('machines that are operated from the laptop', function () {
   it('upgrades all zones in turn, also without the laptop', async () => {
     await writeChangedRelease(site().laptopHome, 'last');
     await run('skein machines remove root@m4 --yes');
-    await run(
-      `skein upgrade apply last.tar.gz --zone all 2> progress & grep -m 1 'The upgrade continues' progress; kill $!`,
-    );
+    await startUpgrade('last.tar.gz --zone all');
     assert.match(
       await run('skein upgrade --zone london'),
       /has not begun, because zone default goes first/,
