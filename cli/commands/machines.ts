@@ -43,8 +43,8 @@ const add: Command = {
       value: 'FILE',
       help: 'the cluster to add to; a file that does not exist gets a new cluster’s login',
     },
-    context: peerFlags['context']!,
-    peer: peerFlags['peer']!,
+    context: { ...peerFlags['context']! },
+    peer: { ...peerFlags['peer']! },
   },
   asksPeer: false,
   examples: [

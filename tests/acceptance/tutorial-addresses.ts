@@ -1,6 +1,6 @@
 // Translates between the addresses on a tutorial's page and those of a site's network layout. Pure.
 
-import { addressOf, asHost, joinAddress, LAPTOP, laptopAddressFor } from './network-layouts.ts';
+import { addressOf, asHost, joinAddress, laptopAddressFor } from './network-layouts.ts';
 import { acmeDirectoryAt, type Site } from './site.ts';
 
 type Addresses = Pick<Site, 'addresses'>;
@@ -18,7 +18,7 @@ export function commandForSite({ addresses }: Addresses, host: string, shown: st
   };
   const command = shown
     .replace(/(--public-ip |\/\/|)(192\.0\.2\.\d+)(:?)/g, translate)
-    .replace('=letsencrypt', `=${acmeDirectoryAt(from ? laptopAddressFor(from) : LAPTOP)}`);
+    .replace('=letsencrypt', `=${acmeDirectoryAt(laptopAddressFor(from ?? machines[0]!))}`);
   // A machine behind NAT cannot know its public address: see docs/guides/addresses.md.
   const needsPublicIp = from?.layout === 'nat' && /skein install(?!.*--public-ip)/.test(command);
   return needsPublicIp ? `${command} --public-ip ${from.public[0]}` : command;

@@ -269,8 +269,9 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
         lastPid = undefined;
         if (master !== undefined) process.kill(master.pid, 'SIGUSR1');
         const untilMs = clock.monotonicMs() + drainTimeoutMs;
-        while (clock.monotonicMs() < untilMs && isAlive(directory, PID_FILE, master?.pid))
+        while (clock.monotonicMs() < untilMs && isAlive(directory, PID_FILE, master?.pid)) {
           await wait(clock, POLL_INTERVAL_MS);
+        }
         await rm(directory, { recursive: true, force: true });
         // The parent directory was created for the proxy; it stays if the peer has other files in it.
         await rmdir(dirname(directory)).catch(() => undefined);
