@@ -18,7 +18,7 @@ const apply: Command = {
   flags: {
     ssh: {
       value: 'PATTERN',
-      help: 'upgrade over SSH at this destination, with {name} or {address} (default for peers before 0.4.0: root@{address})',
+      help: 'use SSH, with {name} or {address} (default before 0.4.0: root@{address})',
     },
   },
   asksPeer: true,
