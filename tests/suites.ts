@@ -40,6 +40,8 @@ export const PARTS: readonly Part[] = [
       'e2e/zones',
       'e2e/machines',
       'e2e/single-file',
+      'e2e/service',
+      'e2e/users',
       'e2e/names-without-peer',
       'actors/node/routing/pod-network/pod-network',
       'clients/beside-kubectl',

@@ -26,7 +26,10 @@ describe('a database on a geo-replicated volume', () => {
   it('fails over when its zone loses power, keeps the unreplicated writes, and moves back', async () => {
     const shop = await openGeoShop(1, true, 3);
     const { checker, zones, view, peer } = shop;
-    deepEqual(stoppingWith(view('paris'), peer('paris').store.view, 'aws'), []);
+    await shop.until(
+      'paris knows that nothing would stop with aws',
+      () => stoppingWith(view('paris'), peer('paris').store.view, 'aws').length === 0,
+    );
     await zones.pass(7_000);
     shop.powerOff('aws');
     ok((await shop.writesIn('office')) < 45_000);
