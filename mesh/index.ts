@@ -88,4 +88,4 @@ export { FEDERATION_SERVICES } from './federation/federation.ts';
 export { ownZoneReport } from './federation/own-status.ts';
 export type { OwnState } from './federation/own-status.ts';
 export { standaloneLinks } from './federation/standalone.ts';
-export { formatHostPort } from './links/host-port.ts';
+export { formatHostPort, type HostPort } from './links/host-port.ts';

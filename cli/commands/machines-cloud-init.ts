@@ -1,11 +1,11 @@
 // `skein machines cloud-init`: prints the user data of an instance template for ephemeral machines.
 
 import { EPHEMERAL_LABEL } from '../../actors/index.ts';
-import { parseToken, tokenKey } from '../../mesh/index.ts';
+import { formatHostPort, parseToken, tokenKey } from '../../mesh/index.ts';
 import { unwrap } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
 import { priceOf, providerIdOf } from '../host/host-flags.ts';
-import { addressText, joinCandidates } from '../machines/add-plan.ts';
+import { joinCandidates } from '../machines/add-plan.ts';
 import { apiSponsor } from '../machines/sponsor.ts';
 import { userDataOf, type UserDataInput } from '../machines/user-data.ts';
 import { parseArguments } from '../shell/arguments.ts';
@@ -60,8 +60,8 @@ async function permanentPeers(client: Client): Promise<UserDataInput['peers']> {
       joinCandidates((spec?.['addresses'] ?? []) as readonly string[])
         .slice(0, 1)
         .map((mesh) => ({
-          api: `https://${addressText({ host: mesh.host, port: new URL(status!.api!).port || '443' })}`,
-          mesh: addressText(mesh),
+          api: `https://${formatHostPort({ host: mesh.host, port: Number(new URL(status!.api!).port || 443) })}`,
+          mesh: formatHostPort(mesh),
         })),
     );
   if (peers.length > 0) return peers.slice(0, 9);

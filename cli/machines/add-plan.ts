@@ -1,6 +1,7 @@
 // Decides what `skein machines add` does with each machine, and at which addresses they find each other. Pure.
 
 import { isIP } from 'node:net';
+import type { HostPort } from '../../mesh/index.ts';
 import { refused } from '../shell/failure.ts';
 import type { Inspected } from './inspection.ts';
 
@@ -10,25 +11,17 @@ const LOCAL = /^(127\.|169\.254\.|::1$|fe80:)/i;
 /** A zone has more, but a machine that reaches none of these will not reach the others either. */
 const CANDIDATES_LIMIT = 8;
 
-export interface MeshAddress {
-  readonly host: string;
-  readonly port: string;
-}
-
 /** From the mesh addresses of peers. Private ones come first, because a machine uses the network by which it joined. */
-export function joinCandidates(addresses: readonly string[]): readonly MeshAddress[] {
+export function joinCandidates(addresses: readonly string[]): readonly HostPort[] {
   const all = [...new Set(addresses)].flatMap((text) => {
     const [, host, port] = /^\[?([\w.:-]+)\]?:(\d+)$/.exec(text) ?? [];
-    return host === undefined || LOCAL.test(host) ? [] : { host, port: port! };
+    return host === undefined || LOCAL.test(host) ? [] : { host, port: Number(port) };
   });
   const [inside, outside] = [true, false].map((wanted) =>
     all.filter(({ host }) => PRIVATE.test(host) === wanted).slice(0, CANDIDATES_LIMIT / 2),
   );
   return [...inside!, ...outside!];
 }
-
-export const addressText = ({ host, port }: MeshAddress): string =>
-  `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
 
 /** A machine that is reached at a public address, and sees a private one, is behind 1:1 NAT as in most clouds. */
 export const isTranslated = (reachedAt: string, localAddress: string): boolean =>

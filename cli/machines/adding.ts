@@ -6,6 +6,7 @@ import { lookup } from 'node:dns/promises';
 import { existsSync } from 'node:fs';
 import { hostname, userInfo } from 'node:os';
 import { resolve } from 'node:path';
+import { formatHostPort } from '../../mesh/index.ts';
 import { mapConcurrently } from '../../runtime/index.ts';
 import { assertAdministrator } from '../client/access-review.ts';
 import type { Session } from '../client/session.ts';
@@ -16,14 +17,7 @@ import { kubeconfigPaths } from '../kubeconfig/kubeconfig.ts';
 import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
 import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
-import {
-  addressText,
-  checkNames,
-  checkVersion,
-  isTranslated,
-  joinCandidates,
-  loginNameOf,
-} from './add-plan.ts';
+import { checkNames, checkVersion, isTranslated, joinCandidates, loginNameOf } from './add-plan.ts';
 import { OWN_SKEIN, removeUpload, sendRelease, type Inspected } from './inspection.ts';
 import { CONCURRENCY, inspectAll, progressOf } from './machine-list.ts';
 import { readArchives, releaseFinder } from './releases.ts';
@@ -99,10 +93,10 @@ async function joinAddress({ remote }: Inspected, sponsor: Sponsor): Promise<str
   );
   for (const { host, port } of candidates) {
     const probe = `timeout 3 bash -c ${quote(`: <> /dev/tcp/${host}/${port}`)} 2> /dev/null && echo open || true`;
-    if (/^open$/m.test(await remote.run(probe))) return addressText({ host, port });
+    if (/^open$/m.test(await remote.run(probe))) return formatHostPort({ host, port });
   }
   throw refused(
-    `It reaches no peer at ${candidates.map(addressText).join(', ') || 'any address'}. Open the ports of docs/guides/cluster.md between the machines; for ufw or firewalld, add \`-- --open-firewall\`.`,
+    `It reaches no peer at ${candidates.map(formatHostPort).join(', ') || 'any address'}. Open the ports of docs/guides/cluster.md between the machines; for ufw or firewalld, add \`-- --open-firewall\`.`,
   );
 }
 
