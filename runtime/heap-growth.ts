@@ -3,12 +3,14 @@
 
 import { totalmem } from 'node:os';
 import { PerformanceObserver } from 'node:perf_hooks';
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { cachedDataVersionTag, getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 
 const LARGE_HEAP_BYTES = 128 * 1024 * 1024;
 const SMALL_MACHINE_BYTES = 1024 * 1024 * 1024;
 /** The young generation may double while the heap is this many times as large. V8 has an upper limit of its own. */
 const HEAP_PER_YOUNG_BYTE = { small: 64, large: 24 } as const;
+/** A small buffer that is retained keeps its whole pool in memory. Node 24 has pools of 64 KiB. */
+const BUFFER_POOL_BYTES = 8 * 1024;
 
 export interface HeapSizes {
   readonly usedBytes: number;
@@ -38,26 +40,19 @@ function readHeapSizes(machineBytes: number): HeapSizes {
 
 let isLimited = false;
 
-/**
- * Takes effect once `started` has settled or the heap is large, because a changed flag makes V8 reject the code caches
- * of the libraries that load later.
- */
-export function limitHeapGrowth(started: Promise<unknown> = Promise.resolve()): void {
+export function limitHeapGrowth(): void {
   if (isLimited) return;
   isLimited = true;
+  Buffer.poolSize = BUFFER_POOL_BYTES;
   const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
-  let isStarting = true;
-  let applied = '';
+  let applied = { flags: '', tag: 0 };
   const adjust = (): void => {
-    const sizes = readHeapSizes(machineBytes);
-    const flags = heapFlagsFor(sizes);
-    if (flags === applied || (isStarting && sizes.usedBytes < LARGE_HEAP_BYTES)) return;
-    applied = flags;
+    const flags = heapFlagsFor(readHeapSizes(machineBytes));
+    // The tag is a hash of all flags. Loading a library changes them too (cli/start/heap-flags.ts).
+    if (flags === applied.flags && cachedDataVersionTag() === applied.tag) return;
     setFlagsFromString(flags);
+    applied = { flags, tag: cachedDataVersionTag() };
   };
   new PerformanceObserver(adjust).observe({ entryTypes: ['gc'] });
-  void Promise.allSettled([started]).then(() => {
-    isStarting = false;
-    adjust();
-  });
+  adjust();
 }

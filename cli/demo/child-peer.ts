@@ -8,6 +8,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { refused } from '../shell/failure.ts';
+import { MALLOC_SETTINGS } from '../start/allocator.ts';
 
 /**
  * How long a peer has to stop itself and its pods, which keep running if it is killed. Busy machines need a long time.
@@ -86,6 +87,8 @@ export function startChild(options: ChildOptions): ChildPeer {
   const child: ChildProcess = spawn(command!, argv, {
     stdio: ['pipe', 'pipe', log, 'ipc'],
     detached: true,
+    // A process with an IPC channel cannot restart itself to get them.
+    env: { ...MALLOC_SETTINGS, ...process.env },
   });
   closeSync(log);
   child.stdin?.on('error', () => undefined);

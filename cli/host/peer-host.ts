@@ -19,9 +19,8 @@ export async function superviseProcess({ dataDirectory, log }: HostOptions): Pro
 export async function hostPeer(options: HostOptions): Promise<HostedPeer> {
   const actors = await import('../../actors/index.ts');
   actors.protectPeer();
-  const hosted = actors.hostPeer(options);
-  limitHeapGrowth(hosted);
-  return hosted;
+  limitHeapGrowth();
+  return actors.hostPeer(options);
 }
 
 /** Whether the peer of this data directory has left its cluster or was removed from it. */

@@ -7,6 +7,7 @@ import { getRawAsset, isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { cacheOf, codeIn } from './code-cache.ts';
+import { withDefaultHeapFlags } from './heap-flags.ts';
 
 export interface Scripts {
   /** The exports of the script with this name, which runs at the first call. */
@@ -40,10 +41,13 @@ export function openScripts(folder: URL): Scripts {
     const url = new URL(`${name}.script`, folder);
     const source = bytesOf(folder, `${name}.script`);
     const cachedData = cachedCode(folder, name, source);
-    const script = new Script(source.toString('latin1'), {
-      filename: fileURLToPath(url),
-      ...(cachedData !== undefined && { cachedData }),
-    });
+    const script = withDefaultHeapFlags(
+      () =>
+        new Script(source.toString('latin1'), {
+          filename: fileURLToPath(url),
+          ...(cachedData !== undefined && { cachedData }),
+        }),
+    );
     const module = { exports: {} };
     (script.runInThisContext() as (...given: unknown[]) => void)(module, require, url.href);
     return {

@@ -81,9 +81,11 @@ export function encodeCommand(
       { bytes: bytes.length, limit: maxCommandBytes },
     );
   }
-  // Entries are kept for long, so they are copied. The library's buffer is up to twelve times as large as a long text
-  // needs, and it puts later entries into the rest of it. One small entry would keep the whole buffer in memory.
-  return Buffer.from(bytes);
+  // Entries are kept for long, so each gets memory of its own. A slice of the library's buffer or of Node's pool would
+  // keep all of that in memory.
+  const own = Buffer.allocUnsafeSlow(bytes.length);
+  own.set(bytes);
+  return own;
 }
 
 /** Half a surrogate pair becomes another character in UTF-8, so the key could not be found again. */

@@ -122,6 +122,8 @@ export async function createMemberNode(options: NodeOptions): Promise<MemberNode
           ignoreDuplicatePublishError: true,
           maxOutboundBufferSize: 4 * 1024 * 1024,
           maxInboundDataLength: HINT_LIMIT_BYTES * 16,
+          // It only maintains the overlay: hints are published and forwarded at once. Each one is a wake-up.
+          heartbeatInterval: 3_000,
           seenTTL: 60_000,
           scoreParams: {
             // By default more than ten peers behind one address would score below zero and never mesh.

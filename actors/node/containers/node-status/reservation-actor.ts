@@ -2,7 +2,12 @@
 // state.
 
 import type { Store } from '../../../../consensus/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import {
+  untilSharedWakeup,
+  type Actor,
+  type Context,
+  type Result,
+} from '../../../../runtime/index.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { quantityUnits } from '../../../values/quantity.ts';
@@ -67,7 +72,7 @@ export const reservationActor: Actor<ReservationMessage, ReservationState, Reser
   },
   receive: (state, message, ctx) => {
     if (message.type === 'check') {
-      ctx.after('check', CHECK_INTERVAL_MS, message);
+      ctx.after('check', untilSharedWakeup(ctx.clock, CHECK_INTERVAL_MS), message);
       check(state, ctx);
     }
     if (message.type !== 'enforced') return state;

@@ -2,15 +2,16 @@
 //
 //   a new socket --> GetInfo --> opened --> NotifyRegistrationStatus --> it can be asked, until its socket is gone
 
+import { watch, type FSWatcher } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
-import { failed, ok, SkeinError, wait } from '../../../../../runtime/index.ts';
+import { failed, ok, SkeinError, untilSharedWakeup, wait } from '../../../../../runtime/index.ts';
 import type { Clock, Logger, Result, Timer } from '../../../../../runtime/index.ts';
 import type { PluginInfo } from './plugin-protocol.ts';
 import { openPluginSocket } from './plugin-socket.ts';
 
-/** How often the directory is read. */
-const POLL_INTERVAL_MS = 1_000;
+/** How often the directory is read. While it has no socket, it is watched instead, and read only as a fallback. */
+const POLL_INTERVAL_MS = { inUse: 1_000, watched: 60_000 } as const;
 /** A driver that does not respond delays the registration of other drivers for this long. */
 const REGISTRATION_TIMEOUT_MS = 5_000;
 
@@ -25,7 +26,7 @@ export interface PluginKind<P> {
   /** An `invalid` error is reported to the driver. After other errors, registration is retried. */
   readonly open: (name: string, endpoint: string) => Promise<Result<P>>;
   readonly close: (plugin: P) => void;
-  /** Called with the registered drivers once all have answered or timed out, and then every second. */
+  /** Called with the registered drivers once all have answered or timed out, and after each later poll. */
   readonly present?: (names: readonly string[]) => Promise<Result<void>>;
 }
 
@@ -73,11 +74,13 @@ export function openPluginRegistry<P>(
       log.info(`a driver for ${kind.what} was registered`, { driver: found.value.driver });
     }
   };
-  const notify = async (): Promise<void> => {
+  /** False if it has to be repeated. */
+  const notify = async (): Promise<boolean> => {
     const names = [...known.values()].flatMap(({ registered }) => registered?.driver ?? []).sort();
-    if (!isClosed) await kind.present?.(names);
+    return isClosed || (await kind.present?.(names))?.ok !== false;
   };
-  const scan = async (): Promise<void> => {
+  /** True if there is nothing to do until the directory changes. */
+  const scan = async (): Promise<boolean> => {
     const sockets = await socketsIn(directory);
     for (const [name, { socket }] of known) if (sockets.get(name) !== socket) forget(name);
     const fresh = [...sockets].filter(([name]) => !known.has(name));
@@ -85,13 +88,34 @@ export function openPluginRegistry<P>(
       const met = Promise.all(fresh.map(([name, socket]) => meet(name, socket)));
       await Promise.race([met, wait(clock, REGISTRATION_TIMEOUT_MS)]);
     }
-    await notify();
+    return (await notify()) && sockets.size === 0;
   };
   let timer: Timer | undefined;
+  let watcher: FSWatcher | undefined;
+  const schedule = (intervalMs: number): void => {
+    timer?.cancel();
+    if (!isClosed) timer = clock.setTimer(untilSharedWakeup(clock, intervalMs), again);
+  };
+  const unwatch = (): void => {
+    watcher?.close();
+    watcher = undefined;
+  };
+  let isIdle = false;
   const again = (): void => {
-    void scan().finally(() => {
-      if (!isClosed) timer = clock.setTimer(POLL_INTERVAL_MS, again);
-    });
+    timer = undefined;
+    unwatch();
+    // The watch starts before the scan, so that no change falls between them.
+    if (isIdle) watcher = watchDirectory(directory, onChange);
+    isIdle = false;
+    void scan()
+      .then((isDone) => (isIdle = isDone))
+      .finally(() =>
+        schedule(POLL_INTERVAL_MS[isIdle && watcher !== undefined ? 'watched' : 'inUse']),
+      );
+  };
+  const onChange = (): void => {
+    unwatch();
+    if (timer !== undefined) schedule(POLL_INTERVAL_MS.inUse);
   };
   again();
   return {
@@ -101,9 +125,19 @@ export function openPluginRegistry<P>(
     close: () => {
       isClosed = true;
       timer?.cancel();
+      unwatch();
       for (const name of known.keys()) forget(name);
     },
   };
+}
+
+/** Undefined if the directory is missing, or the kernel has no watch left. */
+function watchDirectory(directory: string, onChange: () => void): FSWatcher | undefined {
+  try {
+    return watch(directory, { persistent: false }, onChange).on('error', onChange);
+  } catch {
+    return undefined;
+  }
 }
 
 /** The identity of each socket file, by name, to distinguish it from an earlier socket with the same name. */

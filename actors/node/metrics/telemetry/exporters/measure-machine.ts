@@ -1,6 +1,7 @@
 // Adapter: measures this machine's activity and free space through /proc, which only Linux has.
 
-import { readFile, statfs } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import type { Clock } from '../../../../../runtime/index.ts';
 import { single, type MetricFamily } from '../peer/metric-family.ts';
@@ -14,7 +15,14 @@ import {
 } from './machine-text.ts';
 import type { DiskSpace, MountedDisk, UsedClaim } from './machine-text.ts';
 
-const read = (name: string): Promise<string> => readFile(`/proc/${name}`, 'latin1').catch(() => '');
+/** These files never wait for a disk, and an asynchronous read would wake the process five times. */
+function read(name: string): string {
+  try {
+    return readFileSync(`/proc/${name}`, 'latin1');
+  } catch {
+    return '';
+  }
+}
 
 type Space = Omit<DiskSpace, keyof MountedDisk>;
 
@@ -52,7 +60,7 @@ export function createClaimMeter(
 ): (claims: readonly UsedClaim[]) => Promise<readonly MetricFamily[]> {
   const sizesOf = createDirectoryMeter(measureDirectory, clock);
   return async (claims) => {
-    const local = claims.length === 0 ? [] : claimsOnLocalDisks(await read('self/mounts'), claims);
+    const local = claims.length === 0 ? [] : claimsOnLocalDisks(read('self/mounts'), claims);
     const sizes = await sizesOf(
       local.flatMap(({ path, mountpoint }) => (path === mountpoint ? [] : path)),
     );
@@ -63,21 +71,20 @@ export function createClaimMeter(
 }
 
 export async function measureMachine(): Promise<readonly MetricFamily[]> {
-  const [stat, meminfo, loadavg, diskstats, netDev, vmstat, mounts] = await Promise.all([
-    read('stat'),
-    read('meminfo'),
-    read('loadavg'),
-    read('diskstats'),
-    read('net/dev'),
-    read('vmstat'),
-    read('self/mounts'),
-  ]);
+  const meminfo = read('meminfo');
   if (meminfo === '') {
     return [single('gauge', 'node_memory_MemTotal_bytes', 'Memory of the machine.', totalmem())];
   }
-  const disks = await withSpace(mountedDisks(mounts), ({ mountpoint }) => mountpoint);
+  const disks = await withSpace(mountedDisks(read('self/mounts')), ({ mountpoint }) => mountpoint);
   return [
-    ...machineSeries({ stat, meminfo, loadavg, diskstats, netDev, vmstat }),
+    ...machineSeries({
+      stat: read('stat'),
+      meminfo,
+      loadavg: read('loadavg'),
+      diskstats: read('diskstats'),
+      netDev: read('net/dev'),
+      vmstat: read('vmstat'),
+    }),
     ...diskSeries(disks),
   ];
 }
