@@ -20,9 +20,13 @@ const PHASES = [
   'failed',
 ];
 const FAULTS = ['the source is killed', 'the target is killed', 'it is cancelled'] as const;
+/** The characters of each peer's log that a failure prints. */
+const LOG_LIMIT = 20_000;
 const PATH = movePath('default', COUNTED_CLAIM);
 
 describe('a volume move', function () {
+  // Each test needs the writer that the one before has moved.
+  this.bail(true);
   let zone: SmallZone;
   let writer: CountingWriter | undefined;
 
@@ -34,6 +38,10 @@ describe('a volume move', function () {
       ({ voters }) => voters.length === NAMES.length,
     );
     writer = await startCountingWriter(zone, 'ada');
+  });
+  afterEach(function () {
+    if (this.currentTest?.state !== 'failed') return;
+    for (const name of NAMES) console.log(`--- ${name}\n${zone.logOf(name).slice(-LOG_LIMIT)}`);
   });
   after(async () => {
     await zone.end();

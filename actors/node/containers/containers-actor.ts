@@ -14,7 +14,7 @@ import type { ObjectChange } from '../../objects/objects.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
 import { isPodServed } from '../../objects/routing/service-slices.ts';
 import type { ContainerDriver } from './driver/container-driver.ts';
-import { isMirror, isStaticUid } from '../../kinds/pod/mirror-pod.ts';
+import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import {
   caughtUp,
@@ -58,10 +58,10 @@ import {
   staticsRead,
 } from './containers-statics.ts';
 import { findPods, podUidOf, withChange, type DriverChange } from './found-pods.ts';
-import { refusalOf } from './pod-admission.ts';
+import { admissionFailure, predatesAdoption } from './containers-adoption.ts';
 import { podActor } from './pod/pod-actor.ts';
 import { initialLifecycle, type FoundPod } from './pod/pod-adoption.ts';
-import { graceMsOf, isServing, type Ending, type PodLifecycle } from './pod/pod-state.ts';
+import { graceMsOf, isServing, type PodLifecycle } from './pod/pod-state.ts';
 import { createStartQueue } from './pod/start-queue.ts';
 import {
   withActualResources,
@@ -106,6 +106,7 @@ export const containersActor: Actor<ContainersMessage, ContainersState, Containe
       missed: undefined,
       pods: new Map(),
       dirty: new Set(),
+      unflushedSinceMs: undefined,
       isWriting: false,
       isFreeing: false,
       batchLimit: BATCH_LIMIT,
@@ -176,6 +177,7 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: ActorCo
     case 'pod-event':
       return queueEvent(state, message.uid, message.event, ctx);
     case 'flush':
+      state.unflushedSinceMs = undefined;
       flushEvents(state, ctx);
       return flush(state, ctx);
     case 'written':
@@ -185,7 +187,7 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: ActorCo
       if (!message.outcome.ok) {
         ctx.log.debug('failed to write Events', { why: message.outcome.error.message });
       }
-      if (state.pendingEvents.length > 0) flushSoon(ctx);
+      if (state.pendingEvents.length > 0) flushSoon(state, ctx);
       return;
     case 'leave':
       return leave(state, message.uid, ctx);
@@ -336,30 +338,13 @@ function adopt(
   resizePod(state, pod, driverOf(state, pod), ctx);
 }
 
-/** Node admission: why a new pod cannot run beside the pods already on this node. Static pods always run. */
-function admissionFailure(state: ContainersState, pod: Stored<'Pod'>): Ending['failure'] {
-  const { nodeName, objects, store, pods, found } = state;
-  const uid = pod.metadata.uid;
-  if (isStaticUid(uid)) return undefined;
-  const others = (): readonly Stored<'Pod'>[] =>
-    objects.view.podsOnNode(nodeName).filter((other) => {
-      const known = other.metadata.uid;
-      const isHolding =
-        found.has(known) || pods.get(known)?.lifecycle.ending?.failure === undefined;
-      const isHere = found.has(known) || pods.has(known);
-      return known !== uid && isHere && isHolding && !isPodTerminal(other);
-    });
-  const node = objects.view.get('Node', '', nodeName);
-  const isPromised = hasAllocation(store.view.get(allocationKey(nodeName)), uid);
-  return refusalOf({ pod, others, node, isPromised });
-}
-
 function podChanged(state: ContainersState, change: ObjectChange, ctx: ActorContext): void {
   if (!state.isOpen) return;
   const { object, previous } = change as ObjectChange<'Pod'>;
   if (isMirror(object ?? previous ?? {})) return mirrorChanged(state, object, ctx);
   const uidBefore = previous?.metadata.uid;
   const uid = object?.metadata.uid;
+  if (object !== undefined && uid === (uidBefore ?? uid) && predatesAdoption(state, object)) return;
   if (previous !== undefined && uidBefore !== undefined && !isHere(state, object, uidBefore)) {
     handlePodGone(state, previous, uidBefore, ctx);
   }
@@ -394,5 +379,5 @@ function lifecycleChanged(
     return;
   }
   state.dirty.add(uid);
-  flushSoon(ctx);
+  flushSoon(state, ctx);
 }

@@ -91,7 +91,7 @@ export function restoreReadiness(
     if (!hasMoved && findCondition(status?.conditions, 'Ready')?.reason !== NODE_NOT_READY)
       continue;
     state.dirty.add(metadata.uid);
-    flushSoon(ctx);
+    flushSoon(state, ctx);
   }
 }
 
@@ -125,7 +125,7 @@ export function handleWritten(
     state.failures = 0;
     state.batchLimit = BATCH_LIMIT;
     for (const uid of uids) if (!state.dirty.has(uid)) leaveIfEnded(state, uid, ctx);
-    if (state.dirty.size > 0) flushSoon(ctx);
+    if (state.dirty.size > 0) flushSoon(state, ctx);
     return;
   }
   const { code, message } = outcome.error;
@@ -136,6 +136,7 @@ export function handleWritten(
   } else if (state.failures === 0) {
     ctx.log.warn('failed to write pod statuses; pods keep running', { why: message });
   }
+  state.unflushedSinceMs = undefined;
   ctx.after('flush', retryMs(state), { type: 'flush' });
 }
 
@@ -162,7 +163,7 @@ export function handleInspected(
     const is = found.get(uid)?.join() ?? '';
     if (was === is) continue;
     state.dirty.add(uid);
-    flushSoon(ctx);
+    flushSoon(state, ctx);
     if (is === '') continue;
     const message = `Port ${is} is open on all addresses of the machine: bind the address in SKEIN_POD_IP`;
     queueEvent(
@@ -183,7 +184,7 @@ export function queueEvent(
 ): void {
   state.pendingEvents.push({ uid, event });
   if (state.pendingEvents.length > PENDING_EVENTS_LIMIT) state.pendingEvents.shift();
-  flushSoon(ctx);
+  flushSoon(state, ctx);
 }
 
 /** Writes waiting Events, a few at a time. After a failure they are lost, since nothing depends on them. */

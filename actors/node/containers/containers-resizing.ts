@@ -30,7 +30,7 @@ function say(state: ContainersState, uid: string, resize: Resize, ctx: ActorCont
   entry.resize = resize;
   if (!isChanged) return;
   state.dirty.add(uid);
-  flushSoon(ctx);
+  flushSoon(state, ctx);
   if (resize?.type !== 'pending') return;
   const { reason, message } = resize;
   queueEvent(

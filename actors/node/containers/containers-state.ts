@@ -143,6 +143,8 @@ export interface ContainersState extends ContainersArgs {
   readonly pods: Map<string, PodEntry>;
   /** Pods whose status may differ from the one in the store. */
   readonly dirty: Set<string>;
+  /** When the first change that waits for a flush happened, on the monotonic clock. */
+  unflushedSinceMs: number | undefined;
   isWriting: boolean;
   /** Whether deleted pods are being removed from the node's allocation record. */
   isFreeing: boolean;
@@ -187,6 +189,8 @@ export const RETRY_LIMIT_MS = 5_000;
 
 /** Changes within this time are written together. */
 const FLUSH_MS = 20;
+/** Further changes postpone a flush for at most this long. On a busy node they may never pause. */
+const FLUSH_DELAY_LIMIT_MS = 100;
 
 /** Whether the pod in the store has this uid and is bound to this node. */
 export function isHere(
@@ -203,8 +207,11 @@ export function isHere(
 export const hasEnded = ({ lifecycle }: PodEntry): boolean =>
   lifecycle.ending?.isAsked === true && lifecycle.sandbox.type === 'stopped';
 
-export function flushSoon(ctx: ActorContext): void {
-  ctx.after('flush', FLUSH_MS, { type: 'flush' });
+export function flushSoon(state: ContainersState, ctx: ActorContext): void {
+  const nowMs = ctx.clock.monotonicMs();
+  state.unflushedSinceMs ??= nowMs;
+  if (nowMs - state.unflushedSinceMs < FLUSH_DELAY_LIMIT_MS)
+    ctx.after('flush', FLUSH_MS, { type: 'flush' });
 }
 
 /** The back-off after consecutive failed writes to the store. */

@@ -187,7 +187,7 @@ export function mirrorChanged(
   if (pod !== undefined) {
     state.pods.get(uid)?.ref.tell({ type: 'pod-changed', pod: withStatus(state, pod) });
     state.dirty.add(uid);
-    flushSoon(ctx);
+    flushSoon(state, ctx);
   }
   mirror(state, ctx);
 }

@@ -60,6 +60,40 @@ describe('the containers actor', () => {
     assert.ok(await world.until(isReady));
   });
 
+  it('writes the status of a pod while another one changes without a pause', async () => {
+    world.boot();
+    await world.bind('busy', {});
+    assert.ok(await world.until(() => conditionOf(world.pod('busy'), 'Ready') === 'True'));
+    await world.bind('late', {});
+    for (let step = 0; step < 300; step++) {
+      await world.edit('busy', ({ metadata }) => {
+        metadata!.labels = { step: String(step) };
+      });
+      await world.pass(10);
+    }
+    assert.equal(conditionOf(world.pod('late'), 'Ready'), 'True');
+  });
+
+  it('runs a pod that was bound while the driver opened, although its earlier changes arrive later', async () => {
+    world.listingMs = 1_000;
+    world.changeDelayMs = 1_000;
+    world.boot();
+    await world.pass(500);
+    await world.bind('web', { nodeName: '' });
+    await world.edit('web', ({ status }) => {
+      status!.conditions = [{ type: 'PodScheduled', status: 'False' }];
+    });
+    await world.edit('web', ({ spec }) => {
+      spec!.nodeName = 'node-a';
+    });
+    await world.pass(1_200);
+    const started = world.host.running();
+    await world.pass(30_000);
+    assert.equal(started.length, 1);
+    assert.deepEqual(world.host.running(), started);
+    assert.equal(world.pod('web')?.status?.containerStatuses?.[0]?.restartCount, 0);
+  });
+
   it('leaves pods of other nodes alone', async () => {
     world.boot();
     await world.bind('elsewhere', { nodeName: 'node-b' });

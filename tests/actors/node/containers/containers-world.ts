@@ -40,6 +40,8 @@ export interface World {
   volumes: PodVolumes | undefined;
   /** How long the engine's list of all containers takes to arrive. */
   listingMs: number;
+  /** How long changes take to reach the actor, while its view already has them. */
+  changeDelayMs: number;
   /** What the barrier of the store answers. */
   barrier: () => Promise<Result<number>>;
   readonly crash: () => void;
@@ -86,6 +88,11 @@ export function createWorld(seed: string, faults: ContainerFaults = noFaults): W
     if (uid === undefined) await wait(peer.clock, world.listingMs);
     return listed;
   };
+  const watchLate: typeof own.view.watch = (kinds, onChange) =>
+    own.view.watch(
+      kinds,
+      (change) => void peer.clock.setTimer(world.changeDelayMs, () => onChange(change)),
+    );
   const find = (name: string): Stored<'Pod'> | undefined =>
     objects.view.get('Pod', 'default', name);
 
@@ -98,6 +105,7 @@ export function createWorld(seed: string, faults: ContainerFaults = noFaults): W
     manifests: undefined,
     volumes: undefined,
     listingMs: 0,
+    changeDelayMs: 0,
     barrier: async () => ok(0),
     reportServing: () => undefined,
     settle,
@@ -127,7 +135,8 @@ export function createWorld(seed: string, faults: ContainerFaults = noFaults): W
         cpus: 2,
         driver: world.listingMs === 0 ? driver : { ...driver, containers: listSlowly },
         prober,
-        objects: own,
+        objects:
+          world.changeDelayMs === 0 ? own : { ...own, view: { ...own.view, watch: watchLate } },
         store: { view: store.view, barrier: () => world.barrier() },
         ...(world.manifests === undefined
           ? {}

@@ -1,0 +1,38 @@
+// Checks around the adoption of a pod by the containers actor: whether it fits, and which of its changes are outdated.
+
+import type { Stored } from '../../kinds/kinds.ts';
+import { isStaticUid } from '../../kinds/pod/mirror-pod.ts';
+import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
+import { allocationKey, hasAllocation } from '../../objects/scheduling/allocation.ts';
+import type { ContainersState } from './containers-state.ts';
+import { refusalOf } from './pod-admission.ts';
+import type { Ending } from './pod/pod-state.ts';
+
+/** Node admission: why a new pod cannot run beside the pods already on this node. Static pods always run. */
+export function admissionFailure(state: ContainersState, pod: Stored<'Pod'>): Ending['failure'] {
+  const { nodeName, objects, store, pods, found } = state;
+  const uid = pod.metadata.uid;
+  if (isStaticUid(uid)) return undefined;
+  const others = (): readonly Stored<'Pod'>[] =>
+    objects.view.podsOnNode(nodeName).filter((other) => {
+      const known = other.metadata.uid;
+      const isHolding =
+        found.has(known) || pods.get(known)?.lifecycle.ending?.failure === undefined;
+      const isHere = found.has(known) || pods.has(known);
+      return known !== uid && isHere && isHolding && !isPodTerminal(other);
+    });
+  const node = objects.view.get('Node', '', nodeName);
+  const isPromised = hasAllocation(store.view.get(allocationKey(nodeName)), uid);
+  return refusalOf({ pod, others, node, isPromised });
+}
+
+/**
+ * A pod may be adopted from the view while its earlier changes still wait in the mailbox, as when a restarted peer
+ * catches up. A version from before its binding would end it.
+ */
+export function predatesAdoption({ pods }: ContainersState, { metadata }: Stored<'Pod'>): boolean {
+  const adopted = pods.get(metadata.uid)?.adopted.metadata;
+  return (
+    adopted !== undefined && Number(metadata.resourceVersion) < Number(adopted.resourceVersion)
+  );
+}
