@@ -16,7 +16,12 @@ await signIn(page, new URL(urls[0]!).origin, token);
 await page.locator('.finding').first().waitFor();
 for (const url of urls) {
   await page.goto(url);
-  await page.locator('.finding').first().waitFor();
+  // The text of a page without a finding fails only its own test, which prints it.
+  await page
+    .locator('.finding')
+    .first()
+    .waitFor()
+    .catch(() => undefined);
   texts.push((await page.locator('main').textContent()) ?? '');
 }
 await browser.close();

@@ -11,9 +11,10 @@ import { unreachableZoneOf, ZONE_UNREACHABLE } from '../../../objects/federation
 import type { Impact, Remedy, Subject } from '../../../objects/health/finding.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { PROGRESS_MS } from './container-symptoms.ts';
+import { backoffProblem, evictionProblem } from './failed-pod-symptoms.ts';
 import { podsOf, type WorkloadKind } from './owners.ts';
 import { missingInputs } from './pod-spec-symptoms.ts';
-import { failureOf, mayHaveSymptoms, podProblems, readinessSinceMs } from './pod-symptoms.ts';
+import { mayHaveSymptoms, podProblems } from './pod-symptoms.ts';
 import {
   createRemedy,
   deleteRemedy,
@@ -27,7 +28,6 @@ import {
   APPLY_MS,
   createdMs,
   eventsAbout,
-  MINUTE_MS,
   NEVER,
   shortened,
   subjectOf,
@@ -37,7 +37,6 @@ import type { Observations, Problem } from './symptom.ts';
 
 /** The pods of one workload fail alike, so only this many are examined. */
 const SAMPLE_LIMIT = 10;
-const EVICTION_TTL_MS = 60 * MINUTE_MS;
 const REVISION = 'deployment.kubernetes.io/revision';
 
 type Pod = Stored<'Pod'>;
@@ -165,33 +164,6 @@ export function refusalProblem(
   };
 }
 
-/** A pod of the current template that was evicted lately, and replaced. */
-function evictionProblem(
-  owner: Subject,
-  pods: readonly Pod[],
-  seen: Observations,
-): Problem | undefined {
-  const current = new Set(pods.filter(isPodActive).map((pod) => controllerOf(pod)?.uid));
-  const pod = pods.find(
-    (one) =>
-      one.status?.reason === 'Evicted' &&
-      current.has(controllerOf(one)?.uid) &&
-      seen.nowMs < readinessSinceMs(one) + EVICTION_TTL_MS,
-  );
-  if (pod === undefined) return undefined;
-  const sinceMs = readinessSinceMs(pod);
-  return {
-    rule: 'evicted',
-    impact: 'risk',
-    title: `${subjectText(owner)} had a pod evicted from ${pod.spec?.nodeName ?? ''}`,
-    ...failureOf(owner, pod, seen),
-    causes: [{ kind: 'Node', namespace: '', name: pod.spec?.nodeName ?? '' }],
-    sinceMs,
-    afterMs: 0,
-    untilMs: sinceMs + EVICTION_TTL_MS,
-  };
-}
-
 /** How to start a workload whose zone was removed. A Deployment follows its claims. */
 function restartRemedies(
   { kind, namespace }: Subject,
@@ -281,7 +253,12 @@ export function workloadProblems(
     }),
   );
   const isShort = pods.filter(isPodActive).length < replicas || kind === 'Deployment';
-  const explained = [...ofPods, (isShort && refusalProblem(owner, object, view)) || []].flat();
+  const backoff = backoffProblem(owner, pods, seen);
+  const explained = [
+    ...ofPods,
+    backoff ?? [],
+    (isShort && refusalProblem(owner, object, view)) || [],
+  ].flat();
   const isBlocking = ({ impact }: Problem): boolean => impact === 'outage';
   const isNormal = ({ normalUntilMs = 0 }: Problem): boolean => nowMs < normalUntilMs;
   const countedTitle = ({ rule, machines }: Problem): { readonly title?: string } =>
@@ -291,7 +268,7 @@ export function workloadProblems(
   return [
     ...explained,
     (!explained.some(isBlocking) && shortageProblem(owner, object, count, seen)) || [],
-    evictionProblem(owner, pods, seen) ?? [],
+    (backoff === undefined && evictionProblem(owner, pods, seen)) || [],
   ]
     .flat()
     .toSorted(

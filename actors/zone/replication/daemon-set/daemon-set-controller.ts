@@ -22,7 +22,7 @@ import { shareOf } from '../../../kinds/values/int-or-percent.ts';
 import { daemonTolerations, HASH_LABEL, newDaemonPod, targetNode } from './daemon-pod.ts';
 import { settleNode, type DaemonNode, type DaemonState } from './daemon-node.ts';
 import { updateStep, type UpdateLimits } from './daemon-update.ts';
-import { failureBackoffMs, asSuccessorOf } from '../failure-backoff.ts';
+import { failureBackoffMs, asSuccessorOf } from '../../../objects/replication/failure-backoff.ts';
 import { fitOf } from './node-fit.ts';
 
 /**

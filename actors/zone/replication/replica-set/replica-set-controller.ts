@@ -26,7 +26,7 @@ import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
 import { isPodLive, isPodTerminating, isSuperseded } from '../../../kinds/pod/pod-status.ts';
 import { isSingleWriter } from '../../../kinds/pod/single-writer.ts';
-import { replacementWaitsMs } from '../failure-backoff.ts';
+import { replacementWaitsMs } from '../../../objects/replication/failure-backoff.ts';
 import { createPods, RETRY_MS } from '../pod-creation.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { findOverQuota } from '../../../objects/pod-admission/quota.ts';

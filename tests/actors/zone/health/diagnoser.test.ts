@@ -69,6 +69,31 @@ describe('the diagnoser', () => {
     }
   });
 
+  for (const [reason, rule] of [
+    ['Evicted', 'evicted'],
+    ['OutOfcpu', 'too-few-pods'],
+  ] as const) {
+    it(`reports an outage while the replacement of pods that failed with ${reason} is in backoff`, async () => {
+      const { cluster, deploy, diagnose, outline } = await openZone(1);
+      const running = (): Pod | undefined =>
+        cluster
+          .eye()
+          .objects.view.list('Pod')
+          .find(({ status }) => status?.phase === 'Running');
+      await deploy('web', 1);
+      for (let round = 0; round < 5; round++) {
+        await cluster.until('a pod runs', () => running() !== undefined);
+        const status = { phase: 'Failed', reason, message: 'not enough of it' };
+        await cluster.change('Pod', running()!.metadata!.name!, (old) => ({ ...old, status }));
+        await cluster.run(1_000);
+      }
+      assert.deepEqual(await outline(), [`outage ${rule} web`]);
+      assert.match(JSON.stringify((await diagnose()).map(findingStatusOf)), /not enough of it/);
+      await cluster.run(MINUTE);
+      assert.deepEqual(await outline(), reason === 'Evicted' ? ['risk evicted web'] : []);
+    });
+  }
+
   it('warns while running pods need a Secret that does not exist, but not of an optional one', async () => {
     const { cluster, deploy, outline } = await openZone(1);
     await deploy('web', 1, {}, { envFrom: [{ secretRef: { name: 'keys' } }] });
