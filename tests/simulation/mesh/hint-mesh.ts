@@ -15,7 +15,7 @@ const DEGREE_LOW = 4;
 const DEGREE_HIGH = 12;
 
 /** A peer with too few grafts looks for more this much later: at its next heartbeat, on average. */
-const MEND_MS = 500;
+const MEND_MS = 1_500;
 
 /** What decoding a hint and passing it on takes a peer. */
 const HANDLING_MS = 1;

@@ -24,9 +24,9 @@ const NOISE_MS = { before: 5_000, after: 5_000 };
 export const noisyOrigin: MeshScenario = {
   name: 'noisy-origin',
   what: 'one publishes 100 hints a second about itself, and another changes a label: known to the others',
-  // The same goal as without noise, which needs a hint. Exchanges alone take 80 to 420 ms on a LAN and 0.9 to 1.1 s on
-  // a WAN.
-  goalMs: { lan: 50, wan: 800 },
+  // Exchanges alone take 80 to 420 ms on a LAN, so that goal needs a hint. On a WAN, the noisy peer is often a
+  // neighbour's fastest route. That neighbour drops the hint with the noise, and waits for an exchange.
+  goalMs: { lan: 50, wan: 2_000 },
   play: async (stage) => {
     const { world } = stage;
     const noisy = stage.anyone();
