@@ -50,7 +50,11 @@ for (let round = 0; round < Number(options.rounds); round++) {
       victim: 2 * (round + 1),
       settleMs: Number(options['settle-seconds']) * 1_000,
       idleMs: Number(options['idle-seconds']) * 1_000,
-    });
+    }).catch((error: unknown) => console.error(`round ${round + 1}, ${name} failed:`, error));
+    if (figures === undefined) {
+      process.exitCode = 1;
+      continue;
+    }
     results.get(name)!.push(figures);
     console.error(`round ${round + 1}, ${name}, load ${load} before: ${JSON.stringify(figures)}`);
   }

@@ -44,8 +44,9 @@ describe('an overloaded zone', function () {
       assert.equal(figures.podsStarted, figures.podsCreated);
       return figures;
     };
-    await churn(CAPACITY, 30);
-    await churn(10 * CAPACITY, 40);
+    const peak = await churn(CAPACITY, 30);
+    const overloaded = await churn(10 * CAPACITY, 40);
+    assert.ok(overloaded.startsPerSecond > peak.startsPerSecond / 2);
     assert.equal((await churn(CAPACITY / 2, 10)).refusedRequests, 0);
   });
 });

@@ -19,6 +19,7 @@ type RowName = keyof typeof ROWS;
 export type Figures = Readonly<Record<RowName, number>>;
 
 function formatCell(name: RowName, rounds: readonly Figures[]): string {
+  if (rounds.length === 0) return 'failed';
   const { unit, digits } = ROWS[name];
   const values = rounds.map((figures) => figures[name]);
   const [middle, least, most] = [median(values), Math.min(...values), Math.max(...values)].map(
