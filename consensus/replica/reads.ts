@@ -17,9 +17,8 @@ interface Waiting {
   readonly deadlineAtMs: number;
   readonly haste: ReadHaste;
   readonly settle: (result: Result<number>) => void;
-  /** The Raft read context of the round's last request; undefined if the round must still be requested. */
-  context: number | undefined;
-  askedAtMs: number;
+  /** When the round must be requested, or requested again. */
+  dueAtMs: number;
   /** The read index, set once the round is confirmed. This replica must apply all entries up to this index. */
   index: number | undefined;
 }
@@ -46,18 +45,16 @@ export interface QuorumRounds {
  * request.
  */
 export function createQuorumRounds(self: ReplicaId, incarnation: number): QuorumRounds {
-  const waiting = new Set<Waiting>();
-  const byContext = new Map<number, Waiting>();
+  /**
+   * By Raft read context. Retries keep it, because the answer to any of a round's requests confirms the round. Otherwise
+   * no round would end while answers take longer than the retry interval.
+   */
+  const waiting = new Map<number, Waiting>();
   let contexts = incarnation % 2 ** 32;
 
-  const end = (round: Waiting, result: Result<number>): void => {
-    waiting.delete(round);
-    if (round.context !== undefined) byContext.delete(round.context);
+  const end = (context: number, round: Waiting, result: Result<number>): void => {
+    waiting.delete(context);
     round.settle(result);
-  };
-  const forget = (round: Waiting): void => {
-    if (round.context !== undefined) byContext.delete(round.context);
-    round.context = undefined;
   };
 
   return {
@@ -67,50 +64,38 @@ export function createQuorumRounds(self: ReplicaId, incarnation: number): Quorum
         settle(failed(new SkeinError('overloaded', message)));
         return;
       }
-      waiting.add({
-        deadlineAtMs,
-        haste,
-        settle,
-        context: undefined,
-        askedAtMs: 0,
-        index: undefined,
-      });
+      // Unique among all replicas, since followers' contexts meet at the leader.
+      const context = (self % 2 ** 21) * 2 ** 32 + (contexts++ % 2 ** 32);
+      waiting.set(context, { deadlineAtMs, haste, settle, dueAtMs: -Infinity, index: undefined });
     },
     askDue: (nowMs, ask) => {
-      for (const round of waiting) {
-        if (round.index !== undefined) continue;
-        if (round.context !== undefined && nowMs - round.askedAtMs < retryAfterMs[round.haste])
-          continue;
-        forget(round);
-        // Unique among all replicas, since followers' contexts meet at the leader.
-        const context = (self % 2 ** 21) * 2 ** 32 + (contexts++ % 2 ** 32);
+      for (const [context, round] of waiting) {
+        if (round.index !== undefined || nowMs < round.dueAtMs) continue;
         if (!ask(context, round.haste)) return;
-        round.context = context;
-        round.askedAtMs = nowMs;
-        byContext.set(context, round);
+        round.dueAtMs = nowMs + retryAfterMs[round.haste];
       }
     },
     confirmed: (context, index) => {
-      const round = byContext.get(context);
-      if (round !== undefined) round.index = index;
+      const round = waiting.get(context);
+      if (round !== undefined) round.index ??= index;
     },
     refused: (context) => {
-      const round = byContext.get(context);
-      if (round !== undefined) forget(round);
+      const round = waiting.get(context);
+      if (round !== undefined) round.dueAtMs = -Infinity;
     },
     applied: (index) => {
-      for (const round of waiting) {
-        if (round.index !== undefined && round.index <= index) end(round, ok(round.index));
+      for (const [context, round] of waiting) {
+        if (round.index !== undefined && round.index <= index) end(context, round, ok(round.index));
       }
     },
     expire: (nowMs) => {
-      for (const round of waiting) {
-        if (nowMs >= round.deadlineAtMs) end(round, failed(noQuorum()));
+      for (const [context, round] of waiting) {
+        if (nowMs >= round.deadlineAtMs) end(context, round, failed(noQuorum()));
       }
     },
     close: () => {
-      for (const round of waiting) {
-        end(round, failed(new SkeinError('stopped', 'this peer is stopping')));
+      for (const [context, round] of waiting) {
+        end(context, round, failed(new SkeinError('stopped', 'this peer is stopping')));
       }
     },
   };

@@ -47,6 +47,8 @@ export interface SimulatedZone {
   /** Messages between the two groups are lost while it lasts; undefined heals. */
   readonly partition: (cut: ReadonlySet<string> | undefined) => void;
   readonly setLoss: (share: number) => void;
+  /** Every message takes this much longer. */
+  readonly setDelayMs: (ms: number) => void;
   /** Sets a listener for every message sent from now on. */
   readonly setTap: (tap: (to: string, message: unknown) => void) => void;
   /** Sets the delay of snapshot messages, which are sent one after the other, independently of all other messages. */
@@ -76,6 +78,7 @@ export function createZone(seed: number, judge?: ZoneJudge): SimulatedZone {
   const fenced: { name: string; why: string }[] = [];
   let cut: ReadonlySet<string> | undefined;
   let loss = 0;
+  let delayMs = 0;
   let duplication = 0;
   let snapshotDelayMs = 0;
   let bulkFreeAtMs = 0;
@@ -106,7 +109,7 @@ export function createZone(seed: number, judge?: ZoneJudge): SimulatedZone {
         member.system.deliver(from, address, withRefs(copy, member.system, from));
       });
     };
-    simulation.schedule(1 + network.integer(5) + waitInBulk(address), arrive);
+    simulation.schedule(1 + network.integer(5) + delayMs + waitInBulk(address), arrive);
     if (duplication > 0 && isOfRaft(message) && network.float() < duplication) {
       simulation.schedule(1 + network.integer(latestDuplicateMs), arrive);
     }
@@ -194,6 +197,7 @@ export function createZone(seed: number, judge?: ZoneJudge): SimulatedZone {
     },
     partition: (names) => (cut = names),
     setLoss: (share) => (loss = share),
+    setDelayMs: (ms) => (delayMs = ms),
     setTap: (told) => (tap = told),
     setSnapshotDelayMs: (ms) => (snapshotDelayMs = ms),
     setDuplication: (share) => (duplication = share),
