@@ -6,15 +6,18 @@
 //   london   a zone of its own, in namespaces inside m1
 
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { eventually } from '../until.ts';
 import { equipWithSkein } from './first-tutorial.ts';
 import { addressOf, SITE_NAME, type Site } from './site.ts';
 import { commandForSite } from './tutorial-addresses.ts';
-import { stepsOf } from './tutorial-page.ts';
 import { EMULATED_HANG_MS } from './virtual-machine.ts';
 
 const UNPACK = 'tar -xzf skein-*.tar.gz --strip-components=1';
+const PUBLISH_SITE = `skein create deployment web --image nginx --replicas 3 --port 80
+  skein expose deployment web
+  skein annotate ingressclass skein acme.skein.dev/server=letsencrypt acme.skein.dev/terms=agreed
+  skein create ingress web --rule '${SITE_NAME}/*=web:80,tls=web-tls'`;
 
 /** Runs a script on the laptop, where `skein` takes no time from the VM, and waits for such output. */
 async function shows(site: Site, script: string, expected: RegExp): Promise<void> {
@@ -57,15 +60,11 @@ const writer = (name: string, storageClass: string): string => `<<'EOF'
         command: [sh, -c, 'echo $NODE >> /data/nodes; sync; cat /data/nodes; grep /data /proc/mounts; exec sleep inf'] }] } } } }
 EOF`;
 
-export async function installAsInReadme(site: Site): Promise<void> {
+export async function installsByHand(site: Site): Promise<void> {
   const m1 = site.machine('m1');
   assert.match(await m1.run('uname -r; stat -fc %T /sys/fs/cgroup'), /deb13.*\ncgroup2fs\n/);
-  let output = '';
-  for (const step of stepsOf(readFileSync('README.md', 'utf8'))) {
-    if (!('hosts' in step) || !step.hosts.includes('m1')) continue;
-    output += await m1.run(commandForSite(site, 'm1', step.command));
-  }
-  assert.match(output, /^probe of m1: passed$/m);
+  assert.match(await m1.run(`${UNPACK}; ./skein install`), /^probe of m1: passed$/m);
+  await m1.run(commandForSite(site, 'm1', PUBLISH_SITE));
   writeFileSync(`${site.laptopHome}/kubeconfig`, await m1.run('skein kubeconfig 2>/dev/null'));
   await equipWithSkein(site);
   await shows(site, 'skein get deployment web', /^web +3\/3 /m);

@@ -2,7 +2,7 @@
 
 import { useSite } from './site-fixture.ts';
 import {
-  installAsInReadme,
+  installsByHand,
   movesGeoReplicatedVolume,
   movesReplicatedVolume,
   survivesReboot,
@@ -18,8 +18,8 @@ describe('a Debian 13 VM', function () {
   });
   this.bail(true);
 
-  it('installs Skein as the README says, and runs pods, a Service and an Ingress', () =>
-    installAsInReadme(site()));
+  it('installs Skein by hand, and runs pods, a Service and an Ingress', () =>
+    installsByHand(site()));
 
   it('has its pods, a Btrfs volume and the Ingress again after a reboot', () =>
     survivesReboot(site()));

@@ -275,7 +275,8 @@ export const plantedMeshBugs: readonly PlantedMeshBug[] = [
     name: 'lets one origin use up the hints of all',
     flaw: undivided,
     peers: 30,
-    scenarios: ['noisy-origin'],
+    // A single hint can get through by chance.
+    scenarios: ['noisy-origin', 'noisy-origin', 'noisy-origin'],
     finds: ['detection'],
   },
 ];
