@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the Debian 12 packages that `npm run test:system` and `npm run test:long` need. Run it as root.
-# With the argument `system`, it leaves out the emulators, which only `npm run test:long` needs.
+# With the argument `system`, it leaves out what only `npm run test:long` and the benchmarks need.
 # It removes no package, and neither starts nor enables a service: the tests start their own instances.
 set -euo pipefail
 
@@ -23,7 +23,7 @@ packages=(
   mmdebstrap apt-utils pebble nginx-light postgresql-15 redis-server curl openssl
 )
 if [ "${1:-}" != system ]; then
-  packages+=(qemu-system-x86 qemu-user libc6-arm64-cross libstdc++6-arm64-cross e2fsprogs openssh-client)
+  packages+=(qemu-system-x86 qemu-user libc6-arm64-cross libstdc++6-arm64-cross e2fsprogs openssh-client wrk linux-perf)
 fi
 
 if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then

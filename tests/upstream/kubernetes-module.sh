@@ -1,6 +1,7 @@
 # Sourced by scripts that build from Kubernetes' Go module, so that Go compiles what they share only once.
 
-export CGO_ENABLED=0 GOFLAGS='-trimpath -mod=mod'
+# The programs are stripped, so the compiler need not write debug information.
+export CGO_ENABLED=0 GOFLAGS='-trimpath -mod=mod -gcflags=all=-dwarf=false'
 
 # Goes into a new Go module below DIRECTORY that requires Kubernetes of VERSION, and removes it when the script ends.
 # Sets `kubernetes_source`, which is where Go has Kubernetes' files, and `kubernetes_ldflags`.

@@ -17,8 +17,13 @@ const commandOf = (pid: number): string => textOf(`/proc/${pid}/cmdline`);
 /** Returns a function that counts the containers with this mark, at little cost for each call. */
 export function containerCounter(mark: string): () => number {
   const wanted = `sleep\0${mark}\0`;
-  const unrelated = new Set(allPids().filter((pid) => commandOf(pid) !== wanted));
-  return () => allPids().filter((pid) => !unrelated.has(pid) && commandOf(pid) === wanted).length;
+  let unrelated = new Set(allPids().filter((pid) => commandOf(pid) !== wanted));
+  return () => {
+    const pids = allPids();
+    // A container can get the pid of a process that has ended.
+    unrelated = new Set(pids.filter((pid) => unrelated.has(pid)));
+    return pids.filter((pid) => !unrelated.has(pid) && commandOf(pid) === wanted).length;
+  };
 }
 
 export async function untilCounted(count: () => number, wanted: number): Promise<void> {

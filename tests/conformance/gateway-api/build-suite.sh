@@ -23,7 +23,8 @@ import (
 
 func TestConformance(t *testing.T) { conformance.RunConformance(t) }
 END
-export CGO_ENABLED=0 GOFLAGS='-trimpath -mod=mod'
+# The programs are stripped, so the compiler need not write debug information.
+export CGO_ENABLED=0 GOFLAGS='-trimpath -mod=mod -gcflags=all=-dwarf=false'
 go mod init suite
 go get "${module%/*}@$version" "$module@$version"
 go build -ldflags='-s -w' -o echo-basic "$module/echo-basic"
