@@ -1,6 +1,7 @@
 // Kubernetes in the comparison: three stacked control planes, each with an etcd member, a kubelet and kube-proxy.
 
 import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   API_PORT,
@@ -41,11 +42,13 @@ export async function kubernetesOrchestrator(): Promise<Orchestrator> {
     needsPodRoutes: true,
     start: async (machines, disk) => {
       const first = machines[0]!;
-      const key = writeSigningKey(first);
+      const signingKey = readFileSync(writeSigningKey(first), 'utf8');
+      // A power cut ends every process that names the machine's directory, so machines share no file.
+      const keys = machines.map((machine) => write(machine, 'key', signingKey));
       const members = machines.map((machine, index) => `m${index}=${etcdUrlOf(machine)}`).join(',');
       for (const [index, machine] of machines.entries()) {
         write(machine, 'kubeconfig', kubeconfigOf(`https://${machine.address}:${API_PORT}`));
-        launchApiServer(bin, machine, key, {
+        launchApiServer(bin, machine, keys[index]!, {
           name: `m${index}`,
           'data-dir': disk[index]!,
           'listen-peer-urls': etcdUrlOf(machine),
@@ -56,7 +59,7 @@ export async function kubernetesOrchestrator(): Promise<Orchestrator> {
       for (const [index, machine] of machines.entries()) {
         const kubeconfig = kubeconfigAt(machine);
         await untilSucceeds(() => kubectlOn(machine, kubeconfig, ['get', '--raw=/readyz']));
-        launchControllers(bin, machine, key, { kubeconfig });
+        launchControllers(bin, machine, keys[index]!, { kubeconfig });
         await launchNode(machine, { bin, index, first, kubeconfig, cgroup: `${cgroup}/${index}` });
       }
       await untilSchedulable(machines);
