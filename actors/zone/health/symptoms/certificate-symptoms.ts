@@ -40,6 +40,15 @@ function validityOf(secret: Secret): Validity | undefined {
   return known.get(secret);
 }
 
+function alternativeNamesOf(certificate: X509Certificate): string | undefined {
+  try {
+    return certificate.subjectAltName?.replaceAll('DNS:', '');
+  } catch {
+    // Node 24 throws if the extension has no names.
+    return undefined;
+  }
+}
+
 function readValidity({ data }: Secret): Validity | undefined {
   try {
     const certificate = new X509Certificate(Buffer.from(data?.['tls.crt'] ?? '', 'base64'));
@@ -47,7 +56,7 @@ function readValidity({ data }: Secret): Validity | undefined {
       startsMs: Date.parse(certificate.validFrom),
       endsMs: Date.parse(certificate.validTo),
       isValidFor: (host) => certificate.checkHost(host.replace('*', 'any')) !== undefined,
-      names: shortened(certificate.subjectAltName?.replaceAll('DNS:', '') ?? certificate.subject),
+      names: shortened(alternativeNamesOf(certificate) || certificate.subject),
     };
   } catch {
     // The Ingress or Gateway already reports the invalid certificate.
