@@ -28,7 +28,7 @@ export interface LogFacts {
   readonly entries: Map<string, string>;
   readonly committed: Map<number, Committed>;
   readonly durable: Map<ReplicaId, DurableLog>;
-  /** Read contexts, and what was committed when they were asked. */
+  /** Read contexts, and what was committed when they were first asked. */
   readonly asked: Map<number, number>;
   highestCommit: number;
 }

@@ -64,10 +64,13 @@ export function observedParts(
       const raft = base.createRaft({ ...config, ...raftLimits }, random, initial, rules);
       const { term, commit } = raft.status();
       const life: LifeOfRaft = { term, commit, handed: undefined, ledTerm: 0 };
+      const contexts = new Set<number>();
       return {
         ...raft,
         readIndex: (context, haste) => {
-          facts.asked.set(context, facts.highestCommit);
+          // A retry repeats the context of a read that has already begun.
+          if (!contexts.has(context)) facts.asked.set(context, facts.highestCommit);
+          contexts.add(context);
           return raft.readIndex(context, haste);
         },
         ready: () => {
