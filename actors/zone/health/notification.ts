@@ -64,6 +64,8 @@ const labelsText = (labels: Readonly<Record<string, string>>): string =>
 
 /** The diagnoser's current finding is preferred to the alert's stored text, because it has the root cause. */
 function topicText({ id, alert, followers }: Topic, findings: readonly Finding[] = []): string {
+  if (alert.recoveredAtMs !== undefined)
+    return `Recovering since ${timestamp(alert.recoveredAtMs)}, and resolved unless the problem returns.`;
   const finding =
     findings.find((one) => idOf(one) === id) ??
     findings.find(({ affects = [] }) => affects.some((one) => idOf(one) === id));

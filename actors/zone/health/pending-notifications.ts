@@ -113,23 +113,31 @@ const hasSameLabels = (one: Alert, other: Alert): boolean =>
 
 export const groupOf = ({ rule, namespace }: Alert): string => `${rule}/${namespace}`;
 
-/** The id of the alert that explains the given alert. */
+/**
+ * The id of the alert that explains the given alert. A recovering alert is not sent, and neither are its consequences.
+ * So it is the last choice, and explains nothing that began after its recovery.
+ */
 function causeOf(
   id: string,
   alert: Alert,
   unsilenced: ReadonlyMap<string, Alert>,
 ): string | undefined {
-  const named = alert.because?.find((one) => one !== id && unsilenced.has(one));
-  if (named !== undefined) return named;
-  if (alert.rule === MACHINE_LOST || alert.namespace !== '') return undefined;
-  for (const [lostId, lost] of unsilenced) {
-    if (lost.rule !== MACHINE_LOST) continue;
-    const laterMs = alert.sinceMs - lost.sinceMs;
-    const isSoonAfter = laterMs >= -BEFORE_MS && laterMs <= FOLLOWS_MS;
-    const isAboutIt = alert.machines?.includes(lost.name) === true;
-    if (isAboutIt || (isSoonAfter && MACHINE_LOSS_RULES.has(alert.rule))) return lostId;
-  }
-  return undefined;
+  const recoveredMs = (one: string): number => unsilenced.get(one)!.recoveredAtMs ?? Infinity;
+  const bestOf = (ids: readonly string[]): string | undefined =>
+    ids.find((one) => recoveredMs(one) === Infinity) ??
+    ids.find((one) => alert.sinceMs <= recoveredMs(one));
+  const named = bestOf(alert.because?.filter((one) => one !== id && unsilenced.has(one)) ?? []);
+  if (named !== undefined || alert.rule === MACHINE_LOST || alert.namespace !== '') return named;
+
+  const machines = [...unsilenced].filter(([, { rule }]) => rule === MACHINE_LOST);
+  const lostMachine = (fits: (lost: Alert) => boolean): string | undefined =>
+    bestOf(machines.filter(([, lost]) => fits(lost)).map(([lostId]) => lostId));
+  const isJustBefore = ({ sinceMs }: Alert): boolean =>
+    alert.sinceMs >= sinceMs - BEFORE_MS && alert.sinceMs <= sinceMs + FOLLOWS_MS;
+  return (
+    lostMachine(({ name }) => alert.machines?.includes(name) === true) ??
+    (MACHINE_LOSS_RULES.has(alert.rule) ? lostMachine(isJustBefore) : undefined)
+  );
 }
 
 /** Groups the alerts into topics: each root cause with its consequences. */

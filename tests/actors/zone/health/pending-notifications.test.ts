@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { idOf, type Alert } from '../../../../actors/zone/health/alert.ts';
+import { notificationOf } from '../../../../actors/zone/health/notification.ts';
 import {
   pendingNotifications,
   deliveriesAfter,
@@ -128,6 +129,45 @@ describe('the notifications for a receiver', () => {
     assert.deepEqual(at(HOUR), ['p3<db', 'old', 'web']);
     ends(lost);
     assert.deepEqual(at(HOUR + SECOND), ['db', '-p3']);
+  });
+
+  describe('after a machine has returned', () => {
+    const returned = { ...lost, name: 'p2', machines: ['p2'], recoveredAtMs: 170 * SECOND };
+    const critical = { severity: 'critical', sinceMs: 200 * SECOND } as const;
+    const margin = alert('margin', { ...critical, rule: 'margin', kind: 'Doctor', namespace: '' });
+    const paged = (...alerts: readonly Alert[]): readonly string[] => {
+      const { fires, at } = ear('critical');
+      [returned, ...alerts].forEach(fires);
+      return at(300 * SECOND);
+    };
+
+    it('include the consequences of another lost machine', () => {
+      for (const sinceMs of [150 * SECOND, 200 * SECOND]) {
+        for (const machines of [['p3'], ['p2', 'p3'], []])
+          assert.deepEqual(paged(lost, { ...margin, machines, sinceMs }), ['p3<margin']);
+        const because = [returned, lost].map(idOf);
+        assert.deepEqual(paged(lost, alert('db', { ...critical, because, sinceMs })), ['p3<db']);
+      }
+    });
+
+    it('include what began after its return, and wait for earlier consequences to end', () => {
+      const consequences = [
+        { ...margin, machines: ['p2'] },
+        alert('db', { ...critical, because: [idOf(returned)] }),
+      ];
+      for (const one of consequences) {
+        assert.deepEqual(paged(one), [one.name]);
+        assert.deepEqual(paged(lost, { ...one, sinceMs: 150 * SECOND }), []);
+      }
+    });
+
+    it('do not ask to start that machine', () => {
+      const firing = new Map([[idOf(returned), { ...returned, remedy: 'Start the machine' }]]);
+      const known = topicsOf({ firing, isSilenced: () => false });
+      const pending = { receiver: 'phone', group: '', firing: [], over: [], known };
+      const { alerts } = notificationOf(pending, { cluster: 'home', dashboard: '' }, [], HOUR);
+      assert.match(alerts[0]!.text, /^Recovering since 1970-01-01T00:02:50Z[^\n]*$/);
+    });
   });
 
   it('follow a chain of causes to its root, and break cycles', () => {
