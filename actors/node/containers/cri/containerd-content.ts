@@ -13,6 +13,8 @@ const INGEST_PREFIXES = ['layer', 'config', 'manifest', 'index'];
 /** The CRI plugin learns of new names with a short delay. */
 const CRI_SYNC_TIMEOUT_MS = 5_000;
 const POLL_INTERVAL_MS = 10;
+const STALE_NAME = /failed to get image from containerd .*: not found/;
+const STALE_RETRY_MS = 100;
 
 /** Creates an image, or points its name to another manifest. */
 export async function nameImage(
@@ -40,6 +42,20 @@ export async function untilKnownToCri(
   }
   const why = `the container engine has stored ${name}, but does not find it through CRI`;
   return failed(new SkeinError('unavailable', why));
+}
+
+/**
+ * Repeats a call while the CRI plugin looks for an image under a deleted name. The plugin uses the first of an image's
+ * names, whichever one the call gave, so any pod can be affected when a pull deletes its temporary name.
+ */
+export async function retryOnStaleImageName<T>(call: () => Promise<Result<T>>): Promise<Result<T>> {
+  const untilMs = performance.now() + CRI_SYNC_TIMEOUT_MS;
+  for (;;) {
+    const result = await call();
+    const isStale = !result.ok && STALE_NAME.test(result.error.message);
+    if (!isStale || performance.now() >= untilMs) return result;
+    await delay(STALE_RETRY_MS);
+  }
 }
 
 export function createContainerdContent(

@@ -14,6 +14,7 @@ import {
   requestedSignal,
 } from './container-request.ts';
 import { requestStop } from './container-stop.ts';
+import { retryOnStaleImageName } from './containerd-content.ts';
 import type { CriDependencies } from './engine-part.ts';
 import type { HeldContainer } from './engine-table.ts';
 import { withImagesMounted } from './image-mounts.ts';
@@ -94,7 +95,9 @@ export function createPodContainers(part: CriDependencies): PodContainers {
           cgroupParent: group.value,
         }),
       };
-      const created = await client.call('CreateContainer', request, CREATE_TIMEOUT_MS);
+      const created = await retryOnStaleImageName(() =>
+        client.call('CreateContainer', request, CREATE_TIMEOUT_MS),
+      );
       if (created.ok) {
         const id = created.value.containerId;
         const heeded = await heedsStopSignal(client, id, config);

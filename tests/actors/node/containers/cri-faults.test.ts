@@ -9,6 +9,11 @@ import { createServer, request, type IncomingMessage, type ServerResponse } from
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { sinceBootMs } from '../../../../actors/node/containers/keeper/deadline.ts';
+import {
+  createContainerdClient,
+  type NamedImage,
+} from '../../../../actors/node/containers/cri/containerd-client.ts';
+import { nameImage } from '../../../../actors/node/containers/cri/containerd-content.ts';
 import type { CriDriverOptions } from '../../../../actors/node/containers/cri/cri-container-driver.ts';
 import { readFencedPod } from '../../../../actors/node/containers/cri/fence/fence-files.ts';
 import type { PodConfig } from '../../../../actors/node/containers/driver/pod-config.ts';
@@ -91,6 +96,31 @@ describe('the cri driver with a failing engine', function () {
     const made = valueOf(await asked);
     assert.deepEqual(valueOf(await driver.runPod(pod)), made);
     assert.equal(valueOf(await driver.pods()).length, 1);
+  });
+
+  it('creates a container while CRI still lists a deleted name of its image', async () => {
+    const containerd = createContainerdClient(machine.socket);
+    const found = valueOf(await containerd.call('getImage', { name: harness.image }));
+    const { target } = (found as { readonly image: NamedImage }).image;
+    const pod = podConfig();
+    valueOf(await driver.runPod(pod));
+    const addName = async (name: string): Promise<void> => {
+      valueOf(await nameImage(containerd, name, target));
+      await harness.until(async () => valueOf(await driver.images!.find(name)) !== undefined);
+    };
+    const firstName = '0.invalid/temporary:1';
+    try {
+      await addName(firstName);
+      // After an event that the CRI plugin cannot handle, it postpones those about the same name by a second.
+      const missing = { ...target, digest: `sha256:${'0'.repeat(64)}` };
+      valueOf(await nameImage(containerd, firstName, missing));
+      await addName('z.invalid/later-event:1');
+      valueOf(await containerd.call('deleteImage', { name: firstName }));
+      const config = containerConfig(pod, ['true'], { image: harness.image });
+      valueOf(await driver.createContainer(config));
+    } finally {
+      containerd.close();
+    }
   });
 
   it('reports a missing image, and an invalid image name', async () => {
