@@ -88,7 +88,7 @@ export function zonesAdvice(zones: readonly ZoneObject[]): string {
     return `No address of zone ${lost.metadata?.name} is known. If it is running, create a new token with skein token create --new-zone NAME, and in the zone that joined run skein zones join ADDRESS --token TOKEN\n`;
   }
   if (zones.length === 2) {
-    return 'Two zones: if one is lost, the other runs everything. For home zones to fail over too, add a witness: skein token create --new-zone NAME --witness\n';
+    return 'Two zones: if one is lost, the other takes over its spread replicas. For home zones to fail over too, add a witness: skein token create --new-zone NAME --witness\n';
   }
   return voters < 3 ? 'Home zones fail over automatically once three zones vote.\n' : '';
 }

@@ -97,13 +97,13 @@ async function observe(rollout: Rollout, service: AppService, tracked: Tracked):
   );
   const milestone = `${areDependenciesReady} ${milestoneOf(pods)}`;
   const lost = milestone === own.milestone ? undefined : pods.find(isOnLostMachine);
-  if (lost !== undefined)
-    rollout.terminal.err(
-      `Waiting for ${service.key}: machine ${lost.spec!.nodeName} is unreachable.\n`,
-    );
   if (milestone !== own.milestone) Object.assign(own, { milestone, sinceMs: nowMs });
   const stateAgeMs = nowMs - own.sinceMs;
   own.progress = progressOf({ workload, pods, stateAgeMs, areDependenciesReady, readyTimeoutMs });
+  if (lost !== undefined && own.progress.state !== 'ready')
+    rollout.terminal.err(
+      `Waiting for ${service.key}: machine ${lost.spec!.nodeName} is unreachable.\n`,
+    );
 }
 
 /** Compose carries on without a service that others depend on only with `required: false`. */

@@ -141,7 +141,7 @@ function waitingProblem(
   const base = {
     rule: 'too-few-pods',
     impact: 'outage',
-    title: `${subjectText(owner)} has a pod that is not ready`,
+    title: `${subjectText(owner)} ${owner.kind === 'Pod' ? 'is' : 'has a pod that is'} not ready`,
     sinceMs,
   } as const;
   const node = view.get('Node', '', pod.spec?.nodeName ?? '');

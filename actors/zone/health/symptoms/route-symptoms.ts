@@ -207,19 +207,19 @@ function certificateProblem(ingress: Ingress, why: string, view: ObjectView): Pr
         type === 'Warning' && reason.startsWith('Certificate') && message !== why,
     )
     .map(({ message = '' }) => shortened(message));
+  const edit = editRemedy(
+    'Correct its secretName, or create that Secret with `skein create secret tls`',
+    subject,
+  );
+  // `skein deploy` generates the name of the Secret, so that is not where the mistake is.
+  const isGenerated = ingress.metadata.labels?.['skein.dev/compose-project'] !== undefined;
   return {
     rule: CERTIFICATE_MISSING,
     impact: 'degraded',
     title: `${subjectText(subject)} has no valid certificate`,
     why,
     evidence: lines.length === 0 ? [] : [{ label: 'Events', lines: lines.slice(0, 2) }],
-    remedies: [
-      editRemedy(
-        'Correct its secretName, or create that Secret with `skein create secret tls`',
-        subject,
-      ),
-      ...acmeRemedies(view),
-    ],
+    remedies: isGenerated ? [...acmeRemedies(view), edit] : [edit, ...acmeRemedies(view)],
     normalUntilMs: createdMs(ingress) + ISSUANCE_MS,
     afterMs: 10 * MINUTE_MS,
   };
