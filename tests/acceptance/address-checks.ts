@@ -1,10 +1,11 @@
 // Installs a small site for the tests of addresses, and reads its Nodes.
 
+import { version } from '../../actors/peer/version.ts';
 import { eventually } from '../until.ts';
 import type { Machine } from './machine.ts';
 import type { Site } from './site.ts';
 
-export const UNPACK = 'tar -xzf skein-0.4.0-linux-x64.tar.gz --strip-components=1';
+export const UNPACK = `tar -xzf skein-${version}-linux-x64.tar.gz --strip-components=1`;
 
 /** Returns the output of `skein install`. */
 export async function joinBy(

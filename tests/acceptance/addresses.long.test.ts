@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
+import { version } from '../../actors/peer/version.ts';
 import { releasedArchive } from '../e2e/released-build.ts';
 import { eventually } from '../until.ts';
 import { joinBy, UNPACK, untilAddresses, untilServed, WEB } from './address-checks.ts';
@@ -84,7 +85,7 @@ describe('a machine of 0.3.0 with a public and a private interface', function ()
     await joinBy(site(), 'm2', '10.0.0.11', unpackOld);
     await m1.run(WEB);
     for (const machine of [m1, m2]) await machine.tryRun(`${UNPACK}; ./skein install`);
-    assert.match(await m1.run('skein upgrade'), /(0\.4\.0[^]*){2}/);
+    assert.match(await m1.run('skein upgrade'), new RegExp(`(${version}[^]*){2}`));
     await untilAddresses(m1, ['192.0.2.11', '192.0.2.12']);
     const refused = await m1.tryRun('skein install --internal-ip 10.0.0.99');
     assert.match(
