@@ -37,7 +37,7 @@ async function watched() {
     if (!result.ok) throw result.error;
   };
   const namespaceOf = (kind: KindName): string =>
-    ['AlertReceiver', 'Namespace', 'Node'].includes(kind) ? '' : 'shop';
+    ['AlertReceiver', 'IngressClass', 'Namespace', 'Node'].includes(kind) ? '' : 'shop';
   const put = (kind: KindName, name: string, content: object = {}, more: object = {}) => {
     const namespace = namespaceOf(kind);
     const old = view.get(kind, namespace, name);
@@ -237,6 +237,19 @@ describe('the rule', () => {
     assert.deepEqual(told(30 * DAY), [`critical ${title}`]);
     await put('Secret', 'shown', await secret(120 * DAY));
     assert.deepEqual(told(30 * DAY + WELL), []);
+  });
+
+  it("recommends ACME first if a Compose project's certificate is missing", async () => {
+    const { put, at } = await watched();
+    await put('IngressClass', 'skein', { spec: { controller: 'skein.dev/ingress' } });
+    const spec = { ingressClassName: 'skein', tls: [{ hosts: ['a.org'], secretName: 'absent' }] };
+    const creationTimestamp = timestamp(BEGIN);
+    const labels = { 'skein.dev/compose-project': 'shop' };
+    await put('Ingress', 'generated', { spec }, { creationTimestamp, labels });
+    await put('Ingress', 'written', { spec }, { creationTimestamp });
+    const [generated, written] = at(HOUR);
+    assert.match(generated!.remedy!, /^As a cluster administrator, get certificates/);
+    assert.match(written!.remedy!, /^Correct its secretName/);
   });
 });
 
