@@ -1,7 +1,7 @@
 // File operations inside volumes. file-worker.ts decides whether the peer or a helper process runs them.
 
 import type { Stats } from 'node:fs';
-import { mkdir, stat, writeFile } from 'node:fs/promises';
+import { mkdir, realpath, stat, writeFile } from 'node:fs/promises';
 import { SkeinError } from '../../../../../runtime/index.ts';
 import { decideHostPath, type FileType, type HostPathType } from '../host-path-type.ts';
 import type { PodUser } from '../volume-disk.ts';
@@ -51,11 +51,13 @@ async function giveClaim(
   { path, depth, group, user }: Extract<FileTask, { type: 'claim' }>,
   onProgress: () => void,
 ): Promise<void> {
-  if ((await stat(path).catch(() => undefined)) === undefined) {
+  // The path of a `local` volume may be a link, which its mount follows too.
+  const root = await realpath(path).catch(() => undefined);
+  if (root === undefined) {
     throw new SkeinError('not-found', `path "${path}" does not exist on this node`);
   }
-  if (group !== undefined) await giveToGroup(path, group, depth, onProgress);
-  if (user !== undefined) await giveToUser(path, user, onProgress);
+  if (group !== undefined) await giveToGroup(root, group, depth, onProgress);
+  if (user !== undefined) await giveToUser(root, user, onProgress);
 }
 
 async function checkHostPath(path: string, type: HostPathType): Promise<void> {
