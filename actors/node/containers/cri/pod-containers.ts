@@ -2,7 +2,13 @@
 
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { createSingleFlight, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import {
+  createSingleFlight,
+  createTurns,
+  failed,
+  ok,
+  SkeinError,
+} from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { handOverAll } from '../../../objects/logs/log-inbox.ts';
 import type { ContainerConfig } from '../driver/container-config.ts';
@@ -40,6 +46,9 @@ export function createPodContainers(part: CriDependencies): PodContainers {
   const { client, table, fences, owner, logs, logDirectories, letGo, groups, views, machine } =
     part;
   const starting = createSingleFlight<Result<void>>();
+  // A pod's shim answers nothing while it starts a container. If containerd creates another one meanwhile, it gives up
+  // after 2 s and takes 0 for the sandbox's pid, so that the container cannot start.
+  const inPodTurn = createTurns();
   const find = ({ podUid, name, attempt }: ContainerConfig): HeldContainer | undefined =>
     table
       .containers()
@@ -50,6 +59,8 @@ export function createPodContainers(part: CriDependencies): PodContainers {
 
   const start = async ({ status }: HeldContainer): Promise<Result<void>> => {
     const { id, podUid } = status;
+    // The pod may have been removed while this container waited for its turn.
+    if (table.container(id) === undefined) return notHere(`container ${id}`);
     const allowed = fences.starting(podUid, idsOf(part, podUid));
     if (!allowed.ok) return allowed;
     const started = await client.call('StartContainer', { containerId: id }, START_TIMEOUT_MS);
@@ -96,7 +107,7 @@ export function createPodContainers(part: CriDependencies): PodContainers {
         }),
       };
       const created = await retryOnStaleImageName(() =>
-        client.call('CreateContainer', request, CREATE_TIMEOUT_MS),
+        inPodTurn(podUid, () => client.call('CreateContainer', request, CREATE_TIMEOUT_MS)),
       );
       if (created.ok) {
         const id = created.value.containerId;
@@ -118,7 +129,7 @@ export function createPodContainers(part: CriDependencies): PodContainers {
       const held = table.container(id);
       if (held === undefined) return notHere(`container ${id}`);
       if (held.status.state !== 'created') return ok(undefined);
-      return starting(id, () => start(held));
+      return starting(id, () => inPodTurn(held.status.podUid, () => start(held)));
     },
     stop: async (id, graceMs) => {
       const held = table.container(id);

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { execFileSync } from 'node:child_process';
-import { readFileSync, statfsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statfsSync, writeFileSync } from 'node:fs';
 import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -121,6 +121,31 @@ describe('the cri driver with a failing engine', function () {
     } finally {
       containerd.close();
     }
+  });
+
+  it("starts a container that is created during the slow start of its pod's other one", async () => {
+    const at = (name: string): string => join(harness.directory, name);
+    const slowRunc = `#!/bin/sh
+      case "$*" in *' create '*) mv ${at('armed')} ${at('began')} 2>/dev/null && sleep 3;; esac
+      exec /usr/sbin/runc "$@"`;
+    writeFileSync(at('runc'), slowRunc, { mode: 0o755 });
+    const { PATH } = process.env;
+    await machine.engine.kill();
+    process.env['PATH'] = `${harness.directory}:${PATH}`;
+    await machine.engine.start().finally(() => (process.env['PATH'] = PATH));
+    const pod = podConfig();
+    await harness.until(async () => (await driver.runPod(pod)).ok);
+    const launch = async (name: string): Promise<ContainerStatus> => {
+      const config = containerConfig(pod, ['sleep', '1000'], { image: harness.image, name });
+      const id = valueOf(await driver.createContainer(config));
+      valueOf(await driver.startContainer(id));
+      return statusOf(id);
+    };
+    writeFileSync(at('armed'), '');
+    const first = launch('first');
+    await harness.until(async () => existsSync(at('began')));
+    for (const { state, exit } of await Promise.all([first, launch('second')]))
+      assert.equal(state, 'running', JSON.stringify(exit));
   });
 
   it('reports a missing image, and an invalid image name', async () => {
