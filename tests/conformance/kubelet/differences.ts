@@ -14,6 +14,13 @@ export interface Difference {
   readonly skein: string;
 }
 
+/** A container in a crash loop gets the Event `Killing` if it happens to run when its pod ends. */
+function isKilledByChance(path: string, facts: Facts): boolean {
+  const [, pod, container] = /^(.+)\.events\.Killing (\S+) Normal$/.exec(path) ?? [];
+  const isLooping = facts[`${pod}.${container}.state`]?.startsWith('restarting after') === true;
+  return isLooping && path in facts && /^(Failed|Succeeded)/.test(facts[`${pod}.phase`] ?? '');
+}
+
 export function differencesAt(
   scenario: string,
   index: number,
@@ -23,6 +30,7 @@ export function differencesAt(
   const expected = references.map((outcome) => outcome[index] ?? {});
   const paths = new Set([...expected, facts].flatMap((one) => Object.keys(one)));
   return [...paths]
+    .filter((path) => !isKilledByChance(path, facts))
     .map((path) => ({
       scenario,
       index,
