@@ -2,6 +2,7 @@
 
 import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import {
   createSingleFlight,
   createTurns,
@@ -33,6 +34,8 @@ import { podLogDirectory, sandboxConfig } from './sandbox-config.ts';
 const CREATE_TIMEOUT_MS = 60_000;
 const START_TIMEOUT_MS = 60_000;
 const REMOVE_TIMEOUT_MS = 60_000;
+const EXIT_TIMEOUT_MS = 3_000;
+const EXIT_POLL_MS = 100;
 
 export interface PodContainers {
   readonly create: (config: ContainerConfig) => Promise<Result<string>>;
@@ -136,10 +139,9 @@ export function createPodContainers(part: CriDependencies): PodContainers {
       if (held === undefined) return notHere(`container ${id}`);
       if (held.status.state !== 'running') return ok(undefined);
       const stopped = await requestStop(client, id, graceMs);
-      if (!stopped.ok && stopped.error.code !== 'not-found') return stopped;
-      const seen = await table.inspect(id);
-      if (!seen.ok || seen.value?.status.state !== 'running') return seen.ok ? ok(undefined) : seen;
-      return failed(new SkeinError('unavailable', `container ${id} is still running`));
+      if (!stopped.ok && stopped.error.details['isSlow'] === true) return stopped;
+      const exited = await awaitExit(table, id);
+      return exited.ok || stopped.ok || stopped.error.code === 'not-found' ? exited : stopped;
     },
     resize: async (id, resources, podCpuShares) => {
       const held = table.container(id);
@@ -164,6 +166,23 @@ export function createPodContainers(part: CriDependencies): PodContainers {
       return ok(undefined);
     },
   };
+}
+
+/**
+ * If a container is already exiting, containerd answers a stop request before it has recorded the exit: with success,
+ * or with an error of the shim.
+ */
+async function awaitExit(table: CriDependencies['table'], id: string): Promise<Result<void>> {
+  const untilMs = performance.now() + EXIT_TIMEOUT_MS;
+  for (;;) {
+    const seen = await table.inspect(id);
+    if (!seen.ok) return seen;
+    if (seen.value?.status.state !== 'running') return ok(undefined);
+    if (performance.now() >= untilMs) {
+      return failed(new SkeinError('unavailable', `container ${id} is still running`));
+    }
+    await delay(EXIT_POLL_MS);
+  }
 }
 
 /**

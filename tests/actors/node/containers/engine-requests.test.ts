@@ -19,7 +19,7 @@ import {
   podConfigOf,
 } from '../../../../actors/node/containers/manifest/container-plan.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
-import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
+import { createRingLogger, createSystemClock, ok } from '../../../../runtime/index.ts';
 import { createAuthority } from '../../api/certificates.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 import { NETWORK, READY, startFakeEngine, type FakeEngine } from './fake-engine.ts';
@@ -430,6 +430,36 @@ describe('a container engine', () => {
     engine.tellExit(id);
     // With the grace of its pod.
     assert.deepEqual(await ended, [1]);
+  });
+
+  const failAsShim = (): never => {
+    throw new Error('ttrpc: closed');
+  };
+
+  for (const [outcome, StopContainer] of Object.entries({
+    success: () => ({}),
+    'an error': failAsShim,
+  })) {
+    it(`may answer a stop with ${outcome} before it has recorded the exit`, async () => {
+      let inspections = 0;
+      await begin({
+        StopContainer,
+        ContainerStatus: ({ containerId }) => {
+          const status = engine.containers.get(containerId);
+          const hasExited = engine.asked('StopContainer').length > 0 && ++inspections > 1;
+          return { status: hasExited ? { ...status, state: 'CONTAINER_EXITED' } : status };
+        },
+      });
+      const driver = await open();
+      assert.deepEqual(await driver.stopContainer(await runContainer(driver), 0), ok(undefined));
+    });
+  }
+
+  it('gives the reason if a container keeps running after a stop', async () => {
+    await begin({ StopContainer: failAsShim });
+    const driver = await open();
+    const stopped = await driver.stopContainer(await runContainer(driver), 0);
+    assert.match(stopped.ok ? '' : stopped.error.message, /ttrpc: closed/);
   });
 
   it('may serve its streams over TLS', async () => {
