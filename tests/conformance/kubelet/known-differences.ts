@@ -92,6 +92,13 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     path: /^(log|p\.(phase|app\.state|conditions\..*))$/,
   },
   {
+    reason: 'A second deletion can shorten the grace period. The kubelet keeps waiting.',
+    scenario: /^delete-again-sooner$/,
+    index: 1,
+    path: /^p\.(phase|deletion|app\.(flags|state)|conditions\..*)$/,
+    skein: /^(|done|False|False PodFailed|Failed|terminated Error 137)$/,
+  },
+  {
     reason:
       'A pod that its node rejects has conditions and container statuses, like any other failed pod.',
     scenario: /^start-(too-large-for-node|other-os|host-port-taken)$/,

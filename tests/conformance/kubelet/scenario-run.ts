@@ -21,8 +21,11 @@ import {
 import type { Outcome, Scenario, Step } from './scenario.ts';
 
 const POLL_INTERVAL_MS = 200;
-/** No event says that a pod has settled, so its facts must stay the same for this long. */
-const QUIET_MS = { expected: 1_500, settled: 9_000, inTransition: 20_000 } as const;
+/**
+ * No event says that a pod has settled, so its facts must stay the same for this long. Even expected facts must outlast
+ * a short grace period.
+ */
+const QUIET_MS = { expected: 4_000, settled: 9_000, inTransition: 20_000 } as const;
 
 export interface Target {
   readonly client: Client;
