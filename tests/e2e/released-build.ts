@@ -19,7 +19,12 @@ import { promisify } from 'node:util';
 import { oneAtATime } from '../one-at-a-time.ts';
 import { PROGRAM } from '../program.ts';
 
-const COMMITS = { '0.1.0': '947c74e', '0.2.0': 'df0274bb', '0.3.0': '8ddf11ba' } as const;
+const COMMITS = {
+  '0.1.0': '947c74e',
+  '0.2.0': 'df0274bb',
+  '0.3.0': '8ddf11ba',
+  '0.4.0': '8c7981a3',
+} as const;
 const CACHE = resolve('node_modules/.cache/releases');
 const COMMAND_TIMEOUT_MS = 15 * 60_000;
 

@@ -1,4 +1,4 @@
-// The rolling upgrade from the newest release.
+// The rolling upgrade from the newest release that has an older format level.
 
 import { describeUpgradesFrom } from './rolling-upgrade.ts';
 
