@@ -23,9 +23,9 @@ const apply: Command = {
   },
   asksPeer: true,
   examples: [
-    'skein upgrade apply skein-0.4.0-linux-x64.tar.gz',
-    'skein upgrade apply skein-0.4.0-linux-*.tar.gz --zone all',
-    "skein upgrade apply skein-0.4.0-linux-x64.tar.gz --ssh 'admin@{name}'",
+    'skein upgrade apply skein-0.5.0-linux-x64.tar.gz',
+    'skein upgrade apply skein-0.5.0-linux-*.tar.gz --zone all',
+    "skein upgrade apply skein-0.5.0-linux-x64.tar.gz --ssh 'admin@{name}'",
   ],
   run: async (invocation) => {
     const { args } = invocation;
