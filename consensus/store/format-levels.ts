@@ -102,6 +102,14 @@ export const LEVELS = [
       'joint-renewals': 'A peer may renew several leases with one message.',
     },
   },
+  {
+    level: 5,
+    commit: '0000000',
+    brings: {
+      'deletion-records':
+        'The zone records deletions in spread namespaces, and other zones delete only what it has recorded.',
+    },
+  },
 ] as const;
 
 type FeaturesOf<L> = L extends { readonly brings: infer B } ? keyof B : never;

@@ -297,6 +297,6 @@ describe('machines of release 0.3.0', function () {
       await run(`skein upgrade apply ${await currentArchive()}`),
       /Next: skein upgrade finish/,
     );
-    assert.match(await run('skein upgrade finish'), /format level 4/);
+    assert.match(await run('skein upgrade finish'), /format level 5/);
   });
 });

@@ -237,7 +237,7 @@ async function raiseFormatLevel(
   await eventually(
     () => zone.skein('ada', ['upgrade']),
     ({ out }) =>
-      /at format level [123] and can be raised to 4[^]*Next: skein upgrade finish/.test(out),
+      /at format level [1234] and can be raised to 5[^]*Next: skein upgrade finish/.test(out),
   );
   await insist(() => zone.skein('ada', ['upgrade', 'finish']));
   await served();

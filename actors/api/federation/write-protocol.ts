@@ -2,6 +2,9 @@
 
 import { z } from 'zod';
 
+/** The user in whose name a zone replays its unreplicated writes. */
+export const REPLAY_USER = 'late-edits';
+
 const LIST_LIMIT = 1_000;
 const text = z.string();
 
@@ -21,6 +24,8 @@ export const writeRequest = z.object({
   uid: said.optional(),
   /** For a replayed creation: the requesting zone has started the workload, so the home zone must not. */
   isStarted: z.boolean().optional(),
+  /** For a replayed deletion: the requesting zone replays the deletion of a claim only if it has a record of it. */
+  checksDeletions: z.boolean().optional(),
 });
 export type ForwardedWriteRequest = z.infer<typeof writeRequest>;
 

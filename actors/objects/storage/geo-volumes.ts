@@ -9,6 +9,7 @@ import {
   VOLUME_PROTECTION,
 } from './volume-claims.ts';
 import type { Stored } from '../../kinds/kinds.ts';
+import { isEnding } from '../finalizers.ts';
 import { affinityTo } from './replicated-volumes.ts';
 
 export const GEO_CLASS = 'geo-replicated';
@@ -32,6 +33,9 @@ export const VACATED_NODE = 'skein.dev/vacated-node';
 export const STANDBY_MARK = 'skein.dev/standby';
 export const isStandby = ({ metadata }: PersistentVolume): boolean =>
   metadata?.annotations?.[STANDBY_MARK] === 'true';
+
+export const isDroppedStandby = (volume: PersistentVolume): boolean =>
+  isStandby(volume) && isEnding(volume);
 
 const MIB = 1024 ** 2;
 /** The metadata of even the smallest file system needs this much. */

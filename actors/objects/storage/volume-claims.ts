@@ -52,6 +52,12 @@ export const ASKED_PROVISIONER = [
 ];
 const BIND_COMPLETED = 'pv.kubernetes.io/bind-completed';
 const BOUND_BY_CONTROLLER = 'pv.kubernetes.io/bound-by-controller';
+/** The annotations by which a claim gets its volume, or has it. */
+export const BINDING_ANNOTATIONS: readonly string[] = [
+  SELECTED_NODE,
+  BIND_COMPLETED,
+  BOUND_BY_CONTROLLER,
+];
 
 const HOSTNAME = 'kubernetes.io/hostname';
 

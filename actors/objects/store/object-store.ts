@@ -20,6 +20,7 @@ import {
   isUnderAdmission,
   underAdmission,
 } from './admission-record.ts';
+import { recordDeletions } from '../federation/deletion-records.ts';
 import { formatBehalf, type Behalf } from './write-origin.ts';
 import { encodeObject } from './object-codec.ts';
 import { formatObjectKey, objectKey, storeKey } from './object-keys.ts';
@@ -78,7 +79,8 @@ function objectsOf(store: Store, view: FollowingView): ObjectStore {
     const refusal = refuse(prepared);
     if (refusal !== undefined) return failed(refusal);
 
-    const transaction = transactionOf(prepared, also);
+    const deletions = recordDeletions(view, store.view, writes, behalf);
+    const transaction = transactionOf(prepared, also, deletions);
     const outcome = await store.transact(
       withAdmissionRecord(prepared, transaction, store.view),
       inNameOf(behalf),
@@ -104,10 +106,15 @@ export const inNameOf = (behalf: Behalf | undefined): WriteOptions =>
 function transactionOf(
   prepared: readonly PreparedWrite[],
   also: Pick<Transaction, 'compare' | 'success'> | undefined,
+  deletions: readonly Operation[],
 ): Transaction {
   return {
     compare: [...prepared.map(({ compare }) => compare), ...(also?.compare ?? [])],
-    success: [...prepared.map(({ operation }) => operation), ...(also?.success ?? [])],
+    success: [
+      ...prepared.map(({ operation }) => operation),
+      ...(also?.success ?? []),
+      ...deletions,
+    ],
     // Reads the present objects when the transaction fails, so that the error can explain it.
     failure: prepared.map(({ storeKey: key }) => ({ type: 'range', key })),
   };

@@ -2,14 +2,18 @@
 
 import { requestFromZone, type FederationLinks } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError, type Clock } from '../../../runtime/index.ts';
-import { writeResponse, type ForwardedWriteRequest } from '../../api/federation/write-protocol.ts';
+import {
+  REPLAY_USER,
+  writeResponse,
+  type ForwardedWriteRequest,
+} from '../../api/federation/write-protocol.ts';
 import type { Status } from '../../api/status.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import type { ReplayedWrite, ReplayWrite } from '../../zone/federation/mirroring/write-replay.ts';
 
 const REPLAY_TIMEOUT_MS = 10_000;
 /** The home zone sees this user with this zone's prefix, and its RBAC rules decide. */
-const USER = { name: 'late-edits', groups: ['system:masters'] };
+const USER = { name: REPLAY_USER, groups: ['system:masters'] };
 
 function requestOf({ key, names, object, precondition }: ReplayedWrite): ForwardedWriteRequest {
   const { group, version, plural, namespaced } = names;
@@ -35,6 +39,7 @@ function requestOf({ key, names, object, precondition }: ReplayedWrite): Forward
       ? request('DELETE', path, { kind: 'DeleteOptions', apiVersion: 'v1', preconditions })
       : request('PUT', path, { ...object, metadata: { ...metadata, ...preconditions } })),
     version: { here: resourceVersion, there: resourceVersion },
+    checksDeletions: true,
   };
 }
 

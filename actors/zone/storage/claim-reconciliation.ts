@@ -32,8 +32,9 @@ import {
 } from '../../objects/storage/volume-claims.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { primaryZoneOf, zoneRefusal } from '../../objects/federation/claim-zones.ts';
+import { releaseStandby } from './standby-release.ts';
 import { expansion } from './expansion.ts';
-import { geoRefusal } from '../../objects/storage/geo-volumes.ts';
+import { geoRefusal, isDroppedStandby } from '../../objects/storage/geo-volumes.ts';
 import {
   diskBytes,
   localCapacityBytes,
@@ -72,7 +73,7 @@ export function reconcileClaim(
   const refusal = mayBeRefused ? zoneRefusal(view, records, claim) : undefined;
   const marked = withZoneCondition(claim, refusal, moment);
   if (marked !== undefined) return update(marked);
-  if (claim.status?.phase === 'Bound') return keepBound(view, claim, moment);
+  if (claim.status?.phase === 'Bound') return keepBound(view, records, claim, moment);
   if (claim.status?.phase === 'Lost') return NO_PLAN;
   const className = classFor(view, records, claim);
   if (className !== undefined) return update(withClass(claim, className));
@@ -126,9 +127,11 @@ function endClaim(view: ObjectView, claim: Claim): Plan {
   return { writes: [withoutFinalizer('PersistentVolumeClaim', claim, CLAIM_PROTECTION)] };
 }
 
-function keepBound(view: ObjectView, claim: Claim, moment: Moment): Plan {
+function keepBound(view: ObjectView, records: StoreView, claim: Claim, moment: Moment): Plan {
   const volume = view.get('PersistentVolume', '', claim.spec?.volumeName ?? '');
   if (volume !== undefined && isBoundTo(volume, claim)) {
+    if (isDroppedStandby(volume))
+      return { writes: releaseStandby(records, claim, volume, moment.nowMs) };
     const plan = expansion(view, claim, volume, moment);
     const storage = plan.writes.length === 0 ? enlargedSize(view, claim) : undefined;
     if (storage === undefined) return plan;

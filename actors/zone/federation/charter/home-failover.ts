@@ -60,6 +60,18 @@ export function moveHomesFrom(
 }
 
 /**
+ * The home zone of last resort, even if it is drained or its mirror is incomplete. Without the namespace's primary
+ * record, its standby would count as obsolete.
+ */
+const zoneWithData = (
+  { writers }: SpreadNamespace,
+  remaining: Charter['zones'],
+): string | undefined =>
+  [writers?.zone, writers?.move?.to, writers?.standby].find(
+    (zone) => zone !== undefined && Object.hasOwn(remaining, zone),
+  );
+
+/**
  * The charter without a zone. Its namespaces that no other zone has are no longer shared. Zones that responded may
  * become voters.
  */
@@ -67,6 +79,10 @@ export function withoutZone(charter: Charter, zone: string, followers: Mirroring
   const { [zone]: _gone, ...zones } = charter.zones;
   const moved = Object.entries(moveHomesFrom(new Set([zone]), charter, followers));
   const namespaces = moved
+    .map(([namespace, shared]): [string, SpreadNamespace] => [
+      namespace,
+      shared.home === zone ? { ...shared, home: zoneWithData(shared, zones) ?? zone } : shared,
+    ])
     .filter(([, { home }]) => home !== zone)
     .map(([namespace, { zones: allowed, ...shared }]): [string, SpreadNamespace] => [
       namespace,

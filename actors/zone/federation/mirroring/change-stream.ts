@@ -37,6 +37,9 @@ const change = z.object({
 });
 export type Change = z.infer<typeof change>;
 
+/** The uids of deleted objects, by store key. Absent if the publisher records no deletions. */
+const deleted = z.array(z.tuple([z.string(), z.array(z.string()).readonly()])).optional();
+
 export const publisherMessage = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('list'),
@@ -55,6 +58,8 @@ export const publisherMessage = z.discriminatedUnion('type', [
     knownKinds: z.array(z.string()).optional(),
     /** Each key with its revision and, for an object, its uid. */
     keys: z.array(z.tuple([z.string(), z.number(), z.string()])),
+    /** All deletion records of the namespace, on the last page. */
+    deleted,
     /** Whether the list ends here. */
     isLast: z.boolean(),
   }),
@@ -62,6 +67,8 @@ export const publisherMessage = z.discriminatedUnion('type', [
     type: z.literal('changes'),
     epoch: z.number(),
     changes: z.array(change),
+    /** The deletion records of the changed keys. */
+    deleted,
     /** All changes up to this revision have now been sent. */
     reached: z.number().optional(),
   }),

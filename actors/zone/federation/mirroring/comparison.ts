@@ -1,18 +1,15 @@
 // Compares the publisher's full list of a namespace with this zone's mirror. Pure.
 //
-// A list can cause deletions, so there is a safety limit: a home zone that came back without its data must not empty
-// the other zones.
+// The list of a home zone without deletion records can cause deletions, so there is a safety limit: such a zone must
+// not empty the others if it comes back without its data.
 
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
-import {
-  cronJobOf,
-  isOptionalKind,
-  yieldsToMirror,
-} from '../../../objects/federation/mirrored-kinds.ts';
-import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { isOptionalKind, yieldsToMirror } from '../../../objects/federation/mirrored-kinds.ts';
+import { originsPrefix, readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { isExpiringJob } from './missing-objects.ts';
 import { prefixesOf, rangeOf } from './published-keys.ts';
 
 /**
@@ -44,7 +41,7 @@ export interface Comparison {
   readonly wanted: readonly string[];
   /** Keys that exist here but not at the publisher. */
   readonly lacking: readonly string[];
-  /** Whether an operator must approve deleting the keys in `lacking`. */
+  /** Whether an operator must approve those deletions that the publisher has not recorded. */
   readonly isBraked: boolean;
   /** The listed kinds that this release of Skein does not know. */
   readonly unknown: readonly string[];
@@ -56,7 +53,7 @@ const isObject = (key: string): boolean => key.startsWith('/registry/');
 function expires(view: ObjectView, at: string): boolean {
   const key = parseStoreKey(at);
   const job = key?.kind === 'Job' ? view.get('Job', key.namespace, key.name) : undefined;
-  return job !== undefined && (cronJobOf(job) ?? job.spec?.ttlSecondsAfterFinished) !== undefined;
+  return job !== undefined && isExpiringJob(job);
 }
 
 export function compare(view: ObjectView, records: StoreView, listed: Listed): Comparison {
@@ -95,3 +92,9 @@ export function compare(view: ObjectView, records: StoreView, listed: Listed): C
   const isBraked = isMuch || (lost > 0 && !isSameLog);
   return { conflicts, shadowed, wanted, lacking, isBraked, unknown: [...unknown] };
 }
+
+/** The mirrored objects that something other than mirroring has removed from this zone. */
+export const lostMirrors = (records: StoreView): readonly ObjectKey[] =>
+  rangeOf(records, `${originsPrefix}/`)
+    .map(({ key }) => key.slice(originsPrefix.length))
+    .flatMap((at) => (records.get(at) === undefined ? (parseStoreKey(at) ?? []) : []));

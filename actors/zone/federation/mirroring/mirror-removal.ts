@@ -28,7 +28,8 @@ import { primaryOfWorkload } from '../../../objects/federation/primary-record.ts
 import type { Change } from './change-stream.ts';
 import { takenChange, type FormerHome } from './former-home.ts';
 import { expiredUnreplicatedWrites } from './unreplicated-writes.ts';
-import { staleRecords } from './stale-records.ts';
+import { staleRecords, surplusDeletions } from './stale-records.ts';
+import type { MirrorChange } from './mirror-step.ts';
 import { createMirrorWriter, type MirrorWriterDependencies } from './mirror-writer.ts';
 
 export interface MirrorRemoval {
@@ -126,9 +127,10 @@ export async function leaveNamespaces(deps: MirrorWriterDependencies): Promise<v
     // Record the takeover first: it cannot be derived once the origin records are gone.
     ...[...taken].map(([namespace, former]) => takenChange(store.view, namespace, former)),
     ...corrected,
-    ...ending.map(gone),
+    ...ending.map((key): MirrorChange => ({ ...gone(key), cause: 'not-spread' })),
     ...[...kept, ...orphaned].map((key) => gone(originsPrefix + key)),
     ...staleRecords(objects.view, store.view),
+    ...surplusDeletions(store.view),
     ...expiredUnreplicatedWrites(store.view, deps.clock.wallMs()),
   ];
   const ownZoneName = ownZone(store.view) ?? '';

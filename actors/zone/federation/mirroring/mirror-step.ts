@@ -2,7 +2,7 @@
 //
 //                             nothing here    a mirrored object       this zone's own object
 //   exists at the publisher   create          update, or replace it   leave it, or take it over
-//   deleted there             nothing         delete                  leave it
+//   missing there             nothing         remove, given a cause   leave it
 
 import type { Namespace, Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Operation, StoreView, Transaction } from '../../../../consensus/index.ts';
@@ -33,6 +33,24 @@ import { withExternalAddresses } from './external-endpoints.ts';
 import { mirrorOf } from './mirrored-object.ts';
 import type { Change } from './change-stream.ts';
 
+/** Why this zone may remove its copy of an object. Removing a copy deletes nothing in any other zone. */
+export type RemovalCause =
+  /** The home zone has recorded the deletion. */
+  | 'deleted'
+  /** A user has run `skein zones accept`. */
+  | 'accepted'
+  /** It is a finished Job with a history limit or a time to live. */
+  | 'expired'
+  /** The home zone lacks the object, and its format level has no deletion records. */
+  | 'unrecorded'
+  /** This zone no longer has the namespace, or no longer mirrors the kind. */
+  | 'not-spread';
+
+/** Without a cause, a change never removes or replaces an object. */
+export interface MirrorChange extends Change {
+  readonly cause?: RemovalCause | undefined;
+}
+
 export interface MirrorContext {
   /** The publishing zone. */
   readonly teller: string;
@@ -52,13 +70,13 @@ export interface MirrorStep extends Pick<Transaction, 'compare' | 'success'> {
 const NOTHING: MirrorStep = { writes: [], compare: [], success: [] };
 
 /** Returns an error message if this zone cannot apply the change. */
-export function stepOf(here: MirrorContext, change: Change): MirrorStep | string {
+export function stepOf(here: MirrorContext, change: MirrorChange): MirrorStep | string {
   const key = parseStoreKey(change.key);
   if (key === undefined) return recordStep(here.records, change);
   const { kind, namespace, name } = key;
   const present: KubernetesObject | undefined = here.view.get(kind, namespace, name);
   const origin = readOrigin(here.records, change.key);
-  if (change.value === undefined) return goneStep(here, key, change.key, present, origin);
+  if (change.value === undefined) return goneStep(here, key, change, present, origin);
   if (isOptionalKind(kind) && mirrorModeIn(here.records, kind, namespace) === 'own') {
     return `this zone does not mirror ${kind}`;
   }
@@ -73,8 +91,13 @@ export function stepOf(here: MirrorContext, change: Change): MirrorStep | string
     return `this zone has its own ${formatObjectKey(key)}`;
   }
   const known = origin === undefined ? uid : (origin.uid ?? present.metadata?.uid);
-  // The home zone now has a different object with this name, so the old object's dependents must be deleted with it.
-  if (known !== uid && !isAdoptedByNewHome(here, origin, present, original))
+  // The home zone has another object with this name. If the old one was deleted, its dependents and data go with it.
+  // Otherwise it becomes the mirror of the new one.
+  const isReplaced = known !== uid && change.cause !== undefined;
+  if (
+    isReplaced &&
+    (change.cause === 'deleted' || !isAdoptedByNewHome(here, origin, present, original))
+  )
     return { ...removal(here, kind, present, change.key), isFirst: true };
   // The other zone has become the home zone, and run-once workloads that started here stay here.
   const isActedOnHere = origin?.isActedOnHere ?? (isSame && RUNS_ONCE.has(kind));
@@ -111,18 +134,21 @@ const originPut = (storeKey: string, origin: MirrorOrigin): Operation => ({
 
 function goneStep(
   here: MirrorContext,
-  { kind }: ObjectKey,
-  storeKey: string,
+  key: ObjectKey,
+  { key: storeKey, cause }: MirrorChange,
   present: KubernetesObject | undefined,
   origin: MirrorOrigin | undefined,
-): MirrorStep {
+): MirrorStep | string {
   if (origin === undefined) return NOTHING;
-  if (present !== undefined) return removal(here, kind, present, storeKey);
-  return { ...NOTHING, success: [{ type: 'delete', key: originKey(storeKey) }] };
+  if (present === undefined)
+    return { ...NOTHING, success: [{ type: 'delete', key: originKey(storeKey) }] };
+  return cause === undefined
+    ? `${here.teller} lacks ${formatObjectKey(key)}, and has no record of its deletion`
+    : removal(here, key.kind, present, storeKey);
 }
 
-/** Deletes a mirrored object. If a finalizer holds it, it is marked for deletion and is no longer a mirrored object. */
-export function removal(
+/** Removes this zone's copy. If a finalizer holds it, it is marked for deletion and is no longer a mirrored object. */
+function removal(
   { records, view, nowMs }: Pick<MirrorContext, 'records' | 'view' | 'nowMs'>,
   kind: KindId,
   present: KubernetesObject,

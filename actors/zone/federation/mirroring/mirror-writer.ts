@@ -7,8 +7,7 @@ import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
 import { lockCompare, type DutyLock } from '../../duties/duty.ts';
 import { BURST_BYTES, sizeOf } from '../../duties/plan-size.ts';
-import { stepOf, type MirrorStep } from './mirror-step.ts';
-import type { Change } from './change-stream.ts';
+import { stepOf, type MirrorChange, type MirrorStep } from './mirror-step.ts';
 
 export const MIRRORING_DUTY = 'following';
 
@@ -28,7 +27,7 @@ export interface MirrorWriterDependencies {
 export interface Batch {
   /** The zone that published the changes. */
   readonly teller: string;
-  readonly changes: readonly Change[];
+  readonly changes: readonly MirrorChange[];
   /** Operations to write with the last change, if anything is written at all. */
   readonly last: readonly Operation[];
   readonly isAdopting: (namespace: string) => boolean;

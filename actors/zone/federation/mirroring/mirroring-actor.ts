@@ -2,7 +2,7 @@
 //
 //   a zone is reachable --open--> mirroring --stream breaks--> growing backoff --> open again
 
-import { prefixEnd, watchAlways, type Store } from '../../../../consensus/index.ts';
+import { prefixEnd, watchAlways, watchPrefix, type Store } from '../../../../consensus/index.ts';
 import { openMessageStream, type FederationLinks } from '../../../../mesh/index.ts';
 import {
   ok,
@@ -18,6 +18,7 @@ import type { ObjectChange, Objects } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
 import { charterKey, ownZone } from '../../../objects/federation/charter.ts';
+import { deletionsPrefix } from '../../../objects/federation/deletion-records.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { countsPrefix } from '../../../objects/federation/zone-records.ts';
 import { originKey } from '../../../objects/federation/mirror-origins.ts';
@@ -33,6 +34,7 @@ import { mirrorZone } from './subscriber.ts';
 import type { ReplayWrite } from './write-replay.ts';
 import { leaveNamespaces } from './mirror-removal.ts';
 import { refuseMirroring } from './record-rules.ts';
+import { surplusDeletions } from './stale-records.ts';
 import { spreadTo } from './published-keys.ts';
 import { MIRRORING_DUTY } from './mirror-writer.ts';
 
@@ -156,6 +158,9 @@ function cleanupLoop(args: MirroringArguments): LoopDefinition {
           if (events.some(({ kv }) => kindsReport.namespaceOf(kv.key) !== undefined)) wake();
         },
         skipped: wake,
+      }),
+      watchPrefix(store, deletionsPrefix, () => {
+        if (surplusDeletions(store.view).length > 0) wake();
       }),
     ],
     step: async ({ clock }) => {

@@ -15,6 +15,11 @@ import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 import { SECRETS_PREFIX } from '../../../objects/store/sealing/sealing-store.ts';
 import { charterKey, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
+import {
+  deletedUids,
+  deletionsIn,
+  recordsDeletions,
+} from '../../../objects/federation/deletion-records.ts';
 import { isOptionalKind } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsAgreedBy, kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import {
@@ -133,16 +138,19 @@ export async function publishToZone(
       .flatMap((prefix) => rangeOf(records, prefix))
       .filter((kv) => publishedValue(kv, view) !== undefined)
       .map((kv) => [kv.key, kv.modRevision, uidOf(kv, view)] as [string, number, string]);
+    const deleted = isHome && recordsDeletions(records) && [...deletionsIn(records, namespace)];
     synced.set(namespace, term);
     const placement = view.get('Placement', namespace, PLACEMENT_NAME);
     const known = isHome ? knownOf(records, namespace, zone) : { known: 0 };
     const about = { type: 'list', epoch, namespace, term, kinds, ...known } as const;
     for (let at = 0; at === 0 || at < keys.length; at += KEYS_LIMIT) {
+      const isLast = at + KEYS_LIMIT >= keys.length;
       await send({
         ...about,
         isAdopting: adoptsAt(placement, zone),
         keys: keys.slice(at, at + KEYS_LIMIT),
-        isLast: at + KEYS_LIMIT >= keys.length,
+        ...(isLast && deleted && { deleted }),
+        isLast,
       });
     }
   };
@@ -156,6 +164,17 @@ export async function publishToZone(
     return { key, revision: kv.modRevision, value: kv.value };
   };
 
+  /** Call this in the turn in which the changes were read, so that the deletion records match them. */
+  const changesMessage = (changes: Change[]): Extract<PublisherMessage, { type: 'changes' }> => {
+    if (!recordsDeletions(records)) return { type: 'changes', epoch, changes };
+    const deleted = changes.flatMap(({ key: at }): [string, readonly string[]][] => {
+      const key = parseStoreKey(at);
+      const uids = key === undefined ? [] : deletedUids(records, key);
+      return uids.length === 0 ? [] : [[at, uids]];
+    });
+    return { type: 'changes', epoch, changes, deleted };
+  };
+
   const publishChanges = async (): Promise<void> => {
     const upTo = reached;
     const keys = [...changed];
@@ -167,11 +186,11 @@ export async function publishToZone(
       message.push(next);
       length += next.value?.length ?? 0;
       if (message.length < CHANGES_LIMIT && length < MESSAGE_LENGTH_LIMIT) continue;
-      await send({ type: 'changes', epoch, changes: message });
+      await send(changesMessage(message));
       message = [];
       length = 0;
     }
-    await send({ type: 'changes', epoch, changes: message, reached: upTo });
+    await send({ ...changesMessage(message), reached: upTo });
   };
 
   const receiveRequests = async (): Promise<void> => {

@@ -22,6 +22,7 @@ import {
   RUNS_ONCE,
 } from '../../../objects/federation/mirrored-kinds.ts';
 import { spreadOf } from '../../../objects/federation/charter.ts';
+import { deletionRecordOf, deletionsPrefix } from '../../../objects/federation/deletion-records.ts';
 import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
 import {
   formatOrigin,
@@ -75,6 +76,17 @@ export const mirroringRules: readonly RecordRule[] = [
         isMirroringDuty(behalf) ? undefined : `only the duty ${MIRRORING_DUTY} may write it`,
     }),
   ),
+  {
+    prefix: deletionsPrefix,
+    refuse: ({ key }, { behalf, objects }) => {
+      const isWithObject = objects.some(
+        (object) => object.type !== 'create' && deletionRecordOf(object.key).key === key,
+      );
+      return isWithObject || isMirroringDuty(behalf)
+        ? undefined
+        : 'a deletion is recorded only by the write that deletes the object';
+    },
+  },
   {
     prefix: needsPrefix,
     refuse: (_record, { behalf }) => {

@@ -12,13 +12,16 @@ import {
 import { requestFromZone, type FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { LoopDefinition, Result, StepContext } from '../../../../runtime/index.ts';
+import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import {
   charterKey,
   charterOf,
   ownZone,
   zonesPrefix,
+  type Charter,
   type CharterClient,
+  type SpreadNamespace,
 } from '../../../objects/federation/charter.ts';
 import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
 import { loopWork, type DutyDefinition } from '../../duties/duty.ts';
@@ -80,6 +83,16 @@ async function mayDrop(
   return mirrors.every((mirror) => mirror !== undefined && (mirror.epoch ?? epoch) === epoch);
 }
 
+const entryOf = (charter: Charter | undefined, namespace: string): SpreadNamespace | undefined =>
+  charter !== undefined && Object.hasOwn(charter.namespaces, namespace)
+    ? charter.namespaces[namespace]
+    : undefined;
+
+const OUTDATED = {
+  ok: false,
+  error: new SkeinError('conflict', 'the charter has changed meanwhile'),
+} as const;
+
 /** One step for one namespace. Resolves with true when there is more to do later. */
 async function spread(
   deps: SpreadingDependencies,
@@ -89,6 +102,7 @@ async function spread(
   const { store, objects, charter } = deps;
   const step = planSpread(objects.view, store.view, namespace);
   if (step.type === 'done') return ok(false);
+  const planned = entryOf(charterOf(store.view), namespace);
   if (step.type === 'wait') {
     const mirrors = await Promise.all(
       step.for.map((zone) => askMirror(deps, zone, namespace, ctx)),
@@ -101,14 +115,17 @@ async function spread(
   const changed = await charter.change((base) => {
     const self = ownZone(store.view);
     if (self === undefined) return failed(new SkeinError('conflict', 'this zone has no name yet'));
-    const known = base.namespaces[namespace];
+    const known = entryOf(base, namespace);
     if (known !== undefined && known.home !== self) {
       const sentence = `the namespace ${namespace} already has the home zone ${known.home}`;
       return failed(new SkeinError('conflict', sentence));
     }
+    // A move that has begun meanwhile may need a zone that the plan drops.
+    if (!sameJson(known, planned)) return OUTDATED;
     return ok(spreadIn(base, namespace, self, change));
   });
-  return changed.ok ? ok(false) : changed;
+  if (changed.ok) return ok(false);
+  return changed.error === OUTDATED.error ? ok(true) : changed;
 }
 
 /** The namespaces that have a Placement or used to have one. */

@@ -6,7 +6,6 @@
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
-import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { volumeReportsOf } from '../../../objects/federation/volume-reports.ts';
 import { countsRecords } from '../../../objects/federation/zone-records.ts';
@@ -19,6 +18,7 @@ import type { Charter, SpreadNamespace } from '../../../objects/federation/chart
 import { chosenZones } from '../../../objects/federation/claim-zones.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
+import { isJobFinished } from './missing-objects.ts';
 
 export type SpreadPlan =
   /** The charter is as it should be. */
@@ -68,9 +68,6 @@ function hasDataIn(view: ObjectView, records: StoreView, zone: string, namespace
   });
 }
 
-const isJobFinished = ({ status }: Job): boolean =>
-  ['Complete', 'Failed'].some((type) => isConditionTrue(status?.conditions, type));
-
 /** Whether a zone that used to be the home zone still runs a run-once workload, which no other zone may start. */
 const runsOnceIn = (
   view: ObjectView,
@@ -114,14 +111,14 @@ export function planSpread(view: ObjectView, records: StoreView, namespace: stri
   const busy = leaving.filter(
     (zone) =>
       zone === shared.writers?.zone ||
+      zone === shared.writers?.move?.to ||
       runsIn(records, zone, namespace) ||
       runsOnceIn(view, records, zone, namespace) ||
       hasDataIn(view, records, zone, namespace),
   );
   const next = wanted === 'all' ? wanted : [...new Set([...wanted, ...busy])].sort();
-  // The standby of a removed primary zone has the only data, which the charter must keep listing.
-  const isPrimary = (shared.writers?.zone ?? self) === self;
-  if (isAlone && busy.length === 0 && isPrimary) return { type: 'end' };
+  // The primary record says where the data is. The primary zone drops it once its volumes need no record.
+  if (isAlone && busy.length === 0 && shared.writers === undefined) return { type: 'end' };
   const known = shared.zones === undefined ? 'all' : [...shared.zones].sort();
   const isSame = String(known) === String(next) && String(shared.leaving ?? []) === String(busy);
   if (!isSame) return { type: 'share', zones: next, leaving: busy };

@@ -9,6 +9,8 @@ import {
 } from '../../../objects/federation/mirror-cursors.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { charterOf, ownZone, isSpreadTo, spreadOf } from '../../../objects/federation/charter.ts';
+import { DELETIONS_LIMIT, deletionsPrefix } from '../../../objects/federation/deletion-records.ts';
+import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { parseAssignmentKey, wasPassedOn } from '../../../objects/federation/job-assignments.ts';
 import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
 import { ALL_COUNTS_PREFIX, distributionPrefix } from '../../../objects/federation/zone-records.ts';
@@ -18,7 +20,7 @@ import { takenPrefix } from './former-home.ts';
 import { rangeOf } from './published-keys.ts';
 
 /** Key prefixes whose next path segment is a namespace. */
-const BY_NAMESPACE = [distributionPrefix, takenPrefix, acceptedPrefix];
+const BY_NAMESPACE = [distributionPrefix, takenPrefix, acceptedPrefix, deletionsPrefix];
 /** Key prefixes whose next path segments are a zone and a namespace. */
 const BY_ZONE = [ALL_COUNTS_PREFIX, conflictsPrefix, needsPrefix];
 
@@ -58,4 +60,19 @@ export function staleRecords(view: ObjectView, records: StoreView): readonly Cha
     },
   );
   return [...synced, ...stale.map(({ key }) => ({ key, revision: 0 }))];
+}
+
+/** The oldest deletion records beyond the limit of each namespace. Those of Jobs go first, as Jobs come and go. */
+export function surplusDeletions(records: StoreView): readonly Change[] {
+  return Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => {
+    const prefix = `${deletionsPrefix}${namespace}`;
+    const all = rangeOf(records, `${prefix}/`);
+    if (all.length <= DELETIONS_LIMIT) return [];
+    const rank = (key: string): number =>
+      parseStoreKey(key.slice(prefix.length))?.kind === 'Job' ? 0 : 1;
+    return all
+      .toSorted((a, b) => rank(a.key) - rank(b.key) || a.modRevision - b.modRevision)
+      .slice(0, all.length - DELETIONS_LIMIT)
+      .map(({ key }) => ({ key, revision: 0 }));
+  });
 }

@@ -1,15 +1,16 @@
 // The subscriber: mirrors one other zone for the lifetime of a change stream.
 //
 //   list --> this zone has conflicting objects: hold the namespace, and request the list again later
-//        --> request new or changed keys --> changes --> all arrived: delete what the list lacks; now it is in sync
+//        --> request new or changed keys --> changes --> all arrived: settle what the list lacks; now it is in sync
 //        --> the home zone was restored: compare all contents first, and hold the namespace if they differ
 //   changes --> written at once, with the stream cursor
+//   a mirrored object disappears here --> request the list again
 
 import type { MessageStream } from '../../../../mesh/index.ts';
 import type { Logger, Timer } from '../../../../runtime/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
-import type { KindId } from '../../../kinds/kinds.ts';
+import type { KindId, ObjectKey } from '../../../kinds/kinds.ts';
 import {
   cursorRecords,
   syncedNamespacesOf,
@@ -17,12 +18,13 @@ import {
   type StreamCursor,
   type SyncedNamespaces,
 } from '../../../objects/federation/mirror-cursors.ts';
-import { isOptionalKind } from '../../../objects/federation/mirrored-kinds.ts';
+import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { isOptionalKind, namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsAgreedBy } from '../../../objects/federation/optional-kinds.ts';
 import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
 import { ownZone, isSpreadTo, spreadOf } from '../../../objects/federation/charter.ts';
 import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
-import { compare, type Comparison, type Listed } from './comparison.ts';
+import { compare, lostMirrors, type Comparison, type Listed } from './comparison.ts';
 import {
   publisherMessage,
   type SubscriberMessage,
@@ -33,13 +35,23 @@ import { acceptedKey, acceptedPrefix, conflictChange, conflictOf } from './mirro
 import type { Found } from './mirror-conflict.ts';
 import { formerOriginals, lastKnown } from './former-home.ts';
 import { findUnreplicatedWrites } from './unreplicated-writes.ts';
-import { openReplays, replay, yieldedCreations, type ReplayWrite } from './write-replay.ts';
+import type { MirrorChange } from './mirror-step.ts';
+import { planMissing, receivedDeletions, withCause, type MirrorFacts } from './missing-objects.ts';
+import {
+  openReplays,
+  replay,
+  restoreAtHome,
+  yieldedCreations,
+  type ReplayWrite,
+} from './write-replay.ts';
 import { altersObject } from './rollback.ts';
 import { publishedNamespace, rangeOf } from './published-keys.ts';
 import { createMirrorWriter, type MirrorWriterDependencies } from './mirror-writer.ts';
 
 /** Changes that could not be written are requested again after this time. */
 const RETRY_MS = 15_000;
+/** A mirrored object that has disappeared here is requested again after this time. */
+const REPAIR_DELAY_MS = 1_000;
 /** The maximum number of keys in one request. */
 const KEYS_LIMIT = 5_000;
 
@@ -49,7 +61,10 @@ export interface SubscriberDependencies extends MirrorWriterDependencies {
 }
 
 /** A namespace whose list has arrived and some of whose objects are still in transit. */
-interface Arriving extends Pick<Comparison, 'lacking' | 'isBraked' | 'unknown' | 'shadowed'> {
+interface Arriving extends Pick<Comparison, 'isBraked' | 'unknown' | 'shadowed'> {
+  readonly facts: MirrorFacts;
+  /** The keys that the list lacks, and that no change has named since. */
+  readonly lacking: Set<string>;
   readonly term: number;
   readonly epoch: number;
   readonly missing: Set<string>;
@@ -89,7 +104,14 @@ export async function mirrorZone(
     timers.set(namespace, clock.setTimer(afterMs, again));
   };
 
-  const writeHere = async (changes: readonly Change[]): Promise<void> => {
+  const factsOf = ({ deleted }: PublisherMessage): MirrorFacts => ({
+    view: objects.view,
+    records,
+    home: zone,
+    deleted: deleted && new Map(deleted),
+  });
+
+  const writeHere = async (changes: readonly MirrorChange[]): Promise<void> => {
     await write.changes({ teller: zone, changes, last: [], isAdopting: () => false });
   };
   const storeSynced = (): Promise<void> => {
@@ -122,7 +144,7 @@ export async function mirrorZone(
    */
   const review = async (namespace: string, list: Arriving): Promise<boolean> => {
     const changes = [...(list.withheld?.values() ?? [])];
-    const altered = [...changes, ...list.lacking.map((key) => ({ key, revision: 0 }))]
+    const altered = [...changes, ...[...list.lacking].map((key) => ({ key, revision: 0 }))]
       .filter((change) => altersObject(objects.view, records, change))
       .map(({ key }) => key);
     if (altered.length > 0) {
@@ -138,28 +160,46 @@ export async function mirrorZone(
   };
 
   /** Whether something is left to do that only another list resumes, although the namespace is in sync. */
-  const needsList = (namespace: string): boolean =>
-    spreadOf(records, namespace)?.home === zone &&
-    (conflictOf(records, self, namespace)?.shadowed !== undefined ||
-      openReplays(objects.view, records, namespace, zone).length > 0);
+  const needsList = (namespace: string): boolean => {
+    if (spreadOf(records, namespace)?.home !== zone) return false;
+    const { shadowed, lacking } = conflictOf(records, self, namespace) ?? {};
+    const hasReplays = openReplays(objects.view, records, namespace, zone).length > 0;
+    return shadowed !== undefined || lacking !== undefined || hasReplays;
+  };
+
+  /** Removes or restores what the list lacks. Resolves with the objects that wait for a user's decision. */
+  const settleMissing = async (namespace: string, list: Arriving): Promise<readonly string[]> => {
+    const { facts, lacking, isBraked } = list;
+    await writeHere(receivedDeletions(facts));
+    const { removals, restored, held: undecided } = planMissing(facts, lacking, isBraked);
+    const lost = lostMirrors(records).filter((key) => namespaceOf(key) === namespace);
+    const spent = [...lost.map(storeKey), acceptedKey(namespace)];
+    const isHome = spreadOf(records, namespace)?.home === zone;
+    await writeHere([...removals, ...(isHome ? spent : []).map((key) => ({ key, revision: 0 }))]);
+    const origins = await restoreAtHome(facts, restored, deps.writeLate);
+    await writeHere([...origins.values()]);
+    if (origins.size > 0) {
+      const about = { namespace, home: zone, objects: [...origins.keys()].slice(0, 5).join() };
+      log.warn(
+        'created objects again that the home zone lacked, and that nobody had deleted',
+        about,
+      );
+    }
+    return [...undecided, ...restored.filter((key) => !origins.has(key))];
+  };
 
   /** Called once all requested objects have arrived. */
   const finish = async (namespace: string, list: Arriving): Promise<void> => {
     arriving.delete(namespace);
     if (list.withheld !== undefined && !(await review(namespace, list))) return;
-    const { lacking, isBraked, refused, unknown, shadowed, term, epoch } = list;
-    const isAccepted = records.get(acceptedKey(namespace)) !== undefined;
-    const left = isBraked && !isAccepted ? lacking : [];
-    const gone = [
-      ...(left.length > 0 ? [] : lacking),
-      ...(isAccepted ? [acceptedKey(namespace)] : []),
-    ];
-    await writeHere(gone.map((key) => ({ key, revision: 0 })));
-    await report(namespace, { refused, unknown, shadowed, lacking: left });
-    if (refused.size === 0 && left.length === 0) await setSynced(namespace, term, epoch);
+    const { isBraked, refused, unknown, shadowed, term, epoch } = list;
+    const lacking = await settleMissing(namespace, list);
+    await report(namespace, { refused, unknown, shadowed, lacking });
+    const isInDoubt = isBraked && lacking.length > 0;
+    if (refused.size === 0 && !isInDoubt) await setSynced(namespace, term, epoch);
     else if (refused.size > 0) {
       // Accept the home zone's new epoch, although some objects could not be written yet.
-      if (left.length === 0 && synced.has(namespace)) await setSynced(namespace, 0, epoch);
+      if (!isInDoubt && synced.has(namespace)) await setSynced(namespace, 0, epoch);
       askAgain(namespace);
     }
     for (const one of openReplays(objects.view, records, namespace, zone)) {
@@ -242,7 +282,16 @@ export async function mirrorZone(
       await setSynced(namespace, 0, epoch);
     const withheld = mayRollBack ? new Map<string, Change>() : undefined;
     const missing = new Set(wanted);
-    const next = { ...compared, term, epoch, missing, refused: new Map(), withheld };
+    const next: Arriving = {
+      ...compared,
+      facts: factsOf(message),
+      lacking: new Set(compared.lacking),
+      term,
+      epoch,
+      missing,
+      refused: new Map(),
+      withheld,
+    };
     arriving.set(namespace, next);
     if (wanted.length === 0) await finish(namespace, next);
     for (let at = 0; at < wanted.length; at += KEYS_LIMIT) {
@@ -250,7 +299,9 @@ export async function mirrorZone(
     }
   };
 
-  const changed = async ({ changes, epoch, reached }: Changes): Promise<void> => {
+  const changed = async (message: Changes): Promise<void> => {
+    const { changes, epoch, reached } = message;
+    const facts = factsOf(message);
     const about = changes.map((change) => ({
       change,
       namespace: publishedNamespace(records, zone, change.key) ?? '',
@@ -268,7 +319,7 @@ export async function mirrorZone(
     const next = reached === undefined ? cursor : { epoch, revision: reached };
     const refused = await write.changes({
       teller: zone,
-      changes: taken.map(({ change }) => change),
+      changes: taken.flatMap(({ change }) => withCause(facts, change)),
       last: next === undefined || next === cursor ? [] : [cursorRecords.at(zone).put(next)],
       isAdopting: (namespace) => adopting.has(namespace),
     });
@@ -278,6 +329,7 @@ export async function mirrorZone(
       const why = refused.get(change.key);
       if (list !== undefined) {
         list.missing.delete(change.key);
+        if (change.value !== undefined) list.lacking.delete(change.key);
         if (why === undefined) list.refused.delete(change.key);
         else list.refused.set(change.key, why);
         if (list.missing.size === 0) await finish(namespace, list);
@@ -304,12 +356,23 @@ export async function mirrorZone(
     askAgain(key.slice(acceptedPrefix.length), 0);
   }
   for (const namespace of synced.keys()) if (needsList(namespace)) askAgain(namespace);
+  const repair = (key: ObjectKey): void => {
+    const namespace = namespaceOf(key);
+    const isInSync = spreadOf(records, namespace)?.home === zone && synced.has(namespace);
+    // A Job's time to live may end here before it does in the home zone.
+    if (isInSync && key.kind !== 'Job') askAgain(namespace, REPAIR_DELAY_MS);
+  };
+  lostMirrors(records).forEach(repair);
+  const stopRepairs = objects.view.watch('all', ({ key, object }) => {
+    if (object === undefined && readOrigin(records, storeKey(key)) !== undefined) repair(key);
+  });
   try {
     for await (const message of connection.receive<PublisherMessage>(publisherMessage)) {
       await (message.type === 'list' ? listed(message) : changed(message));
     }
   } finally {
     stop();
+    stopRepairs();
     for (const timer of timers.values()) timer.cancel();
   }
 }

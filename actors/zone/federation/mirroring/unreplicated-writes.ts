@@ -10,7 +10,8 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import { isMirrorable } from '../../../objects/federation/mirrored-kinds.ts';
 import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import { originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
-import { storeKey } from '../../../objects/store/object-keys.ts';
+import { deletedUids, recordsDeletions } from '../../../objects/federation/deletion-records.ts';
+import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
 import type { Change } from './change-stream.ts';
 import { rangesOf, type Takeover } from './former-home.ts';
 import { rangeOf } from './published-keys.ts';
@@ -35,6 +36,8 @@ const unreplicatedWriteSchema = z.object({
   revisions: z.object({ before: z.number(), after: z.number() }).exactOptional(),
   /** Set if the object was created after the last revision that the new home zone had mirrored. */
   isNew: z.literal(true).exactOptional(),
+  /** Set for a deletion of which this zone has a record. Below format level 5, the object was merely missing. */
+  isRecorded: z.literal(true).exactOptional(),
   /** Why the write was not replayed at the new home zone; absent until a replay has been attempted. */
   why: z.string().exactOptional(),
 });
@@ -90,12 +93,16 @@ export function findUnreplicatedWrites(
       kv.createRevision < lostAt &&
       readOrigin(records, kv.key) === undefined &&
       isMirrorable(kind, view.parsed(kv));
+    const isRecorded = (kv: KeyValue): boolean =>
+      deletedUids(records, parseStoreKey(kv.key)!).includes(view.parsed(kv).metadata.uid);
     const then = known === 0 ? undefined : rangeAt(records, prefix, known);
     const now = new Map(rangeOf(records, prefix).map((kv) => [kv.key, kv]));
     const changed = [...now.values()].filter((kv) => kv.modRevision > known && isOurs(kv));
     // Once the objects are mirrors, a missing one was deleted by the new home zone.
     const deletable = lostAt === Infinity ? [...(then?.values() ?? [])] : [];
-    const deleted = deletable.filter((kv) => !now.has(kv.key) && isOurs(kv));
+    const deleted = deletable
+      .filter((kv) => !now.has(kv.key) && isOurs(kv))
+      .filter((kv) => !recordsDeletions(records) || isRecorded(kv));
     return [...changed, ...deleted].flatMap(({ key }) => {
       const [old, next] = [then?.get(key), now.get(key)].map((kv) => kv && view.parsed(kv));
       if (
@@ -113,6 +120,7 @@ export function findUnreplicatedWrites(
         after: shown(kind, next),
         revisions: { before: known, after: records.revision() },
         ...(old === undefined && now.get(key)!.createRevision > known && { isNew: true }),
+        ...(next === undefined && recordsDeletions(records) && { isRecorded: true }),
       };
       return [{ key: unreplicatedPrefix + key, revision: 0, value: JSON.stringify(edit) }];
     });

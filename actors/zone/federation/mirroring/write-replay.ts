@@ -1,4 +1,5 @@
-// Replays the unreplicated writes of a former home zone at its successor, for objects that have not changed since.
+// Replays the unreplicated writes of a former home zone at its successor, for objects that have not changed since. Any
+// zone also creates there the objects that the home zone lacks although nobody deleted them.
 //
 //   unreplicated write --new object--> created there; the object here becomes its mirror
 //                      |--object unchanged at the new home zone--> written there, with its revision as precondition
@@ -15,8 +16,7 @@ import type {
   Stored,
 } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
-import { ownZone } from '../../../objects/federation/charter.ts';
-import { CLAIM_ZONES } from '../../../objects/federation/claim-zones.ts';
+import { CLAIM_ZONES, zonesWithVolume } from '../../../objects/federation/claim-zones.ts';
 import { assignmentId, ORIGINAL_UID } from '../../../objects/federation/job-assignments.ts';
 import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import {
@@ -25,10 +25,11 @@ import {
   RUNS_ONCE,
 } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
-import { hasVolume } from '../../../objects/federation/volume-reports.ts';
+import { primaryOf, replicatedClaim } from '../../../objects/federation/primary-record.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import type { Change } from './change-stream.ts';
+import type { MirrorFacts } from './missing-objects.ts';
 import { mirrorOf } from './mirrored-object.ts';
 import {
   rangeAt,
@@ -56,13 +57,18 @@ export type ReplayWrite = (write: ReplayedWrite) => Promise<Result<string>>;
 
 const TRANSIENT_ERRORS: readonly string[] = ['unavailable', 'timeout', 'overloaded'];
 
-interface Replay {
+interface LocalObject {
   readonly view: ObjectView;
   readonly records: StoreView;
   readonly at: string;
   readonly key: ObjectKey;
+}
+
+interface Replay extends LocalObject {
   readonly edit: UnreplicatedWrite;
 }
+
+const rank = (kind: KindId): number => mirroredKinds.indexOf(kind) >>> 0;
 
 /** The writes that have not been tried at this home zone, with the dependencies of pods first. */
 export function openReplays(
@@ -71,7 +77,6 @@ export function openReplays(
   namespace: string,
   home: string,
 ): readonly Replay[] {
-  const rank = (kind: KindId): number => mirroredKinds.indexOf(kind) >>> 0;
   return storedUnreplicatedWrites(records)
     .flatMap(([at, edit]) => {
       const key = parseStoreKey(at);
@@ -90,7 +95,7 @@ const settled = ({ at, edit }: Replay, why?: string): Change => ({
 });
 
 /** Makes the local object a mirror of the home zone's object with this uid. */
-const adopted = ({ at, key, edit: { home } }: Replay, uid: string): Change => ({
+const adopted = ({ at, key }: LocalObject, home: string, uid: string): Change => ({
   key: originKey(at),
   revision: 0,
   value: formatOrigin({ revision: 0, home, uid, isActedOnHere: RUNS_ONCE.has(key.kind) }),
@@ -110,32 +115,64 @@ export const yieldedCreations = (
     if (edit.isNew !== true || theirs === undefined) return [];
     const why = settled(replay, `${edit.home} has created an object with this name, too`);
     const holdsData = RUNS_ONCE.has(key.kind) || key.kind === 'PersistentVolumeClaim';
-    return holdsData ? [why] : [why, adopted(replay, theirs.uid)];
+    return holdsData ? [why] : [why, adopted(replay, edit.home, theirs.uid)];
   });
+
+/** Resolves with the object's uid in the home zone, or with why the write cannot be sent. */
+async function send(
+  { view, key }: LocalObject,
+  home: string,
+  planned: PlannedWrite,
+  write: ReplayWrite,
+): Promise<Result<string> | string> {
+  if (typeof planned === 'string') return planned;
+  const stored = view.kinds().stored(key.kind)?.names;
+  if (stored === undefined) return `${key.kind} is no longer defined`;
+  const version = planned.object?.apiVersion?.split('/').at(-1) ?? stored.version;
+  return write({ home, key, names: { ...stored, version }, ...planned });
+}
 
 /** Resolves with the records to write: none to try this write again later, and undefined if the home zone is away. */
 export async function replay(
   one: Replay,
   write: ReplayWrite,
 ): Promise<readonly Change[] | undefined> {
-  const { view, key, edit } = one;
-  const planned = edit.isNew === true ? planCreation(one) : planChange(one);
-  if (typeof planned === 'string') return [settled(one, planned)];
-  const stored = view.kinds().stored(key.kind)?.names;
-  if (stored === undefined) return [settled(one, `${key.kind} is no longer defined`)];
-  const version = planned.object?.apiVersion?.split('/').at(-1) ?? stored.version;
-  const done = await write({ home: edit.home, key, names: { ...stored, version }, ...planned });
-  if (done.ok) return [settled(one), ...(edit.isNew === true ? [adopted(one, done.value)] : [])];
+  const { home, isNew = false } = one.edit;
+  const done = await send(one, home, isNew ? planCreation(one, home) : planChange(one), write);
+  if (typeof done === 'string') return [settled(one, done)];
+  if (done.ok) return [settled(one), ...(isNew ? [adopted(one, home, done.value)] : [])];
   const { code, message } = done.error;
   if (TRANSIENT_ERRORS.includes(code)) return undefined;
   // Perhaps only the status has changed. The mirror will show that.
   return code === 'conflict' ? [] : [settled(one, message)];
 }
 
+/**
+ * Creates these mirrored objects in the home zone, with the dependencies of pods first. Resolves with the new origin
+ * record of each object that the home zone has accepted, by the object's store key.
+ */
+export async function restoreAtHome(
+  { view, records, home }: MirrorFacts,
+  storeKeys: readonly string[],
+  write: ReplayWrite,
+): Promise<ReadonlyMap<string, Change>> {
+  const objects = storeKeys
+    .map((at): LocalObject => ({ view, records, at, key: parseStoreKey(at)! }))
+    .sort((a, b) => rank(a.key.kind) - rank(b.key.kind));
+  const origins = new Map<string, Change>();
+  for (const object of objects) {
+    const done = await send(object, home, planCreation(object, home), write);
+    if (typeof done === 'string') continue;
+    if (done.ok) origins.set(object.at, adopted(object, home, done.value));
+    else if (TRANSIENT_ERRORS.includes(done.error.code)) break;
+  }
+  return origins;
+}
+
 /** The write to send, or why there is none. */
 type PlannedWrite = Pick<ReplayedWrite, 'object' | 'precondition'> | string;
 
-function planCreation({ view, records, key, edit: { home } }: Replay): PlannedWrite {
+function planCreation({ view, records, key }: LocalObject, home: string): PlannedWrite {
   const { kind, namespace, name } = key;
   const present: KubernetesObject | undefined = view.get(kind, namespace, name);
   if (present === undefined) return 'it has been deleted here since';
@@ -145,10 +182,15 @@ function planCreation({ view, records, key, edit: { home } }: Replay): PlannedWr
   const portable = mirrorOf(view.kinds(), kind, present, undefined);
   if (typeof portable === 'string') return portable;
   if (kind === 'Job') return { object: replayedJob(portable as Job) };
-  if (kind !== 'PersistentVolumeClaim' || !hasVolume(present as Stored<'PersistentVolumeClaim'>))
-    return { object: portable };
+  const isUnreplicatedClaim =
+    kind === 'PersistentVolumeClaim' &&
+    replicatedClaim(primaryOf(records, namespace), name) === undefined;
+  const holders = isUnreplicatedClaim
+    ? zonesWithVolume(records, present as Stored<'PersistentVolumeClaim'>)
+    : [];
+  if (holders.length === 0) return { object: portable };
   // Otherwise the new home zone would provision an empty volume.
-  const annotations = { [CLAIM_ZONES]: ownZone(records) ?? '', ...portable.metadata?.annotations };
+  const annotations = { [CLAIM_ZONES]: holders.join(), ...portable.metadata?.annotations };
   return { object: { ...portable, metadata: { ...portable.metadata, annotations } } };
 }
 
@@ -164,6 +206,8 @@ function planChange({ view, records, at, key, edit }: Replay): PlannedWrite {
   const present: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
   const origin = readOrigin(records, at);
   if (present === undefined || origin === undefined) return `${home} has deleted it`;
+  if (key.kind === 'PersistentVolumeClaim' && edit.after === undefined && !edit.isRecorded)
+    return 'nothing shows that a user deleted the claim: if you did, delete it again';
   const [before, after] = (['before', 'after'] as const).map((side) => {
     if (key.kind !== 'Secret' || edit[side] === undefined) return edit[side];
     const kv = revisions && rangeAt(records, at, revisions[side])?.get(at);

@@ -19,7 +19,7 @@ import {
 import { updateRecord } from '../../../objects/federation/zone-records.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { requestVolumeStatuses } from '../../../objects/storage/geo-protocol.ts';
-import { nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
+import { isDroppedStandby, nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import type { Note } from '../../duties/controller.ts';
 import { lockCompare, type DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
@@ -91,7 +91,9 @@ export async function observeVolumes(
   namespace: string,
 ): Promise<VolumeObservation> {
   const askedMonotonicMs = clock.monotonicMs();
-  const volumes = geoVolumesOf(objects.view, namespace);
+  // A standby that is being deleted may lose its file at any moment, so no takeover may count on it.
+  const volumes = geoVolumesOf(objects.view, namespace).filter((one) => !isDroppedStandby(one));
+  const ids = new Set(volumes.map(({ metadata }) => metadata.name));
   const nodes = [...new Set(volumes.map((volume) => nodeOfGeoVolume(volume) ?? ''))];
   const statuses = await Promise.all(
     nodes.map((node) => requestVolumeStatuses(system, mesh, node)),
@@ -101,7 +103,12 @@ export async function observeVolumes(
   return {
     askedMonotonicMs,
     present: new Set(volumes.filter(isPresent).map(({ metadata }) => metadata.name)),
-    volumes: new Map(statuses.flat().map((status) => [status.id, status])),
+    volumes: new Map(
+      statuses
+        .flat()
+        .filter(({ id }) => ids.has(id))
+        .map((status) => [status.id, status]),
+    ),
   };
 }
 

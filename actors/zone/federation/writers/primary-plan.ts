@@ -173,6 +173,27 @@ function moveEventOf(
   return isLeaving && isReady ? { type: 'move', to: standby } : undefined;
 }
 
+/** Whether all other zones have left the namespace, which this zone is about to take out of the charter. */
+function isSpreadEnding({ view, records, namespace }: PrimaryFacts): boolean {
+  const { isHome, zones, self } = spreadOf(records, namespace) ?? {};
+  const placement = view.get('Placement', namespace, PLACEMENT_NAME);
+  const wantsAll = placement !== undefined && placement.spec?.zones === undefined;
+  return isHome === true && String(zones) === self && !wantsAll;
+}
+
+/** Whether pods could use the volumes without the record: each has its role, and the tree of the last takeover. */
+function isSelfContained(
+  { view, volumes }: PrimaryFacts,
+  { claims, move }: PrimaryRecord,
+): boolean {
+  const isWritable = ({ id, promoted }: ReplicatedClaim): boolean => {
+    const volume = view.get('PersistentVolume', '', id);
+    if (volume === undefined || isStandby(volume)) return false;
+    return promoted === undefined || volumes?.get(id)?.terms.includes(promoted.term) === true;
+  };
+  return move === undefined && Object.values(claims).every(isWritable);
+}
+
 /** The record that this zone wants. It leaves the record of another primary zone as it is. */
 export function desiredPrimary(facts: PrimaryFacts, charter: Charter): PrimaryRecord | undefined {
   const { view, records, namespace, zones } = facts;
@@ -189,6 +210,8 @@ export function desiredPrimary(facts: PrimaryFacts, charter: Charter): PrimaryRe
       settled(facts, known?.standby, name, claim),
     ]),
   );
+  if (isSpreadEnding(facts) && (known === undefined || isSelfContained(facts, known)))
+    return undefined;
   const workloads = geoWorkloads(view, namespace, known);
   // A listed StatefulSet stays listed, or the home zone would start it beside its pods here.
   const statefulSets = view

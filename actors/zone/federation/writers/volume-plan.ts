@@ -33,6 +33,7 @@ import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
 import {
   geoVolume,
+  isDroppedStandby,
   isGeoVolume,
   isStandby,
   STANDBY_MARK,
@@ -51,6 +52,7 @@ import type { Moment } from '../../duties/controller.ts';
 import { isAuxiliaryVolume } from '../../../objects/storage/volume-moves.ts';
 import { replicationReport } from '../../../objects/federation/writer-status.ts';
 import { affinityTo } from '../../../objects/storage/replicated-volumes.ts';
+import { conflictOf } from '../mirroring/mirror-conflict.ts';
 import { nodeForStandby, nodesWithSpace, type StandbySources } from './standby-nodes.ts';
 
 type Volume = Stored<'PersistentVolume'>;
@@ -114,20 +116,6 @@ const inRole = <V extends PersistentVolume>(
     },
   };
 };
-
-/** Deletes a standby volume, with the claim that a StatefulSet has created for it in this zone. */
-function removal(view: ObjectView, volume: Volume, { nowMs }: Moment): readonly ObjectWrite[] {
-  const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
-  const claim = view.get('PersistentVolumeClaim', namespace, name);
-  const isBound = claim !== undefined && claim.spec?.volumeName === volume.metadata.name;
-  const doomed = [
-    ['PersistentVolume', volume],
-    ...(isBound ? [['PersistentVolumeClaim', claim] as const] : []),
-  ] as const;
-  return doomed.flatMap(([kind, object]) =>
-    isEnding(object) ? [] : [deletionOf(kind, object, nowMs)],
-  );
-}
 
 /** Whether the primary's volumes are in reach. Otherwise a standby may be all the data there is. */
 function isPrimaryWell({ records, namespace, reachable }: VolumeFacts): boolean {
@@ -207,6 +195,8 @@ function isObsoleteStandby(facts: VolumeFacts, volume: Volume, isListed: boolean
     replicationReport.read(records, primary?.standby ?? '', namespace) ?? {};
   const isSucceeded = protects !== undefined || copied.includes(volume.spec?.claimRef?.name ?? '');
   if (isListed && primary!.standby !== undefined && !isSucceeded) return false;
+  // The primary zone may have obeyed a deletion that no user requested.
+  if (!isListed && conflictOf(records, self, namespace)?.lacking !== undefined) return false;
   // A zone that has left the federation keeps its data, and so does a volume with unreplicated writes.
   const isFederated = Object.hasOwn(charterOf(records)?.zones ?? {}, self);
   return isFederated && volumes.get(volume.metadata.name)?.terms.length === 0;
@@ -224,6 +214,7 @@ function existingVolume(
   const listed = replicatedClaim(primary, volume.spec?.claimRef?.name ?? '');
   const claim = listed?.id === id ? listed : undefined;
   const isPrimary = primary?.zone === self;
+  if (isDroppedStandby(volume) && !(isPrimary && claim !== undefined)) return [];
   if (claim !== undefined) {
     const isResized = !isPrimary && volume.spec?.capacity?.['storage'] !== claim.storage;
     if (isStandby(volume) === isPrimary || isResized)
@@ -231,11 +222,9 @@ function existingVolume(
         { type: 'update', kind: 'PersistentVolume', object: inRole(volume, claim, isPrimary) },
       ];
   }
-  if (
-    isStandby(volume) &&
-    (isEnding(volume) || isObsoleteStandby(facts, volume, claim !== undefined))
-  )
-    return removal(view, volume, moment);
+  // The volume binder frees the claim: only this zone's copy ends.
+  if (isStandby(volume) && isObsoleteStandby(facts, volume, claim !== undefined))
+    return [deletionOf('PersistentVolume', volume, moment.nowMs)];
   const mayRelocate =
     claim !== undefined &&
     hasLevelFeature(records, 'partial-failover') &&

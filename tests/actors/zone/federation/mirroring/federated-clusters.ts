@@ -10,6 +10,7 @@ import { prepareCreate, prepareUpdate } from '../../../../../actors/kinds/write-
 import type { Objects, ObjectWrite } from '../../../../../actors/objects/objects.ts';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import type { Charter, SpreadNamespace } from '../../../../../actors/objects/federation/charter.ts';
+import { storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import type { DutyDefinition } from '../../../../../actors/zone/duties/duty.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
 import type { ReplayWrite } from '../../../../../actors/zone/federation/mirroring/write-replay.ts';
@@ -27,6 +28,9 @@ export interface TiedCluster {
   readonly create: (kind: KindName, name: string, object?: object) => Promise<void>;
   readonly change: (kind: KindName, name: string, object: object) => Promise<void>;
   readonly remove: (kind: KindName, name: string) => Promise<void>;
+  /** Takes the object out of the store, as a fault would: nothing records a deletion. */
+  readonly lose: (kind: KindName, name: string) => void;
+  readonly setLevel: (level: number) => void;
 }
 
 export interface TiedClusters {
@@ -82,8 +86,13 @@ export async function createTiedClusters(
   names.forEach((name, index) => {
     const zone = createZone(seed * 10 + index, [`${name}-1`, `${name}-2`]);
     const own = ties.of(name);
-    const level = { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) } as const;
-    zone.memory.apply({ compare: [], success: [level] });
+    const setLevel = (level: number): void => {
+      zone.memory.apply({
+        compare: [],
+        success: [{ type: 'put', key: levelKey, value: String(level) }],
+      });
+    };
+    setLevel(NEWEST_LEVEL);
     for (const peer of zone.peers) {
       const { store, objects, simulated } = peer;
       const { clock, random } = simulated;
@@ -136,6 +145,11 @@ export async function createTiedClusters(
       },
       remove: (kind, one) =>
         write({ type: 'delete', kind, object: view.get(kind, placeOf(kind), one)! }),
+      lose: (kind, one) => {
+        const key = storeKey({ kind, namespace: placeOf(kind), name: one });
+        zone.memory.apply({ compare: [], success: [{ type: 'delete', key }] });
+      },
+      setLevel,
     });
   });
 

@@ -37,10 +37,14 @@ describe('a restored home zone', () => {
     zones.ties.heal('paris', 'office');
   };
   const restoreOldBackup = async (): Promise<void> => {
+    await paris.create('ConfigMap', 'deleted', { data: { version: '1' } });
+    const saved = paris.zone.memory.view.get('/registry/configmaps/shop/deleted')!;
+    await paris.remove('ConfigMap', 'deleted');
+    await zones.run(1_000);
     await restore(async () => {
       await paris.change('ConfigMap', 'changed', { data: { version: '1' } });
-      await paris.remove('ConfigMap', 'created');
-      await paris.create('ConfigMap', 'deleted', { data: { version: '1' } });
+      paris.lose('ConfigMap', 'created');
+      put(paris, saved.key, saved.value);
     });
     await zones.until('the user is told', () => ready()?.reason === 'Rollback');
   };

@@ -85,6 +85,18 @@ describe('a Placement', () => {
     assert.ok(paris().get('ConfigMap', 'settings') !== undefined);
   });
 
+  it('that is deleted keeps the target of a move, and the record of the primary zone', async () => {
+    const writers = { zone: 'paris', claims: {}, statefulSets: [] };
+    zones.share({ writers: { ...writers, move: { to: 'office' } } });
+    await paris().remove('Placement', PLACEMENT_NAME);
+    await zones.until('it is to leave', () => shared()?.leaving?.includes('office') === true);
+    assert.deepEqual(shared()?.zones, ['office', 'paris']);
+    zones.share({ writers });
+    await zones.until('it has left', () => shared()?.zones?.join() === 'paris');
+    await zones.run(10_000);
+    assert.deepEqual(shared()?.writers, writers);
+  });
+
   it('is deleted with its namespace, in every zone', async () => {
     const { objects } = paris();
     const namespace = paris().get('Namespace', SHOP)!;

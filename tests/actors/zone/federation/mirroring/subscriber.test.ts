@@ -6,6 +6,11 @@ import {
   acceptedKey,
   conflictOf,
 } from '../../../../../actors/zone/federation/mirroring/mirror-conflict.ts';
+import {
+  DELETIONS_LIMIT,
+  deletionRecordOf,
+  deletionsIn,
+} from '../../../../../actors/objects/federation/deletion-records.ts';
 import { originOf } from '../../../../../actors/objects/federation/mirror-origins.ts';
 import { createTiedClusters, SHOP, type TiedClusters } from './federated-clusters.ts';
 
@@ -88,8 +93,9 @@ describe('a spread namespace', () => {
     await zones.until('old is gone', () => names().join() === 'new,settings');
   });
 
-  it('keeps its mirrored objects when its home zone has lost most of them, until a user accepts that', async () => {
+  it('keeps its mirrored objects when a home zone without deletion records lacks most of them, until a user accepts that', async () => {
     const paris = zones.at('paris');
+    paris.setLevel(4);
     const office = zones.at('office');
     const many = Array.from({ length: 15 }, (_, index) => `map-${index}`);
     for (const name of many) await paris.create('ConfigMap', name);
@@ -109,6 +115,78 @@ describe('a spread namespace', () => {
     await zones.until('they are gone', () => left() === 1);
     await zones.until('the home is told', () => finding('office') === undefined);
     assert.equal(office.zone.memory.view.get(acceptedKey(SHOP)), undefined);
+  });
+
+  for (const isStreaming of [true, false]) {
+    const when = isStreaming ? 'while it mirrors' : 'while it is unreachable';
+    const meanwhile = async (act: () => void | Promise<void>): Promise<void> => {
+      zones.share();
+      await zones.until('all is there', () => data('office') !== undefined);
+      if (!isStreaming) zones.ties.cut('paris', 'office');
+      await act();
+      if (isStreaming) return;
+      paris().zone.memory.compact(revision('paris'));
+      zones.ties.heal('paris', 'office');
+    };
+    const paris = () => zones.at('paris');
+
+    it(`keeps an object that the home zone loses ${when}, until a user accepts that`, async () => {
+      await meanwhile(() => paris().lose('ConfigMap', 'settings'));
+      await zones.until('the home is told', () => finding('office')?.lacking?.count === 1);
+      await zones.run(40_000);
+      assert.deepEqual(data('office'), { a: '1' });
+      const accepted = { type: 'put', key: acceptedKey(SHOP), value: '' } as const;
+      zones.at('office').zone.memory.apply({ compare: [], success: [accepted] });
+      await zones.until('it is gone', () => (data('office') ?? finding('office')) === undefined);
+    });
+
+    it(`replaces an object that is deleted and created again ${when}, but not one that was lost`, async () => {
+      await paris().create('ConfigMap', 'lost');
+      const uids = (zone: string) =>
+        ['settings', 'lost'].map((name) => zones.at(zone).get('ConfigMap', name)?.metadata?.uid);
+      const [, lost] = uids('paris');
+      await meanwhile(async () => {
+        await paris().remove('ConfigMap', 'settings');
+        paris().lose('ConfigMap', 'lost');
+        for (const name of ['settings', 'lost'])
+          await paris().create('ConfigMap', name, { data: { a: '2' } });
+      });
+      await zones.until('both are there', () =>
+        ['settings', 'lost'].every((name) => data('office', name)?.['a'] === '2'),
+      );
+      assert.deepEqual(uids('office'), [uids('paris')[0], lost]);
+    });
+
+    it(`fetches a mirrored object again that it loses ${when}`, async () => {
+      await meanwhile(async () => {
+        await zones.run(1_000);
+        zones.at('office').lose('ConfigMap', 'settings');
+      });
+      await zones.until('it is back', () => data('office') !== undefined);
+    });
+  }
+
+  it('follows any number of recorded deletions, and retains the latest records', async () => {
+    const paris = zones.at('paris');
+    const many = Array.from({ length: 15 }, (_, index) => `map-${index}`);
+    for (const name of many) await paris.create('ConfigMap', name);
+    zones.share();
+    const left = () => zones.at('office').objects.view.list('ConfigMap', SHOP).length;
+    await zones.until('all is there', () => left() === 16);
+    zones.ties.cut('paris', 'office');
+    for (let index = 0; index < DELETIONS_LIMIT; index += 1) {
+      const record = deletionRecordOf({ kind: 'Secret', namespace: SHOP, name: `old-${index}` });
+      paris.zone.memory.apply({ compare: [], success: [record.put({ uids: ['old'] })] });
+    }
+    for (const name of many) await paris.remove('ConfigMap', name);
+    paris.zone.memory.compact(revision('paris'));
+    zones.ties.heal('paris', 'office');
+    await zones.until('they are gone', () => left() === 1);
+    for (const zone of ['paris', 'office']) {
+      const recorded = () => deletionsIn(zones.at(zone).zone.memory.view, SHOP);
+      await zones.until('the oldest are dropped', () => recorded().size === DELETIONS_LIMIT);
+      assert.ok(recorded().has('/registry/configmaps/shop/map-0'));
+    }
   });
 
   it('does not replace local objects of the same names until they may be adopted', async () => {

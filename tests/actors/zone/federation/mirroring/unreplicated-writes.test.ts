@@ -19,7 +19,7 @@ describe('unreplicated writes of a lost home zone', () => {
     const zones = await createTiedClusters(3, ['paris', 'office']);
     const [paris, office] = [zones.at('paris'), zones.at('office')];
     await paris.create('Namespace', 'shop');
-    for (const name of ['changed', 'deleted', 'quiet']) {
+    for (const name of ['changed', 'deleted', 'lost', 'quiet']) {
       await paris.create('ConfigMap', name, text('old'));
     }
     zones.share({ home: 'paris' });
@@ -28,6 +28,8 @@ describe('unreplicated writes of a lost home zone', () => {
     zones.ties.cut('paris', 'office');
     await paris.change('ConfigMap', 'changed', text('late'));
     await paris.remove('ConfigMap', 'deleted');
+    // Nobody deleted this one, so it is no write.
+    paris.lose('ConfigMap', 'lost');
     await paris.create('ConfigMap', 'made', text('late'));
     // Says nothing new.
     await paris.change('ConfigMap', 'quiet', text('old'));
@@ -40,6 +42,7 @@ describe('unreplicated writes of a lost home zone', () => {
     await office.remove('ConfigMap', 'quiet');
     await zones.run(20_000);
 
+    equal(valueOf(paris.get('ConfigMap', 'lost')), 'old');
     const { view } = paris.zone.memory;
     const found = storedUnreplicatedWrites(view).map(([at, { home, before, after }]) => [
       parseStoreKey(at)?.name,

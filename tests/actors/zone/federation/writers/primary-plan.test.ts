@@ -1,4 +1,4 @@
-// When a primary zone sends the volumes back.
+// When a primary zone sends the volumes back, and when it drops its record.
 
 import { deepEqual } from 'node:assert/strict';
 import {
@@ -6,6 +6,7 @@ import {
   ownZoneKey,
   type Takeover,
 } from '../../../../../actors/objects/federation/charter.ts';
+import { geoVolume, STANDBY_MARK } from '../../../../../actors/objects/storage/geo-volumes.ts';
 import { desiredPrimary } from '../../../../../actors/zone/federation/writers/primary-plan.ts';
 import type { ZoneObservation } from '../../../../../mesh/index.ts';
 import { testCharter } from '../../../objects/stored-values.ts';
@@ -42,6 +43,41 @@ describe('geo-replicated volumes in a new primary zone', () => {
     deepEqual(
       [targetAfter({ type: 'automatic' }, true), targetAfter({ isReturn: true }, true)],
       [undefined, undefined],
+    );
+  });
+});
+
+describe('the primary record of a namespace that all other zones have left', () => {
+  /** The volumes have just moved to the home zone. */
+  function isKept(terms: readonly number[], annotations: object = {}): boolean {
+    const promoted = { term: 1, snapshot: 's', isLossless: true };
+    const writers = { zone: 'a', claims: { data: { ...data, promoted } }, statefulSets: [] };
+    const charter = testCharter({
+      zones: { a: {}, b: {} },
+      namespaces: { shop: { home: 'a', term: 1, zones: ['a'], writers } },
+    });
+    const volume = geoVolume({
+      ...data,
+      node: 'one',
+      claimRef: { namespace: 'shop', name: 'data' },
+    });
+    Object.assign(volume.metadata!.annotations!, annotations);
+    const facts = {
+      view: viewOf([{ kind: 'PersistentVolume', object: volume }]),
+      records: recordsOf({ [ownZoneKey]: 'a', [charterKey]: charter }),
+      namespace: 'shop',
+      zones: [],
+      monotonicMs: 0,
+      isMoveStuck: false,
+      volumes: new Map([['v', { id: 'v', terms }]]),
+    };
+    return desiredPrimary(facts, charter) !== undefined;
+  }
+
+  it('stays until each volume is writable without it', () => {
+    deepEqual(
+      [isKept([]), isKept([1], { [STANDBY_MARK]: 'true' }), isKept([1])],
+      [true, true, false],
     );
   });
 });

@@ -13,6 +13,7 @@ import {
   PREVIOUS_NODE,
   VACATED_NODE,
 } from '../../../../../actors/objects/storage/geo-volumes.ts';
+import { conflictKey } from '../../../../../actors/zone/federation/mirroring/mirror-conflict.ts';
 import { nextObjectWrites } from '../../../../../actors/zone/federation/writers/volume-plan.ts';
 import { createSeededRandom } from '../../../../../runtime/index.ts';
 import { testCharter } from '../../../objects/stored-values.ts';
@@ -33,6 +34,8 @@ interface Situation {
   readonly writers?: Partial<PrimaryRecord>;
   readonly objects?: readonly TestObject[];
   readonly isMember?: boolean;
+  /** Whether this zone keeps an object that the home zone lacks. */
+  readonly isInDoubt?: boolean;
   readonly reachable?: readonly string[];
   readonly terms?: readonly number[];
   /** The claims of which zone c has a snapshot. */
@@ -60,6 +63,9 @@ function writesIn(situation: Situation): readonly ObjectWrite[] {
       namespaces: { shop },
     }),
     [replicationReport.key('c', 'shop')]: { copied: situation.copied ?? ['data'] },
+    ...(situation.isInDoubt && {
+      [conflictKey('b', 'shop')]: { lacking: { names: ['PersistentVolumeClaim data'], count: 1 } },
+    }),
     ...(isMember && { [nameKey('one')]: 'peer' }),
   });
   const view = viewOf([{ kind: 'PersistentVolume', object: { ...volume, metadata } }, ...objects]);
@@ -86,6 +92,18 @@ describe('a standby volume', () => {
     deepEqual(deleted({ writers: { standby: 'c' } }), ['PersistentVolume']);
     deepEqual(deleted({ writers: { standby: 'c' }, copied: [] }), []);
     deepEqual(deleted({ writers: { standby: 'c' }, terms: [0] }), []);
+  });
+
+  it('goes without the claim that is bound to it', () => {
+    const object = { metadata: { namespace: 'shop', name: 'data' }, spec: { volumeName: 'v' } };
+    const objects = [NODE, { kind: 'PersistentVolumeClaim', object } as const];
+    deepEqual(deleted({ objects, writers: { standby: 'c' } }), ['PersistentVolume']);
+  });
+
+  it('stays after the primary zone has dropped the claim, while its deletion is in doubt', () => {
+    const writers = { claims: {} };
+    deepEqual(deleted({ writers }), ['PersistentVolume']);
+    deepEqual(deleted({ writers, isInDoubt: true }), []);
   });
 
   it('vacates its former node only once the new one has a snapshot', () => {

@@ -1,0 +1,125 @@
+// The claim of a Deployment, which all zones share, outlasts a zone that loses it or deletes it for no user.
+
+import assert from 'node:assert/strict';
+import { writeResponse } from '../../../actors/api/federation/write-protocol.ts';
+import type { Stored } from '../../../actors/kinds/kinds.ts';
+import { spreadOf } from '../../../actors/objects/federation/charter.ts';
+import { originKey } from '../../../actors/objects/federation/mirror-origins.ts';
+import { administratorsOf } from '../../../actors/objects/federation/zone-administrators.ts';
+import { isEnding } from '../../../actors/objects/finalizers.ts';
+import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
+import { levelKey, type Operation } from '../../../consensus/index.ts';
+import { requestFromZone } from '../../../mesh/index.ts';
+import { unwrap } from '../../../runtime/index.ts';
+import { APPS, CLAIMS, workload } from '../zones/shop.ts';
+import { ZONES } from '../zones/three-zones.ts';
+import { geoClaim, openEmptyShop, type GeoShop } from './geo-shop.ts';
+
+const CLAIM_KEY = '/registry/persistentvolumeclaims/shop/data';
+const apiGroup = 'rbac.authorization.k8s.io';
+
+describe("a Deployment's geo-replicated claim", () => {
+  let shop: GeoShop;
+  const claimIn = (zone: string): Stored<'PersistentVolumeClaim'> | undefined =>
+    shop.view(zone).get('PersistentVolumeClaim', 'shop', 'data');
+  const isEverywhere = (): boolean =>
+    shop.upZones().every((zone) => claimIn(zone) !== undefined && !isEnding(claimIn(zone)!));
+  /** Writes past the API and every controller, as a fault would. */
+  const corrupt = async (zone: string, ...success: Operation[]): Promise<void> => {
+    const onBehalfOf = formatBehalf({ type: 'leader' });
+    unwrap(
+      await shop.settle(shop.peer(zone).store.transact({ compare: [], success }, { onBehalfOf })),
+    );
+  };
+  const remove = (key: string): Operation => ({ type: 'delete', key });
+  const createClaim = (zone = 'aws') => shop.send('POST', CLAIMS, geoClaim('data'), zone);
+  const restartsWithAllWrites = async (zone: string): Promise<void> => {
+    const [{ metadata }] = shop.pods(zone, 'db') as [Stored<'Pod'>];
+    await shop.send('DELETE', `/api/v1/namespaces/shop/pods/${metadata.name}`, undefined, zone);
+    await shop.until('the pod is gone', () => !shop.view(zone).getByUid('Pod', metadata.uid));
+    await shop.until('its successor runs', () => shop.pods(zone, 'db').length === 1);
+    await shop.writesIn(zone);
+    assert.deepEqual([shop.checker.violations, shop.checker.lost.size], [[], 0]);
+    assert.ok(isEverywhere());
+  };
+
+  /** The home zone is aws, and the database runs in the office. */
+  beforeEach(async () => {
+    shop = await openEmptyShop(1, {});
+    await shop.send('POST', `/apis/${apiGroup}/v1/namespaces/shop/rolebindings`, {
+      metadata: { name: 'zone-administrators' },
+      roleRef: { apiGroup, kind: 'ClusterRole', name: 'admin' },
+      subjects: ZONES.map((zone) => ({ apiGroup, kind: 'Group', name: administratorsOf(zone) })),
+    });
+    await createClaim();
+    const database = workload('db', 'data', { strategy: { type: 'Recreate' } });
+    await shop.send('POST', `${APPS}/deployments`, database);
+    await shop.isProtected('Replicated');
+    if (shop.writers()!.zone !== 'office') await shop.move('office');
+    await shop.writesIn('office');
+    await shop.isProtected('Replicated');
+  });
+
+  it('stays when a home zone without deletion records deletes it, and returns there', async () => {
+    await corrupt('aws', { type: 'put', key: levelKey, value: '4' });
+    await shop.send('DELETE', `${CLAIMS}/data`);
+    await shop.zones.pass(20_000);
+    await shop.until('all zones have the claim', isEverywhere);
+    await restartsWithAllWrites('office');
+  });
+
+  it('stays when a zone replays its deletion without a record', async () => {
+    const { clock } = shop.zones.of('paris').up()[0]!.life.host;
+    const replayed = requestFromZone(shop.peer('paris').federation, clock, {
+      zone: 'aws',
+      service: 'write',
+      ask: {},
+      message: {
+        method: 'DELETE',
+        path: `${CLAIMS}/data`,
+        query: '',
+        headers: {},
+        body: Buffer.alloc(0),
+        user: { name: 'late-edits', groups: ['system:masters'] },
+      },
+      answer: writeResponse,
+      withinMs: 10_000,
+    });
+    assert.equal(unwrap(await shop.settle(replayed)).status, 403);
+    assert.ok(isEverywhere());
+  });
+
+  it('returns to a new home zone that never had it, and so does its Deployment', async () => {
+    await shop.evacuate('aws');
+    const home = (): string | undefined => spreadOf(shop.peer('paris').store.view, 'shop')?.home;
+    await shop.until('the home zone has moved', () => home() !== 'aws');
+    await shop.until('paris is the standby', () => shop.writers()!.standby === 'paris');
+    assert.equal(home(), 'office');
+    await shop.isProtected('Replicated');
+    const keys = [CLAIM_KEY, '/registry/deployments/shop/db'];
+    await corrupt('paris', ...[...keys, ...keys.map(originKey)].map(remove));
+    await shop.evacuate('office');
+    await shop.until('paris is the home zone', () => home() === 'paris');
+    await shop.writesIn('paris');
+    await shop.until('the pod is ready', () => shop.pods('paris', 'db').length === 1);
+    await restartsWithAllWrites('paris');
+  });
+
+  it('is rescued while it is Terminating, as the upgrade guide says', async () => {
+    await shop.send('DELETE', `${CLAIMS}/data`);
+    await shop.until('the claim is Terminating', () => isEnding(claimIn('office')!));
+    const volume = `/api/v1/persistentvolumes/${claimIn('office')!.spec!.volumeName}`;
+    await shop.send('PATCH', volume, { spec: { claimRef: { uid: null } } }, 'office');
+    await shop.until('the home zone lacks the claim', () => claimIn('aws') === undefined);
+    await createClaim();
+    await restartsWithAllWrites('office');
+  });
+
+  it('goes with all its volumes when a user deletes it', async () => {
+    await shop.send('DELETE', `${APPS}/deployments/db`, undefined, 'paris');
+    await shop.send('DELETE', `${CLAIMS}/data`, undefined, 'paris');
+    await shop.until('nothing is left', () =>
+      ZONES.every((zone) => claimIn(zone) === undefined && shop.holders(zone).length === 0),
+    );
+  });
+});
