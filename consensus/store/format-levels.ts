@@ -104,7 +104,7 @@ export const LEVELS = [
   },
   {
     level: 5,
-    commit: '0000000',
+    commit: 'e5420bd6',
     brings: {
       'deletion-records':
         'The zone records deletions in spread namespaces, and other zones delete only what it has recorded.',
